@@ -13,7 +13,7 @@ add_library(troupe_io STATIC ${io_sources})
 troupe_position_independent(troupe_io)
 target_include_directories(troupe_io PUBLIC $<${TROUPE_TREE_INTERFACE}:${PROJECT_SOURCE_DIR}>)
 target_compile_features(troupe_io PUBLIC cxx_std_20)
-target_link_libraries(troupe_io PUBLIC caf::core Threads::Threads PRIVATE troupe_warnings)
+target_link_libraries(troupe_io PUBLIC caf::core Threads::Threads PRIVATE OpenSSL::SSL troupe_warnings)
 
 # What a program needs to be a client.
 file(GLOB client_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/client/*.cpp)

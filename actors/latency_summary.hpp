@@ -20,6 +20,15 @@ class latency_summary {
     if (us < read(min_us_)) write(min_us_, us);
   }
 
+  /// What another one has. For whoever adds to this one.
+  void add_all(const latency_summary& other) {
+    for (std::size_t i = 0; i < buckets_.size(); ++i) more(buckets_[i], read(other.buckets_[i]));
+    more(count_, read(other.count_));
+    more(sum_us_, read(other.sum_us_));
+    if (read(other.max_us_) > read(max_us_)) write(max_us_, read(other.max_us_));
+    if (read(other.min_us_) < read(min_us_)) write(min_us_, read(other.min_us_));
+  }
+
   std::uint64_t count() const { return read(count_); }
   std::uint64_t sum_us() const { return read(sum_us_); }
   std::uint64_t max_us() const { return read(max_us_); }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/roll_call.hpp"
 #include "cluster/commit/stream.hpp"
+#include "cluster/tree/state_changes.hpp"
 #include "cluster/watch/past_records.hpp"
 #include "cluster/zab/effects.hpp"
 #include "cluster/zab/zab_peer.hpp"
@@ -22,8 +24,12 @@ namespace troupe {
 
 namespace msg {
 
-// gateway -> commit: request_batch.  commit -> notifier: stream_batch.  notifier -> gateway: delivery_batch (one that is
-// for both ports goes to both, which only read it).
+// gateway -> commit: request_batch.  commit -> notifier: stream_batch.  notifier -> gateway: delivery_batch, or its part of one that is
+// for several.
+struct dealt_deliveries {
+  std::shared_ptr<const std::string> bytes;  ///< of all
+  std::vector<delivery_batch::item> items;
+};
 
 // ---- peer links
 enum class channel : std::uint16_t { election = 3, zab = 4 };  ///< frame kinds of link.capnp
@@ -52,6 +58,7 @@ struct peer_release {
   bool up;
   commit::release_level says;
   level_t ensemble = first_level;  ///< the ensemble's level, as the peer knows it
+  endpoint clients{};              ///< where it serves clients; port 0: it does not say
 };                                 ///< links -> commit: also of a peer that is refused because we are too old for it
 struct receiving {
   node_id peer;
@@ -64,8 +71,14 @@ struct drop_link {
 struct look {
   zxid_t last_logged;
   epoch_t current_epoch;
-};               ///< broadcast -> election
-struct rest {};  ///< broadcast -> election
+  std::optional<zab::successor> heir{};
+};  ///< broadcast -> election
+struct members {
+  zab::membership now;
+};                      ///< broadcast -> election, links, commit: who belongs to the ensemble from now on
+struct hand_over {};    ///< supervisor -> broadcast: this node is about to end, and shall not lead
+struct handed_over {};  ///< back, at once, if it does not lead, or nobody else can
+struct rest {};         ///< broadcast -> election
 struct decided {
   node_id leader;
 };  ///< election -> broadcast
@@ -137,7 +150,7 @@ struct space {
   std::uint64_t free;  ///< bytes of the disk
 };                     ///< log writer -> commit: the disk is nearly full, at each tick of that time; or it is no more
 struct checkpoint {
-  tree::state_delta delta;
+  tree::state_changes changes;
 };  ///< commit -> checkpointer
 struct ensemble_level {
   level_t level;

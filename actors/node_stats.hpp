@@ -2,36 +2,19 @@
 /// The numbers of a node that operators ask for. Every actor updates its own; the four-letter words may see them a moment
 /// apart from each other. Relaxed: nothing is ever decided by them.
 
-#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <string>
 #include <utility>
 
 #include "actors/batch_times.hpp"
+#include "actors/client_numbers.hpp"
+#include "actors/current_members.hpp"
 #include "actors/latency_summary.hpp"
-#include "actors/operation_counts.hpp"
 #include "actors/recent_events.hpp"
+#include "actors/relaxed.hpp"
 
 namespace troupe {
-
-template <class T>
-struct relaxed : std::atomic<T> {
-  relaxed(T v = T{}) : std::atomic<T>(v) {}
-  T operator=(T v) {
-    this->store(v, std::memory_order_relaxed);
-    return v;
-  }
-  operator T() const { return this->load(std::memory_order_relaxed); }
-  T operator+=(T n) { return this->fetch_add(n, std::memory_order_relaxed) + n; }
-  T operator-=(T n) { return this->fetch_sub(n, std::memory_order_relaxed) - n; }
-  T operator++() { return *this += 1; }
-  T operator--() { return *this -= 1; }
-  /// For a value that only one thread writes.
-  void raise(T v) {
-    if (v > *this) *this = v;
-  }
-};
 
 /// Of one request type of one's own, all its versions together.
 struct request_type_stats {
@@ -39,21 +22,6 @@ struct request_type_stats {
   const std::string name;
   relaxed<std::uint64_t> calls, failures, timeouts;  ///< as run by this node; timeouts are failures, too
   relaxed<std::uint64_t> total_us, max_us;           ///< that everything else waited for them
-};
-
-/// Sizes in bytes; -1 before the first one. For values that only one thread writes.
-struct size_range {
-  relaxed<std::int64_t> last{-1}, min{-1}, max{-1};
-  void add(std::int64_t size) {
-    last = size;
-    max.raise(size);
-    if (min < 0 || size < min) min = size;
-  }
-  void reset() {
-    last = -1;
-    min = -1;
-    max = -1;
-  }
 };
 
 /// Of the ensemble's backups, whichever node takes them. Times are since 1970; 0: never.
@@ -71,15 +39,10 @@ struct node_stats {
   // ---- gateway
   relaxed<role_is> role{role_is::looking};
   relaxed<std::uint64_t> epoch, leader;
-  relaxed<std::uint64_t> packets_received, packets_sent, bytes_received, bytes_sent;
+  /// What clients ask and get: an entry for each I/O thread, made by the wiring.
+  std::deque<client_numbers> of_clients = std::deque<client_numbers>(1);
+  all_client_numbers clients() const { return all_client_numbers(of_clients); }
   relaxed<std::uint64_t> connections, connections_refused, connections_dropped;  ///< dropped: by a bound or a bad frame
-  relaxed<std::uint64_t> outstanding;                                            ///< requests without a reply yet
-  /// Request's last byte read until its reply is handed to the socket's buffer, microseconds. min is ~0 before the
-  /// first.
-  relaxed<std::uint64_t> latency_min_us{~0ull}, latency_max_us, latency_sum_us, latency_count;
-  latency_summary reads, updates;  ///< the same, apart; an update becomes a transaction
-  operation_counts operations;     ///< answered
-  size_range responses;            ///< to clients
   relaxed<std::uint64_t> auth_failures;
   relaxed<std::int64_t> leading_since_ms;  ///< monotonic
   relaxed<std::uint64_t> looking_count;    ///< how often there was no leader
@@ -100,6 +63,9 @@ struct node_stats {
   relaxed<std::uint64_t> accusations;       ///< of peers that sent what no honest peer of this version sends
   // ---- peer links
   relaxed<std::uint64_t> links_up, link_bytes_received, link_bytes_sent, links_refused;
+  // ---- TLS
+  relaxed<std::uint64_t> handshakes_refused;  ///< of clients
+  relaxed<std::int64_t> certificate_ends_s;   ///< the first of this node's, in seconds since 1970; 0: it has none
   // ---- disk
   latency_summary log_writes;  ///< each a group of records, with its sync
   latency_summary checkpoint_writes;
@@ -114,22 +80,13 @@ struct node_stats {
   batch_times written, committed;  ///< transactions, to this node's log; by a quorum
   // ---- request types: the list is filled by the wiring
   std::deque<request_type_stats> request_types;
-  relaxed<std::uint64_t> voters;  ///< of the ensemble; filled by the wiring
+  relaxed<std::uint64_t> voters;  ///< of the ensemble
+  current_members members;
   // ---- wiring: monotonic ms at start, wall clock ms at start
   relaxed<std::int64_t> started_ms, started_wall_ms;
 
-  void on_latency(std::uint64_t us) {
-    if (us < latency_min_us) latency_min_us = us;
-    latency_max_us.raise(us);
-    latency_sum_us = latency_sum_us + us, latency_count = latency_count + 1;
-  }
-  /// Four-letter word srst.
+  /// Four-letter word srst. What is of_clients, each I/O thread resets itself.
   void reset() {
-    packets_received = 0, packets_sent = 0, bytes_received = 0, bytes_sent = 0;
-    latency_min_us = ~0ull, latency_max_us = 0, latency_sum_us = 0, latency_count = 0;
-    reads.reset();
-    updates.reset();
-    responses.reset();
     auth_failures = 0, connections_refused = 0, connections_dropped = 0;
     proposal_count = 0, proposal_size_last = -1, proposal_size_min = -1, proposal_size_max = -1;
     log_writes.reset();

@@ -16,6 +16,12 @@ class operation_counts {
     auto& count = counts_[place_of(op)];
     count.store(count.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
   }
+  /// What another one has. For whoever adds to this one.
+  void add_all(const operation_counts& other) {
+    for (std::size_t i = 0; i < places; ++i)
+      counts_[i].store(counts_[i].load(std::memory_order_relaxed) + other.counts_[i].load(std::memory_order_relaxed),
+                       std::memory_order_relaxed);
+  }
   std::uint64_t of(zk::op op) const { return counts_[place_of(op)].load(std::memory_order_relaxed); }
 
  private:

@@ -90,6 +90,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refused {{ $value | humanize }} connections"
           action: "Its log names the bound and the address: max-client-connections, max-connections."
+      - alert: TroupeCertificateEnds
+        expr: troupe_certificate_days_left < 14
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} ends in {{ $value }} days"
+          action: "Replace its files, by `troupe certs` for instance: the node takes them over without a restart. See docs/security.md."
+      - alert: TroupeHandshakesRefused
+        expr: increase(troupe_handshakes_refused[10m]) > 20
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refused {{ $value | humanize }} clients that showed no good certificate"
+          action: "Its log names addresses and reasons: a certificate that has ended, another authority, or strangers."
       - alert: TroupeRequestTypeTimesOut
         expr: increase(troupe_request_type_timeouts_total[10m]) > 0
         labels: {severity: warning}

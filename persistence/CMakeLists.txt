@@ -6,7 +6,7 @@ add_library(troupe_persistence STATIC ${sources})
 target_link_libraries(troupe_persistence PUBLIC troupe_schema PkgConfig::lmdb PRIVATE troupe_warnings)
 troupe_use_headers(troupe_persistence)
 if(TARGET troupe_tree)
-  target_link_libraries(troupe_persistence PUBLIC troupe_tree)
+  target_link_libraries(troupe_persistence PUBLIC troupe_tree troupe_members)
 endif()
 
 # Backups. Apart, because only the tools need zstd.

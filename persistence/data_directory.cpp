@@ -64,8 +64,8 @@ bool check_identity(const std::filesystem::path& directory, const std::string& e
   return data;  // the first start did not end: that the file can be read does not say that it is on the disk
 }
 
-std::string describe_owner(const std::filesystem::path& directory) {
-  const auto identity = slot_file::peek(directory / "identity");
+std::string describe_owner(const std::filesystem::path& directory, medium& on) {
+  const auto identity = slot_file::peek(directory / "identity", on);
   return identity && identity->size() >= 3 ? describe(*identity) : "nobody yet";
 }
 
@@ -136,6 +136,17 @@ void check_company(const std::filesystem::path& directory, bool decides_alone) {
   if (decides_alone || marked) return;
   open_file(mark, O_RDWR | O_CREAT);
   sync_directory(directory);
+}
+
+void mark_new(const std::filesystem::path& directory) {
+  open_file(directory / "new", O_RDWR | O_CREAT);
+  sync_directory(directory);
+}
+
+bool is_marked_new(const std::filesystem::path& directory) { return std::filesystem::exists(directory / "new"); }
+
+void forget_new(const std::filesystem::path& directory) {
+  if (std::filesystem::remove(directory / "new")) sync_directory(directory);
 }
 
 std::string_view network_file_system(std::uint64_t type) {

@@ -20,7 +20,7 @@ bool check_identity(const std::filesystem::path& directory, const std::string& e
                     medium& = system_medium());
 
 /// Whose it is, for messages: "node 1 of ensemble 'troupe'", "nobody yet".
-std::string describe_owner(const std::filesystem::path& directory);
+std::string describe_owner(const std::filesystem::path& directory, medium& = system_medium());
 
 /// Refuses a path that exists and is no directory. Returns whether it exists.
 bool check_directory(const std::filesystem::path& directory);
@@ -45,6 +45,12 @@ level_t marked_level(const std::filesystem::path& directory, medium& = system_me
 /// Refuses data of a node that could not decide alone so far if it can now (`decides_alone`): with `members` missing or cut
 /// short it would lead itself into a new epoch, and overwrite with its history what the others have acknowledged since.
 void check_company(const std::filesystem::path& directory, bool decides_alone);
+
+/// DIR/new says that its node has never belonged to an ensemble: whoever makes the directories of a new one writes it, and the first
+/// epoch removes it. So nodes that are new are told from those that lost their data.
+void mark_new(const std::filesystem::path& directory);
+bool is_marked_new(const std::filesystem::path& directory);
+void forget_new(const std::filesystem::path& directory);
 
 /// If `have`, which is free, is less than `min_free`: throws where there is no data yet, and returns a warning where there
 /// is, whose node can serve and trim its log. Both say the numbers and what to do. Else returns an empty string.

@@ -30,7 +30,7 @@ void require_empty(const fs::path& directory) {
   std::error_code ec;
   for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec)) {
     const auto name = at->path().filename().string();
-    if (name == unfinished || name == "lock" || name == "lost+found") continue;
+    if (name == unfinished || name == "lock" || name == "lost+found" || name == "new") continue;
     if (std::find(parts.begin(), parts.end(), name) != parts.end() && fs::exists(directory / unfinished)) continue;
     throw storage_error(directory.string() + ": is not empty, it has '" + name +
                         "'; name an empty data directory, or move away what is there");

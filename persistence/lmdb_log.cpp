@@ -6,6 +6,7 @@
 #include "persistence/crc32c.hpp"
 #include "persistence/file_io.hpp"
 #include "persistence/log_transaction.hpp"
+#include "persistence/members_row.hpp"
 #include "persistence/read_ahead.hpp"
 
 namespace troupe::persistence {
@@ -60,6 +61,11 @@ void lmdb_log::recover(table_txn& txn) {
     std::memcpy(&now_.install, v->data() + 24, 8);
   }
   read_journal_mark(txn);
+  if (auto v = txn.get(table_epochs, key_members)) {
+    auto kept = decode_members(*v);
+    if (!kept) throw data_damage(env_->file().string() + ": what it says of the ensemble's members is damaged");
+    now_.state.members = std::move(*kept);
+  }
   auto c = txn.cursor(table_records);
   now_.state.last = now_.state.base;
   if (c->last()) {

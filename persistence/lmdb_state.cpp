@@ -1,7 +1,10 @@
 #include "persistence/lmdb_state.hpp"
 
+#include <array>
 #include <cstring>
 #include <functional>
+#include <optional>
+#include <utility>
 
 #include "persistence/file_io.hpp"
 #include "persistence/read_ahead.hpp"
@@ -20,7 +23,13 @@ constexpr std::size_t install_room = std::size_t{16} << 30;
 /// Under a limit of address space (`ulimit -v`) it is less, but not too little for any state at all.
 constexpr std::size_t least_install_room = std::size_t{16} << 20;
 
-std::size_t index_of(tree::table t) { return static_cast<std::size_t>(t); }
+/// Of each table that has rows.
+std::array<std::optional<std::uint64_t>, table_count> last_keys(table_txn& txn) {
+  std::array<std::optional<std::uint64_t>, table_count> out;
+  for (std::size_t table = 0; table < table_count; ++table)
+    if (const auto rows = txn.cursor(table); rows->last()) out[table] = rows->key();
+  return out;
+}
 
 }  // namespace
 
@@ -99,6 +108,7 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
   for (bool done = false; !done;) try {
       auto txn = env_->begin(table_txn::mode::write);
       sum = sum_ ? *sum_ : sum_of(*txn);
+      auto last = last_keys(*txn);
       for (auto& e : delta.entries) {
         auto table = index_of(e.where);
         auto former = txn->get(table, e.key);
@@ -110,7 +120,10 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
           if (former) txn->erase(table, e.key);
           continue;
         }
-        auto* p = txn->reserve(table, e.key, sealed_header_bytes + e.value.size(), false);
+        // New znodes come behind all others. Said to LMDB, it fills its pages with them instead of splitting each.
+        const bool is_behind = !last[table] || e.key > *last[table];
+        if (is_behind) last[table] = e.key;
+        auto* p = txn->reserve(table, e.key, sealed_header_bytes + e.value.size(), is_behind);
         seal(e.where, e.key, e.value, p);
         sum.add(e.where, e.key, {p, sealed_header_bytes});
       }
@@ -134,49 +147,11 @@ std::string_view lmdb_state::verified(tree::table t, std::uint64_t key, std::str
 }
 
 std::unique_ptr<tree::database> lmdb_state::load() {
-  return guarded([&] {
-    auto out = std::make_unique<tree::database>();
-    if (zxid_ == 0) return out;
-    state_sum found;
-    read_ahead(*env_, true);
-    prefetch(*env_);
-    {
-      auto txn = env_->begin(table_txn::mode::read);
-      tree::state_entry entry;
-      std::size_t since_drop = 0;
-      for (auto t : table_order) {
-        auto c = txn->cursor(index_of(t));
-        entry.where = t;
-        for (bool any = c->first(); any; any = c->next()) {
-          auto bytes = verified(t, c->key(), c->value());
-          found.add(t, c->key(), c->value());
-          entry.key = c->key();
-          entry.value.assign(bytes);
-          try {
-            out->load(entry);
-          } catch (const std::runtime_error& e) {
-            throw data_damage(env_->file().string() + ": entry " + std::to_string(entry.key) + " of table " +
-                              std::to_string(index_of(t)) + " cannot be right: " + e.what());
-          }
-          // While the tree grows, the pages that it came from need not count as well.
-          if ((since_drop += bytes.size() + 64) > (std::size_t{32} << 20)) env_->drop_resident(), since_drop = 0;
-        }
-      }
-    }
-    require_sum(found);
-    sum_ = found;
-    try {
-      out->loaded(zxid_);
-    } catch (const std::runtime_error& e) {
-      throw data_damage(env_->file().string() + ": " + e.what());
-    }
-    env_->drop_resident();
-    read_ahead(*env_, false);
-    return out;
-  });
+  return guarded([&] { return load_unguarded(); });
 }
 
-zxid_t lmdb_state::for_each_row(const std::function<void(const stored_entry&)>& f) {
+zxid_t lmdb_state::for_each_row(const std::function<void(const stored_entry&)>& f,
+                                const std::function<void()>& at_end) {
   return guarded([&] {
     read_ahead(*env_, true);
     {
@@ -192,6 +167,7 @@ zxid_t lmdb_state::for_each_row(const std::function<void(const stored_entry&)>& 
         }
       }
       require_sum(found);
+      if (at_end) at_end();
     }
     env_->drop_resident();
     read_ahead(*env_, false);

@@ -13,12 +13,15 @@
 #include <optional>
 #include <vector>
 
+#include "cluster/tree/slabs.hpp"
 #include "persistence/checkpoint_record.hpp"
 #include "persistence/medium.hpp"
 #include "persistence/state_chunk.hpp"
 #include "persistence/state_store.hpp"
 
 namespace troupe::persistence {
+
+inline std::size_t index_of(tree::table t) { return static_cast<std::size_t>(t); }
 
 class lmdb_state : public state_store {
  public:
@@ -37,7 +40,8 @@ class lmdb_state : public state_store {
   std::size_t scrub(std::size_t max_bytes) override;
   /// Every row, verified, in the order in which a learner takes them; what is handed over is valid during the call. All in
   /// one transaction: a node may write its next checkpoint meanwhile. Returns the zxid.
-  zxid_t for_each_row(const std::function<void(const stored_entry&)>&);
+  /// The rows are views that hold until `at_end` returns; after that a running node may write over them.
+  zxid_t for_each_row(const std::function<void(const stored_entry&)>&, const std::function<void()>& at_end = {});
 
  private:
   struct place {  ///< where a chunk begins
@@ -62,6 +66,13 @@ class lmdb_state : public state_store {
   static state_sum sum_of(table_txn&);
   /// Throws storage_error if there is a sum and `found` differs from it.
   void require_sum(const state_sum& found) const;
+  // lmdb_state_loading.cpp
+  struct serials;
+  struct znodes_read;
+  std::unique_ptr<tree::database> load_unguarded();
+  void load_table(tree::database&, tree::table, state_sum&);
+  void load_znodes(tree::database&, state_sum&);
+  znodes_read read_znodes(const serials&, std::shared_ptr<tree::slabs>, std::vector<serials>& rest);
   std::string_view verified(tree::table, std::uint64_t key, std::string_view stored) const;
   void forget_places();
 

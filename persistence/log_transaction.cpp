@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "persistence/crc32c.hpp"
+#include "persistence/members_row.hpp"
 
 namespace troupe::persistence {
 
@@ -24,6 +25,11 @@ void lmdb_log::writer::operator()(const zab::mend_records& op) {
         txn_.reserve(table_records, static_cast<std::uint64_t>(r.zxid), record_header_bytes + r.payload.size(), false),
         r);
   }
+}
+
+void lmdb_log::writer::operator()(const zab::keep_members& op) {
+  txn_.put(table_epochs, key_members, encode_members(op.list));
+  at_.state.members = op.list;
 }
 
 void lmdb_log::writer::operator()(const zab::append_records& op) {

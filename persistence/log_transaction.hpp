@@ -6,7 +6,7 @@
 namespace troupe::persistence {
 
 inline constexpr std::size_t table_records = 0, table_epochs = 1;
-inline constexpr std::uint64_t key_epochs = 0, key_journal = 1;
+inline constexpr std::uint64_t key_epochs = 0, key_journal = 1, key_members = 2;
 inline constexpr std::size_t record_header_bytes = 16, epochs_bytes = 32, journal_mark_bytes = 32;
 
 /// A write erases so many trimmed records and four times what it appends, but no more than trim_slice_max (a large one:
@@ -25,6 +25,7 @@ class lmdb_log::writer {
   void operator()(const zab::begin_install&);
   void operator()(const zab::reset_log&);
   void operator()(const zab::mend_records&);
+  void operator()(const zab::keep_members&);
 
   /// Erases so many trimmed records, and no more than about so many bytes.
   void trim_slice_of(std::size_t records, std::size_t bytes = SIZE_MAX);

@@ -59,6 +59,8 @@ void memory_log::apply(const zab::persist_op& op) {
     install_ = 0;
   } else if (auto* m = std::get_if<zab::mend_records>(&op)) {
     for (auto& one : m->records) records_.at(one.zxid) = one.payload;
+  } else if (auto* k = std::get_if<zab::keep_members>(&op)) {
+    state_.members = k->list;
   }
 }
 

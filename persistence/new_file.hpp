@@ -23,7 +23,7 @@ class new_file {
  private:
   std::filesystem::path name_, temporary_;
   unique_fd fd_;
-  std::size_t size_ = 0;
+  std::size_t size_ = 0, on_disk_ = 0;
   bool named_ = false;
 };
 

@@ -24,20 +24,32 @@ class unchanged_file : public file {
 
 class without_changes : public medium {
  public:
-  explicit without_changes(lmdb_env::access a) : access_(a) {}
+  explicit without_changes(medium& below) : below_(below) {}
   std::unique_ptr<file> open(const std::filesystem::path& name, mode m) override {
-    auto below = system_medium().open(name, mode::read);
+    auto below = below_.open(name, mode::read);
     if (!below && m != mode::create && m != mode::truncate) return nullptr;
     return std::make_unique<unchanged_file>(std::move(below));
   }
-  bool exists(const std::filesystem::path& name) const override { return system_medium().exists(name); }
+  bool exists(const std::filesystem::path& name) const override { return below_.exists(name); }
   void sync_directory(const std::filesystem::path&) override {}
   void move(const std::filesystem::path&, const std::filesystem::path&) override {}
   std::unique_ptr<table_store> open_tables(const std::filesystem::path& directory, std::size_t map_size_bytes,
                                            const std::vector<const char*>& tables) override {
-    return std::make_unique<lmdb_env>(directory, map_size_bytes, tables, access_);
+    return below_.open_tables(directory, map_size_bytes, tables);
   }
   std::uint64_t fresh_id() override { throw std::logic_error("a medium that is only read gives no new ids"); }
+
+ private:
+  medium& below_;
+};
+
+class system_without_changes : public without_changes {
+ public:
+  explicit system_without_changes(lmdb_env::access a) : without_changes(system_medium()), access_(a) {}
+  std::unique_ptr<table_store> open_tables(const std::filesystem::path& directory, std::size_t map_size_bytes,
+                                           const std::vector<const char*>& tables) override {
+    return std::make_unique<lmdb_env>(directory, map_size_bytes, tables, access_);
+  }
 
  private:
   lmdb_env::access access_;
@@ -45,13 +57,15 @@ class without_changes : public medium {
 
 }  // namespace
 
+std::unique_ptr<medium> only_read(medium& below) { return std::make_unique<without_changes>(below); }
+
 medium& read_only_medium() {
-  static without_changes m(lmdb_env::access::read_only);
+  static system_without_changes m(lmdb_env::access::read_only);
   return m;
 }
 
 medium& reading_beside_a_node() {
-  static without_changes m(lmdb_env::access::beside_writer);
+  static system_without_changes m(lmdb_env::access::beside_writer);
   return m;
 }
 

@@ -2,6 +2,8 @@
 /// The system's files and LMDB as they stand, for commands that look into a stopped node: nothing is ever created,
 /// changed or repaired there.
 
+#include <memory>
+
 #include "persistence/medium.hpp"
 
 namespace troupe::persistence {
@@ -11,5 +13,8 @@ medium& read_only_medium();
 
 /// The same beside a node that runs. LMDB's lock files are written, by which the node knows what is being read.
 medium& reading_beside_a_node();
+
+/// The same of another medium, which outlives it.
+std::unique_ptr<medium> only_read(medium&);
 
 }  // namespace troupe::persistence

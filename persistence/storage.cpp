@@ -61,6 +61,7 @@ zab::log_state state_of(const storage& s) {
   auto out = s.log->state();
   out.lost = s.lost;
   out.damaged = s.damaged;
+  out.is_new = s.is_new;
   return out;
 }
 
@@ -91,6 +92,7 @@ storage open_storage(const storage_settings& s) {
   check_company(s.directory, s.decides_alone);
   for (auto part : {"log", "state"}) make_directory(s.directory / part);
   open_stores_or_heal(s, system_medium(), out);
+  out.is_new = !out.lost && is_marked_new(s.directory);
   if (s.ballast) create_ballast(s.directory, s.min_free_bytes);
   return out;
 }

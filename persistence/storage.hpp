@@ -5,6 +5,8 @@
 ///   DIR/identity    level, node id and ensemble name, double, with CRC32C: a directory of another node is refused, and
 ///                   one that needs a newer release
 ///   DIR/not-alone   there if the node was one of several voters: no start without the others' consent (data_directory.hpp)
+///   DIR/members     who belongs to the ensemble, if that ever changed (known_members.hpp)
+///   DIR/new         the node has never belonged to one (data_directory.hpp)
 ///   DIR/log/        LMDB: records by zxid, epochs; journal  (journaled_log.hpp)
 ///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)
 ///   DIR/damaged/, DIR/recovering, DIR/suspect   after damage (healing.hpp)
@@ -42,6 +44,7 @@ struct storage {
   std::string warning;                       ///< for the operator; empty: none
   std::string healing;                       ///< the same: of damage that was found
   bool lost = false;                         ///< what this node acknowledged is gone: zab::log_state
+  bool is_new = false;                       ///< it never belonged to an ensemble: zab::log_state
   std::vector<zxid_t> damaged;               ///< records that it has to get from others: zab::log_state
   std::shared_ptr<void> lock;                ///< released last
 };

@@ -18,7 +18,7 @@ namespace troupe {
 using level_t = std::uint16_t;
 
 inline constexpr level_t first_level = 1;  ///< of the release that knew of no levels
-inline constexpr level_t known_level = 2;  ///< of this one
+inline constexpr level_t known_level = 3;  ///< of this one
 
 struct level_row {
   std::string_view what;  ///< as schema/*.capnp names it: "Struct.field"; or "Struct.field: another meaning"
@@ -47,6 +47,16 @@ inline constexpr level_row level_table[] = {
     {"RecordsFound.whole", 2},
     {"Zab.differs", 1},  // sent to those only who tell sums of their trees
     {"Request.session: 0 for a local one", 2},
+    {"Hello.clients", 1},
+    {"AckEpoch.isNew", 1},
+    {"Zab.noVote", 1},
+    {"Change.op: reconfig", 3},
+    {"BeginMembers.former", 3},
+    {"BeginMembers.end", 3},
+    {"SnapChunk.members", 3},  // there is none before
+    {"Zab.successor", 3},
+    {"Successor.node", 3},
+    {"Successor.lastZxid", 3},
 };
 
 /// For the log of a node that can't take part any more.

@@ -1,5 +1,7 @@
 @0xd5715dff021541b4;
-# The link between two nodes: one TCP connection for each pair, which the node with the larger id dials.
+# The link between two nodes: one TCP connection for each pair, which the node with the larger id dials. The other one dials, too, when
+# it finds no leader and nobody calls: perhaps they don't know that it is there, or where. From level 3 on a node that is no member of
+# the ensemble may link as well, and learns like an observer: so it is in step when it becomes one.
 #
 # Frame, both ways: 8 bytes (UInt32 length of what follows, UInt16 kind, UInt16 zero; little-endian), then one Cap'n
 # Proto message in its flat form. Kinds: 1 Hello, 2 Heartbeat (no body), 3 election.capnp, 4 zab.capnp, 5 Proof.
@@ -29,6 +31,7 @@ struct Hello {
   highest @6 :UInt16;      # level above which the speaker's operator holds the ensemble back; 0: none
   challenge @7 :Data;      # empty: the speaker has no secret
   proof @8 :Data;          # of the acceptor, to the dialer's challenge
+  clients @9 :Text;        # where the speaker serves clients, "host:port"; empty: it does not say
 }
 
 struct Proof {

@@ -7,6 +7,10 @@
 # A Transaction carries resulting state, not commands (ZAB is primary-backup): a node applies it without knowing which
 # request made it, so an old node can apply the effect of a request type that only newer nodes know.
 #
+# Who belongs to the ensemble changes in two Transactions, each with one change of the op reconfig. The second sets the data of
+# /zookeeper/config to the new list. The first is a check, with a BeginMembers as the Transaction's result: from it to the second one a
+# quorum needs a majority of both lists, for all who have it in their logs, whether it is committed or not.
+#
 # Evolution: fields are only added, at the end, with defaults that mean what was true before they existed. A reader
 # meets unknown fields by ignoring them; an unknown member of Change's union stops the node, which says that it is too
 # old for this log. What is added gets a line in levels.hpp, which says from which level of the ensemble it may be
@@ -38,6 +42,11 @@ struct Change {
     raiseLevel @10 :UInt16;  # the ensemble's level from here on, higher than before: the point of no return
   }
   aclBefore @9 :Data;      # delete, setData: the znode's ACL before it, as in Create: who may be told (subscriptions)
+}
+
+struct BeginMembers {
+  former @0 :Text;         # the list before, as in /zookeeper/config
+  end @1 :Data;            # the second Transaction, which follows once this one is committed
 }
 
 struct Create {

@@ -48,7 +48,10 @@ struct Zab {
     recordsFound @19 :RecordsFound;   # the answer
     # To those who tell sums of their trees:
     differs @20 :Int64;               # leader: at this zxid the learner's tree is not that of a majority
+    # From level 3 on:
+    successor @21 :Successor;         # leader: it ends its leadership, and all shall vote for this one
   }
+  noVote @22 :Bool;            # with leaderInfo: the learner is part of no quorum, whatever it has heard of the members
 }
 
 struct RecordsFound {
@@ -56,6 +59,11 @@ struct RecordsFound {
   missing @1 :List(Int64);     # of those that were looked for: damaged here, too, or not there
   serving @2 :Bool;            # the speaker follows an established leader, or is one
   whole @3 :Bool;              # it has all that it acknowledged
+}
+
+struct Successor {
+  node @0 :UInt8;
+  lastZxid @1 :Int64;          # the whole history, which that one has
 }
 
 struct FollowerInfo {
@@ -70,6 +78,7 @@ struct AckEpoch {
   repeated @2 :Bool;           # this epoch had been accepted before, perhaps from another leader: does not count
   lost @3 :Bool;               # what the speaker had acknowledged was damaged, but this promise is to the one who asked. With
                                # it goes `repeated`, so that leaders who don't know this field count it for nothing
+  isNew @4 :Bool;              # the speaker has never belonged to an ensemble, and knows it: nothing is forgotten
 }
 
 struct SnapChunk {
@@ -77,6 +86,7 @@ struct SnapChunk {
   index @1 :UInt32;            # from 0
   last @2 :Bool;
   chunk @3 :Data;              # records.capnp StateChunk
+  members @4 :Record;          # with the first one: the last record that was committed and says who belongs to the ensemble
 }
 
 struct Proposals {

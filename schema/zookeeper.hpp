@@ -43,10 +43,11 @@ enum class op : std::int32_t {
   set_watches2 = 105,
   add_watch = 106,
   who_am_i = 107,
-  call = 1'000,  ///< from here on Troupe's own, for the actor port only (client.capnp)
+  call = 1'000,  ///< from here on Troupe's own, for the actor port only (client.capnp), unless something else is said
   subscribe = 1'001,
   unsubscribe = 1'002,
   ask = 1'003,
+  hand_over = 1'004,  ///< at both ports: i32, the id of the node that is to lead
   create_session = -10,
   close_session = -11,
   error = -1,
@@ -61,6 +62,8 @@ enum class err : std::int32_t {
   unimplemented = -6,
   operation_timeout = -7,
   bad_arguments = -8,
+  new_config_no_quorum = -13,
+  reconfig_in_progress = -14,
   no_node = -101,
   no_auth = -102,
   bad_version = -103,

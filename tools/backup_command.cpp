@@ -52,7 +52,7 @@ int take_now(backup_options& o) {
   auto committed = std::numeric_limits<zxid_t>::max();
   const auto report = o.place.node ? probe(*o.place.node, probe_patience_ms) : std::nullopt;
   if (report) committed = report->zxid;
-  const auto m = to.take(data, committed, std::ref(bar));
+  const auto m = to.take(data, committed, now_ms(), std::ref(bar));
   std::cout << described(m, m.last) << "\n";
   return 0;
 }

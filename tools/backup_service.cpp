@@ -1,7 +1,6 @@
 #include "tools/backup_service.hpp"
 #include "persistence/log_store.hpp"
 
-#include <malloc.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -14,9 +13,7 @@
 #include <limits>
 #include <sstream>
 
-#include "persistence/backup/node_log.hpp"
-#include "persistence/backup/plan.hpp"
-#include "persistence/backup/restoring.hpp"
+#include "persistence/backup/keeper.hpp"
 #include "persistence/data_directory.hpp"
 #include "tools/backup_turn.hpp"
 #include "tools/data_commands.hpp"
@@ -25,8 +22,6 @@ namespace troupe::tools {
 
 namespace {
 
-constexpr std::size_t piece_bytes = std::size_t{8} << 20;  ///< of the log in one file
-constexpr std::size_t pieces_to_merge = 100;
 constexpr auto end_patience = std::chrono::seconds(2);
 constexpr std::int64_t turn_patience_ms = 120'000;
 constexpr std::int64_t warn_again_ms = std::int64_t{6} * 3600 * 1000;
@@ -59,6 +54,10 @@ class node_words {
     changed_.wait_for(hold, std::chrono::seconds(1));
     return now_;
   }
+  zxid_t committed() const {
+    const std::lock_guard hold(mutex_);
+    return now_.committed;
+  }
   bool ended() const { return ended_; }
 
  private:
@@ -78,11 +77,26 @@ class node_words {
     std::_Exit(0);
   }
 
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::condition_variable changed_;
   state now_;
   std::atomic<bool> ended_{false};
   std::thread thread_;
+};
+
+/// Works a hundredth of the time, so that 99 of 100 requests meet a disk and a processor that are free; hurried, an eighth.
+class pace {
+ public:
+  void rest(bool hurried) {
+    const auto worked = clock::now() - since_;
+    std::this_thread::sleep_for(std::min((hurried ? 7 : 99) * worked, clock::duration(longest_rest)));
+    since_ = clock::now();
+  }
+
+ private:
+  using clock = std::chrono::steady_clock;
+  static constexpr auto longest_rest = std::chrono::milliseconds(100);
+  clock::time_point since_ = clock::now();
 };
 
 void tell(const std::string& line) { std::cout << line << std::endl; }
@@ -98,17 +112,15 @@ class worker {
 
   void work(zxid_t committed) {
     if (!turn_.ours()) {
-      begun_ = false;
+      if (keeper_) keeper_->forget();
       warn_of_turn();
       return repeat(turn_.news());
     }
     if (wall_ms() < again_ms_) return;
     turn_.busy(true);
     try {
-      if (!begun_) begin();
-      now_.now_ms = wall_ms();
-      now_.committed = committed;
-      do_step(backup::next_step(policy_, now_));
+      begin();
+      keeper_->work(committed);
       if (failures_ != 0) tell("info backups work again");
       failures_ = 0;
       warn_of_age();
@@ -120,97 +132,37 @@ class worker {
   }
 
  private:
+  backup::situation now() const { return keeper_ ? keeper_->now() : backup::situation{}; }
+
   void fail(const std::string& why) {
     const auto pause = backup::pause_after(++failures_);
     ++all_failures_;
     again_ms_ = wall_ms() + pause;
-    begun_ = false;
     if (why == last_failure_ && failures_ % 10 != 1) return;  // it is known
     last_failure_ = why;
     tell("warn " + why + " (tried again in " + std::to_string(pause / 1000) + " s)");
   }
 
-  /// What the store has, whoever wrote it.
   void begin() {
-    if (!store_) {
-      auto scratch = options_.data / "spool";
-      std::filesystem::create_directories(scratch);
-      store_.emplace(open_store(options_.place.config, scratch, [this] { return node_.ended(); }));
-    }
-    now_ = {};
-    unmerged_.clear();
-    auto all = store_->list();
-    for (const auto& problem : all.problems) tell("warn " + problem);
-    if (const auto proof = store_->last_proof()) now_.proven_ms = proof->proven_ms;
-    if (!all.bases.empty()) {
-      const auto& newest = all.bases.back();
-      require_ours(newest);
-      now_.base_ms = newest.taken_ms;
-      now_.base_wanted = newest.key != store_->key_id();
-      now_.kept = end_of_log(all, newest);
-    }
-    begun_ = true;
-  }
-
-  void require_ours(const backup::manifest& m) const {
-    const auto owner = persistence::describe_owner(options_.data);
-    if (m.ensemble.empty() || owner.ends_with("'" + m.ensemble + "'")) return;
-    throw persistence::storage_error("the store has backups of another ensemble, '" + m.ensemble +
-                                     "': give each a directory of its own");
-  }
-
-  /// From where on the log is still to be kept. Not simply from the newest base backup: the log of the one before it goes on.
-  zxid_t end_of_log(const backup::contents& all, const backup::manifest& newest) {
-    const auto pieces = backup::pieces_after(newest.last, all.log);
-    if (pieces.empty()) {
-      const auto before = all.bases.size() < 2 ? 0 : all.end_of(all.bases[all.bases.size() - 2]);
-      return before >= newest.checkpoint ? std::min(before, newest.last) : newest.last;
-    }
-    // The last piece may have been cut off, if it was put by a command that can be.
-    try {
-      store_->open(pieces.back())
-          .read(
-              [](backup::container_reader& parts) {
-                while (parts.next()) {
-                }
-              },
-              backup::no_progress);
-      return pieces.back().last;
-    } catch (const persistence::storage_error& e) {
-      tell(std::string("warn ") + e.what() + "; it is written again");
-      store_->remove(pieces.back());
-      return pieces.back().after;
-    }
-  }
-
-  void do_step(backup::step what) {
-    switch (what) {
-      case backup::step::nothing:
-        return;
-      case backup::step::base:
-        return take_base();
-      case backup::step::log:
-        return keep_log();
-      case backup::step::prove:
-        return prove();
-    }
-  }
-
-  void take_base() {
-    const auto begun = wall_ms();
-    const auto m = store_->take(options_.data, now_.committed, [this](std::uint64_t, std::uint64_t) {
-      if (node_.ended()) throw persistence::storage_error("the node ends");
-      leave_room();
-    });
-    // Else the log goes on where it was, so that the base backup before this one has it, too.
-    if (now_.base_wanted || now_.base_ms == 0) now_.kept = m.last;
-    now_.base_ms = begun;  // it may be the last one again, if nobody has written since
-    now_.base_wanted = false;
-    now_.behind_base = 0;
-    tell("info base backup " + m.name + ", " + std::to_string(m.bytes) + " bytes in " +
-         std::to_string(wall_ms() - begun) + " ms");
+    if (keeper_) return;
+    const auto scratch = options_.data / "spool";
+    std::filesystem::create_directories(scratch);
+    store_.emplace(open_store(options_.place.config, scratch, [this] { return node_.ended(); }));
     const auto& c = options_.place.config;
-    for (const auto& old : store_->prune(c.keep, c.keep_for_ms, wall_ms())) tell("info removed the backup " + old.name);
+    backup::keeper_settings settings;
+    settings.when = policy_;
+    settings.keep = c.keep;
+    settings.keep_for_ms = c.keep_for_ms;
+    backup::keeper_surroundings around{wall_ms, tell};
+    around.go_on = [this] { go_on(); };
+    around.leave_room = [this] { leave_room(); };
+    around.rest = [this](bool hurried) { pace_.rest(hurried); };
+    around.committed = [this] { return turn_.ours() ? node_.committed() : 0; };
+    keeper_.emplace(*store_, options_.data, settings, std::move(around));
+  }
+
+  void go_on() const {
+    if (node_.ended()) throw persistence::storage_error("the node ends");
   }
 
   /// What is put is made on the node's disk first, which a slow store must not fill.
@@ -218,46 +170,6 @@ class worker {
     if (persistence::free_bytes(options_.data) < options_.reserve_bytes)
       throw persistence::storage_error(options_.data.string() + ": no room to make a backup: " +
                                        std::to_string(options_.reserve_bytes >> 20) + " MiB stay free for the node");
-  }
-
-  void keep_log() {
-    leave_room();
-    while (now_.kept < now_.committed && !node_.ended()) {
-      log_records records;
-      std::size_t bytes = 0;
-      backup::node_log log(options_.data);
-      const bool there = log.read(now_.kept, now_.committed, [&](const log_record& r) {
-        records.push_back(r);
-        bytes += r.payload.size();
-        return bytes < piece_bytes;
-      });
-      if (!there) {
-        now_.base_wanted = true;
-        return;
-      }
-      if (records.empty()) break;  // not on our disk yet
-      const auto piece = store_->add_log(now_.kept, records);
-      now_.kept = piece.last;
-      now_.behind_base += records.size();
-      unmerged_.push_back(piece);
-    }
-    now_.log_ms = wall_ms();
-    if (unmerged_.size() < pieces_to_merge) return;
-    store_->merge(unmerged_);
-    unmerged_.clear();
-  }
-
-  void prove() {
-    const auto all = store_->list();
-    const auto& newest = all.bases.back();
-    const auto found = backup::verify(*store_, all, newest, [this](std::uint64_t, std::uint64_t) {
-      if (node_.ended()) throw persistence::storage_error("the node ends");
-    });
-    now_.proven_ms = wall_ms();
-    store_->keep_proof({now_.proven_ms, newest.name, found.last});
-    ::malloc_trim(0);
-    tell("info the backup " + newest.name + " was restored for a trial: " + counted(found.znodes, "znode") + " as of " +
-         persistence::zxid_text(found.last));
   }
 
   /// A node that does not serve says so itself, and does not stay so for minutes.
@@ -271,18 +183,19 @@ class worker {
   }
 
   void warn_of_age() {
-    const auto age = now_.now_ms - now_.proven_ms;
-    if (now_.proven_ms == 0 || age < 2 * policy_.prove_every_ms || now_.now_ms < age_again_ms_) return;
-    age_again_ms_ = now_.now_ms + warn_again_ms;
-    tell("warn the last backup that was proven to restore is of " + utc_text(now_.proven_ms));
+    const auto& s = now();
+    const auto age = s.now_ms - s.proven_ms;
+    if (s.proven_ms == 0 || age < 2 * policy_.prove_every_ms || s.now_ms < age_again_ms_) return;
+    age_again_ms_ = s.now_ms + warn_again_ms;
+    tell("warn the last backup that was proven to restore is of " + utc_text(s.proven_ms));
   }
 
   void publish() {
     std::ostringstream news;
-    news << "base " << now_.base_ms << "\nproven " << now_.proven_ms << "\nfailures " << all_failures_ << "\n";
+    news << "base " << now().base_ms << "\nproven " << now().proven_ms << "\nfailures " << all_failures_ << "\n";
     turn_.publish(news.str());
     repeat(news.str());
-    tell("log " + std::to_string(now_.kept));
+    tell("log " + std::to_string(now().kept));
   }
 
   /// To our node.
@@ -299,9 +212,8 @@ class worker {
   const node_words& node_;
   backup_turn& turn_;
   std::optional<backup::store> store_;
-  backup::situation now_;
-  std::vector<backup::log_piece> unmerged_;  ///< that follow on each other
-  bool begun_ = false;
+  std::optional<backup::keeper> keeper_;
+  pace pace_;
   unsigned failures_ = 0;
   std::uint64_t all_failures_ = 0;
   std::int64_t again_ms_ = 0, age_again_ms_ = 0, turn_again_ms_ = wall_ms() + turn_patience_ms;

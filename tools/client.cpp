@@ -15,6 +15,8 @@
 #include <memory>
 #include <utility>
 
+#include "actors/io/tls_client.hpp"
+
 namespace troupe::tools {
 
 namespace {
@@ -38,8 +40,10 @@ std::vector<std::string> split(const std::string& list) {
   return out;
 }
 
-client_options with_digests(const std::string& servers, const std::vector<std::string>& identities) {
+client_options with_digests(const std::string& servers, const std::vector<std::string>& identities,
+                            client_options::tls_files tls) {
   client_options result;
+  result.tls = std::move(tls);
   result.servers = servers;
   for (const auto& one : identities) result.identities.push_back({"digest", one});
   return result;
@@ -53,8 +57,8 @@ void set_patience(int fd, int seconds) {
 
 }  // namespace
 
-client::client(const std::string& servers, const std::vector<std::string>& identities)
-    : client(with_digests(servers, identities)) {}
+client::client(const std::string& servers, const std::vector<std::string>& identities, client_options::tls_files tls)
+    : client(with_digests(servers, identities, std::move(tls))) {}
 
 client::client(client_options options) : options_(std::move(options)) {
   std::string problems;
@@ -80,6 +84,7 @@ client::~client() {
 }
 
 void client::leave() {
+  secured_ = nullptr;
   if (fd_ >= 0) ::close(fd_);
   fd_ = -1;
 }
@@ -115,12 +120,22 @@ void client::connect(const std::string& server) {
       set_patience(fd_, patience_s);
       const int at_once = 1;
       ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
+      if (!options_.tls.authorities.empty()) secure(host);
       return;
     }
     error = errno == EINPROGRESS ? ETIMEDOUT : errno;
     leave();
   }
   lose(std::strerror(error));
+}
+
+void client::secure(const std::string& host) {
+  const auto context = io::tls_client_context(options_.tls.authorities, options_.tls.certificate, {});
+  secured_ = std::make_unique<io::tls_stream>(*context, fd_, io::tls_stream::side::dials);
+  const auto now = secured_->shake_hands();  // the socket waits as long as it may
+  if (now == io::tls_stream::progress::failed) lose(std::string(secured_->trouble()));
+  if (now != io::tls_stream::progress::done) lose("does not answer: is this its port with TLS?");
+  if (!secured_->is_for(host)) lose("its certificate is for " + secured_->names_of_other_end() + ", not for " + host);
 }
 
 void client::greet() {
@@ -168,22 +183,30 @@ bool client::add_identity(const client_options::identity& who) {
 void client::write_all(std::string_view bytes) {
   last_sent_ = clock::now();
   while (!bytes.empty()) {
-    const auto n = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
+    const auto n = secured_ ? secured_->write(&part, 1) : ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (n < 0 && errno == EINTR) continue;
+    if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
     if (n <= 0) lose(std::string("the connection broke: ") + std::strerror(errno));
     bytes.remove_prefix(static_cast<std::size_t>(n));
   }
 }
 
 void client::receive() {
+  do receive_some();
+  while (secured_ && secured_->has_more());
+}
+
+void client::receive_some() {
   std::array<char, receive_at_once> piece;
-  const auto n = ::recv(fd_, piece.data(), piece.size(), 0);
+  const auto n = secured_ ? secured_->read(piece.data(), piece.size()) : ::recv(fd_, piece.data(), piece.size(), 0);
   if (n < 0 && errno == EINTR) {
     if (!options_.interrupted || !options_.interrupted()) return;
     leave();  // nobody takes the answers that are still to come
     throw interrupted();
   }
   if (n == 0) lose("closed the connection: it does not serve, or refuses a request");
+  if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
   if (n < 0)
     lose("does not answer: " +
          (errno == EAGAIN ? "no word in " + std::to_string(patience_s) + " s" : std::strerror(errno)));

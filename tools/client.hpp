@@ -6,11 +6,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "actors/io/tls_stream.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"
 
@@ -49,6 +51,12 @@ struct client_options {
     std::string scheme, credentials;
   };
   std::vector<identity> identities;
+  /// PEM files, for servers' ports with TLS.
+  struct tls_files {
+    std::string authorities;  ///< who signs their certificates; empty: no TLS
+    std::string certificate;  ///< our own, with its key, if they ask for one
+  };
+  tls_files tls;
   int session_timeout_ms = 30'000;
   bool read_only = false;  ///< servers that have lost their quorum will do
   session_ticket session;
@@ -60,7 +68,7 @@ class client {
  public:
   /// `servers`: as above. `identities`: "user:password", of scheme digest.
   /// Throws std::runtime_error, here and later: what the connection said.
-  client(const std::string& servers, const std::vector<std::string>& identities);
+  client(const std::string& servers, const std::vector<std::string>& identities, client_options::tls_files = {});
   explicit client(client_options);
   ~client();  ///< ends the session, unless the connection is gone
   client(const client&) = delete;
@@ -87,16 +95,19 @@ class client {
   using clock = std::chrono::steady_clock;
 
   void connect(const std::string& server);
+  void secure(const std::string& host);
   void greet();
   [[noreturn]] void lose(const std::string& why);
   void write_all(std::string_view);
   void receive();
+  void receive_some();
   bool has_frame() const;
   std::string read_frame();
   void take_frame();
 
   client_options options_;
   int fd_ = -1;
+  std::unique_ptr<io::tls_stream> secured_;  ///< null: it is open
   std::string server_;
   bool read_only_ = false;
   std::string unsent_, received_;

@@ -14,6 +14,7 @@ struct node_options {
   std::filesystem::path zoo_cfg;      ///< ZooKeeper's configuration in its place; empty: none
   std::vector<std::string> settings;  ///< KEY=VALUE for group troupe, in the place of the file's
   bool print_config = false;
+  bool is_new = false;  ///< it has never belonged to an ensemble, nor have the others
 };
 int node_command(const node_options&);
 
@@ -35,7 +36,8 @@ struct why_options {
   std::string session;              ///< as clients and logs print it
   bool slow = false;                ///< in its place: requests that were slow
   std::filesystem::path directory;  ///< of `troupe up`; empty: only `nodes`
-  std::vector<std::string> nodes;   ///< HOST:PORT, their HTTP ports
+  std::vector<std::string> nodes;   ///< HOST:PORT, their HTTP ports; with https:// in front, those with TLS
+  std::string authorities;          ///< PEM file: who signs their certificates; empty: those whom this machine trusts
 };
 /// Exit code 1: nothing is known, or not everybody answered.
 int why_command(const why_options&);

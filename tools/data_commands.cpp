@@ -19,6 +19,8 @@ data_commands::data_commands(CLI::App& app) : app_(app) {
   commands_.emplace_back("restore", add_restore(app));
   commands_.emplace_back("recover", add_recover(app));
   commands_.emplace_back("certs", add_certs(app));
+  commands_.emplace_back("member", add_member(app));
+  commands_.emplace_back("lead", add_lead(app));
 }
 
 std::optional<int> data_commands::run() const {
@@ -39,6 +41,12 @@ void add_server_options(CLI::App& command, server_options& to) {
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")
       ->allow_extra_args(false);
+  command.add_option("--tls-authorities", to.tls.authorities, "its ports speak TLS: who signs its certificates")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_AUTHORITIES");
+  command.add_option("--tls-certificate", to.tls.certificate, "to show there, with its key")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_CERTIFICATE");
 }
 
 zxid_t parse_zxid(const std::string& text) {

@@ -1,6 +1,6 @@
 #pragma once
-/// The subcommands that read and write data: import, export, log, tree, diff, check, backup, restore, certs. Each has its own
-/// file; here is how they join the command line.
+/// The subcommands that read and write data, and those that change an ensemble: import, export, log, tree, diff, check, backup,
+/// restore, certs, member, lead. Each has its own file; here is how they join the command line.
 
 #include <CLI/CLI.hpp>
 #include <filesystem>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "schema/ids.hpp"
+#include "tools/client.hpp"
 
 namespace troupe::tools {
 
@@ -27,6 +28,8 @@ run_command add_backup(CLI::App&);
 run_command add_restore(CLI::App&);
 run_command add_recover(CLI::App&);
 run_command add_certs(CLI::App&);
+run_command add_member(CLI::App&);
+run_command add_lead(CLI::App&);
 
 class data_commands {
  public:
@@ -46,6 +49,7 @@ void add_data_option(CLI::App&, std::filesystem::path&);
 struct server_options {
   std::string servers;
   std::vector<std::string> identities;
+  client_options::tls_files tls;
 };
 void add_server_options(CLI::App&, server_options&);
 

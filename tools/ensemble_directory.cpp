@@ -10,6 +10,8 @@
 #include <system_error>
 
 #include "actors/peer/secret.hpp"
+#include "persistence/data_directory.hpp"
+#include "persistence/known_members.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -144,7 +146,12 @@ ensemble create_ensemble(const fs::path& directory, const ensemble_plan& plan) {
     if (!out) throw std::system_error(errno, std::generic_category(), "cannot write " + (at / "node.conf").string());
     fs::rename(at / "node.conf.new", at / "node.conf");
   }
-  return read_ensemble(directory);
+  auto result = read_ensemble(directory);
+  for (const auto& node : result) {
+    persistence::make_directory(node.config.data_dir);
+    persistence::mark_new(node.config.data_dir);
+  }
+  return result;
 }
 
 bool holds_ensemble(const fs::path& directory) { return fs::exists(node_directory(directory, 1) / "node.conf"); }
@@ -167,6 +174,9 @@ ensemble read_ensemble(const fs::path& directory) {
     throw usage_error(directory.string() + " is incomplete: " + std::to_string(result.size()) + " of " +
                       std::to_string(expected) + " nodes have a node.conf. Remove it and run `troupe up` again");
   }
+  // Since then members may have come and gone.
+  for (auto& n : result)
+    if (const auto changed = persistence::read_known_members(n.config.data_dir)) n.config.take_members(*changed);
   return result;
 }
 

@@ -58,7 +58,7 @@ void say_left_out(std::size_t ephemerals) {
 int export_lines(const export_options& o) {
   std::size_t ephemerals = 0;
   if (o.data.empty()) {
-    client from(o.server.servers, o.server.identities);
+    client from(o.server.servers, o.server.identities, o.server.tls);
     const auto found = read_subtree(from, o.path);
     for (const auto& [path, line] : found.znodes) std::cout << json_of(line) << "\n";
     ephemerals = found.ephemerals;

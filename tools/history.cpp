@@ -42,7 +42,7 @@ std::unique_ptr<tree::database> kept_history::tree_at(std::optional<zxid_t> zxid
   auto from = store_at(*this);
   const auto all = backups_in(place, from);
   const backup::moment when{zxid, {}};
-  return backup::restore(from, all, wanted(all, "", when), when, false)->take_tree();
+  return backup::restore(from, all, wanted(all, "", when), when)->take_tree();
 }
 
 void kept_history::for_each_record(zxid_t first, const std::function<bool(const log_record&)>& f) const {

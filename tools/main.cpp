@@ -55,6 +55,10 @@ int parse_and_run(int argc, char** argv) {
   node_app->add_flag("--print-config", node.print_config,
                      "prints every key with the value that holds (without a file: the defaults), and exits");
 
+  node_app->add_flag("--new", node.is_new,
+                     "this ensemble has never run: a majority of its nodes begins it, once each is started with this\n"
+                     "flag. Without it the first start needs all voters, since one without data may have lost them");
+
   tools::up_options up;
   auto* up_app =
       app.add_subcommand("up",
@@ -99,9 +103,12 @@ int parse_and_run(int argc, char** argv) {
       ->type_name("SESSION");
   why_app->add_flag("--slow", why.slow, "requests that took longer than slow-request, and where the time went");
   why_app->add_option("--dir", why.directory, "asks the nodes of this directory of `troupe up`")->type_name("DIR");
-  why_app->add_option("--node", why.nodes, "asks the node with this HTTP port; repeatable")
+  why_app->add_option("--node", why.nodes, "asks the node with this HTTP port; https:// in front: with TLS; repeatable")
       ->type_name("HOST:PORT")
       ->allow_extra_args(false);
+  why_app->add_option("--tls-authorities", why.authorities, "of these nodes: who signs their certificates")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_AUTHORITIES");
 
   tools::simulate_options simulate;
   auto* simulate_app = app.add_subcommand(

@@ -2,7 +2,6 @@
 
 #include "actors/node/node.hpp"
 
-#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <spdlog/async.h>
@@ -19,7 +18,9 @@
 #include <vector>
 
 #include "actors/node/memory_limit.hpp"
+#include "actors/node/processors.hpp"
 #include "actors/node/zoo_cfg.hpp"
+#include "persistence/data_directory.hpp"
 #include "tools/commands.hpp"
 #include "tools/crash_message.hpp"
 #include "tools/log_sink.hpp"
@@ -32,13 +33,6 @@ namespace {
 constexpr std::size_t log_queue_lines = 8192;
 /// Descriptors that are neither connections of clients nor of peers: databases, handshakes, the I/O thread, some to spare.
 constexpr rlim_t other_descriptors = 128;
-
-/// What a busy moment needs is needed again in the next: a megabyte of replies per turn of the loop costs ten times as much
-/// if its pages go back to the kernel after each, as glibc does by itself. So much stays, at most; larger blocks go back.
-void keep_memory_of_busy_moments() {
-  ::mallopt(M_MMAP_THRESHOLD, 8 << 20);
-  ::mallopt(M_TRIM_THRESHOLD, 32 << 20);
-}
 
 /// From here on SIGTERM and SIGINT wait for the node's own handling, in every thread that is started later.
 void hold_signals() {
@@ -72,8 +66,7 @@ void fit_connections(node_config& config) {
   ::setrlimit(RLIMIT_NOFILE, &files);
   ::getrlimit(RLIMIT_NOFILE, &files);
   const rlim_t other = other_descriptors + config.members.size();
-  // A connection with TLS has three: the client's, and a pair between its two ends in this process.
-  const std::size_t ports = 1 + (config.actor_port != 0 ? 1 : 0) + (config.secure_client_port != 0 ? 2 : 0);
+  const std::size_t ports = config.serves_actors() ? 2 : 1;
   const std::size_t most = (files.rlim_cur > 2 * other ? files.rlim_cur - other : other) / ports;
   if (config.max_connections <= most) return;
   spdlog::info(fmt::format("max-connections is {}, lowered to {} by the limit of open files ({}, see `ulimit -n`)",
@@ -85,7 +78,14 @@ void fit_memory(node_config& config) {
   if (config.memory_bytes != 0) return;
   const auto limit = find_memory_limit();
   config.memory_bytes = limit.bytes;
-  spdlog::info(fmt::format("memory: {} MiB, {} limit", limit.bytes >> 20, limit.reason));
+  spdlog::info(fmt::format("memory: {} MiB, {}", limit.bytes >> 20, limit.reason));
+}
+
+void fit_threads(node_config& config) {
+  if (config.io_threads != 0) return;
+  const auto processors = count_processors(processors_of_affinity());
+  config.io_threads = io_threads_for(processors);
+  spdlog::info(fmt::format("io-threads: {}, for {} processors", config.io_threads, processors));
 }
 
 /// The names that this node listens at may not be known yet, while a machine or a pod starts.
@@ -99,6 +99,22 @@ void wait_for_own_names(const node_config& config) {
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
   if (!said.empty()) complain("all names are known now");
+}
+
+/// A node that was killed keeps its ports and its lock until its last thread is back from the disk, which can take seconds.
+void wait_for_predecessor(const node_config& config) {
+  const pid_t former = read_pid(config.data_dir / "lock");
+  const auto ends_within = [former](std::chrono::seconds patience) {
+    const auto deadline = std::chrono::steady_clock::now() + patience;
+    while (is_dying(former)) {
+      if (std::chrono::steady_clock::now() >= deadline) return false;
+      std::this_thread::sleep_for(poll_interval);
+    }
+    return true;
+  };
+  if (ends_within(std::chrono::seconds(1))) return;
+  complain(fmt::format("waiting for the end of process {}, which had {}", former, config.data_dir.string()));
+  ends_within(std::chrono::seconds(60));  // if it does not, the port or the lock that it holds is named next
 }
 
 /// In the place of this process, with its id and its arguments: whoever watches over it notices nothing.
@@ -115,12 +131,12 @@ void start_again() {
 
 int run(node_config& config, node_actor_config& caf) {
   hold_signals();
-  keep_memory_of_busy_moments();
   if (!config.pid_file.empty()) write_pid(config.pid_file, ::getpid());
   const auto log = open_log(config.log_level);  // outlives the thread that writes it, which spdlog::shutdown() joins
   explain_crashes(config.data_dir);
   fit_connections(config);
   fit_memory(config);
+  fit_threads(config);
   int code = 2;
   try {
     code = run_node(config, caf);
@@ -147,7 +163,7 @@ int node_command(const node_options& options) {
     loaded = std::move(translated.loaded);
   } else if (!options.config_file.empty()) {
     loaded = load_configuration(options.config_file, caf, options.settings);
-  } else if (!options.print_config) {
+  } else if (!options.print_config || !options.settings.empty()) {
     complain("node: --config-file=FILE is missing; docs/configuration.md has every key, and --print-config");
     return 2;
   }
@@ -158,9 +174,17 @@ int node_command(const node_options& options) {
     return std::cout.flush() ? 0 : 1;
   }
   wait_for_own_names(loaded.config);
+  wait_for_predecessor(loaded.config);
   const auto obstacles = preflight(loaded.config);
   for (const auto& e : obstacles) complain(e);
-  return obstacles.empty() ? run(loaded.config, caf) : 2;
+  if (!obstacles.empty()) return 2;
+  const auto& directory = loaded.config.data_dir;
+  if (options.is_new &&
+      !std::filesystem::exists(directory / "identity")) {  // with data it is not, whatever the flag says
+    persistence::make_directory(directory);
+    persistence::mark_new(directory);
+  }
+  return run(loaded.config, caf);
 }
 
 }  // namespace troupe::tools

@@ -118,6 +118,11 @@ process_state state_of(pid_t pid, const fs::path& config_file) {
   return kill_pending(process) ? process_state::dying : process_state::running;
 }
 
+bool is_dying(pid_t pid) {
+  const fs::path process = "/proc/" + std::to_string(pid);
+  return state_of(pid, {}) == process_state::dying || (kill_pending(process) && has_live_thread(process));
+}
+
 pid_t read_pid(const fs::path& pid_file) {
   pid_t pid = 0;
   std::ifstream(pid_file) >> pid;

@@ -21,6 +21,9 @@ enum class process_state {
 /// What process `pid` is to the node that is configured by `config_file`.
 process_state state_of(pid_t pid, const std::filesystem::path& config_file);
 
+/// Whatever program it ran.
+bool is_dying(pid_t pid);
+
 /// The id in a pid file; 0 if there is none.
 pid_t read_pid(const std::filesystem::path& pid_file);
 void write_pid(const std::filesystem::path& pid_file, pid_t pid);

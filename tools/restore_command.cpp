@@ -86,7 +86,7 @@ int restore_nodes(const restore_options& o, backup::store& from, const backup::c
       persistence::found_directory(
           directory, epoch,
           [&](persistence::state_store& to) {
-            const auto restored = backup::restore(from, all, m, when, false, &to, std::ref(bar));
+            const auto restored = backup::restore(from, all, m, when, &to, std::ref(bar));
             zxid = restored->tree().zxid();
             znodes = restored->tree().node_count();
             auto rest = restored->tree().take_delta();
@@ -111,7 +111,7 @@ int restore_subtree(const restore_options& o, const backup::store& from, const b
   std::map<std::string, znode_line, tree::walk_order> lines;
   {
     progress_bar bar("reading the backup");
-    const auto restored = backup::restore(from, all, m, moment_of(o), false, nullptr, std::ref(bar));
+    const auto restored = backup::restore(from, all, m, moment_of(o), nullptr, std::ref(bar));
     const auto& tree = restored->tree();
     tree::walk(tree, o.path, [&](const std::string& path, const tree::znode& node) {
       if (path == "/zookeeper" || path.starts_with("/zookeeper/")) return;
@@ -119,7 +119,7 @@ int restore_subtree(const restore_options& o, const backup::store& from, const b
     });
   }
   if (lines.empty()) throw usage_error(o.path + ": there is no such znode in the backup " + m.name);
-  client to(o.server.servers, o.server.identities);
+  client to(o.server.servers, o.server.identities, o.server.tls);
   const auto told = [](const std::string& what) { std::cout << what << "\n"; };
   const auto removed = o.remove ? remove_others(to, o.path, lines, o.dry_run, told) : 0;
   const auto done = write_znodes(to, lines, o.dry_run, told);

@@ -123,7 +123,8 @@ void print_other_ports(std::ostream& out, const ensemble& nodes) {
   for (const auto& n : nodes) {
     const auto& c = n.config;
     if (c.http_port != 0)
-      pages += (pages.empty() ? "" : " ") + ("http://" + endpoint{c.http_address, c.http_port}.text());
+      pages += (pages.empty() ? "" : " ") +
+               ((c.http_tls ? "https://" : "http://") + endpoint{c.http_address, c.http_port}.text());
     if (c.actor_port != 0) actors += (actors.empty() ? "" : ",") + endpoint{c.actor_address, c.actor_port}.text();
     if (!c.alone()) peers += (peers.empty() ? "" : ",") + c.peer_address->text();
   }

@@ -35,27 +35,37 @@ std::string moment_text(std::int64_t at_ms) {
   return all;
 }
 
-std::vector<endpoint> nodes_of(const why_options& options) {
-  std::vector<endpoint> found;
+struct asked_node {
+  endpoint where;
+  bool tls = false;
+};
+
+std::vector<asked_node> nodes_of(const why_options& options) {
+  std::vector<asked_node> found;
   if (!options.directory.empty()) {
     for (const auto& n : read_ensemble(options.directory)) {
       if (n.config.http_port == 0)
         throw usage_error(n.name() + " has no HTTP port: give it an http-port in " + n.config_file().string());
-      found.push_back({n.config.http_address, n.config.http_port});
+      found.push_back({{n.config.http_address, n.config.http_port}, n.config.http_tls});
     }
   }
   for (const auto& text : options.nodes) {
-    const auto where = parse_endpoint(text);
+    const std::string secured = "https://";
+    const bool tls = text.starts_with(secured);
+    const auto where = parse_endpoint(tls ? text.substr(secured.size()) : text);
     if (!where) throw usage_error("--node=" + text + " is not HOST:PORT, the HTTP port of a node");
-    found.push_back(*where);
+    found.push_back({*where, tls});
   }
   if (found.empty()) throw usage_error("say which nodes to ask: --dir=DIR of `troupe up`, or --node=HOST:PORT");
   return found;
 }
 
 /// What is wrong, or nothing.
-std::string ask_why(const endpoint& where, const std::string& question, std::vector<told_event>& events) {
-  httplib::Client client(where.host, where.port);
+std::string ask_why(const asked_node& node, const std::string& authorities, const std::string& question,
+                    std::vector<told_event>& events) {
+  const auto& where = node.where;
+  httplib::Client client((node.tls ? "https://" : "http://") + where.text());
+  if (!authorities.empty()) client.set_ca_cert_path(authorities.c_str());
   client.set_connection_timeout(why_patience_s);
   client.set_read_timeout(why_patience_s);
   const auto answer = client.Get("/why?" + question);
@@ -76,7 +86,8 @@ int why_command(const why_options& options) {
   std::vector<told_event> events;
   bool all_answered = true;
   for (const auto& where : nodes_of(options)) {
-    const auto wrong = ask_why(where, options.slow ? "slow" : "session=" + options.session, events);
+    const auto wrong =
+        ask_why(where, options.authorities, options.slow ? "slow" : "session=" + options.session, events);
     if (wrong.empty()) continue;
     complain(wrong);
     all_answered = false;

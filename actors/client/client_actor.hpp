@@ -20,6 +20,7 @@
 #include "actors/io/io_thread.hpp"
 #include "actors/io/pinned_actor.hpp"
 #include "actors/io/resolver.hpp"
+#include "actors/io/tls_stream.hpp"
 
 namespace troupe::client {
 
@@ -62,6 +63,7 @@ class client_actor final : public io::pinned_actor, public io::turn_hook, public
     std::vector<io::address> addresses;  ///< of its name, when that was last resolved
     std::size_t next = 0;                ///< to be tried, counted on and on
     bool resolving = false;
+    io::tls_stream::ticket last_session{};  ///< of TLS: the next connection costs less
   };
 
   // ---- client_actor.cpp: the messages
@@ -118,8 +120,12 @@ class client_actor final : public io::pinned_actor, public io::turn_hook, public
   void connect_next(std::string why);
   void drop_socket();
   void on_connected();
+  void begin_tls();
+  void shake_hands();
+  void on_open();
   void on_ready(int, std::uint32_t events) override;
   void receive();
+  void receive_some();
   void before_wait() override;
   void flush();
   void lost(std::string_view why);
@@ -139,6 +145,7 @@ class client_actor final : public io::pinned_actor, public io::turn_hook, public
   bool closing_ = false;
 
   io::descriptor fd_;
+  std::unique_ptr<io::tls_stream> secured_;  ///< null: it is open
   bool connecting_ = false, output_waits_ = false;
   std::size_t unsent_ = 0;    ///< requests since the last flush
   std::uint32_t events_ = 0;  ///< what epoll was last told

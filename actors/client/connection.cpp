@@ -11,6 +11,7 @@
 #include "actors/client/client_actor.hpp"
 #include "actors/io/boxed.hpp"
 #include "actors/io/socket.hpp"
+#include "actors/io/tls_client.hpp"
 
 namespace troupe::client {
 
@@ -37,6 +38,8 @@ void client_actor::hang_up() {
 
 void client_actor::drop_socket() {
   if (fd_) loop_.unwatch(fd_.get());
+  if (secured_ && !connecting_) destinations_[node_].last_session = secured_->session();
+  secured_ = nullptr;
   fd_.reset();
   connecting_ = false;
 }
@@ -108,6 +111,37 @@ void client_actor::on_connected() {
     drop_socket();
     return connect_next(std::strerror(error));
   }
+  settings_.what.tls ? begin_tls() : on_open();
+}
+
+/// The files may have changed since the last connection.
+void client_actor::begin_tls() {
+  const auto& files = *settings_.what.tls;
+  try {
+    const auto context = io::tls_client_context(files.authorities, files.certificate, files.key);
+    secured_ = std::make_unique<io::tls_stream>(*context, fd_.get(), io::tls_stream::side::dials);
+  } catch (const std::runtime_error& e) {
+    return lost(e.what());
+  }
+  secured_->resume(destinations_[node_].last_session);
+  shake_hands();
+}
+
+void client_actor::shake_hands() {
+  using progress = io::tls_stream::progress;
+  const auto now = secured_->shake_hands();
+  if (now == progress::failed) return lost(secured_->trouble());
+  if (now != progress::done) {
+    loop_.modify(fd_.get(), events_ = now == progress::wants_write ? EPOLLOUT : EPOLLIN);
+    return;
+  }
+  const auto& host = settings_.nodes[node_].host;
+  if (settings_.what.tls->checks_names && !secured_->is_for(host))
+    return lost("its certificate is for " + secured_->names_of_other_end() + ", not for " + host);
+  on_open();
+}
+
+void client_actor::on_open() {
   connecting_ = false;
   // No TCP_USER_TIMEOUT: it takes a node that reads slowly for a dead one. Whether it lives, its answers say.
   loop_.modify(fd_.get(), events_ = EPOLLIN);
@@ -115,18 +149,24 @@ void client_actor::on_connected() {
 }
 
 void client_actor::on_ready(int, std::uint32_t events) {
-  if (connecting_) return on_connected();
+  if (connecting_) return secured_ ? shake_hands() : on_connected();
   if (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) receive();
   if (fd_ && (events & EPOLLOUT)) output_waits_ = true;
 }
 
 void client_actor::receive() {
+  do receive_some();
+  while (secured_ && secured_->has_more());
+}
+
+void client_actor::receive_some() {
   auto space = in_.prepare();
-  auto n = ::recv(fd_.get(), space.data(), space.size(), 0);
+  auto n = secured_ ? secured_->read(space.data(), space.size()) : ::recv(fd_.get(), space.data(), space.size(), 0);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
   if (n <= 0) {
-    const std::string why = n < 0 ? std::strerror(errno) : "the node closed it";
-    return lost(machine_.greeting()
+    const bool of_tls = n < 0 && secured_ && errno == EPROTO;
+    const std::string why = n == 0 ? "the node closed it" : of_tls ? secured_->trouble() : std::strerror(errno);
+    return lost(machine_.greeting() && !of_tls
                     ? "it hung up without an answer; is this its actor-port, not that of ZooKeeper's clients?"
                     : why);
   }
@@ -155,13 +195,14 @@ void client_actor::flush() {
     if (more && out_.size() * 8 - out_at_ < full_output) more = machine_.fill(now_ms(), out_, full_output);
     auto left = out_.size() * 8 - out_at_;
     if (!left) break;
-    auto n = ::send(fd_.get(), reinterpret_cast<const char*>(out_.data()) + out_at_, left, MSG_NOSIGNAL);
+    const iovec part{reinterpret_cast<char*>(out_.data()) + out_at_, left};
+    auto n = secured_ ? secured_->write(&part, 1) : ::send(fd_.get(), part.iov_base, part.iov_len, MSG_NOSIGNAL);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
       blocked = true;
       break;
     }
-    if (n < 0) return lost(std::strerror(errno));
+    if (n < 0) return lost(secured_ && errno == EPROTO ? secured_->trouble() : std::strerror(errno));
     out_at_ += static_cast<std::size_t>(n);
     if (out_at_ == out_.size() * 8) out_.clear(), out_at_ = 0;
   }

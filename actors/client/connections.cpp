@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "actors/client/client_actor.hpp"
+#include "actors/io/tls_client.hpp"
 
 namespace troupe::client {
 
@@ -102,6 +103,13 @@ caf::actor connections::spawn(options o) {
   if (o.session_timeout.count() < 1 || o.session_timeout.count() > INT32_MAX || o.connect_timeout.count() < 1)
     throw std::invalid_argument("a client's timeouts must be above 0");
   if (!o.max_requests || !o.max_bytes) throw std::invalid_argument("a client that may ask nothing is of no use");
+  if (o.tls) {
+    try {
+      io::tls_client_context(o.tls->authorities, o.tls->certificate, o.tls->key);
+    } catch (const std::runtime_error& e) {
+      throw std::invalid_argument(e.what());
+    }
+  }
   s.what = std::move(o);
   s.seed = std::random_device{}();
   s.wake = impl_->wake;

@@ -16,11 +16,13 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "actors/client/messages.hpp"
+#include "actors/client/tls_files.hpp"
 
 namespace troupe::client {
 
@@ -39,6 +41,8 @@ struct options {
   /// Lines for people: a connection was lost, no node takes us and what each has answered. Called on the connections' thread. An empty
   /// function keeps silent.
   std::function<void(std::string_view)> log = say_on_stderr;
+  /// For the nodes' secure-actor-port. Unset: they are spoken to without TLS.
+  std::optional<tls_files> tls{};
 };
 
 /// On which thread an actor runs when an answer wakes it.

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstring>
 
+#include "actors/gateway/connection_id.hpp"
 #include "actors/gateway/gateway.hpp"
 
 namespace troupe::gateway {
@@ -16,7 +17,6 @@ namespace troupe::gateway {
 namespace {
 
 constexpr int accepts_per_turn = 256;  ///< in a storm of connections those that exist are served too
-constexpr std::uint64_t slot_mask = (1u << 24) - 1;
 
 }  // namespace
 
@@ -87,10 +87,10 @@ bool gateway_actor::find_room(connection& c) {
   return true;
 }
 
-void gateway_actor::admit(io::descriptor fd, io::peer_name peer, bool every_word) {
-  const auto why_not = full(peer);
+connection* gateway_actor::admit(io::descriptor fd, io::peer_name peer, bool every_word, std::string certificate) {
+  const auto why_not = is_first() ? full(peer) : std::string();  // the others are given what has a place
   const bool words = options_.spoken == protocol::zookeeper && for_words_ < options_.connections_for_words;
-  if (!why_not.empty() && !words) return turn_away(peer, why_not);
+  if (!why_not.empty() && !words) return turn_away(peer, why_not), nullptr;
   io::no_delay(fd.get());
   io::keep_alive(fd.get());  // nobody else misses a client that vanished and whose session lives on at another node
   std::uint32_t slot = static_cast<std::uint32_t>(slots_.size());
@@ -99,10 +99,11 @@ void gateway_actor::admit(io::descriptor fd, io::peer_name peer, bool every_word
   else
     slot = free_slots_.back(), free_slots_.pop_back();
   const auto actors = options_.spoken == protocol::actors;
-  auto id = next_number_++ << 24 | slot | (actors ? actor_port_bit : 0);
+  auto id = make_conn_id(next_number_++, place_.thread, slot) | (actors ? actor_port_bit : 0);
   auto c = std::make_unique<connection>(*this, id, std::move(fd), std::move(peer));
   c->only_word = !why_not.empty();
   c->every_word = every_word;
+  c->certificate = std::move(certificate);
   if (actors)
     c->translator =
         std::make_unique<actor_translator>(actor_translator::limits{options_.max_frame, options_.max_first_frame});
@@ -113,17 +114,20 @@ void gateway_actor::admit(io::descriptor fd, io::peer_name peer, bool every_word
   if (!loop_.try_watch(c->fd.get(), c->events, c.get())) {
     const std::string why = std::strerror(errno);
     free_slots_.push_back(slot);
-    return turn_away(c->peer, "the kernel cannot watch one more (" + why + "; see fs.epoll.max_user_watches)");
+    return turn_away(c->peer, "the kernel cannot watch one more (" + why + "; see fs.epoll.max_user_watches)"), nullptr;
   }
-  if (c->only_word) {
-    ++for_words_;
-  } else {
-    ++per_address_[c->peer.address];
-    ++connections_;
+  if (is_first()) {
+    ++stats_.connections;
+    if (c->only_word) {
+      ++for_words_;
+    } else {
+      ++per_address_[c->peer.address];
+      ++connections_;
+    }
   }
-  ++stats_.connections;
   slots_[slot] = std::move(c);
   handshakes_.push_back({loop_.now_ms() + patience(connection::phase::fresh), id, connection::phase::fresh});
+  return slots_[slot].get();
 }
 
 /// How long a connection may be in this state without progress.
@@ -134,7 +138,7 @@ std::int64_t gateway_actor::patience(connection::phase p) const {
 }
 
 connection* gateway_actor::find(conn_id id) {
-  auto slot = id & slot_mask;
+  auto slot = slot_of(id);
   if (slot >= slots_.size()) return nullptr;
   auto* c = slots_[slot].get();
   return c && c->id == id ? c : nullptr;
@@ -144,7 +148,9 @@ connection* gateway_actor::find(conn_id id) {
 void gateway_actor::arm(connection& c) {
   using phase = connection::phase;
   bool read = c.state == phase::lingering || (c.state <= phase::open && !c.paused);
-  std::uint32_t events = (read ? +EPOLLIN : 0) | (c.unsent() ? +EPOLLOUT : 0);
+  // A socket with room is ready at once: so an end that it does not show is read in the next turn, as any other.
+  const bool write = c.unsent() != 0 || (read && c.has_unread_end());
+  std::uint32_t events = (read ? +EPOLLIN : 0) | (write ? +EPOLLOUT : 0);
   if (events == c.events) return;
   loop_.modify(c.fd.get(), events);
   c.events = events;
@@ -162,6 +168,7 @@ void gateway_actor::close_after_flush(connection& c) {
 /// Closing a socket with unread input sends RST, which may destroy the last reply on its way (an expired session's
 /// client, which has pipelined requests, would not learn that it has expired): shut our side and read on for a while.
 void gateway_actor::linger(connection& c) {
+  c.end_tls();
   ::shutdown(c.fd.get(), SHUT_WR);
   c.state = connection::phase::lingering;
   lingerings_.push_back({loop_.now_ms() + patience(c.state), c.id, c.state});
@@ -187,19 +194,36 @@ void gateway_actor::leave_session(connection& c) {
 
 void gateway_actor::drop(connection& c) {
   leave_session(c);
-  partial_ -= c.in.size(), unsent_ -= c.unsent();
-  if (c.only_word) {
+  c.end_tls();
+  unsent_ -= c.unsent();
+  if (!is_first()) {
+    send(first_, box(departed{place_.thread, c.peer.address}));
+  } else if (c.only_word) {
     --for_words_;
+    --stats_.connections;
   } else {
-    auto a = per_address_.find(c.peer.address);
-    if (--a->second == 0) per_address_.erase(a);
-    --connections_;
+    forget_address(c.peer.address);
   }
+  forget(c);
+}
+
+/// One that counted has its place no longer.
+void gateway_actor::forget_address(const std::string& address) {
+  auto a = per_address_.find(address);
+  if (--a->second == 0) per_address_.erase(a);
+  --connections_;
   --stats_.connections;
+}
+
+/// What is left of it.
+io::descriptor gateway_actor::forget(connection& c) {
+  partial_ -= c.in.size();
   loop_.unwatch(c.fd.get());
-  auto slot = static_cast<std::uint32_t>(c.id & slot_mask);
+  auto fd = std::move(c.fd);
+  auto slot = static_cast<std::uint32_t>(slot_of(c.id));
   free_slots_.push_back(slot);
   slots_[slot].reset();
+  return fd;
 }
 
 }  // namespace troupe::gateway

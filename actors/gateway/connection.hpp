@@ -10,6 +10,7 @@
 #include "actors/gateway/actor_translator.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
+#include "actors/io/tls_stream.hpp"
 #include "schema/ids.hpp"
 #include "schema/zookeeper.hpp"
 
@@ -76,7 +77,9 @@ class connection final : public io::fd_handler {
 
   const conn_id id;
   io::descriptor fd;
+  std::unique_ptr<io::tls_stream> secured;  ///< null: the client speaks no TLS, or nothing more is said
   const io::peer_name peer;
+  std::string certificate;  ///< the subject of that which its client has shown; empty: none
   phase state = phase::fresh;
   bool opened = false;             ///< the commit actor knows of it
   bool paused = false;             ///< not read: a bound was reached
@@ -99,6 +102,16 @@ class connection final : public io::fd_handler {
   /// a connection whose replies nobody has seen begins with few requests at a time: what they bring stays below max_output even
   /// if they follow some small ones and ask for a megabyte each.
   std::size_t reply_bytes = 256 << 10;
+
+  /// As ::recv.
+  std::int64_t receive(char* to, std::size_t size);
+  /// Some of what is unsent, as ::send.
+  std::int64_t send_some();
+  /// Why one of these has just failed.
+  std::string why_broken() const;
+  /// The end of its TLS came behind what was read last, so that the socket will not tell of it.
+  bool has_unread_end() const { return secured && secured->has_more(); }
+  void end_tls();
 
   std::size_t unsent() const { return out.size() - out_at; }
   std::size_t unanswered() const { return outstanding + held; }
@@ -124,6 +137,25 @@ class connection final : public io::fd_handler {
 
  private:
   connection_owner& owner_;
+};
+
+/// What four-letter words tell of a connection.
+struct connection_facts {
+  explicit connection_facts(const connection& c)
+      : peer(c.peer),
+        session(c.session),
+        timeout_ms(c.timeout_ms),
+        established_ms(c.established_ms),
+        heard_ms(c.heard_ms),
+        unanswered(c.unanswered()),
+        stats(c.stats) {}
+
+  io::peer_name peer;
+  session_id session;
+  std::int32_t timeout_ms;
+  std::int64_t established_ms, heard_ms;
+  std::size_t unanswered;
+  connection::numbers stats;
 };
 
 }  // namespace troupe::gateway

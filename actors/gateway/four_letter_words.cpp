@@ -26,13 +26,14 @@ std::string numbers(const word_context& w) {
   // A leader's epoch begins with a zxid of its own, before the first transaction.
   const auto zxid = leads_others(w.opts, w.stats) ? std::max(s.zxid.load(), make_zxid(static_cast<epoch_t>(s.epoch), 0))
                                                   : s.zxid.load();
+  const auto clients = s.clients();
   auto out = fmt::format(
       "Latency min/avg/max: {}/{:.4f}/{}\nReceived: {}\nSent: {}\nConnections: {}\nOutstanding: {}\nZxid: {:#x}\nMode: "
       "{}\n"
       "Node count: {}\n",
-      least_latency_ms(s), average_latency_ms(s), s.latency_max_us / 1000, s.packets_received.load(),
-      s.packets_sent.load(), s.connections.load(), s.outstanding.load(), zxid, mode_of(w.opts, w.stats),
-      s.node_count.load());
+      least_latency_ms(clients), average_latency_ms(clients), clients.latency_max_us / 1000,
+      clients.packets_received.load(), clients.packets_sent.load(), s.connections.load(), clients.outstanding.load(),
+      zxid, mode_of(w.opts, w.stats), s.node_count.load());
   if (leads_others(w.opts, w.stats))
     out += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", s.proposal_size_last.load(),
                        s.proposal_size_min.load(), s.proposal_size_max.load());
@@ -44,12 +45,12 @@ std::string version_line(const word_context& w) {
   return "Zookeeper version: " + version_text() + "\n" + more;
 }
 
-std::string brief(const connection& c) {
+std::string brief(const connection_facts& c) {
   return fmt::format(" /{}:{}[{}](queued={},recved={},sent={}", c.peer.address, c.peer.port, c.session ? 1 : 0,
-                     c.unanswered(), c.stats.received, c.stats.sent);
+                     c.unanswered, c.stats.received, c.stats.sent);
 }
 
-std::string full(const connection& c) {
+std::string full(const connection_facts& c) {
   auto& s = c.stats;
   auto out = brief(c);
   if (c.session)
@@ -62,11 +63,9 @@ std::string full(const connection& c) {
   return out + ")\n";
 }
 
-std::string all(const word_context& w, std::string (*line)(const connection&)) {
+std::string all(const word_context& w, std::string (*line)(const connection_facts&)) {
   std::string out;
-  w.each_connection([&](connection& c) {
-    if (c.state <= connection::phase::open && !c.every_word) out += line(c);
-  });
+  for (const auto& c : *w.connections) out += line(c);
   return out;
 }
 
@@ -108,6 +107,10 @@ std::string date_text(std::int64_t wall_ms) {
 
 bool is_four_letter_word(std::string_view w) { return std::find(known.begin(), known.end(), w) != known.end(); }
 
+bool needs_connections(std::string_view word) {
+  return word == "stat" || word == "cons" || word == "crst" || word == "srst";
+}
+
 std::optional<std::string> answer(const std::string& word, const word_context& w) {
   auto& allowed = w.opts.words;
   auto refused = word + " is not executed because it is not in the whitelist.\n";
@@ -119,10 +122,11 @@ std::optional<std::string> answer(const std::string& word, const word_context& w
   if (word == "isro") return w.stats.read_only ? "ro" : serving(w) ? "rw" : "null";
   if (word == "conf" && !w.opts.conf.empty()) return configuration(w);
   if (!serving(w)) return "This ZooKeeper instance is not currently serving requests\n";
+  if (needs_connections(word) && w.connections == nullptr) return {};
   auto& s = w.stats;
   if (word == "srvr") return version_line(w) + numbers(w);
   if (word == "stat")
-    return version_line(w) + "Clients:\n" + all(w, [](const connection& c) { return brief(c) + ")\n"; }) + "\n" +
+    return version_line(w) + "Clients:\n" + all(w, [](const connection_facts& c) { return brief(c) + ")\n"; }) + "\n" +
            numbers(w);
   if (word == "cons") return all(w, full) + "\n";
   if (word == "mntr") return metrics_text({w.opts, s, w.now_ms, w.open_descriptors});
@@ -131,13 +135,7 @@ std::optional<std::string> answer(const std::string& word, const word_context& w
   if (word == "stmk") return std::to_string(set_trace_mask(w));
   if (word == "hash") return "";  // as of a ZooKeeper that keeps no digests
   if (word == "srst") return s.reset(), "Server stats reset.\n";
-  if (word == "crst") {
-    w.each_connection([](connection& c) {
-      c.stats = {};
-      c.stats.last_op = zk::op::error;  // "NA"
-    });
-    return "Connection stats reset.\n";
-  }
+  if (word == "crst") return "Connection stats reset.\n";
   return {};  // dump, wchs, wchc, wchp
 }
 

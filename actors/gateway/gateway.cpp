@@ -5,16 +5,15 @@
 #include <spdlog/spdlog.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
 #include <caf/actor_cast.hpp>
 #include <cerrno>
-#include <cstring>
 #include <stdexcept>
 #include <utility>
 
+#include "actors/gateway/connection_id.hpp"
 #include "actors/gateway/slow_request.hpp"
 #include "cluster/commit/operation_table.hpp"
 
@@ -45,16 +44,19 @@ bool is_update(zk::op op) {
 
 }  // namespace
 
-gateway_actor::gateway_actor(caf::actor_config& cfg, io::io_thread* loop, io::listener l, options o, node_stats* stats)
+gateway_actor::gateway_actor(caf::actor_config& cfg, io::io_thread* loop, io::listener l, options o, node_stats* stats,
+                             gateway_place place)
     : pinned_actor(cfg, loop),
       loop_(*loop),
       listener_(std::move(l)),
       options_(std::move(o)),
       stats_(*stats),
+      numbers_(stats->of_clients.at(place.thread)),
+      place_(std::move(place)),
       reserve_(::open("/dev/null", O_RDONLY | O_CLOEXEC)),
       scratch_(std::make_unique_for_overwrite<char[]>(scratch_size)) {
-  if (options_.max_connections == 0 || options_.max_connections >= 1u << 24)
-    throw std::logic_error("max_connections " + std::to_string(options_.max_connections) + " is not in 1..2^24-1");
+  if (options_.max_connections == 0 || options_.max_connections + options_.connections_for_words > max_slots)
+    throw std::logic_error("max_connections " + std::to_string(options_.max_connections) + " is 0 or more than slots");
   if (options_.max_frame > group_limit)
     throw std::logic_error("max_frame " + std::to_string(options_.max_frame) + " is over " +
                            std::to_string(group_limit));
@@ -65,11 +67,14 @@ caf::behavior gateway_actor::make_behavior() {
   loop_.add_hook(this);
   loop_.subscribe_tick(caf::actor_cast<caf::actor>(this), tick_ms);
   return {
-      [this](boxed<delivery_batch>& b) { options_.spoken == protocol::actors ? deliver_translated(*b) : deliver(*b); },
+      [this](boxed<delivery_batch>& b) { deliver(b->bytes, b->items); },
+      [this](boxed<msg::dealt_deliveries>& d) { deliver(*d->bytes, d->items); },
       [this](boxed<msg::tick>& t) { on_tick(t->now_ms); },
       [this](boxed<msg::role>& r) { on_role(r->what); },
-      [this](boxed<adopted>& a) { admit(std::move(a->fd), std::move(a->peer), a->every_word); },
+      [this](boxed<adopted>& a) { adopt(*a); },
+      [this](boxed<departed>& d) { on_departed(*d); },
       [this](boxed<msg::report>& r) { on_report(*r); },
+      [this](boxed<survey>& s) { on_survey(std::move(s)); },
       [this](boxed<start>& s) { begin(*s); },
       [this](const start& s) { begin(s); },
   };
@@ -83,16 +88,20 @@ void gateway_actor::on_exit() {
   for (auto& c : slots_)
     if (c) loop_.unwatch(c->fd.get());
   slots_.clear();
-  stats_.connections -= connections_ + for_words_;
+  if (is_first()) stats_.connections -= connections_ + for_words_;
   connections_ = 0;
   for_words_ = 0;
   outstanding_ = 0, tell_outstanding();
-  commit_ = nullptr;
+  commit_ = first_ = nullptr;
+  others_.clear();
   self_ = nullptr;  // whoever resumes us holds a reference of its own
 }
 
 void gateway_actor::begin(const start& s) {
   commit_ = s.commit;
+  others_ = s.others;
+  first_ = s.first;
+  passed_on_.assign(others_.size(), 0);
   if (listening_ || !listener_.fd) return;
   leaderless_since_us_ = loop_.now_us();
   loop_.watch(listener_.fd.get(), EPOLLIN, this);
@@ -122,17 +131,22 @@ bool gateway_actor::may_log() {
   return true;
 }
 
-void gateway_actor::deliver(const delivery_batch& batch) {
+void gateway_actor::deliver(const std::string& bytes, const pieces& items) {
+  options_.spoken == protocol::actors ? deliver_translated(bytes, items) : deliver_plain(bytes, items);
+  tell_outstanding();
+}
+
+void gateway_actor::deliver_plain(const std::string& bytes, const pieces& items) {
   auto now_us = io::io_thread::clock_us();
-  for (auto& item : batch.items) {
+  for (auto& item : items) {
     auto* c = find(item.conn);
     if (!c || c->state != connection::phase::open) continue;  // closed meanwhile
-    std::string_view piece{batch.bytes.data() + item.at, item.size};
+    std::string_view piece{bytes.data() + item.at, item.size};
     c->out.append(piece);
     c->largest = std::max(c->largest, piece.size());
     unsent_ += piece.size();
     if (!c->dirty) c->dirty = true, dirty_.push_back(c->id);
-    if (!piece.empty()) stats_.packets_sent = stats_.packets_sent + 1, ++c->stats.sent;
+    if (!piece.empty()) numbers_.packets_sent = numbers_.packets_sent + 1, ++c->stats.sent;
     if (item.is_reply) take_reply(*c, piece, now_us);
     if (item.paced) c->paced_by = current_sender();
     if (item.close) {
@@ -145,24 +159,23 @@ void gateway_actor::deliver(const delivery_batch& batch) {
       if (c && too_far_behind(*c)) refuse(*c, "does not read its replies");
     }
   }
-  tell_outstanding();
 }
 
 /// The same for actor clients: what a batch holds for one of them leaves in as few frames as possible.
-void gateway_actor::deliver_translated(const delivery_batch& batch) {
+void gateway_actor::deliver_translated(const std::string& bytes, const pieces& items) {
   auto now_us = io::io_thread::clock_us();
-  for (auto& item : batch.items) {
+  for (auto& item : items) {
     auto* c = find(item.conn);
     if (!c || c->state != connection::phase::open) continue;  // closed meanwhile
     if (item.held) {
       settle(*c, now_us, 0), ++c->held;
       continue;
     }
-    std::string_view piece{batch.bytes.data() + item.at, item.size};
+    std::string_view piece{bytes.data() + item.at, item.size};
     if (!piece.empty()) {
       if (!c->translator->anything()) translated_.push_back(c->id);
       c->translator->collect(piece);
-      stats_.packets_sent = stats_.packets_sent + 1, ++c->stats.sent;
+      numbers_.packets_sent = numbers_.packets_sent + 1, ++c->stats.sent;
     }
     if (item.is_reply) take_reply(*c, piece, now_us);
     if (item.paced) c->paced_by = current_sender();
@@ -173,7 +186,6 @@ void gateway_actor::deliver_translated(const delivery_batch& batch) {
   for (auto id : translated_)
     if (auto* c = find(id)) write_frames(*c);
   translated_.clear();
-  tell_outstanding();
 }
 
 /// Writes what a connection's translator has collected. The connection may be closing or gone after.
@@ -196,11 +208,11 @@ void gateway_actor::write_frames(connection& c) {
 bool gateway_actor::too_far_behind(const connection& c) const {
   const auto one_reply = std::min(c.largest, c.unsent());
   return c.unsent() - one_reply > options_.max_output ||
-         (unsent_ - one_reply > options_.max_output_total && c.unsent() > options_.pause_output);
+         (unsent_ - one_reply + elsewhere_.unsent > options_.max_output_total && c.unsent() > options_.pause_output);
 }
 
 void gateway_actor::tell_outstanding() {
-  stats_.outstanding = stats_.outstanding + outstanding_ - told_outstanding_;
+  numbers_.outstanding = numbers_.outstanding + outstanding_ - told_outstanding_;
   told_outstanding_ = outstanding_;
 }
 
@@ -211,9 +223,9 @@ void gateway_actor::settle(connection& c, std::int64_t now_us, zxid_t zxid) {
   --c.outstanding, --outstanding_;
   c.outstanding_bytes -= request.bytes, outstanding_bytes_ -= request.bytes;
   auto us = static_cast<std::uint64_t>(std::max<std::int64_t>(now_us - request.arrived_us, 0));
-  stats_.on_latency(us);
-  (is_update(request.op) ? stats_.updates : stats_.reads).add(us);
-  stats_.operations.add(request.op);
+  numbers_.on_latency(us);
+  (is_update(request.op) ? numbers_.updates : numbers_.reads).add(us);
+  numbers_.operations.add(request.op);
   if (us >= static_cast<std::uint64_t>(options_.slow_request_ms) * 1000) name_slow(c, request, now_us, zxid);
   c.stats.last_op = request.op;
   auto& s = c.stats;
@@ -254,7 +266,7 @@ void gateway_actor::take_reply(connection& c, std::string_view piece, std::int64
   else
     settle(c, now_us, error == 0 ? zxid : 0);
   c.reply_bytes = std::max(piece.size(), c.reply_bytes - c.reply_bytes / 64);
-  stats_.responses.add(static_cast<std::int64_t>(piece.size()));
+  numbers_.responses.add(static_cast<std::int64_t>(piece.size()));
   auto& s = c.stats;
   s.last_response_ms = now_us / 1000;
   if (connects) return on_connected(c, r);
@@ -282,12 +294,14 @@ void gateway_actor::on_connected(connection& c, jute::reader& response) {
 void gateway_actor::after_events() { send_group(); }
 
 void gateway_actor::before_wait() {
+  if (place_.load) look_at_others();
   if (!waiting_.empty()) resume_waiting();
   flushing_.swap(dirty_);
   for (auto id : flushing_)
     if (auto* c = find(id)) c->dirty = false, flush(*c);
   flushing_.clear();
   send_group();
+  if (place_.load) tell_others();
 }
 
 void gateway_actor::send_group() {
@@ -300,18 +314,17 @@ void gateway_actor::send_group() {
 
 void gateway_actor::flush(connection& c) {
   while (c.unsent()) {
-    auto n = ::send(c.fd.get(), c.out.data() + c.out_at, c.unsent(), MSG_NOSIGNAL);
+    auto n = c.send_some();
     if (n < 0) {
       if (errno == EINTR) continue;
       if (errno != EAGAIN && errno != EWOULDBLOCK) {
-        c.end = std::strerror(errno);
+        c.end = c.why_broken();
         return drop(c);
       }
       break;
     }
-    c.out_at += static_cast<std::size_t>(n), unsent_ -= static_cast<std::size_t>(n);
-    c.sent += static_cast<std::uint64_t>(n);
-    stats_.bytes_sent = stats_.bytes_sent + static_cast<std::uint64_t>(n);
+    unsent_ -= static_cast<std::size_t>(n);
+    numbers_.bytes_sent = numbers_.bytes_sent + static_cast<std::uint64_t>(n);
   }
   if (!c.unsent()) {
     c.out.clear(), c.out_at = 0;
@@ -389,7 +402,7 @@ void gateway_actor::vouch_for_unheard() {
 }
 
 caf::actor spawn_gateway(caf::actor_system& system, io::io_thread& loop, io::listener l, options o, node_stats& stats) {
-  return system.spawn<gateway_actor>(&loop, std::move(l), std::move(o), &stats);
+  return system.spawn<gateway_actor>(&loop, std::move(l), std::move(o), &stats, gateway_place{});
 }
 
 }  // namespace troupe::gateway

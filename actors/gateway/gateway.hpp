@@ -5,6 +5,7 @@
 /// Takes   gateway::start (the wiring): accept, and where requests go; delivery_batch (watch notifier); msg::role
 ///         (broadcast), for the four-letter words; msg::tick (the I/O thread), for deadlines
 ///         msg::report (tracker, notifier): the answer to a four-letter word that they know; adopted (TLS, HTTP)
+///         from another gateway of the port: adopted, departed, survey
 /// Sends   request_batch -> commit: one for all that a wake-up brought; msg::drained -> notifier: a piece that was marked
 ///         `paced` is out, but for half of pause_output; msg::report -> commit
 /// Dies    with the node, closing every connection.
@@ -22,6 +23,7 @@
 #include "actors/gateway/connection.hpp"
 #include "actors/gateway/descriptor_count.hpp"
 #include "actors/gateway/options.hpp"
+#include "actors/gateway/port_load.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/pinned_actor.hpp"
 #include "actors/io/socket.hpp"
@@ -30,16 +32,44 @@
 
 namespace troupe::gateway {
 
-/// Wiring -> gateway.
+/// Wiring -> gateway. Of a port that several I/O threads serve, each has one: connections come in at the first, which passes them on.
 struct start {
   caf::actor commit;
+  std::vector<caf::actor> others{};  ///< the first is told
+  caf::actor first{};                ///< the others are told
 };
 
-/// Whoever takes connections elsewhere (TLS, HTTP) -> gateway, boxed: one that it is to serve as if it had come in here.
+/// Whoever takes connections elsewhere (TLS, HTTP) -> gateway, boxed: one that it is to serve as if it had come in here. The first
+/// gateway -> another: the same, with what the client has said already.
 struct adopted {
   io::descriptor fd;   ///< a stream socket that does not block, such as one end of a socketpair
   io::peer_name peer;  ///< the client's own, for its bounds, its ACLs of the scheme ip, and the log
   bool every_word = false;
+  std::string certificate{};  ///< the subject of that which the client has shown; empty: none
+  std::string said{};
+  std::unique_ptr<io::tls_stream> secured{};  ///< over `fd`, with its handshake done
+};
+
+/// Another gateway -> the first, boxed: a connection that it was given is gone.
+struct departed {
+  std::size_t thread;
+  std::string address;
+};
+
+/// The first gateway -> each of the others, one after the other, and back, boxed: what a four-letter word has to know of all
+/// connections, or does to them.
+struct survey {
+  conn_id asked_by;
+  std::string word;
+  std::string text{};  ///< of the answer, so far
+  std::vector<connection_facts> connections{};
+  std::size_t asked = 0;  ///< of the others
+};
+
+/// Which of a port's gateways this is.
+struct gateway_place {
+  std::size_t thread = 0;
+  std::shared_ptr<port_load> load{};  ///< null: it is alone
 };
 
 class gateway_actor final : public io::pinned_actor,
@@ -48,7 +78,7 @@ class gateway_actor final : public io::pinned_actor,
                             public connection_owner {
  public:
   /// `loop` and `stats` outlive the actor. Throws std::logic_error for options out of range.
-  gateway_actor(caf::actor_config&, io::io_thread* loop, io::listener, options, node_stats* stats);
+  gateway_actor(caf::actor_config&, io::io_thread* loop, io::listener, options, node_stats* stats, gateway_place);
 
   caf::behavior make_behavior() override;
   void on_exit() override;
@@ -58,8 +88,10 @@ class gateway_actor final : public io::pinned_actor,
   // ---- gateway.cpp: the actor, deliveries, flushing
   void begin(const start&);
   void on_role(const zab::role_change&);
-  void deliver(const delivery_batch&);
-  void deliver_translated(const delivery_batch&);
+  using pieces = std::vector<delivery_batch::item>;
+  void deliver(const std::string& bytes, const pieces&);
+  void deliver_plain(const std::string& bytes, const pieces&);
+  void deliver_translated(const std::string& bytes, const pieces&);
   void write_frames(connection&);
   bool too_far_behind(const connection&) const;
   void tell_outstanding();
@@ -85,7 +117,8 @@ class gateway_actor final : public io::pinned_actor,
   void accept_at_next_tick();
   /// Why no further connection is taken from there. Empty: it is.
   std::string full(const io::peer_name&) const;
-  void admit(io::descriptor, io::peer_name, bool every_word = false);
+  /// Null: it is turned away.
+  connection* admit(io::descriptor, io::peer_name, bool every_word = false, std::string certificate = {});
   void turn_away(const io::peer_name&, const std::string& why);
   /// For one that came when there was none but for a word, and asks more. False: it is gone.
   bool find_room(connection&);
@@ -96,16 +129,30 @@ class gateway_actor final : public io::pinned_actor,
   void linger(connection&);
   void leave_session(connection&);
   void drop(connection&);
+  io::descriptor forget(connection&);
+  void forget_address(const std::string&);
+
+  // ---- threads.cpp: the gateways of one port
+  bool is_first() const { return !first_; }
+  void adopt(adopted&);
+  bool hand_over(connection&, std::string_view said);
+  std::size_t next_thread() const;
+  void on_departed(const departed&);
+  void look_at_others();
+  void tell_others();
 
   // ---- receive.cpp: from bytes to frames
   void on_connection_ready(connection&, std::uint32_t events) override;
   void receive(connection&);
+  void take_in(connection&, std::string_view);
+  void announce(connection&);  ///< to the commit actor, in front of its first request
   std::size_t cut(connection&, std::string_view);
   std::size_t cut_translated(connection&, std::string_view);
   std::string too_large(std::size_t frame) const;
   void make_room(std::size_t bytes);
   void keep_rest(connection&, std::string_view);
   bool must_pause(const connection&) const;
+  bool no_room() const;
   bool all_full() const;
   void pause(connection&);
   void resume_reading(connection&);
@@ -119,23 +166,33 @@ class gateway_actor final : public io::pinned_actor,
   std::size_t take_word(connection&, std::string_view bytes);
   void answer_word(connection&, std::string_view word, std::string_view argument);
   void on_report(msg::report&);
-  std::string connections_dump() const;
+  void wait_for_others(connection&);
+  void ask_connections(connection&, survey);
+  void look_into(survey&);
+  void on_survey(boxed<survey>);
+  std::string connections_dump(const std::vector<connection_facts>&) const;
   void say_and_close(connection&, std::string);
 
   io::io_thread& loop_;
   io::listener listener_;
   const options options_;
   node_stats& stats_;
+  client_numbers& numbers_;  ///< of stats_: our thread's own
+  const gateway_place place_;
   caf::actor commit_;
+  std::vector<caf::actor> others_;
+  caf::actor first_;            ///< null: this is the first
   caf::strong_actor_ptr self_;  ///< the loop points at us: we live until on_exit
 
   io::descriptor reserve_;  ///< given up to accept and close when the process has no descriptor left
   bool listening_ = false, accept_later_ = false;
   std::vector<std::unique_ptr<connection>> slots_;
   std::vector<std::uint32_t> free_slots_;
-  std::uint64_t next_number_ = 1;  ///< the high 40 bits of a conn_id; the low 24 are its slot
+  std::uint64_t next_number_ = 1;
+  /// At the first gateway also of those that it has passed on.
   std::unordered_map<std::string, std::size_t> per_address_;
   std::size_t connections_ = 0, for_words_ = 0;  ///< the latter beyond the bounds
+  std::vector<std::size_t> passed_on_;           ///< to each of others_, as far as they live
   std::size_t sweep_at_ = 0;
   descriptor_count descriptors_;
 
@@ -145,7 +202,8 @@ class gateway_actor final : public io::pinned_actor,
   std::vector<conn_id> dirty_, flushing_, translated_, unheard_;
   std::deque<conn_id> waiting_;  ///< behind the bounds over all connections, in the order in which they met them
   std::size_t outstanding_ = 0, outstanding_bytes_ = 0, partial_ = 0, unsent_ = 0;
-  std::size_t told_outstanding_ = 0;  ///< our part of stats_.outstanding: there may be another port
+  held_for_clients elsewhere_;        ///< by the other gateways of this port, as they last told
+  std::size_t told_outstanding_ = 0;  ///< our part of numbers_.outstanding: there may be another port
 
   struct deadline {
     std::int64_t due_ms;
@@ -162,6 +220,11 @@ class gateway_actor final : public io::pinned_actor,
 
 /// Spawns it hosted by `loop`. It accepts once it got `start`.
 caf::actor spawn_gateway(caf::actor_system&, io::io_thread& loop, io::listener, options, node_stats&);
+/// One for each loop. `stats` has numbers for as many threads.
+std::vector<caf::actor> spawn_gateways(caf::actor_system&, const std::vector<io::io_thread*>& loops, io::listener,
+                                       const options&, node_stats&);
+/// Of one port: what each needs to know.
+void start_gateways(const std::vector<caf::actor>&, const caf::actor& commit);
 
 }  // namespace troupe::gateway
 

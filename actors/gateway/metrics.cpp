@@ -72,11 +72,12 @@ constexpr std::array counted_operations{
 
 class collector {
  public:
-  explicit collector(const metrics_source& from) : from_(from), stats_(from.stats) {}
+  explicit collector(const metrics_source& from) : from_(from), stats_(from.stats), clients_(from.stats.clients()) {}
 
   node_metrics run() {
     about_the_node();
     about_clients();
+    if (stats_.certificate_ends_s != 0) about_certificates();
     about_the_tree();
     about_the_disk();
     if (stats_.backups.wanted) about_backups();
@@ -123,21 +124,33 @@ class collector {
   }
 
   void about_clients() {
-    gauge("avg_latency", fmt::format("{:.4f}", average_latency_ms(stats_)), "Of all requests (ms)");
-    gauge("max_latency", stats_.latency_max_us / 1000, "Of the slowest request (ms)");
-    gauge("min_latency", least_latency_ms(stats_), "Of the fastest request (ms)");
-    counter("packets_received", stats_.packets_received.load(), "Requests");
-    counter("packets_sent", stats_.packets_sent.load(), "Replies and events");
-    counter("bytes_received_count", stats_.bytes_received.load(), "From clients");
-    counter("response_bytes", stats_.bytes_sent.load(), "To clients");
+    gauge("avg_latency", fmt::format("{:.4f}", average_latency_ms(clients_)), "Of all requests (ms)");
+    gauge("max_latency", clients_.latency_max_us / 1000, "Of the slowest request (ms)");
+    gauge("min_latency", least_latency_ms(clients_), "Of the fastest request (ms)");
+    counter("packets_received", clients_.packets_received.load(), "Requests");
+    counter("packets_sent", clients_.packets_sent.load(), "Replies and events");
+    counter("bytes_received_count", clients_.bytes_received.load(), "From clients");
+    counter("response_bytes", clients_.bytes_sent.load(), "To clients");
     gauge("num_alive_connections", stats_.connections.load(), "Connections of clients");
-    gauge("outstanding_requests", stats_.outstanding.load(), "Without a reply yet");
+    gauge("outstanding_requests", clients_.outstanding.load(), "Without a reply yet");
     counter("connection_rejected", stats_.connections_refused.load(), "Connections that were refused");
     counter("connection_drop_count", stats_.connections_dropped.load(), "Closed for a bound or a bad frame");
     counter("auth_failed_count", stats_.auth_failures.load(), "Credentials that were wrong");
-    gauge("last_client_response_size", stats_.responses.last.load(), "Bytes of the last reply");
-    gauge("max_client_response_size", stats_.responses.max.load(), "Bytes of the largest reply");
-    gauge("min_client_response_size", stats_.responses.min.load(), "Bytes of the smallest reply");
+    gauge("last_client_response_size", clients_.responses.last.load(), "Bytes of the last reply");
+    gauge("max_client_response_size", clients_.responses.max.load(), "Bytes of the largest reply");
+    gauge("min_client_response_size", clients_.responses.min.load(), "Bytes of the smallest reply");
+  }
+
+  void about_certificates() {
+    constexpr std::int64_t day_s = 24 * 3600;
+    const std::int64_t ends_s = stats_.certificate_ends_s;
+    using namespace std::chrono;
+    const auto now_s = duration_cast<seconds>(system_clock::now().time_since_epoch()).count();
+    const auto left_s = ends_s - now_s;
+    own(kind::gauge, "certificate_days_left", left_s < 0 ? -1 : left_s / day_s,
+        "Until the first certificate of this node ends; -1: it has");
+    own(kind::counter, "handshakes_refused", stats_.handshakes_refused.load(),
+        "Clients that showed no good certificate, or spoke no TLS");
   }
 
   void about_the_tree() {
@@ -198,7 +211,7 @@ class collector {
     for (const auto& operation : counted_operations) {
       std::uint64_t count = 0;
       for (const auto op : operation.ops) {
-        if (op != zk::op::notification) count += stats_.operations.of(op);
+        if (op != zk::op::notification) count += clients_.operations.of(op);
       }
       counter(std::string("op_count_") + operation.name, count, "Requests of this operation that were answered");
       total += count;
@@ -210,8 +223,8 @@ class collector {
     auto add = [&](const char* name, const latency_summary& times, std::string_view help) {
       result_.summaries.push_back(summary_of(name, times, help));
     };
-    add("readlatency", stats_.reads, "Of reads, from the last byte to the reply (ms)");
-    add("updatelatency", stats_.updates, "Of writes, from the last byte to the reply (ms)");
+    add("readlatency", clients_.reads, "Of reads, from the last byte to the reply (ms)");
+    add("updatelatency", clients_.updates, "Of writes, from the last byte to the reply (ms)");
     add("fsynctime", stats_.log_writes, "Writes of the log, each a group of transactions (ms)");
     add("snapshottime", stats_.checkpoint_writes, "Writes of checkpoints (ms)");
     add("election_time", stats_.without_leader, "From the loss of a leader, or the start, until it serves (ms)");
@@ -219,6 +232,7 @@ class collector {
 
   const metrics_source& from_;
   const node_stats& stats_;
+  const all_client_numbers clients_;
   node_metrics result_;
 };
 
@@ -265,12 +279,12 @@ bool leads_others(const options& opts, const node_stats& stats) {
   return stats.role == node_stats::role_is::leading && !opts.alone();
 }
 
-double average_latency_ms(const node_stats& stats) {
-  return stats.latency_count ? ms(stats.latency_sum_us) / static_cast<double>(stats.latency_count) : 0;
+double average_latency_ms(const client_numbers& clients) {
+  return clients.latency_count ? ms(clients.latency_sum_us) / static_cast<double>(clients.latency_count) : 0;
 }
 
-std::uint64_t least_latency_ms(const node_stats& stats) {
-  return stats.latency_count ? stats.latency_min_us / 1000 : 0;
+std::uint64_t least_latency_ms(const client_numbers& clients) {
+  return clients.latency_count ? clients.latency_min_us / 1000 : 0;
 }
 
 std::string version_text() { return "3.9.0-troupe, built on " __DATE__; }

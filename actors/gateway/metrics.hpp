@@ -58,8 +58,8 @@ std::string metrics_text(const metrics_source&);
 const std::string& mode_of(const options&, const node_stats&);
 /// One that is alone leads, too, but answers as ZooKeeper's standalone server.
 bool leads_others(const options&, const node_stats&);
-double average_latency_ms(const node_stats&);
-std::uint64_t least_latency_ms(const node_stats&);
+double average_latency_ms(const client_numbers&);
+std::uint64_t least_latency_ms(const client_numbers&);
 
 /// ZooKeeper 3.9 is what we speak: clients compare the number; what follows it is ours.
 std::string version_text();

@@ -2,11 +2,9 @@
 
 #include <spdlog/spdlog.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <limits>
 
 #include "actors/gateway/four_letter_words.hpp"
@@ -36,7 +34,7 @@ session_id session_of(std::string_view request) {
 
 void gateway_actor::on_connection_ready(connection& c, std::uint32_t events) {
   auto id = c.id;
-  if (events & EPOLLIN) receive(c);
+  if ((events & EPOLLIN) || (c.has_unread_end() && (c.events & EPOLLIN))) receive(c);
   if (!find(id)) return;
   // Both directions are dead. What the client sent before is read first, if we read at all.
   if ((events & (EPOLLERR | EPOLLHUP)) && !(events & EPOLLIN)) return drop(c);
@@ -44,37 +42,50 @@ void gateway_actor::on_connection_ready(connection& c, std::uint32_t events) {
 }
 
 void gateway_actor::receive(connection& c) {
-  auto n = ::recv(c.fd.get(), scratch_.get(), scratch_size, 0);
+  auto n = c.receive(scratch_.get(), scratch_size);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
   if (n <= 0) {
-    c.end = n == 0 ? "its client closed it" : std::strerror(errno);
+    c.end = n == 0 ? "its client closed it" : c.why_broken();
     return drop(c);
   }
   if (c.state > connection::phase::open) return;
+  if (c.has_unread_end()) arm(c);
   c.heard_ms = loop_.now_ms();
-  auto id = c.id;
   std::string_view got{scratch_.get(), static_cast<std::size_t>(n)};
-  stats_.bytes_received = stats_.bytes_received + got.size();
-  if (c.in.empty()) {
-    auto used = c.translator ? cut_translated(c, got) : cut(c, got);
-    if (find(id)) keep_rest(c, got.substr(used));
-    return;
-  }
+  numbers_.bytes_received = numbers_.bytes_received + got.size();
+  if (c.in.empty()) return take_in(c, got);
   c.in.append(got), partial_ += got.size();
   resume_reading(c);
+}
+
+/// With nothing in front of it. The connection may be gone after.
+void gateway_actor::take_in(connection& c, std::string_view got) {
+  auto id = c.id;
+  auto used = c.translator ? cut_translated(c, got) : cut(c, got);
+  if (find(id)) keep_rest(c, got.substr(used));
 }
 
 /// Keeps what is not a whole frame, or must wait.
 void gateway_actor::keep_rest(connection& c, std::string_view rest) {
   if (rest.empty() || c.state > connection::phase::open) return;
   c.in.assign(rest), partial_ += rest.size();
-  if (partial_ > options_.max_partial_total)
+  if (partial_ + elsewhere_.partial > options_.max_partial_total)
     refuse(c, "all connections together sent too much that is not a whole frame");
 }
 
 std::string gateway_actor::too_large(std::size_t frame) const {
   if (frame > std::numeric_limits<std::int32_t>::max()) return "sent a frame of negative length";
   return fmt::format("sent a frame of {} bytes; max-request-size is {}", frame, options_.max_frame);
+}
+
+void gateway_actor::announce(connection& c) {
+  const auto say = [&](request_batch::kind what, const std::string& text) {
+    group_->items.push_back(
+        {c.id, what, static_cast<std::uint32_t>(group_->bytes.size()), static_cast<std::uint32_t>(text.size())});
+    group_->bytes.append(text);
+  };
+  say(request_batch::kind::opened, c.peer.address);
+  if (!c.certificate.empty()) say(request_batch::kind::certificate, c.certificate);
 }
 
 /// Adds whole frames to the group; returns how many bytes they took. May drop the connection.
@@ -85,6 +96,7 @@ std::size_t gateway_actor::cut(connection& c, std::string_view bytes) {
     if (bytes.size() < 4) return 0;
     if (is_four_letter_word(bytes.substr(0, 4))) return take_word(c, bytes);
     if (c.only_word && !find_room(c)) return bytes.size();
+    if (hand_over(c, bytes)) return bytes.size();
   }
   if (!c.paused && all_full()) pause(c);
   while (!c.paused && bytes.size() - at >= 4) {
@@ -98,9 +110,7 @@ std::size_t gateway_actor::cut(connection& c, std::string_view bytes) {
     auto op = zk::op::create_session;
     if (c.state == connection::phase::fresh) {
       c.state = connection::phase::open, c.opened = true;
-      group_->items.push_back({c.id, request_batch::kind::opened, static_cast<std::uint32_t>(group_->bytes.size()),
-                               static_cast<std::uint32_t>(c.peer.address.size())});
-      group_->bytes.append(c.peer.address);
+      announce(c);
       c.asked_session = session_of(frame);
     } else {
       op = operation_of(frame);
@@ -116,13 +126,14 @@ std::size_t gateway_actor::cut(connection& c, std::string_view bytes) {
   }
   if (requests) {
     c.stats.received += requests;
-    stats_.packets_received = stats_.packets_received + requests;
+    numbers_.packets_received = numbers_.packets_received + requests;
   }
   return at;
 }
 
 /// The same for an actor client, whose translator makes any number of requests of one frame.
 std::size_t gateway_actor::cut_translated(connection& c, std::string_view bytes) {
+  if (c.state == connection::phase::fresh && hand_over(c, bytes)) return bytes.size();
   auto& t = *c.translator;
   std::size_t at = 0;
   std::uint32_t requests = 0;
@@ -134,11 +145,7 @@ std::size_t gateway_actor::cut_translated(connection& c, std::string_view bytes)
     make_room(frame.size());
     const auto items = group_->items.size(), size = group_->bytes.size();
     const bool fresh = c.state == connection::phase::fresh;
-    if (fresh) {
-      group_->items.push_back({c.id, request_batch::kind::opened, static_cast<std::uint32_t>(size),
-                               static_cast<std::uint32_t>(c.peer.address.size())});
-      group_->bytes.append(c.peer.address);
-    }
+    if (fresh) announce(c);
     const auto first = group_->items.size(), from = group_->bytes.size();
     if (!t.take(frame, c.id, *group_)) {  // nothing of it is carried out
       group_->items.resize(items), group_->bytes.resize(size);
@@ -159,7 +166,7 @@ std::size_t gateway_actor::cut_translated(connection& c, std::string_view bytes)
   }
   if (requests) {
     c.stats.received += requests;
-    stats_.packets_received = stats_.packets_received + requests;
+    numbers_.packets_received = numbers_.packets_received + requests;
   }
   return at;
 }
@@ -172,8 +179,19 @@ void gateway_actor::make_room(std::size_t bytes) {
   group_->bytes.reserve(std::max<std::size_t>(group_hint_, 4096));
 }
 
+/// For the requests of any connection, whatever thread serves it.
+bool gateway_actor::no_room() const {
+  return outstanding_ + elsewhere_.outstanding >= options_.max_outstanding_total ||
+         outstanding_bytes_ + elsewhere_.outstanding_bytes >= options_.max_outstanding_bytes_total;
+}
+
+/// While another thread's connections wait, ours get no more than their share: whoever has many requests would fill the room again
+/// before the others are awake.
 bool gateway_actor::all_full() const {
-  return outstanding_ >= options_.max_outstanding_total || outstanding_bytes_ >= options_.max_outstanding_bytes_total;
+  if (no_room() || !elsewhere_.waits) return no_room();
+  const auto threads = place_.load->threads();
+  return outstanding_ >= std::max<std::size_t>(options_.max_outstanding_total / threads, 1) ||
+         outstanding_bytes_ >= std::max<std::size_t>(options_.max_outstanding_bytes_total / threads, 1);
 }
 
 bool gateway_actor::must_pause(const connection& c) const {
@@ -215,7 +233,7 @@ void gateway_actor::resume_reading(connection& c) {
     if (!find(id) || c.state > connection::phase::open) return;
     c.in.erase(0, used), partial_ -= used;
     if (c.in.empty() && c.in.capacity() > kept_input) std::string().swap(c.in);
-    if (partial_ > options_.max_partial_total)
+    if (partial_ + elsewhere_.partial > options_.max_partial_total)
       return refuse(c, "all connections together sent too much that is not a whole frame");
   }
   arm(c);

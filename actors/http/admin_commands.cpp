@@ -76,24 +76,25 @@ json sizes_of(const size_range& sizes) {
 
 json server_stats(const admin_context& c) {
   const auto& s = c.numbers.stats;
-  json numbers = {{"packets_sent", s.packets_sent.load()},
-                  {"packets_received", s.packets_received.load()},
+  const auto clients = s.clients();
+  json numbers = {{"packets_sent", clients.packets_sent.load()},
+                  {"packets_received", clients.packets_received.load()},
                   {"fsync_threshold_exceed_count", 0},
-                  {"client_response_stats", sizes_of(s.responses)},
+                  {"client_response_stats", sizes_of(clients.responses)},
                   {"data_dir_size", s.state_size.load()},
                   {"log_dir_size", s.log_size.load()},
                   {"provider_null", false},
                   {"server_state", gateway::mode_of(c.numbers.opts, s)},
                   {"last_processed_zxid", s.zxid.load()},
-                  {"outstanding_requests", s.outstanding.load()},
-                  {"avg_latency", gateway::average_latency_ms(s)},
-                  {"max_latency", s.latency_max_us / 1000},
-                  {"min_latency", gateway::least_latency_ms(s)},
+                  {"outstanding_requests", clients.outstanding.load()},
+                  {"avg_latency", gateway::average_latency_ms(clients)},
+                  {"max_latency", clients.latency_max_us / 1000},
+                  {"min_latency", gateway::least_latency_ms(clients)},
                   {"num_alive_client_connections", s.connections.load()},
                   {"auth_failed_count", s.auth_failures.load()},
                   {"uptime", c.numbers.now_ms - s.started_ms}};
   json answer = {{"version", gateway::version_text()}, {"read_only", false}, {"server_stats", std::move(numbers)}};
-  answer["client_response"] = sizes_of(s.responses);
+  answer["client_response"] = sizes_of(clients.responses);
   if (gateway::leads_others(c.numbers.opts, s)) {
     answer["proposal_stats"] = {{"last_buffer_size", s.proposal_size_last.load()},
                                 {"min_buffer_size", s.proposal_size_min.load()},
@@ -143,7 +144,7 @@ json environment(const admin_context& c) {
 
 json voting_view(const admin_context& c) {
   json members = json::object();
-  for (const auto& m : c.config.members) {
+  for (const auto& m : c.numbers.stats.members.get().members) {
     if (m.observer) continue;
     const json at = json::array({m.address.text()});
     members[std::to_string(m.id)] = {
@@ -156,7 +157,7 @@ json leader(const admin_context& c) {
   if (c.config.alone()) return {{"error", "server is not initialized"}};
   const auto id = c.numbers.stats.leader.load();
   std::string host;
-  for (const auto& m : c.config.members) {
+  for (const auto& m : c.numbers.stats.members.get().members) {
     if (m.id == id) host = m.address.host;
   }
   return {{"is_leader", id == c.config.id}, {"leader_id", id}, {"leader_ip", host}};

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 #include <string_view>
+#include <vector>
 
 #include "schema/jute.hpp"
 
@@ -17,6 +18,8 @@ namespace {
 using json = nlohmann::ordered_json;
 
 constexpr std::int64_t most_children = 1'000;  ///< of one page
+constexpr std::int64_t most_searched =
+    100'000;  ///< names that are looked through: other clients wait for 10 ms meanwhile
 constexpr std::int32_t any_version = -1;
 
 console_answer answer_with(const json& value, int status = 200) {
@@ -44,6 +47,8 @@ console_answer refusal(zk::err error, const std::string& path) {
       return failure(400, "'" + path + "' is no path: one begins with / and does not end with it");
     case zk::err::quota_exceeded:
       return failure(409, "a quota or a limit is reached");
+    case zk::err::operation_timeout:
+      return failure(503, "the node had no time for this with " + path + ": try again");
     default:
       return failure(502, fmt::format("the node refused it with error {}", static_cast<std::int32_t>(error)));
   }
@@ -114,7 +119,7 @@ json overview(const admin_context& c) {
                {"clients_at", endpoint{c.config.client_address, c.config.client_port}.text()},
                {"data_dir", c.config.data_dir.string()}};
   json members = json::array();
-  for (const auto& m : c.config.members)
+  for (const auto& m : c.numbers.stats.members.get().members)
     members.push_back({{"id", m.id}, {"address", m.address.text()}, {"role", m.observer ? "observer" : "voter"}});
   json numbers = json::object();
   const auto all = gateway::metrics_of(c.numbers);
@@ -162,6 +167,54 @@ std::string create_body(const std::string& path, const std::string& data, std::i
   return body;
 }
 
+std::string path_body(const std::string& path) {
+  std::string body;
+  jute::writer w(body);
+  w.ustring(path), w.boolean(false);
+  return body;
+}
+
+/// By the request type troupe.list, which costs what is taken, not what is there.
+console_answer listed(own_client& client, const std::string& path, const std::string& prefix, const std::string& after,
+                      std::int64_t limit) {
+  const json question = {{"path", path}, {"prefix", prefix}, {"after", after}, {"limit", limit}, {"withStat", true}};
+  const std::string call = "/zookeeper/call/troupe.list";
+  const auto body = create_body(call, question.dump(), 0);
+  const auto reply = client.request(zk::op::create, body);
+  if (reply.error != zk::err::ok) return refusal(reply.error, path);
+  const auto made = jute::reader(reply.body).ustring();
+  return {200, std::string(made.substr(std::min(made.size(), call.size() + 1)))};
+}
+
+/// The same answer, of names with this text anywhere in them.
+console_answer searched(own_client& client, const std::string& path, const std::string& containing,
+                        const std::string& after, std::int64_t limit) {
+  const auto all = client.request(zk::op::get_children, path_body(path));
+  if (all.error != zk::err::ok) return refusal(all.error, path);
+  jute::reader r(all.body);
+  std::vector<std::string_view> found;
+  for (auto left = r.i32(); left > 0; --left) {
+    const auto name = r.ustring();
+    if (name.find(containing) != name.npos) found.push_back(name);
+  }
+  std::sort(found.begin(), found.end());
+  json items = json::array();
+  auto next = after.empty() ? found.begin() : std::upper_bound(found.begin(), found.end(), std::string_view(after));
+  for (; next != found.end() && static_cast<std::int64_t>(items.size()) < limit; ++next) {
+    const auto child =
+        client.request(zk::op::exists, path_body((path == "/" ? path : path + "/") + std::string(*next)));
+    if (child.error != zk::err::ok) continue;  // it has gone meanwhile
+    jute::reader fields(child.body);
+    const auto stat = stat_of(fields);
+    const auto& owner = stat["ephemeral_owner"];
+    items.push_back({{"name", *next},
+                     {"ephemeralOwner", owner.is_null() ? json("0") : owner},
+                     {"children", std::to_string(stat["num_children"].get<std::int64_t>())}});
+  }
+  return answer_with(
+      {{"items", std::move(items)}, {"more", next != found.end()}, {"total", std::to_string(found.size())}});
+}
+
 }  // namespace
 
 std::optional<console_answer> console_api::read(const console_request& request, const admin_context& context) {
@@ -173,30 +226,42 @@ std::optional<console_answer> console_api::read(const console_request& request, 
   return std::nullopt;
 }
 
-/// By the request type troupe.list, which costs what is taken, not what is there.
+/// Those that begin with `prefix`, or have `containing` anywhere in their names; where there are too many names for that, it is a
+/// prefix too, and the answer says `beginning`.
 console_answer console_api::children(const console_request& request) {
+  const auto path = request.parameter("path"), containing = request.parameter("containing");
   const auto limit = std::clamp<std::int64_t>(number_of(request.parameter("limit"), 100), 1, most_children);
-  const json question = {{"path", request.parameter("path")},
-                         {"prefix", request.parameter("prefix")},
-                         {"after", request.parameter("after")},
-                         {"limit", limit},
-                         {"withStat", true}};
-  const std::string call = "/zookeeper/call/troupe.list";
-  own_client::reply reply{};
+  const auto after = request.parameter("after");
+  console_answer answer;
   sessions_->with(request.who, [&](own_client& client) {
-    reply = client.request(zk::op::create, create_body(call, question.dump(), 0));
+    if (containing.empty()) {
+      answer = listed(client, path, request.parameter("prefix"), after, limit);
+      return;
+    }
+    const auto parent = client.request(zk::op::exists, path_body(path));
+    if (parent.error != zk::err::ok) {
+      answer = refusal(parent.error, path);
+      return;
+    }
+    jute::reader r(parent.body);
+    if (stat_of(r)["num_children"] <= most_searched) {
+      answer = searched(client, path, containing, after, limit);
+      return;
+    }
+    answer = listed(client, path, containing, after, limit);
+    if (answer.status != 200) return;
+    auto page = json::parse(answer.json);
+    page["beginning"] = true;
+    answer = answer_with(page);
   });
-  if (reply.error != zk::err::ok) return refusal(reply.error, request.parameter("path"));
-  const auto path = jute::reader(reply.body).ustring();
-  return {200, std::string(path.substr(std::min(path.size(), call.size() + 1)))};
+  return answer;
 }
 
 console_answer console_api::znode(const console_request& request) {
   const auto path = request.parameter("path");
-  std::string with_watch, alone;
-  jute::writer(with_watch).ustring(path);
-  alone = with_watch;
-  jute::writer(with_watch).boolean(false);
+  const auto with_watch = path_body(path);
+  std::string alone;
+  jute::writer(alone).ustring(path);
   own_client::reply stat{}, data{}, acl{};
   sessions_->with(request.who, [&](own_client& client) {
     stat = client.request(zk::op::exists, with_watch);
@@ -222,11 +287,8 @@ console_answer console_api::znode(const console_request& request) {
 /// To those who may read the znode.
 console_answer console_api::changes(const console_request& request, const admin_context& context) {
   const auto path = request.parameter("path");
-  std::string body;
-  jute::writer w(body);
-  w.ustring(path), w.boolean(false);
   own_client::reply reply{};
-  sessions_->with(request.who, [&](own_client& client) { reply = client.request(zk::op::get_data, body); });
+  sessions_->with(request.who, [&](own_client& client) { reply = client.request(zk::op::get_data, path_body(path)); });
   if (reply.error != zk::err::ok) return refusal(reply.error, path);
   const auto found = context.read_log(path);
   json list = json::array();

@@ -5,15 +5,18 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <future>
 #include <iterator>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 #include <thread>
+#include <vector>
 
 #include "actors/http/admin_commands.hpp"
 #include "actors/http/browser_guard.hpp"
@@ -23,6 +26,7 @@
 #include "actors/http/prometheus.hpp"
 #include "actors/http/signed_in.hpp"
 #include "actors/http/task_queue.hpp"
+#include "actors/http/web.hpp"
 
 namespace troupe::http {
 
@@ -34,6 +38,8 @@ constexpr std::size_t thread_count = 4;  ///< Prometheus, a probe, and a browser
 constexpr int patience_s = 5;            ///< for a caller to say or take the next piece
 constexpr auto loop_patience = std::chrono::seconds(3);
 constexpr const char* json_type = "application/json";
+/// The same to a browser, but httplib does not compress it: that takes seconds for a megabyte of a znode's data.
+constexpr const char* plain_json_type = "application/json; charset=utf-8";
 constexpr const char* text_type = "text/plain; charset=utf-8";
 const std::string commands_prefix = "/commands/", api_prefix = "/console/api/";
 
@@ -103,37 +109,44 @@ std::optional<session_id> session_of(const std::string& text) {
 bool has_console(const node_config& config) { return config.console.value_or(is_loopback(config.http_address)); }
 
 struct server::impl {
-  explicit impl(const node_config& c) : config(c), guard(names_of(c)) {
-    web.set_socket_options(only_reuse_address);
-    web.set_keep_alive_max_count(1);  // one that is kept open would keep a thread
-    web.set_read_timeout(patience_s);
-    web.set_write_timeout(patience_s);
-    web.set_idle_interval(1);
-    web.set_payload_max_length(config.max_request_bytes);
-    web.new_task_queue = [this] {
+  explicit impl(const node_config& c) : config(c), guard(names_of(c)), web(make_web(source_of(c))) {
+    web->set_socket_options(only_reuse_address);
+    web->set_keep_alive_max_count(1);  // one that is kept open would keep a thread
+    web->set_read_timeout(patience_s);
+    web->set_write_timeout(patience_s);
+    web->set_idle_interval(1);
+    web->set_payload_max_length(config.max_request_bytes);
+    web->new_task_queue = [this] {
       return new task_queue(thread_count, [this] {
         if (sessions) sessions->tidy();
       });
     };
-    web.set_pre_routing_handler([this](const httplib::Request& request, httplib::Response& response) {
+    web->set_pre_routing_handler([this](const httplib::Request& request, httplib::Response& response) {
       return answer(request, response) ? handled::Handled : handled::Unhandled;
     });
-    web.Post(api_prefix + "(create|set|delete)",
-             [this](const httplib::Request& request, httplib::Response& response) { change(request, response); });
-    web.set_exception_handler([](const httplib::Request&, httplib::Response& response, std::exception_ptr failed) {
+    web->Post(api_prefix + "(create|set|delete)",
+              [this](const httplib::Request& request, httplib::Response& response) { change(request, response); });
+    web->set_exception_handler([this](const httplib::Request&, httplib::Response& response, std::exception_ptr failed) {
       try {
         std::rethrow_exception(failed);
       } catch (const wrong_credentials& e) {
         fail(response, 403, e.what());
       } catch (const no_answer& e) {
-        fail(response, 503, e.what());
+        const bool serves = of_node.stats->role != node_stats::role_is::looking;
+        fail(response, 503,
+             serves ? e.what() : "this node has no leader: it serves nobody until a majority of the voters run");
       } catch (const std::exception& e) {
         fail(response, 500, e.what());
       }
     });
-    web.set_error_handler([](const httplib::Request&, httplib::Response& response) {
+    web->set_error_handler([](const httplib::Request&, httplib::Response& response) {
       if (response.body.empty()) fail(response, response.status, "there is nothing here: see / for what there is");
     });
+  }
+
+  certificate_source source_of(const node_config& c) {
+    if (!c.http_tls) return {};
+    return [this] { return of_node.certificates->context(); };
   }
 
   static void fail(httplib::Response& response, int status, const std::string& why) {
@@ -180,9 +193,9 @@ struct server::impl {
     if (path == "/metrics") {
       response.set_content(prometheus_text(numbers()), prometheus_type);
     } else if (path == "/healthz") {
-      const bool lives = loop_turns();
+      const bool lives = loops_turn();
       response.status = lives ? 200 : 503;
-      response.set_content(lives ? "ok\n" : "the thread that serves clients does not answer\n", text_type);
+      response.set_content(lives ? "ok\n" : "a thread that serves clients does not answer\n", text_type);
     } else if (path == "/readyz") {
       const bool serves = of_node.stats->role != node_stats::role_is::looking;
       response.status = serves ? 200 : 503;
@@ -193,11 +206,16 @@ struct server::impl {
     return true;
   }
 
-  bool loop_turns() const {
-    auto turned = std::make_shared<std::promise<void>>();
-    auto done = turned->get_future();
-    of_node.loop->post([turned] { turned->set_value(); });
-    return done.wait_for(loop_patience) == std::future_status::ready;
+  bool loops_turn() const {
+    const auto deadline = std::chrono::steady_clock::now() + loop_patience;
+    std::vector<std::future<void>> turns;
+    for (auto* loop : of_node.loops) {
+      auto turned = std::make_shared<std::promise<void>>();
+      turns.push_back(turned->get_future());
+      loop->post([turned] { turned->set_value(); });
+    }
+    return std::all_of(turns.begin(), turns.end(),
+                       [&](const auto& one) { return one.wait_until(deadline) == std::future_status::ready; });
   }
 
   void why(const httplib::Request& request, httplib::Response& response) {
@@ -234,7 +252,7 @@ struct server::impl {
 
   static void give(httplib::Response& response, const console_answer& answer) {
     response.status = answer.status;
-    response.set_content(answer.json, json_type);
+    response.set_content(answer.json, plain_json_type);
   }
 
   static console_request console_request_of(const httplib::Request& request) {
@@ -259,23 +277,24 @@ struct server::impl {
   server::node of_node{};
   std::unique_ptr<signed_in> sessions;
   console_api api{sessions};
-  httplib::Server web;
+  const std::unique_ptr<httplib::Server> web;
   std::thread listener;
   std::atomic<bool> ended{false};
 };
 
 server::server(const node_config& config) : impl_(std::make_unique<impl>(config)) {
   const endpoint where{config.http_address, config.http_port};
-  if (!impl_->web.bind_to_port(where.host, where.port))
+  if (!impl_->web->bind_to_port(where.host, where.port))
     throw std::runtime_error("cannot listen on " + where.text() + " ('http-port'): " + std::strerror(errno));
-  spdlog::info("listening for HTTP at " + where.text() + (has_console(config) ? ", with the console" : ""));
+  spdlog::info(fmt::format("listening for {} at {}{}", config.http_tls ? "HTTPS" : "HTTP", where.text(),
+                           has_console(config) ? ", with the console" : ""));
 }
 
 void server::start(node of_node) {
   impl_->of_node = std::move(of_node);
   impl_->sessions = std::make_unique<signed_in>(impl_->of_node.gateway);
   impl_->listener = std::thread([this] {
-    impl_->web.listen_after_bind();
+    impl_->web->listen_after_bind();
     impl_->ended = true;
   });
 }
@@ -283,7 +302,7 @@ void server::start(node of_node) {
 server::~server() {
   if (!impl_->listener.joinable()) return;
   while (!impl_->ended) {  // it may not have begun
-    impl_->web.stop();
+    impl_->web->stop();
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
   impl_->listener.join();

@@ -7,11 +7,13 @@
 #include <caf/actor.hpp>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "actors/gateway/options.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/node/configuration.hpp"
 #include "actors/node_stats.hpp"
+#include "actors/tls/live_certificates.hpp"
 
 namespace troupe::http {
 
@@ -28,8 +30,9 @@ class server {
     caf::actor gateway;
     gateway::options bounds;
     const node_stats* stats;
-    io::io_thread* loop;
+    std::vector<io::io_thread*> loops;  ///< that serve clients
     caf::actor log_writer;
+    std::shared_ptr<const tls::live_certificates> certificates{};  ///< if the configuration wants TLS
   };
   void start(node);
 

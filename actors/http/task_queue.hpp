@@ -20,12 +20,16 @@ class task_queue final : public httplib::TaskQueue {
     for (std::size_t i = 0; i < threads; ++i) threads_.emplace_back([this] { work(); });
   }
 
+  /// What httplib wants to hear: nothing, or, from 0.14 on, whether the task was taken.
+  using enqueued = decltype(std::declval<httplib::TaskQueue&>().enqueue(nullptr));
+
   /// Waits for room.
-  void enqueue(std::function<void()> task) override {
+  enqueued enqueue(std::function<void()> task) override {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [&] { return tasks_.size() < threads_.size(); });
     tasks_.push_back(std::move(task));
     changed_.notify_all();
+    return enqueued(true);
   }
 
   void shutdown() override {

@@ -2,6 +2,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include <utility>
+
 #include "actors/node/decode.hpp"
 #include "actors/node/election_actor.hpp"
 
@@ -32,7 +34,9 @@ broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* ho
 
 caf::behavior broadcast_actor::make_behavior() {
   stop_node_on_exception(this, ctx_, "broadcast");
-  if (!peer_.mending()) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch()}));
+  // The log may say more of the members than the configuration.
+  announce_members(peer_.members());
+  if (!peer_.mending()) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch(), {}}));
   return {
       [this](boxed<msg::proposals>& m) {
         if (m->epoch != serving_) return;
@@ -108,6 +112,12 @@ caf::behavior broadcast_actor::make_behavior() {
         dispatch();
       },
       [this](boxed<msg::touched>& m) { peer_.touched(std::move(m->list)); },
+      [this](boxed<msg::hand_over>&) {
+        const bool all_know_how = ctx_->stats.ensemble_level >= level_since("Zab.successor");
+        if (!all_know_how || !peer_.hand_over(0, ctx_->monotonic_ms(), effects_))
+          send(ctx_->supervisor, box(msg::handed_over{}));
+        dispatch();
+      },
       [this](boxed<msg::tick>&) {
         peer_.tick(ctx_->monotonic_ms(), effects_);
         dispatch();
@@ -141,6 +151,7 @@ void broadcast_actor::dispatch() {
     e.clear();
     return;
   }
+  if (e.members) announce_members(*e.members);
   // To disk first: the log writer works while the rest goes out.
   if (!e.persist.empty()) {
     if (peer_.role() == commit::role::leading) count_proposals(e.persist);
@@ -167,8 +178,17 @@ void broadcast_actor::dispatch() {
   if (!e.touched.empty()) send(ctx_->tracker, box(msg::touched{std::move(e.touched), true}));
   for (auto peer : e.drop_links) send(ctx_->links, box(msg::drop_link{peer}));
   if (e.rest) send(ctx_->election, box(msg::rest{}));
-  if (e.look) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch()}));
+  if (e.look) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch(), e.heir}));
   e.clear();
+}
+
+void broadcast_actor::announce_members(const zab::membership& now) {
+  for (auto* to : {&ctx_->election, &ctx_->links, &ctx_->commit}) send(*to, box(msg::members{now}));
+  if (!now.former.empty()) return;
+  if (const bool belongs = now.find(ctx_->config.id); std::exchange(belongs_, belongs) && !belongs)
+    spdlog::warn(
+        "this node is no member of the ensemble: it learns and serves clients, but has no vote; "
+        "`troupe member add` makes it one, and one that was removed can be stopped");
 }
 
 void broadcast_actor::announce(const zab::role_change& r) {

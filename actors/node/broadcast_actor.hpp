@@ -3,11 +3,12 @@
 ///
 /// Takes   msg::decided (election); msg::peer_frames of the zab channel, msg::link_state and msg::receiving (peer
 ///         links); msg::proposals and msg::forwards (commit); msg::tree_sums (commit); msg::touched (session tracker); msg::durable and
-///         msg::log_read_done and msg::records_read (log writer); msg::snapshot_chunk and msg::installed (checkpointer); msg::tick
+///         msg::log_read_done and msg::records_read (log writer); msg::snapshot_chunk and msg::installed (checkpointer); msg::hand_over
+///         (supervisor); msg::tick
 /// Sends   msg::peer_send, msg::drop_link -> peer links; msg::persist, msg::log_read, msg::find_records -> log writer; msg::local,
 ///         msg::replaced -> commit; msg::snapshot_read, msg::install -> checkpointer; msg::touched, msg::role ->
 ///         session tracker; msg::role -> gateway, supervisor, checkpointer; msg::look, msg::rest, msg::established ->
-///         election
+///         election; msg::members -> election, peer links, commit; msg::handed_over -> supervisor
 /// Dies    with the node.
 /// Batches: proposals gather while our own disk syncs, since they could not be on it before the next sync anyway. That
 /// makes one append, one frame to each peer and one ack of what would be many. Invariant: what may be said only once
@@ -32,6 +33,7 @@ class broadcast_actor : public io::pinned_actor {
   void submit_gathered();
   void dispatch();
   void announce(const zab::role_change&);
+  void announce_members(const zab::membership&);
   void count_proposals(const std::vector<zab::persist_op>&);
   void update_stats();
 
@@ -39,6 +41,7 @@ class broadcast_actor : public io::pinned_actor {
   zab::zab_peer peer_;
   zab::effects effects_;
   epoch_t serving_ = 0;                     ///< epoch of our role as commit was told; 0 while looking
+  bool belongs_ = true;                     ///< to the ensemble, as far as we know
   std::vector<commit::prepared> gathered_;  ///< waits for the log writer
   std::uint64_t in_flight_ = 0;             ///< token of what the log writer was given last; 0: it has nothing of ours
 };

@@ -11,8 +11,8 @@ caf::behavior checkpointer::make_behavior() {
   stop_node_on_exception(this, ctx_, "checkpoint");
   return {
       [this](boxed<msg::checkpoint>& m) {
-        if (m->delta.zxid <= state_->zxid()) return;  // of the database that an install has replaced meanwhile
-        waiting_ = std::move(m->delta);
+        if (m->changes.zxid() <= state_->zxid()) return;  // of the database that an install has replaced meanwhile
+        waiting_ = std::move(m->changes);
         write_waiting();
       },
       [this](boxed<msg::ensemble_level>& m) { ctx_->around->mark_level(m->level); },
@@ -56,9 +56,9 @@ caf::behavior checkpointer::make_behavior() {
 
 void checkpointer::write_waiting() {
   if (!waiting_ || !readers_.empty() || installing_) return;
-  auto zxid = waiting_->zxid;
+  const auto zxid = waiting_->zxid();
   const auto before_us = ctx_->around->monotonic_us();
-  state_->write(*waiting_);
+  state_->write(waiting_->take_rows());
   ctx_->stats.checkpoint_writes.add(static_cast<std::uint64_t>(ctx_->around->monotonic_us() - before_us));
   waiting_.reset();
   ctx_->stats.checkpoint_zxid = zxid;

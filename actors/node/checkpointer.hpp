@@ -34,7 +34,7 @@ class checkpointer : public io::event_based_actor {
   std::map<node_id, zxid_t> sent_to_;  ///< those, and the ones that are sent what came after; of which checkpoint
   bool installing_ = false;
   std::int64_t scrubbed_us_ = 0;  ///< when a part of the checkpoint was read again
-  std::optional<tree::state_delta> waiting_;
+  std::optional<tree::state_changes> waiting_;
 };
 
 }  // namespace troupe::actors

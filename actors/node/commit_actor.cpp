@@ -10,6 +10,7 @@
 
 #include "actors/node/reports.hpp"
 #include "actors/node/sasl_users.hpp"
+#include "actors/peer/secret.hpp"
 
 namespace troupe::actors {
 
@@ -17,9 +18,14 @@ namespace {
 
 /// A checkpoint is also due when so many entries changed: collecting them is done in one turn of the I/O thread.
 constexpr std::size_t max_delta_entries = 20'000;
+/// A disk takes so much in some milliseconds.
+constexpr std::uint64_t max_growth_bytes = std::uint64_t{2} << 20;
 
 persistence::checkpoint_limits limits_of(const node_config& c) {
-  return {.transactions = c.snapshot_distance, .bytes = c.snapshot_distance_bytes, .entries = max_delta_entries};
+  return {.transactions = c.snapshot_distance,
+          .bytes = c.snapshot_distance_bytes,
+          .entries = max_delta_entries,
+          .growth = max_growth_bytes};
 }
 
 /// As ZooKeeper: so long a search for a leader is no election any more.
@@ -46,6 +52,8 @@ commit::settings commit_settings_of(const node_config& c) {
   s.super_digest = c.super_digest;
   s.patience_without_leader_ms = patience_without_leader_ms;
   s.enforced_schemes = c.enforced_schemes;
+  s.x509_super_user = c.x509_super_user;
+  s.audits = !c.audit_file.empty();
   if (!c.sasl_users.empty()) {
     auto found = read_sasl_users(c.sasl_users);
     if (!found.error.empty()) throw std::runtime_error(found.error);
@@ -59,6 +67,7 @@ commit::settings commit_settings_of(const node_config& c) {
   s.known = c.known_level;
   s.max_identities = c.max_identities;
   s.alone = c.alone();
+  if (!c.link_secret.empty()) s.operator_token = peer::operator_token(peer::read_secret(c.link_secret), c.ensemble);
   return s;
 }
 
@@ -83,6 +92,7 @@ commit_actor::commit_actor(caf::actor_config& cfg, caf::execution_unit* host, co
 
 caf::behavior commit_actor::make_behavior() {
   stop_node_on_exception(this, ctx_, "commit");
+  processor_.on_client_address(ctx_->config.id, ctx_->config.clients());
   announce_sessions();
   announce_level();
   update_stats();
@@ -102,6 +112,10 @@ caf::behavior commit_actor::make_behavior() {
             processor_.on_replies(std::move(a->replies), effects_);
           } else if (auto* f = std::get_if<zab::forwarded>(&op)) {
             processor_.on_forwarded(f->from, f->list, ctx_->wall_ms(), effects_);
+          } else if (auto* in_step = std::get_if<zab::in_step>(&op)) {
+            processor_.on_in_step(std::move(in_step->nodes));
+          } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
+            processor_.on_end_of_member_change(end->transaction, effects_);
           } else if (auto* r = std::get_if<zab::role_change>(&op)) {
             epoch_ = r->epoch;
             processor_.on_role(r->role, effects_, r->epoch);
@@ -131,6 +145,7 @@ caf::behavior commit_actor::make_behavior() {
         update_stats();
       },
       [this](boxed<msg::peer_release>& m) { on_release(*m); },
+      [this](boxed<msg::members>& m) { on_members(m->now); },
       [this](boxed<msg::checkpointed>&) {
         checkpoints_.written();
         checkpoint_if_due();
@@ -172,7 +187,19 @@ caf::behavior commit_actor::make_behavior() {
 void commit_actor::on_release(const msg::peer_release& m) {
   if (m.ensemble > ctx_->config.known_level)
     return send(ctx_->supervisor, box(msg::fatal{too_old_for(m.ensemble, ctx_->config.known_level)}));
+  processor_.on_client_address(m.peer, m.clients);
   m.up ? releases_.came(m.peer, m.says) : releases_.left(m.peer);
+  raise_level();
+  dispatch();
+}
+
+void commit_actor::on_members(const zab::membership& now) {
+  processor_.on_members(now);
+  std::vector<node_id> ids;
+  for (auto& m : now.members) ids.push_back(m.id);
+  releases_.set_members(ids);
+  ctx_->stats.voters = now.voters();
+  ctx_->stats.members.set(now);
   raise_level();
   dispatch();
 }
@@ -218,6 +245,7 @@ void commit_actor::dispatch() {
     log_again_ms_ = ctx_->monotonic_ms() + 1'000;
     spdlog::warn(line);
   }
+  if (!e.audit.empty() && ctx_->audit) ctx_->audit->add(std::exchange(e.audit, {}));
   if (!e.questions.empty() && !ctx_->node_actors)  // the configuration names none
     for (auto& q : std::exchange(e.questions, {}))
       processor_.on_outcome(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node may be asked", e);
@@ -242,8 +270,7 @@ void commit_actor::announce_sessions() {
 void commit_actor::checkpoint_if_due() {
   auto& db = processor_.database();
   if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
-  auto delta = db.take_delta();
-  send(ctx_->checkpointer, box(msg::checkpoint{std::move(delta)}));
+  send(ctx_->checkpointer, box(msg::checkpoint{db.take_changes()}));
 }
 
 void commit_actor::update_stats() {

@@ -42,6 +42,7 @@ class commit_actor : public io::pinned_actor {
   void checkpoint_if_due();
   void update_stats();
   void on_release(const msg::peer_release&);
+  void on_members(const zab::membership&);
   void raise_level();     ///< if we lead, and everybody allows it
   void announce_level();  ///< if it is another one than was announced last
   void report_missing_level();

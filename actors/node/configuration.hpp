@@ -15,28 +15,23 @@
 #include <string>
 #include <vector>
 
+#include "actors/audit/audit_line.hpp"
 #include "actors/node/backup_config.hpp"
 #include "actors/tls/certificates.hpp"
 #include "cluster/zab/membership.hpp"
+#include "schema/endpoint.hpp"
 #include "schema/ids.hpp"
 #include "schema/levels.hpp"
 
 namespace troupe {
-
-struct endpoint {
-  std::string host;  ///< a name or an address; IPv6 without its brackets
-  std::uint16_t port = 0;
-  std::string text() const;  ///< "host:port", "[host]:port" for IPv6
-};
-
-/// "host:port" or "[ipv6]:port", port 1 to 65535.
-std::optional<endpoint> parse_endpoint(const std::string&);
 
 struct member_config {
   node_id id = 0;
   endpoint address;  ///< where its peers reach it
   bool observer = false;
   std::uint32_t weight = 1;  ///< of its vote, 0 to 1000
+  std::uint32_t group =
+      0;  ///< with groups, a majority of them decides, each by a majority of its own; 0: there are none
 };
 
 /// An actor of one's own in the node (actors/extension/node_actor.hpp).
@@ -73,21 +68,26 @@ struct node_config {
   std::string secure_client_address;     ///< secure-client-address [client-address]
   tls::settings tls;  ///< tls-certificate, tls-key, tls-authorities: PEM files, absolute here; tls-client-certificates
   std::uint16_t actor_port = 0;            ///< actor-port [0]: for clients that are actors; 0: none
+  std::uint16_t secure_actor_port = 0;     ///< secure-actor-port [0]: the same for those that speak TLS; 0: none
   std::string actor_address;               ///< actor-address [client-address]: what to listen on for them
   std::uint16_t http_port = 0;             ///< http-port [0]: numbers, admin commands, probes, the console; 0: none
   std::string http_address = "127.0.0.1";  ///< http-address: what to listen on for them
+  bool http_tls = false;                   ///< http-tls [false]: it speaks TLS, and nothing else
   /// http-names [none]: by which browsers may call this node, beside its addresses and the names in this file.
   std::vector<std::string> http_names;
   std::optional<bool> console;  ///< console: [only if http-address is loopback]
   /// peer-address: "host:port" to listen on for peers; [our own address in members]. Unset if the node is alone.
   std::optional<endpoint> peer_address;
-  /// members: list of {id, address, role = "voter"|"observer", weight}, sorted by id here. Empty: the node is alone
+  /// members: list of {id, address, role = "voter"|"observer", weight, group}, sorted by id here. Empty: the node is alone
   /// (Mode: standalone). A list with one member is an ensemble of one, alone too.
   std::vector<member_config> members;
 
   /// link-secret: file with what only nodes of the ensemble know, absolute here; empty: whoever knows its name may speak as one.
   std::filesystem::path link_secret;
   bool link_secret_required = true;  ///< link-secret-required [true]: false while the nodes get it, one after the other
+  tls::settings link_tls;  ///< link-certificate, link-key, link-authorities: PEM files, absolute here; empty: no TLS
+  bool link_tls_required =
+      true;  ///< link-tls-required [true]: false while the nodes get certificates, one after the other
 
   // ---- backups
   backup_config backup;  ///< backup [none]
@@ -133,6 +133,10 @@ struct node_config {
   /// sasl-users: a JAAS file (sasl_users.hpp), relative to the file's directory, absolute here. [none: no SASL]
   std::filesystem::path sasl_users;
   std::string sasl_super_user;  ///< sasl-super-user: the one of them who may do everything. [nobody]
+  std::string
+      x509_super_user;  ///< x509-super-user: the subject of the certificate whose owner may do everything. [nobody]
+  std::filesystem::path audit_file;                 ///< audit: absolute here; "log": the node's log. [none]
+  audit::form audit_form = audit::form::zookeeper;  ///< audit-format ["zookeeper"]
   bool read_only_mode = false;  ///< read-only-mode [false]: without a quorum, serve those who are content to read
   bool local_sessions = false;  ///< local-sessions [false]: new sessions are known to their node only
   bool upgrades_local_sessions = true;  ///< upgrade-local-sessions [true]: until they create an ephemeral znode
@@ -150,6 +154,7 @@ struct node_config {
   std::filesystem::path directory;
 
   // ---- running
+  std::size_t io_threads = 0;  ///< io-threads: that serve clients, 1 to 16; 0, unset: what fits the processors
   bool host_actors_on_io_thread = true;  ///< host-actors-on-io-thread [true]: false leaves them to CAF's workers
   std::string log_level = "info";        ///< log-level ["info"]: trace, debug, info, warn, error
   /// pid-file: written at start, for those who start a node by hand and stop it by tool; relative to the file's
@@ -166,8 +171,13 @@ struct node_config {
 
   // ---- derived
   bool alone() const { return members.size() < 2; }
-  bool observer() const;  ///< our own role
+  bool serves_actors() const { return actor_port != 0 || secure_actor_port != 0; }
+  bool speaks_tls() const { return secure_client_port != 0 || secure_actor_port != 0 || http_tls; }
+  bool observer() const;     ///< our own role
+  endpoint clients() const;  ///< where it serves them, as others are told
   zab::membership membership() const;
+  /// The ensemble has changed since the file was written.
+  void take_members(const zab::membership&);
 };
 
 /// CAF's configuration with our group declared and our default for CAF's (scheduler.policy = 'sharing': no idle spin,

@@ -6,7 +6,9 @@
 #include <limits>
 #include <type_traits>
 
+#include "actors/gateway/connection_id.hpp"
 #include "actors/gateway/options.hpp"
+#include "actors/node/access_fields.hpp"
 #include "actors/node/configuration_value.hpp"
 #include "actors/node/tls_fields.hpp"
 
@@ -74,6 +76,14 @@ configuration_field memory() {
   return field;
 }
 
+/// The same.
+configuration_field io_threads() {
+  auto field = whole_number("io-threads", &node_config::io_threads, 1, gateway::max_io_threads,
+                            "that serve clients; default: 1 on up to 4 processors, else a quarter of them, at most 8");
+  field.print = [print = field.print](const node_config& c) { return c.io_threads == 0 ? "" : print(c); };
+  return field;
+}
+
 configuration_field flag(const char* key, bool node_config::*to, const char* meaning) {
   return {key, meaning,
           [=](const caf::config_value& v, node_config& c) -> complaint {
@@ -125,8 +135,11 @@ complaint read_member(const caf::config_value& v, std::vector<member_config>& to
     } else if (key == "weight") {
       if (n == nullptr || *n < 0 || *n > 1000) return "given weights from 0 to 1000, not " + value_text(one);
       m.weight = static_cast<std::uint32_t>(*n);
+    } else if (key == "group") {
+      if (n == nullptr || *n < 1 || *n > 1000) return "given groups from 1 to 1000, not " + value_text(one);
+      m.group = static_cast<std::uint32_t>(*n);
     } else {
-      return "given id, address, role and weight only; '" + key + "' is unknown";
+      return "given id, address, role, weight and group only; '" + key + "' is unknown";
     }
   }
   if (m.id == 0) return "given an id each; one has none: " + value_text(v);
@@ -151,6 +164,10 @@ complaint read_members(const caf::config_value& v, node_config& c) {
       }
     }
   }
+  const auto in_group = [](const member_config& m) { return m.observer || m.group != 0; };
+  const auto has_group = [](const member_config& m) { return m.group != 0; };
+  if (std::any_of(members.begin(), members.end(), has_group) && !std::all_of(members.begin(), members.end(), in_group))
+    return "given groups for all voters, or for none";
   c.members = std::move(members);
   return {};
 }
@@ -160,7 +177,7 @@ std::string print_members(const node_config& c) {
   for (const auto& m : c.members) {
     result += "\n  {id = " + std::to_string(m.id) + ", address = " + quoted(m.address.text()) +
               ", role = " + (m.observer ? "\"observer\"" : "\"voter\"") + ", weight = " + std::to_string(m.weight) +
-              "},";
+              (m.group != 0 ? ", group = " + std::to_string(m.group) : "") + "},";
   }
   return result + (c.members.empty() ? "]" : "\n]");
 }
@@ -202,13 +219,14 @@ complaint read_super_digest(const std::string& text, node_config& c) {
 }
 
 complaint read_schemes(const caf::config_value& v, node_config& c) {
-  const std::string wanted = "a list of authentication schemes, \"digest\" and \"sasl\"";
+  const std::string wanted = "a list of authentication schemes, \"digest\", \"sasl\" and \"x509\"";
   const auto* list = caf::get_if<caf::config_value::list>(&v);
   if (list == nullptr) return wanted;
   std::vector<std::string> schemes;
   for (const auto& one : *list) {
     const auto* s = caf::get_if<std::string>(&one);
-    if (s == nullptr || (*s != "digest" && *s != "sasl")) return wanted + "; one entry is " + value_text(one);
+    if (s == nullptr || (*s != "digest" && *s != "sasl" && *s != "x509"))
+      return wanted + "; one entry is " + value_text(one);
     schemes.push_back(*s);
   }
   c.enforced_schemes = std::move(schemes);
@@ -437,6 +455,7 @@ std::vector<configuration_field> make_own_fields() {
           },
           [](const c& from) { return from.secure_client_address; }),
       whole_number("actor-port", &c::actor_port, 0, 65535, "port for clients that are actors; 0: none"),
+      whole_number("secure-actor-port", &c::secure_actor_port, 0, 65535, "the same for those that speak TLS; 0: none"),
       text(
           "actor-address", "what to listen on for actor clients; default: client-address",
           [](const std::string& s, c& to) {
@@ -452,6 +471,7 @@ std::vector<configuration_field> make_own_fields() {
             return need(!s.empty(), "a name or an address without a port, a string");
           },
           [](const c& from) { return from.http_address; }),
+      flag("http-tls", &c::http_tls, "it speaks TLS, with tls-certificate"),
       {"http-names", "by which browsers may call this node, beside those in this file", read_http_names,
        print_http_names},
       console(),
@@ -492,7 +512,7 @@ std::vector<configuration_field> make_own_fields() {
            "address space that each of the two databases begins with; it doubles when they outgrow it"),
       size("min-free-space", &c::min_free_bytes, 0, std::size_t{1} << 50, "on the disk; below it writes are refused"),
       size("scrub-rate", &c::scrub_bytes, 0, std::size_t{1} << 40,
-           "of log and of checkpoint that are read again in each second, to find damage early; 0: none"),
+           "of log and of checkpoint that are read again in each second, to find damage early; 0B: none"),
       flag("ballast", &c::ballast, "keep 64 MiB to free when the disk is full"),
       memory(),
       {"backup", "where to, how often, what is kept: docs/backup.md; the same on every node",
@@ -534,6 +554,7 @@ std::vector<configuration_field> make_own_fields() {
       {"plugins", "shared objects to load at start; relative to the configuration file", read_plugins, print_plugins},
       {"request-types", "limits that differ from a type's own", read_request_types, print_request_types},
       {"actors", "of one's own in this node: name, type, what the type wants to know", read_actors, print_actors},
+      io_threads(),
       flag("host-actors-on-io-thread", &c::host_actors_on_io_thread, "false: on CAF's workers"),
       text(
           "log-level", "trace, debug, info, warn or error",
@@ -555,9 +576,13 @@ std::vector<configuration_field> make_own_fields() {
 
 std::vector<configuration_field> make_fields() {
   auto all = make_own_fields();
-  const auto behind = std::find_if(all.begin(), all.end(), [](const auto& f) { return f.key == "actor-port"; });
-  const auto more = tls_fields();
-  all.insert(behind, more.begin(), more.end());
+  const auto put_before = [&](const char* key, const std::vector<configuration_field>& more) {
+    all.insert(std::find_if(all.begin(), all.end(), [&](const auto& f) { return f.key == key; }), more.begin(),
+               more.end());
+  };
+  put_before("actor-port", tls_fields());
+  put_before("tick", link_tls_fields());
+  put_before("read-only-mode", access_fields());
   return all;
 }
 

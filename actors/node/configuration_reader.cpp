@@ -138,15 +138,16 @@ class reader {
     if (set_.count("max-session-timeout") == 0) c.max_session_timeout_ms = 20 * c.tick_ms;
     if (c.actor_address.empty()) c.actor_address = c.client_address;
     if (c.secure_client_address.empty()) c.secure_client_address = c.client_address;
-    if (c.tls.key.empty()) c.tls.key = c.tls.certificate;
-    if (set_.count("tls-client-certificates") == 0 && !c.tls.authorities.empty()) c.tls.of_clients = tls::demand::need;
+    derive_tls(c, set_.count("tls-client-certificates") != 0);
     if (set_.count("init-timeout") == 0) c.init_timeout_ms = 10 * c.tick_ms;
     auto anchor = [&](std::filesystem::path& p) { p = std::filesystem::absolute(directory / p).lexically_normal(); };
     for (auto* path : {&c.data_dir, &c.pid_file, &c.tls.certificate, &c.tls.key, &c.tls.authorities, &c.link_secret,
-                       &c.backup.to, &c.backup.key_file, &c.sasl_users}) {
+                       &c.link_tls.certificate, &c.link_tls.key, &c.link_tls.authorities, &c.backup.to,
+                       &c.backup.key_file, &c.sasl_users}) {
       if (!path->empty()) anchor(*path);
     }
     for (auto& p : c.plugins) anchor(p);
+    if (!c.audit_file.empty() && c.audit_file != "log") anchor(c.audit_file);
     c.directory = std::filesystem::absolute(directory).lexically_normal();
   }
 
@@ -168,7 +169,7 @@ class reader {
     if (c.client_port == 0 && c.secure_client_port == 0) {
       wrong("troupe.client-port", "'client-port' is 0 and there is no 'secure-client-port': nobody could connect");
     }
-    if (const auto complaint = wrong_with_tls(c); !complaint.empty()) wrong("troupe.secure-client-port", complaint);
+    for (const auto& [key, what] : wrong_with_tls(c)) wrong("troupe." + key, what);
     if (c.secure_client_port != 0 && c.secure_client_port == c.client_port &&
         c.secure_client_address == c.client_address) {
       wrong("troupe.secure-client-port", "clients with and without TLS cannot share the address " +
@@ -177,6 +178,11 @@ class reader {
     if (c.actor_port != 0 && c.actor_port == c.client_port && c.actor_address == c.client_address) {
       wrong("troupe.actor-port",
             "actor clients and others cannot share the address " + endpoint{c.client_address, c.client_port}.text());
+    }
+    if (c.secure_actor_port != 0 && (c.secure_actor_port == c.actor_port || c.secure_actor_port == c.client_port ||
+                                     c.secure_actor_port == c.secure_client_port)) {
+      wrong("troupe.secure-actor-port", "actor clients that speak TLS need a port of their own: " +
+                                            std::to_string(c.secure_actor_port) + " is for others");
     }
     if (c.http_port != 0 && (c.http_port == c.client_port || c.http_port == c.actor_port)) {
       wrong("troupe.http-port", "HTTP needs a port of its own: " + std::to_string(c.http_port) + " is for clients");

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/audit/audit_trail.hpp"
 #include "actors/messages.hpp"
 #include "actors/node/configuration.hpp"
 #include "actors/node/surroundings.hpp"
@@ -26,9 +27,12 @@ struct node_context {
   node_config config;
   std::unique_ptr<const surroundings> around;
   node_stats stats;
-  caf::actor actor_gateway;      ///< null: no actor port
-  caf::actor feed, node_actors;  ///< null: the configuration names no actors
-  caf::actor backup_keeper;      ///< null: it names no backups
+  std::unique_ptr<audit::trail> audit;  ///< null: the configuration wants none
+  caf::actor actor_gateway;             ///< null: no actor port
+  caf::actor feed, node_actors;         ///< null: the configuration names no actors
+  caf::actor backup_keeper;             ///< null: it names no backups
+  /// Of the ports that `gateway` and `actor_gateway` belong to, those on the second I/O thread and further ones (io-threads).
+  std::vector<caf::actor> more_gateways, more_actor_gateways;
   /// Of one's own: those that ship, run in place and without a clock, unless the wiring puts others here.
   std::shared_ptr<const extension::request_types> types = extension::shipped_types();
   caf::actor supervisor, gateway, links, election, broadcast, commit, tracker, notifier, log_writer, checkpointer;
@@ -42,6 +46,8 @@ struct node_context {
                                  &tracker, &notifier, &log_writer, &checkpointer};
     for (auto* a : {&actor_gateway, &feed, &node_actors, &backup_keeper})
       if (*a) all.push_back(a);
+    for (auto* list : {&more_gateways, &more_actor_gateways})
+      for (auto& a : *list) all.push_back(&a);
     return all;
   }
 

@@ -45,7 +45,12 @@ caf::behavior election_actor::make_behavior() {
       },
       [this](boxed<msg::look>& m) {
         zab::election_effects e;
-        election_.look(m->last_logged, m->current_epoch, ctx_->monotonic_ms(), e);
+        election_.look(m->last_logged, m->current_epoch, ctx_->monotonic_ms(), e, m->heir);
+        dispatch(e);
+      },
+      [this](boxed<msg::members>& m) {
+        zab::election_effects e;
+        election_.on_members(m->now, ctx_->monotonic_ms(), e);
         dispatch(e);
       },
       [this](boxed<msg::rest>&) {

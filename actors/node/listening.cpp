@@ -7,7 +7,8 @@
 namespace troupe {
 namespace {
 
-constexpr int listen_backlog = 1024;
+/// Thousands come at once when another node dies. Who finds no room is heard a second later, at best.
+constexpr int listen_backlog = 4096;
 
 bool is_loopback(const std::string& host) { return host.starts_with("127.") || host == "::1" || host == "localhost"; }
 
@@ -31,11 +32,14 @@ std::string warning_of_loopback(const node_config& config, const std::vector<std
 }
 
 std::string warning_of_open_links(const node_config& config, const std::vector<std::string>& addresses) {
-  if (!config.link_secret.empty() && config.link_secret_required) return {};
+  const bool has_secret = !config.link_secret.empty();
+  const bool has_certificate = !config.link_tls.certificate.empty();
+  if ((has_secret && config.link_secret_required) || (has_certificate && config.link_tls_required)) return {};
   if (std::all_of(addresses.begin(), addresses.end(), is_loopback)) return {};
-  return "whoever reaches the port for peers may speak as a node of this ensemble: give all nodes a " +
-         std::string(config.link_secret.empty() ? "link-secret"
-                                                : "link-secret, then take out link-secret-required = false");
+  const std::string what = has_secret        ? "link-secret, then take out link-secret-required = false"
+                           : has_certificate ? "link-certificate, then take out link-tls-required = false"
+                                             : "link-secret or a link-certificate";
+  return "whoever reaches the port for peers may speak as a node of this ensemble: give all nodes a " + what;
 }
 
 node_ports open_ports(const node_config& config) {
@@ -52,7 +56,11 @@ node_ports open_ports(const node_config& config) {
     ports.actors = io::listen_on(config.actor_address, config.actor_port, listen_backlog);
     spdlog::info("listening for clients that are actors at " + text_of(ports.actors));
   }
-  if (!config.alone()) {
+  if (config.secure_actor_port != 0) {
+    ports.secure_actors = io::listen_on(config.actor_address, config.secure_actor_port, listen_backlog);
+    spdlog::info("listening for clients that are actors and speak TLS at " + text_of(ports.secure_actors));
+  }
+  if (config.peer_address) {
     ports.peers = io::listen_on(config.peer_address->host, config.peer_address->port, listen_backlog);
     spdlog::info("listening for peers at " + text_of(ports.peers));
     const auto warning = warning_of_loopback(config, ports.peers.addresses());

@@ -13,6 +13,7 @@ struct node_ports {
   io::listener clients;         ///< without a descriptor if only those that speak TLS are served
   io::listener secure_clients;  ///< without a descriptor if there is no secure port
   io::listener actors;          ///< without a descriptor if there is no actor port
+  io::listener secure_actors;   ///< likewise
   io::listener peers;           ///< likewise for a node that is alone
 };
 

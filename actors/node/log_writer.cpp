@@ -4,6 +4,9 @@
 
 #include <algorithm>
 #include <caf/atom.hpp>
+#include <utility>
+
+#include "cluster/members/members_record.hpp"
 
 namespace troupe::actors {
 
@@ -11,7 +14,10 @@ namespace {
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
 
 /// Between two ticks a fast disk takes as much as is to stay free: it is looked at after so much was written, too.
-constexpr std::int64_t check_space_every = std::int64_t{16} << 20;
+/// A small part of it, since the checkpoint grows beside the log, and several nodes may share a disk.
+std::int64_t check_space_every(const node_config& c) {
+  return static_cast<std::int64_t>(std::clamp<std::size_t>(c.min_free_bytes / 32, 1 << 20, 16 << 20));
+}
 
 /// For `troupe why`: everybody who writes waits for it.
 constexpr std::uint64_t slow_write_us = 200'000;
@@ -87,13 +93,16 @@ void log_writer::flush() {
     } else if (std::holds_alternative<zab::reset_log>(op)) {
       marks_.cleared();
     } else if (std::holds_alternative<zab::set_current_epoch>(op)) {
-      takes_part_ = true;
+      if (!std::exchange(takes_part_, true)) ctx_->around->note_epoch();
+    } else if (auto* k = std::get_if<zab::keep_members>(&op)) {
+      const auto said = k->list.empty() ? std::nullopt : members::read_members(k->list.back().record);
+      if (said) ctx_->around->note_members(said->members);
     }
   }
   waiting_.clear();
   s.log_records = static_cast<std::uint64_t>(marks_.records());
   send(ctx_->broadcast, box(msg::durable{token_}));
-  if (marks_.bytes() - checked_at_ >= check_space_every) check_space();
+  if (marks_.bytes() - checked_at_ >= check_space_every(ctx_->config)) check_space();
 }
 
 msg::past_records log_writer::committed(const msg::read_past_records& m) {

@@ -4,7 +4,8 @@
 #include <charconv>
 #include <fstream>
 #include <optional>
-#include <sstream>
+
+#include "actors/node/cgroup.hpp"
 
 namespace troupe {
 namespace {
@@ -34,51 +35,13 @@ std::size_t memory_of_machine(const fs::path& root) {
   return kilobytes * 1024;
 }
 
-/// One line of /proc/self/cgroup: "ID:CONTROLLERS:PATH", where version 2 has no controllers.
-struct cgroup_line {
-  std::string controllers;
-  std::string path;
-};
-
-std::optional<cgroup_line> parse_cgroup_line(const std::string& line) {
-  const auto first = line.find(':');
-  const auto second = line.find(':', first + 1);
-  if (first == std::string::npos || second == std::string::npos) return std::nullopt;
-  return cgroup_line{line.substr(first + 1, second - first - 1), line.substr(second + 1)};
-}
-
-bool has_memory(const std::string& controllers) {
-  std::istringstream names(controllers);
-  for (std::string one; std::getline(names, one, ',');) {
-    if (one == "memory") return true;
-  }
-  return false;
-}
-
-/// The limit of a group holds for all below it. In a container the groups above its own may be out of sight, and its own is then what
-/// is mounted at the top.
-void look_at_groups(const fs::path& mount, const fs::path& group, const char* file, memory_limit& least) {
-  for (fs::path at = group.relative_path();; at = at.parent_path()) {
-    const auto bytes = number_in(mount / at / file);
-    if (bytes && *bytes < least.bytes) least = {*bytes, "that of the cgroup /" + at.string()};
-    if (at.empty()) return;
-  }
-}
-
 }  // namespace
 
 memory_limit find_memory_limit(const fs::path& root) {
-  memory_limit least{memory_of_machine(root), "the machine's"};
-  std::ifstream groups(root / "proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {
-    const auto group = parse_cgroup_line(line);
-    if (!group) continue;
-    const fs::path mounts = root / "sys/fs/cgroup";
-    if (group->controllers.empty()) {
-      look_at_groups(mounts, group->path, "memory.max", least);
-    } else if (has_memory(group->controllers)) {
-      look_at_groups(mounts / "memory", group->path, "memory.limit_in_bytes", least);
-    }
+  memory_limit least{memory_of_machine(root), "the machine's limit"};
+  for (const auto& group : cgroups_of("memory", root)) {
+    const auto bytes = number_in(group.folder / (group.version == 2 ? "memory.max" : "memory.limit_in_bytes"));
+    if (bytes && *bytes < least.bytes) least = {*bytes, "the limit of the cgroup " + group.name};
   }
   return least;
 }

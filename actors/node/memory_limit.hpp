@@ -11,7 +11,7 @@ namespace troupe {
 
 struct memory_limit {
   std::size_t bytes = 0;
-  std::string reason;  ///< whose limit it is: "the machine's", "that of cgroup ..."
+  std::string reason;  ///< "the machine's limit", "the limit of the cgroup ..."
 };
 
 /// The least of what the machine has and what the cgroups of this process allow, version 1 or 2, from its own up to the root.

@@ -17,6 +17,7 @@
 #include "actors/extension/node_types.hpp"
 #include "actors/gateway/gateway.hpp"
 #include "actors/http/server.hpp"
+#include "actors/io/io_threads.hpp"
 #include "actors/io/resolver.hpp"
 #include "actors/node/backup_keeper.hpp"
 #include "actors/node/broadcast_actor.hpp"
@@ -27,6 +28,7 @@
 #include "actors/node/listening.hpp"
 #include "actors/node/log_writer.hpp"
 #include "actors/node/memory_limit.hpp"
+#include "actors/node/node_tls.hpp"
 #include "actors/node/service_manager.hpp"
 #include "actors/node/session_tracker_actor.hpp"
 #include "actors/node/signals.hpp"
@@ -34,8 +36,8 @@
 #include "actors/node/watch_notifier_actor.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "actors/peer/secret.hpp"
-#include "actors/tls/tls_port.hpp"
 #include "persistence/ensemble_mark.hpp"
+#include "persistence/known_members.hpp"
 #include "persistence/storage.hpp"
 
 namespace troupe {
@@ -79,7 +81,7 @@ gateway::options gateway_of(const node_config& c) {
   o.conf = conf_text(c);
   if (c.alone()) o.leading_mode = "standalone";
   if (c.observer()) o.following_mode = "observer";
-  fit_to_memory(o, c.memory_bytes, c.actor_port != 0 ? 2 : 1);
+  fit_to_memory(o, c.memory_bytes, c.serves_actors() ? 2 : 1);
   return o;
 }
 
@@ -95,10 +97,12 @@ peer::options links_of(const node_config& c) {
   o.self = c.id;
   o.ensemble = c.ensemble;
   o.release = {c.known_level, c.max_level};
+  o.clients = c.clients();
   o.boot = static_cast<std::uint64_t>(std::random_device{}()) << 32 | std::random_device{}();
   for (auto& m : c.members) o.members.push_back({m.id, m.address.host, m.address.port});
   if (!c.link_secret.empty()) o.secret = peer::read_secret(c.link_secret);
   o.secret_required = c.link_secret_required;
+  o.tls_required = c.link_tls_required;
   o.heartbeat_ms = c.link_heartbeat_ms;
   o.timeout_ms = c.link_timeout_ms;
   return o;
@@ -111,9 +115,19 @@ bool dials_names(const peer::options& o) {
   });
 }
 
+/// The actors are there, some on threads of their own, and only a supervisor that is told ends them: the actor system would wait
+/// for them for ever.
+void end_at_once(const std::exception& e) {
+  spdlog::critical(fmt::format("this node ends at once: {}", e.what()));
+  spdlog::shutdown();
+  std::_Exit(1);
+}
+
 }  // namespace
 
-int run_node(const node_config& config, caf::actor_system_config& caf_config) {
+int run_node(const node_config& given, caf::actor_system_config& caf_config) {
+  auto config = given;
+  if (const auto changed = persistence::read_known_members(config.data_dir)) config.take_members(*changed);
   auto known = open_node_types(config);
   auto types = known.requests;
   signals on_signal;
@@ -134,8 +148,12 @@ int run_node(const node_config& config, caf::actor_system_config& caf_config) {
 
   caf::actor_system system(caf_config);
   io::io_thread loop(system);
+  io::io_threads more_threads(system, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once);
+  auto loops = more_threads.loops();
+  loops.insert(loops.begin(), &loop);
   caf::execution_unit* host = config.host_actors_on_io_thread ? &loop : nullptr;
   auto ctx = std::make_shared<node_context>(config, std::make_unique<real_surroundings>(config.data_dir));
+  ctx->stats.of_clients.resize(loops.size());
   auto* runs_types = new node_executor(system, types->known, ctx->stats);
   types->how.reset(runs_types);
   ctx->types = types;
@@ -158,7 +176,10 @@ int run_node(const node_config& config, caf::actor_system_config& caf_config) {
     ctx->tracker = system.spawn<session_tracker_actor, caf::lazy_init>(host, ctx);
     ctx->broadcast = system.spawn<broadcast_actor, caf::lazy_init>(host, ctx, log_state, applied);
     ctx->election = system.spawn<election_actor, caf::lazy_init>(host, ctx);
+    node_tls tls(*ctx);
+    if (!config.audit_file.empty()) ctx->audit = std::make_unique<audit::trail>(config.audit_file, config.audit_form);
     auto links = links_of(config);
+    links.certificates = tls.of_links();
     links.ensemble_level = level;
     links.mark = persistence::read_mark(config.data_dir);
     links.fresh = applied == 0 && log_state.last == 0 && links.mark.empty();
@@ -169,10 +190,17 @@ int run_node(const node_config& config, caf::actor_system_config& caf_config) {
       may_straggle(resolver);
     }
     ctx->links = peer::spawn_peer_links(system, loop, std::move(ports.peers), std::move(links), ctx->stats);
-    ctx->gateway = gateway::spawn_gateway(system, loop, std::move(ports.clients), gateway_of(config), ctx->stats);
-    if (config.actor_port)
-      ctx->actor_gateway =
-          gateway::spawn_gateway(system, loop, std::move(ports.actors), actor_gateway_of(config), ctx->stats);
+    const auto client_port =
+        gateway::spawn_gateways(system, loops, std::move(ports.clients), gateway_of(config), ctx->stats);
+    ctx->gateway = client_port.front();
+    ctx->more_gateways = {client_port.begin() + 1, client_port.end()};
+    std::vector<caf::actor> actor_port;
+    if (config.serves_actors()) {
+      actor_port =
+          gateway::spawn_gateways(system, loops, std::move(ports.actors), actor_gateway_of(config), ctx->stats);
+      ctx->actor_gateway = actor_port.front();
+      ctx->more_actor_gateways = {actor_port.begin() + 1, actor_port.end()};
+    }
     if (!config.actors.empty()) {
       ctx->feed = system.spawn<feed_actor, caf::lazy_init>(nullptr, ctx);
       ctx->node_actors = system.spawn<node_actors, caf::lazy_init>(nullptr, ctx, known.actors, stragglers);
@@ -192,29 +220,17 @@ int run_node(const node_config& config, caf::actor_system_config& caf_config) {
       caf::anon_send(ctx->supervisor, box(msg::shut_down{name}));
     });
 
-    ctx->stats.voters = static_cast<std::uint64_t>(
-        std::count_if(config.members.begin(), config.members.end(), [](auto& m) { return !m.observer; }));
     ctx->stats.started_ms = ctx->monotonic_ms(), ctx->stats.started_wall_ms = ctx->wall_ms();
     caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit});
-    caf::anon_send(ctx->gateway, gateway::start{ctx->commit});
-    if (ctx->actor_gateway) caf::anon_send(ctx->actor_gateway, gateway::start{ctx->commit});
+    gateway::start_gateways(client_port, ctx->commit);
+    if (!actor_port.empty()) gateway::start_gateways(actor_port, ctx->commit);
     if (ctx->node_actors) caf::anon_send(ctx->node_actors, box(msg::questions{}));  // its first message: it begins
-    std::unique_ptr<tls::tls_port> secure_clients;
-    if (config.secure_client_port != 0) {
-      const auto welcome = [to = ctx->gateway](io::descriptor fd, io::peer_name from) {
-        caf::anon_send(to, box(gateway::adopted{std::move(fd), std::move(from)}));
-      };
-      secure_clients = std::make_unique<tls::tls_port>(system, std::move(ports.secure_clients), config.tls, welcome);
-    }
-    if (web) web->start({ctx->gateway, gateway_of(config), &ctx->stats, &loop, ctx->log_writer});
+    tls.serve(system, ports);
+    if (web) web->start({ctx->gateway, gateway_of(config), &ctx->stats, loops, ctx->log_writer, tls.of_http()});
     loop.run();
     web = nullptr;
   } catch (const std::exception& e) {
-    // The actors are there, some on threads of their own, and only a supervisor that is told ends them: the actor system
-    // would wait for them for ever.
-    spdlog::critical(fmt::format("this node ends at once: {}", e.what()));
-    spdlog::shutdown();
-    std::_Exit(1);
+    end_at_once(e);
   }
   for (int i = 0; *stragglers > 0 && i < stragglers_end_ms; i += 10)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -224,6 +240,7 @@ int run_node(const node_config& config, caf::actor_system_config& caf_config) {
     spdlog::shutdown();
     std::_Exit(code == starts_again ? 1 : code);
   }
+  ctx->audit = nullptr;
   ctx->forget_actors();  // not before: the keeper of actors of one's own asks for others until it ends
   types->how = nullptr;  // its actors end, so that the system can
   return code;

@@ -35,6 +35,8 @@ std::vector<listening_place> listening_places(const node_config& config) {
   if (config.secure_client_port != 0)
     result.push_back({{config.secure_client_address, config.secure_client_port}, "secure-client-port"});
   if (config.actor_port != 0) result.push_back({{config.actor_address, config.actor_port}, "actor-port"});
+  if (config.secure_actor_port != 0)
+    result.push_back({{config.actor_address, config.secure_actor_port}, "secure-actor-port"});
   if (config.http_port != 0) result.push_back({{config.http_address, config.http_port}, "http-port"});
   if (config.peer_address && !config.alone()) result.push_back({*config.peer_address, "peer-address"});
   return result;
@@ -101,12 +103,15 @@ void check_for_zookeeper(const std::filesystem::path& directory, std::vector<std
 }
 
 void check_certificates(const node_config& config, std::vector<std::string>& errors) {
-  if (config.secure_client_port == 0) return;
-  try {
-    tls::load(config.tls);
-  } catch (const std::exception& e) {
-    errors.emplace_back(e.what());
-  }
+  const auto check = [&](const tls::settings& files, tls::other_end who) {
+    try {
+      tls::load(files, who);
+    } catch (const std::exception& e) {
+      errors.emplace_back(e.what());
+    }
+  };
+  if (config.speaks_tls()) check(config.tls, tls::other_end::client);
+  if (!config.link_tls.certificate.empty()) check(config.link_tls, tls::other_end::node);
 }
 
 void check_secret(const node_config& config, std::vector<std::string>& errors) {
@@ -116,6 +121,17 @@ void check_secret(const node_config& config, std::vector<std::string>& errors) {
   } catch (const std::exception& e) {
     errors.emplace_back(e.what());
   }
+}
+
+/// Folders that are missing are made by the node.
+void check_audit_file(const std::filesystem::path& file, std::vector<std::string>& errors) {
+  if (file.empty() || file == "log") return;
+  auto there = file;
+  std::error_code failed;
+  while (!std::filesystem::exists(there, failed) && there.has_relative_path()) there = there.parent_path();
+  const bool is_right = (there == file) != std::filesystem::is_directory(there, failed);
+  if (!is_right || ::access(there.c_str(), W_OK) != 0)
+    errors.push_back(file.string() + " ('audit') cannot be written: " + (is_right ? text_of(errno) : text_of(ENOTDIR)));
 }
 
 /// Makes the directory as the node will and writes a file without a name in it, then takes away what it made.
@@ -171,6 +187,7 @@ std::vector<std::string> preflight(const node_config& config, std::int64_t patie
   for (const auto& place : listening_places(config)) check_port(place, deadline, errors);
   check_certificates(config, errors);
   check_secret(config, errors);
+  check_audit_file(config.audit_file, errors);
   check_directory(config.data_dir, errors);
   check_for_zookeeper(config.data_dir, errors);
   if (!config.sasl_users.empty()) {

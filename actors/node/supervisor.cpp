@@ -2,11 +2,17 @@
 
 #include <spdlog/spdlog.h>
 
+#include <chrono>
+#include <utility>
+
 #include "actors/node/node.hpp"
 
 namespace troupe::actors {
 
 namespace {
+
+/// The lead is handed over in some milliseconds, if at all.
+constexpr std::chrono::seconds most_handing_over{2};
 
 std::string text_of(const zab::role_change& now) {
   if (now.role == commit::role::leading) return fmt::format("leads epoch {}", now.epoch);
@@ -49,12 +55,17 @@ caf::behavior supervisor::make_behavior() {
       },
       [this](boxed<msg::shut_down>& m) {
         spdlog::info(fmt::format("{}: stopping", m->why));
-        stop(0);
+        if (std::exchange(leaving_, true) || !leads_) return stop(0);  // told twice: somebody is in a hurry
+        send(ctx_->broadcast, box(msg::hand_over{}));
+        delayed_send(this, most_handing_over, box(msg::handed_over{}));
       },
+      [this](boxed<msg::handed_over>&) { stop(0); },
       [this](boxed<msg::role>& m) {
         const auto text = text_of(m->what);
         spdlog::info(fmt::format("node {} {}", ctx_->config.id, text));
         ctx_->stats.events.add(recent_event::kind::node, 0, text);
+        leads_ = m->what.role == commit::role::leading;
+        if (leaving_ && !leads_) stop(0);
       },
   };
 }

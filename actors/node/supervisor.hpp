@@ -2,8 +2,8 @@
 /// The supervisor: owns the life of the node's other actors.
 ///
 /// Takes   msg::fatal (anyone): stop, and why; the ends of the others; msg::role (broadcast), for the log;
-///         msg::shut_down (signals)
-/// Sends   exits to all others, when the node stops
+///         msg::shut_down (signals); msg::handed_over (broadcast)
+/// Sends   msg::hand_over -> broadcast, before an orderly end: a leader leaves no gap; exits to all others, when the node stops
 /// Dies    last, but for the keeper of in-node actors, whose factories may never return. An actor that ends on its own
 ///         is an error of ours: the node stops loudly rather than limps.
 
@@ -29,6 +29,8 @@ class supervisor : public io::pinned_actor {
   std::size_t alive_ = 0;
   int code_ = 0;
   bool stopping_ = false;
+  bool leads_ = false;
+  bool leaving_ = false;  ///< it stops as soon as it does not lead any more
 };
 
 }  // namespace troupe::actors

@@ -7,6 +7,7 @@
 
 #include "persistence/data_directory.hpp"
 #include "persistence/healing.hpp"
+#include "persistence/known_members.hpp"
 #include "schema/levels.hpp"
 
 namespace troupe::actors {
@@ -22,6 +23,10 @@ class surroundings {
   virtual void mark_level(level_t) const {}
   /// This node ends because of its data: for its next start.
   virtual void note_damage(persistence::damage) const {}
+  /// Who belongs to the ensemble from now on: for the next start.
+  virtual void note_members(const zab::membership&) const {}
+  /// This node has entered its first epoch: it is not new any more.
+  virtual void note_epoch() const {}
 };
 
 class real_surroundings final : public surroundings {
@@ -38,6 +43,8 @@ class real_surroundings final : public surroundings {
   std::uint64_t free_bytes() const override { return persistence::free_bytes(data_dir_); }
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level); }
   void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what); }
+  void note_members(const zab::membership& now) const override { persistence::write_known_members(data_dir_, now); }
+  void note_epoch() const override { persistence::forget_new(data_dir_); }
 
  private:
   std::filesystem::path data_dir_;

@@ -1,5 +1,5 @@
 #pragma once
-/// The keys of the port for clients that speak TLS.
+/// The keys of TLS, for clients and between nodes.
 
 #include <string>
 #include <vector>
@@ -9,8 +9,16 @@
 namespace troupe {
 
 std::vector<configuration_field> tls_fields();
+std::vector<configuration_field> link_tls_fields();
 
-/// What no key can tell alone; empty: nothing.
-std::string wrong_with_tls(const node_config&);
+/// Keys that follow from others.
+void derive_tls(node_config&, bool demand_is_set);
+
+/// What no key can tell alone.
+struct tls_complaint {
+  std::string key;
+  std::string what;
+};
+std::vector<tls_complaint> wrong_with_tls(const node_config&);
 
 }  // namespace troupe

@@ -1,7 +1,10 @@
 #include "actors/node/watch_notifier_actor.hpp"
 
+#include <algorithm>
 #include <caf/atom.hpp>
+#include <utility>
 
+#include "actors/gateway/connection_id.hpp"
 #include "actors/node/reports.hpp"
 
 namespace troupe::actors {
@@ -47,21 +50,33 @@ caf::behavior watch_notifier_actor::make_behavior() {
   };
 }
 
-/// To the port of its connections. Where it is for both, they share it: neither writes in it.
 void watch_notifier_actor::deliver(delivery_batch&& out) {
   if (out.items.empty()) return;
-  bool actors = false, others = true;
-  if (ctx_->actor_gateway) {
-    actors = on_actor_port(out.items.front().conn), others = !actors;
-    for (auto& i : out.items)
-      if (on_actor_port(i.conn) != actors) {
-        actors = others = true;
-        break;
-      }
+  if (ctx_->actor_gateway || !ctx_->more_gateways.empty()) return deal_out(std::move(out));
+  send(ctx_->gateway, box(std::move(out)));
+}
+
+/// To each gateway its own connections' items, in their order. The bytes are for all: nobody writes in them.
+void watch_notifier_actor::deal_out(delivery_batch&& out) {
+  const auto threads = 1 + ctx_->more_gateways.size();
+  const auto place_of = [&](conn_id c) { return gateway::io_thread_of(c) + (on_actor_port(c) ? threads : 0); };
+  const auto gateway_at = [&](std::size_t place) -> const caf::actor& {
+    const bool actors = place >= threads;
+    const auto thread = actors ? place - threads : place;
+    if (thread == 0) return actors ? ctx_->actor_gateway : ctx_->gateway;
+    return (actors ? ctx_->more_actor_gateways : ctx_->more_gateways)[thread - 1];
+  };
+  const auto first = place_of(out.items.front().conn);
+  const bool is_for_one =
+      std::all_of(out.items.begin(), out.items.end(), [&](const auto& i) { return place_of(i.conn) == first; });
+  if (is_for_one) return send(gateway_at(first), box(std::move(out)));
+  dealt_.resize(2 * threads);
+  for (const auto& i : out.items) dealt_[place_of(i.conn)].push_back(i);
+  const auto bytes = std::make_shared<const std::string>(std::move(out.bytes));
+  for (std::size_t place = 0; place < dealt_.size(); ++place) {
+    if (dealt_[place].empty()) continue;
+    send(gateway_at(place), box(msg::dealt_deliveries{bytes, std::exchange(dealt_[place], {})}));
   }
-  auto batch = box(std::move(out));
-  if (actors) send(ctx_->actor_gateway, batch);
-  if (others) send(ctx_->gateway, std::move(batch));
 }
 
 void watch_notifier_actor::dispatch(delivery_batch&& out) {

@@ -3,7 +3,7 @@
 ///
 /// Takes   stream_batch (commit), in the order in which things happened; msg::past_records (log writer): what a subscription
 ///         missed; msg::drained (gateway): a connection that catches up may have more
-/// Sends   delivery_batch -> gateway, actor gateway; msg::read_past_records -> log writer; msg::states_wanted -> commit
+/// Sends   delivery_batch or msg::dealt_deliveries -> the gateways of both ports; msg::read_past_records -> log writer; msg::states_wanted -> commit
 /// Dies    with the node.
 /// Invariant: an event or a notification of a change leaves before any reply that shows it.
 
@@ -21,10 +21,12 @@ class watch_notifier_actor : public io::pinned_actor {
 
  private:
   void deliver(delivery_batch&&);
+  void deal_out(delivery_batch&&);
   void dispatch(delivery_batch&&);
 
   context_ptr ctx_;
   watch::watch_notifier notifier_;
+  std::vector<std::vector<delivery_batch::item>> dealt_;  ///< for each gateway; empty between two batches
 };
 
 }  // namespace troupe::actors

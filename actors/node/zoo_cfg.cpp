@@ -14,7 +14,7 @@
 #include "actors/node/plain_text.hpp"
 #include "actors/node/zoo_cfg_parts.hpp"
 #include "actors/node/zoo_cfg_rules.hpp"
-#include "actors/node/zoo_cfg_server.hpp"
+#include "cluster/members/server_line.hpp"
 
 namespace troupe {
 namespace {
@@ -122,6 +122,7 @@ class translator {
     read_client_address();
     read_tls();
     read_http();
+    take(translate_link_tls);
     take(translate_access);
     for (const auto& [key, one] : properties_) {
       if (used_.count(key) == 0) judge(one);
@@ -203,14 +204,15 @@ class translator {
   void read_servers() {
     const auto* type = find("peerType");
     const auto* all = find("quorumListenOnAllIPs");
-    std::map<std::int64_t, zoo_cfg_server> servers;
+    std::map<std::int64_t, server_line> servers;
+    const auto groups = read_groups();
     caf::config_value::list members;
     const placed_property* last = nullptr;
     for (const auto& [key, one] : properties_) {
       if (!key.starts_with("server.")) continue;
       used_.insert(key);
       const auto id = number(key.substr(std::string_view("server.").size()));
-      const auto server = parse_zoo_cfg_server(one.value);
+      const auto server = parse_server_line(one.value);
       if (!id || !server) {
         wrong(one, "is not like server.1=host:2888:3888, with :observer or ;2181 behind it");
         continue;
@@ -222,11 +224,12 @@ class translator {
       member["address"] = caf::config_value{server->address.text()};
       member["role"] = caf::config_value{std::string(server->observer ? "observer" : "voter")};
       if (const auto weight = number_at("weight." + std::to_string(*id))) member["weight"] = caf::config_value{*weight};
+      if (const auto group = groups.find(*id); group != groups.end())
+        member["group"] = caf::config_value{group->second};
       members.emplace_back(std::move(member));
       servers[*id] = *server;
       last = &one;
     }
-    check_groups(servers);
     if (members.empty()) return;
     set("members", caf::config_value{std::move(members)}, *last);
     const auto id = read_myid();
@@ -241,15 +244,26 @@ class translator {
     }
   }
 
-  /// One group of all voters is no hierarchy.
-  void check_groups(const std::map<std::int64_t, zoo_cfg_server>& servers) {
-    int groups = 0;
+  /// By the servers' numbers. One group of all is none.
+  std::map<std::int64_t, std::int64_t> read_groups() {
+    std::map<std::int64_t, std::int64_t> of;
+    std::set<std::int64_t> groups;
     for (const auto& [key, one] : properties_) {
       if (!key.starts_with("group.")) continue;
       used_.insert(key);
-      if (++groups == 2 || std::count(one.value.begin(), one.value.end(), ':') + 1 < static_cast<int>(servers.size()))
-        wrong(one, "Troupe has no hierarchical quorums: remove the groups to let a majority of all votes decide");
+      const auto group = number(key.substr(std::string_view("group.").size()));
+      std::istringstream ids(one.value);
+      for (std::string text; std::getline(ids, text, ':');) {
+        const auto id = number(text);
+        if (!group || !id)
+          wrong(one, "is not like group.1=1:2:3, which lists the servers of a group");
+        else if (!of.emplace(*id, *group).second)
+          wrong(one, "has server " + text + ", which is in another group already");
+      }
+      if (group) groups.insert(*group);
     }
+    if (groups.size() < 2) of.clear();
+    return of;
   }
 
   std::optional<std::int64_t> read_myid() {
@@ -350,7 +364,7 @@ class translator {
   std::map<std::string, placed_property> properties_;
   std::set<std::string> used_;  ///< keys that somebody has asked for
   fs::path data_dir_;           ///< ZooKeeper's
-  zoo_cfg_server self_;
+  server_line self_;
   dictionary group_;
   key_lines lines_;
   std::vector<std::string> errors_;

@@ -14,6 +14,8 @@ class access_translator {
     take_flag("enforceQuota", "enforce-quota");
     take_text("DigestAuthenticationProvider.superDigest", "super-digest");
     take_text("superUser", "sasl-super-user");
+    take_text("X509AuthenticationProvider.superUser", "x509-super-user");
+    if (is_true("audit.enable")) set("audit", caf::config_value{std::string("log")}, "audit.enable");
     take_flag("readonlymode.enabled", "read-only-mode");
     take_flag("localSessionsEnabled", "local-sessions");
     // ZooKeeper refuses ephemeral znodes of local sessions unless it is told to upgrade them.
@@ -47,7 +49,7 @@ class access_translator {
     const auto* schemes = find_("enforce.auth.schemes");
     if (is_true("enforce.auth.enabled")) {
       if (schemes == nullptr) {
-        result_.wrong.push_back({"enforce.auth.enabled", "enforce.auth.schemes is missing: name digest, sasl or both"});
+        result_.wrong.push_back({"enforce.auth.enabled", "enforce.auth.schemes is missing: name digest, sasl or x509"});
         return;
       }
       set("enforce-auth-schemes", list_of(*schemes), "enforce.auth.schemes");

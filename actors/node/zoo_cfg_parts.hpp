@@ -28,6 +28,9 @@ using zoo_cfg_lookup = std::function<const std::string*(const std::string& key)>
 /// TLS for clients.
 zoo_cfg_part translate_tls(const zoo_cfg_lookup&);
 
+/// TLS between nodes.
+zoo_cfg_part translate_link_tls(const zoo_cfg_lookup&);
+
 /// Who gets in and what he may do: quotas, SASL, enforced authentication, readers without a quorum, local sessions.
 zoo_cfg_part translate_access(const zoo_cfg_lookup&);
 

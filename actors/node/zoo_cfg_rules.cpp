@@ -18,25 +18,25 @@ struct rule {
   zoo_cfg_rule then;
 };
 
-constexpr std::string_view no_tls = "nodes speak to each other without TLS: remove it to let them";
 constexpr std::string_view no_shared_port =
     "a port is for clients with TLS or for those without: remove it, and give each a port by clientPort and "
     "secureClientPort";
 constexpr std::string_view own_secret = "nodes show each other a secret instead (link-secret): remove it";
 constexpr std::string_view of_tls = "nothing that this file asks for needs it";
+constexpr std::string_view of_link_tls =
+    "of it, TLS between nodes has the two PEM files only, and needs sslQuorum=true or portUnification=true";
 constexpr std::string_view own_http = "of it, Troupe's HTTP port has a port and an address only (http-port)";
 constexpr std::string_view trims_itself = "Troupe removes by itself what it no longer needs (log-retain)";
+constexpr std::string_view own_threads = "io-threads says how many threads serve clients";
 constexpr std::string_view on_disk_first = "every write is on disk before it is acknowledged";
 
 /// The first that fits holds.
 constexpr std::array rules{
-    rule{"sslQuorum", applies::unless_false, {verdict::refused, no_tls}},
-    rule{"portUnification", applies::unless_false, {verdict::refused, no_tls}},
     rule{"client.portUnification", applies::unless_false, {verdict::refused, no_shared_port}},
-    rule{"ssl.quorum.*", applies::always, {verdict::ignored, "nodes speak to each other without TLS"}},
+    rule{"ssl.quorum.*", applies::always, {verdict::ignored, of_link_tls}},
     rule{"ssl.*", applies::always, {verdict::ignored, of_tls}},
     rule{"secureClientPortAddress", applies::always, {verdict::ignored, of_tls}},
-    rule{"sslQuorumReloadCertFiles", applies::always, {verdict::ignored, of_tls}},
+    rule{"sslQuorumReloadCertFiles", applies::always, {verdict::silent, {}}},
 
     rule{"quorum.auth.enableSasl", applies::unless_false, {verdict::refused, own_secret}},
     rule{"quorum.auth.learnerRequireSasl", applies::unless_false, {verdict::refused, own_secret}},
@@ -46,19 +46,18 @@ constexpr std::array rules{
          {verdict::refused, "say sessionRequireClientSASLAuth=true to let in only who has authenticated"}},
     rule{"authProvider.*",
          applies::always,
-         {verdict::refused, "Troupe knows digest, sasl, ip and world only: remove it"}},
+         {verdict::refused, "Troupe knows digest, sasl, x509, ip and world only: remove it"}},
 
     rule{"admin.*", applies::always, {verdict::ignored, own_http}},
     rule{"metricsProvider.exportJvmInfo", applies::always, {verdict::silent, {}}},
     rule{"metricsProvider.*", applies::always, {verdict::ignored, own_http}},
     rule{"autopurge.*", applies::always, {verdict::ignored, trims_itself}},
+    rule{"nio.num*", applies::always, {verdict::ignored, own_threads}},
     rule{"forceSync", applies::always, {verdict::ignored, on_disk_first}},
     rule{"skipACL", applies::always, {verdict::ignored, "ACLs are always checked"}},
     rule{"leaderServes", applies::always, {verdict::ignored, "the leader serves clients too"}},
-    rule{"reconfigEnabled", applies::unless_false, {verdict::ignored, "members change by restarts with a new list"}},
-    rule{"audit.enable",
-         applies::unless_false,
-         {verdict::ignored, "an actor of type troupe.change-feed writes a trail"}},
+    rule{"reconfigEnabled", applies::unless_false, {verdict::ignored, "the super user may always do it"}},
+    rule{"audit.impl.class", applies::always, {verdict::ignored, "the trail goes where the key audit says"}},
     rule{"standaloneEnabled", applies::always, {verdict::silent, {}}},
     rule{"serverCnxnFactory", applies::always, {verdict::silent, {}}},
     rule{"electionAlg", applies::always, {verdict::silent, {}}},
@@ -75,7 +74,7 @@ bool fits(std::string_view pattern, std::string_view key) {
 bool is_shipped_scheme(std::string_view key, std::string_view value) {
   return key.starts_with("authProvider.") &&
          (value.ends_with(".DigestAuthenticationProvider") || value.ends_with(".IPAuthenticationProvider") ||
-          value.ends_with(".SASLAuthenticationProvider"));
+          value.ends_with(".X509AuthenticationProvider") || value.ends_with(".SASLAuthenticationProvider"));
 }
 
 }  // namespace

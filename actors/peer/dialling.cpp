@@ -59,6 +59,7 @@ link& peer_links::adopt(io::descriptor fd, node_id expected, link::phase phase, 
   auto timeout = static_cast<unsigned>(options_.timeout_ms);
   ::setsockopt(fd.get(), IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof timeout);  // only an aid: we watch silence too
   auto& l = *links_.emplace_back(std::make_unique<link>(*this, std::move(fd), expected, phase));
+  l.number = ++last_link_;
   l.events = events;
   l.since_ms = l.heard_ms = l.sent_ms = loop_.now_ms();
   loop_.watch(l.fd.get(), events, &l);
@@ -111,7 +112,7 @@ void peer_links::establish(link& l, node_id from) {
   p.up = &l, p.dial_backoff_ms = 0, p.dials = 0;
   l.peer = from, l.state = link::phase::up;
   ++stats_.links_up;
-  spdlog::info(fmt::format("link with node {} ({}) is up", from, l.address));
+  spdlog::info(fmt::format("link with node {} ({}) is up{}", from, l.address, l.secured ? ", with TLS" : ""));
   report(from, true);
 }
 
@@ -119,7 +120,10 @@ void peer_links::drop(link& l, std::string why) {
   auto was = l.state;
   if (was == link::phase::gone) return;
   l.state = link::phase::gone;
-  loop_.unwatch(l.fd.get());
+  if (l.fd)
+    loop_.unwatch(l.fd.get());
+  else
+    handshakes_->forget(l.number);
   l.fd.reset();
   if (auto* p = find(l.peer)) {
     if (p->dialling == &l) p->dialling = nullptr;
@@ -130,7 +134,7 @@ void peer_links::drop(link& l, std::string why) {
       spdlog::warn(fmt::format("link with node {} ({}) is down: {}", l.peer, l.address, why));
       report(l.peer, false);
     }
-    if (p->who.id < options_.self) {
+    if (!p->stranger) {
       // Two nodes with the same id take the link from each other for ever: not at full speed. Only a link that lived much
       // longer than we had waited for it makes the next wait short again.
       auto& backoff_ms = was == link::phase::up ? p->link_backoff_ms : p->dial_backoff_ms;

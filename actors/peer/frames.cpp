@@ -1,8 +1,5 @@
 #include "actors/peer/frames.hpp"
 
-#include <sys/socket.h>
-#include <sys/uio.h>
-
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
@@ -66,7 +63,7 @@ void frame_writer::push(kind what, shared_bytes body) {
   frames_.push_back({h, std::move(body)});
 }
 
-std::int64_t frame_writer::flush(int fd) {
+std::int64_t frame_writer::flush(const sender& send) {
   std::int64_t total = 0;
   while (!frames_.empty()) {
     iovec parts[2 * frames_per_call];
@@ -80,9 +77,7 @@ std::int64_t frame_writer::flush(int fd) {
       if (count + 2 > 2 * frames_per_call) break;
       add(&f.head, sizeof f.head), add(f.body.data(), f.body.size());
     }
-    msghdr m{};
-    m.msg_iov = parts, m.msg_iovlen = count;
-    auto n = ::sendmsg(fd, &m, MSG_NOSIGNAL);
+    const auto n = send(parts, count);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return errno == EAGAIN || errno == EWOULDBLOCK ? total : -1;
     total += n, waiting_ -= static_cast<std::size_t>(n);

@@ -2,9 +2,12 @@
 /// The frames of a link (schema/link.capnp): 8 bytes of header, then the body. Bodies are Cap'n Proto messages, whose
 /// size is a multiple of 8; so every body stands 8-byte aligned in the receive buffer and is handed on without a copy.
 
+#include <sys/uio.h>
+
 #include <bit>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 
 #include "schema/bytes.hpp"
@@ -54,8 +57,10 @@ class frame_writer {
  public:
   /// Throws std::logic_error for a body that is no multiple of 8.
   void push(kind, shared_bytes body);
-  /// Writes what the socket takes, in as few calls as possible. Bytes written; -1: the link is broken.
-  std::int64_t flush(int fd);
+  /// Sends as ::writev does.
+  using sender = std::function<std::int64_t(const iovec* parts, std::size_t count)>;
+  /// Writes what is taken, in as few calls as possible. Bytes written; -1: the link is broken.
+  std::int64_t flush(const sender&);
   bool empty() const { return frames_.empty(); }
   std::size_t waiting() const { return waiting_; }  ///< bytes
 

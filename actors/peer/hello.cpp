@@ -54,6 +54,9 @@ std::string harmless(std::string text) {
 
 constexpr std::string_view marked = " restored ";
 
+/// From then on a node may learn before it is a member.
+constexpr level_t strangers_since = level_since("Change.op: reconfig");
+
 /// "troupe", or "troupe restored 1a2b3c4d".
 std::string full_name(const options& o) {
   return o.mark.empty() ? o.ensemble : o.ensemble + std::string(marked) + o.mark;
@@ -72,6 +75,7 @@ shared_bytes make_hello(const options& o, node_id to, level_t level, const secre
   h.setVersion(o.release.known), h.setOldest(level), h.setHighest(o.release.highest);
   h.setEnsemble(full_name(o).c_str());
   h.setFrom(o.self), h.setTo(to), h.setBoot(o.boot);
+  if (o.clients.port != 0) h.setClients(o.clients.text().c_str());
   if (!secret.challenge.empty()) h.setChallenge(data_of(secret.challenge));
   if (!secret.proof.empty()) h.setProof(data_of(secret.proof));
   return flat(message);
@@ -104,10 +108,11 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
       out.error = fmt::format("belongs to ensemble '{}', we to '{}'", harmless(ensemble), full_name(o));
     else if (h.getTo() != o.self)
       out.error = fmt::format("looks for node {}, we are {}", h.getTo(), o.self);
-    else if (h.getFrom() == o.self ||
-             std::none_of(o.members.begin(), o.members.end(), [&](auto& m) { return m.id == h.getFrom(); }))
+    out.stranger = std::none_of(o.members.begin(), o.members.end(), [&](auto& m) { return m.id == h.getFrom(); });
+    if (out.error.empty() && (h.getFrom() == o.self || h.getFrom() == 0 || (out.stranger && level < strangers_since)))
       out.error = fmt::format("says it is node {}, which is no other member", h.getFrom());
     out.from = h.getFrom();
+    out.clients = parse_endpoint(h.getClients()).value_or(endpoint{});
     out.says = {h.getVersion(), h.getHighest()};
     out.ensemble = h.getOldest();
     out.secret = {text_of(h.getChallenge()), text_of(h.getProof())};

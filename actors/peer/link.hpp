@@ -2,10 +2,12 @@
 /// One connection to a peer, or to somebody who has yet to say which peer it is.
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
+#include "actors/io/tls_stream.hpp"
 #include "actors/peer/frames.hpp"
 #include "actors/peer/hello.hpp"
 #include "schema/ids.hpp"
@@ -37,9 +39,19 @@ class link final : public io::fd_handler {
       : fd(std::move(fd)), peer(peer), state(p), owner_(owner) {}
   void on_ready(int, std::uint32_t events) override { owner_.on_link_ready(*this, events); }
 
-  io::descriptor fd;
-  node_id peer;  ///< 0 until it has said who it is
+  /// As ::recv.
+  std::int64_t receive(char* to, std::size_t size);
+  /// Writes what is taken of `out`. Bytes; -1: the link is broken.
+  std::int64_t flush();
+  /// Why the last of them failed.
+  std::string why() const;
+
+  io::descriptor fd;                        ///< elsewhere while hands are shaken for TLS
+  std::unique_ptr<io::tls_stream> secured;  ///< null: it is open
+  node_id peer;                             ///< 0 until it has said who it is
   phase state;
+  std::uint64_t number = 0;     ///< no other link of this node has had it
+  bool first_is_known = false;  ///< the other end, which has dialled, began without TLS
   bool dirty = false;
   level_t level = first_level;  ///< that the peer's release knows
   std::uint32_t events = 0;     ///< what epoll was last told

@@ -34,12 +34,16 @@ caf::behavior peer_links::make_behavior() {
       [this](boxed<msg::peer_send>& m) { send_frames(*m); },
       [this](boxed<msg::tick>& t) { on_tick(t->now_ms); },
       [this](boxed<msg::drop_link>& d) {
-        if (auto* p = find(d->peer); p && p->up) drop(*p->up, "we were asked to");
+        auto* p = find(d->peer);
+        if (p && p->up) flush(*p->up);  // the last word may say who leads next
+        if (p && p->up) drop(*p->up, "we were asked to");
       },
       [this](boxed<msg::ensemble_level>& m) { on_level(m->level); },
+      [this](boxed<msg::members>& m) { on_members(m->now); },
       [this](boxed<io::resolved>& r) {
         if (auto* p = find(static_cast<node_id>(r->tag))) p->resolving = false, connect_to(*p, *r);
       },
+      [this](boxed<tls::shaken>& s) { on_shaken(*s); },
       [this](boxed<start>& s) { begin(*s); },
       [this](const start& s) { begin(s); },
   };
@@ -50,7 +54,9 @@ void peer_links::on_exit() {
   loop_.unsubscribe_tick(address());
   if (started_ && listener_.fd) loop_.unwatch(listener_.fd.get());
   listener_.close();
-  for (auto& l : links_) loop_.unwatch(l->fd.get());
+  handshakes_ = nullptr;
+  for (auto& l : links_)
+    if (l->fd) loop_.unwatch(l->fd.get());
   links_.clear(), gone_.clear(), dirty_.clear(), peers_.clear();
   stats_.links_up = 0;
   if (resolver_) send_exit(resolver_, caf::exit_reason::user_shutdown);
@@ -62,6 +68,10 @@ void peer_links::begin(const start& s) {
   election_ = s.election, broadcast_ = s.broadcast, commit_ = s.commit;
   if (std::exchange(started_, true)) return;
   resolver_ = s.resolver;
+  if (options_.certificates)
+    handshakes_ = std::make_unique<tls::handshakes>(
+        system(), options_.certificates,
+        [links = caf::actor_cast<caf::actor>(this)](tls::shaken s) { caf::anon_send(links, box(std::move(s))); });
   if (listener_.fd) loop_.watch(listener_.fd.get(), EPOLLIN, this);
   for (auto& p : peers_)
     if (p.who.id < options_.self) dial(p);
@@ -93,8 +103,8 @@ void peer_links::before_wait() {
 }
 
 void peer_links::flush(link& l) {
-  auto n = l.out.flush(l.fd.get());
-  if (n < 0) return drop(l, "it is broken");
+  auto n = l.flush();
+  if (n < 0) return drop(l, l.secured ? l.why() : "it is broken");
   if (n > 0) l.sent_ms = loop_.now_ms(), stats_.link_bytes_sent += static_cast<std::uint64_t>(n);
   std::uint32_t events = l.out.empty() ? +EPOLLIN : EPOLLIN | EPOLLOUT;
   if (events != l.events) loop_.modify(l.fd.get(), l.events = events);
@@ -114,10 +124,33 @@ void peer_links::on_tick(std::int64_t now_ms) {
     if (l.state != link::phase::gone) ++i;  // drop takes it out of links_
   }
   if (!started_) return;
+  if (led_ms_ == 0 || stats_.role != node_stats::role_is::looking) led_ms_ = now_ms;
   tell_who_is_missing(now_ms);
   if (std::exchange(accept_later_, false)) loop_.modify(listener_.fd.get(), EPOLLIN);
   for (auto& p : peers_)
-    if (p.who.id < options_.self && !p.up && !p.dialling && now_ms >= p.dial_at_ms) dial(p);
+    if (is_ours_to_dial(p, now_ms) && !p.up && !p.dialling && now_ms >= p.dial_at_ms) dial(p);
+}
+
+/// The larger id calls the smaller one. One that does not call may not know of us, or not where we are now.
+bool peer_links::is_ours_to_dial(const peer_state& p, std::int64_t now_ms) const {
+  return !p.stranger && (p.who.id < options_.self || is_stranger_ || now_ms - led_ms_ > options_.call_all_after_ms);
+}
+
+void peer_links::on_members(const zab::membership& now) {
+  if (now.version == 0 && now.former.empty()) return;  // as the configuration says
+  options_.members.clear();
+  is_stranger_ = !now.find(options_.self);
+  for (auto& m : now.members) {
+    options_.members.push_back({m.id, m.address.host, m.address.port});
+    if (m.id == options_.self) continue;
+    auto* known = find(m.id);
+    if (!known) known = &peers_.emplace_back();
+    if (known->who.host != m.address.host || known->who.port != m.address.port) known->addresses.clear();
+    known->who = options_.members.back();
+    known->stranger = false;
+  }
+  for (auto& p : peers_) p.stranger = !now.find(p.who.id);
+  std::erase_if(peers_, [](auto& p) { return p.stranger && !p.up && !p.dialling && !p.resolving; });
 }
 
 void peer_links::tell_who_is_missing(std::int64_t now_ms) {
@@ -127,7 +160,7 @@ void peer_links::tell_who_is_missing(std::int64_t now_ms) {
   leaderless_since_ms_ = now_ms;
   std::string missing;
   for (auto& p : peers_) {
-    if (p.up) continue;
+    if (p.up || p.stranger) continue;
     const char* unheard =
         p.who.id < options_.self ? "is not reached yet" : "has not called yet, and is to call this node";
     missing += fmt::format("{}node {} ({}:{}): {}", missing.empty() ? "" : "; ", p.who.id, p.who.host, p.who.port,
@@ -141,7 +174,7 @@ void peer_links::tell_who_is_missing(std::int64_t now_ms) {
 }
 
 void peer_links::tell_release(node_id peer, bool up, const hello_result& said) {
-  if (commit_) send(commit_, box(msg::peer_release{peer, up, said.says, said.ensemble}));
+  if (commit_) send(commit_, box(msg::peer_release{peer, up, said.says, said.ensemble, said.clients}));
 }
 
 void peer_links::on_level(level_t level) {

@@ -5,7 +5,7 @@
 /// Owns    the listening socket of the peer port, the links and what waits for them.
 /// Takes   peer::start (the wiring): listen, dial, and who gets what; msg::peer_send, msg::drop_link (election,
 /// broadcast);
-///         msg::ensemble_level (commit): who knows less is refused from now on;
+///         msg::ensemble_level (commit): who knows less is refused from now on; msg::members (broadcast): whom we dial, and where;
 ///         msg::tick (the I/O thread): heartbeats, silence, dials; io::resolved (the resolver)
 /// Sends   msg::peer_frames -> election or broadcast, by channel; msg::link_state -> both; msg::receiving -> broadcast;
 ///         msg::peer_release -> commit
@@ -28,6 +28,7 @@
 #include "actors/peer/hello.hpp"
 #include "actors/peer/link.hpp"
 #include "actors/peer/options.hpp"
+#include "actors/tls/handshakes.hpp"
 
 namespace troupe::peer {
 
@@ -60,6 +61,8 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
     std::size_t dials = 0;                 ///< since the last link: each tries another one of its addresses
     std::vector<io::address> addresses{};  ///< of its name, when that was last resolved
     std::string trouble{};                 ///< why there is no link, as far as we know
+    bool stranger = false;                 ///< it is no member: it calls us
+    bool dial_open = false;                ///< the next time: it does not speak TLS yet
   };
 
   // ---- peer_links.cpp: the actor, what goes out
@@ -73,6 +76,8 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   void report(node_id, bool up);
   void tell_release(node_id, bool up, const hello_result&);
   void on_level(level_t);
+  void on_members(const zab::membership&);
+  bool is_ours_to_dial(const peer_state&, std::int64_t now_ms) const;
 
   // ---- dialling.cpp: how links come and go
   void on_ready(int, std::uint32_t) override;
@@ -85,10 +90,20 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   peer_state* find(node_id);
   bool may_log();
 
+  // ---- securing.cpp: TLS, in front of the first Hello
+  /// Of a link that was dialled by the other end, whose first bytes are there. False: it is not to be read now.
+  bool is_readable(link&);
+  bool begins_with_tls(const link&);  ///< of one that we have dialled
+  void secure(link&);
+  void on_shaken(tls::shaken&);
+  std::string wrong_with_certificate(const link&, node_id from) const;
+
   // ---- receiving.cpp: what comes in
   void on_link_ready(link&, std::uint32_t events) override;
   void on_connected(link&);
+  void say_hello(link&);
   void receive(link&);
+  void receive_some(link&);
   bool take_hello(link&, const shared_bytes& body);
   bool take_proof(link&, const shared_bytes& body);
   std::string wrong_with_secret(const link&, const hello_result&) const;
@@ -104,7 +119,10 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   caf::actor election_, broadcast_, resolver_, commit_;
   caf::strong_actor_ptr self_;  ///< the loop points at us: we live until on_exit
 
-  level_t level_;  ///< of the ensemble
+  level_t level_;                                ///< of the ensemble
+  std::unique_ptr<tls::handshakes> handshakes_;  ///< null: no TLS
+  std::uint64_t last_link_ = 0;                  ///< its number
+
   bool started_ = false, accept_later_ = false;
   std::vector<peer_state> peers_;
   std::vector<std::unique_ptr<link>> links_, gone_;  ///< gone_: freed at the end of the turn
@@ -113,6 +131,8 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   std::minstd_rand random_;  ///< of the back-off only
   std::int64_t log_again_ms_ = 0;
   std::int64_t leaderless_since_ms_ = 0;  ///< or when the log last said who is missing
+  bool is_stranger_ = false;              ///< we are no member: nobody calls us
+  std::int64_t led_ms_ = 0;               ///< when there was a leader last
 };
 
 /// Spawns it hosted by `loop`. It listens and dials once it got `start`.

@@ -1,6 +1,6 @@
 /// What links bring.
 
-#include <spdlog/fmt/fmt.h>
+#include <spdlog/spdlog.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -15,6 +15,7 @@ namespace troupe::peer {
 
 void peer_links::on_link_ready(link& l, std::uint32_t events) {
   if (l.state == link::phase::connecting) return on_connected(l);
+  if (!is_readable(l)) return;
   if (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) receive(l);
   if (l.state != link::phase::gone && (events & EPOLLOUT)) flush(l);
 }
@@ -23,7 +24,12 @@ void peer_links::on_connected(link& l) {
   int error = 0;
   socklen_t size = sizeof error;
   ::getsockopt(l.fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
+  const bool open = !begins_with_tls(l);
   if (error) return drop(l, std::strerror(error));
+  open ? say_hello(l) : secure(l);
+}
+
+void peer_links::say_hello(link& l) {
   l.state = link::phase::answering;
   if (!options_.secret.empty()) l.challenge = draw_challenge();
   l.out.push(kind::hello, make_hello(options_, l.peer, level_, {l.challenge, {}}));
@@ -31,10 +37,15 @@ void peer_links::on_connected(link& l) {
 }
 
 void peer_links::receive(link& l) {
+  do receive_some(l);
+  while (l.secured && l.state != link::phase::gone && l.secured->has_more());
+}
+
+void peer_links::receive_some(link& l) {
   auto [data, size] = l.in.prepare();
-  auto n = ::recv(l.fd.get(), data, size, 0);
+  auto n = l.receive(data, size);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
-  if (n < 0) return drop(l, std::strerror(errno));
+  if (n < 0) return drop(l, l.why());
   if (n == 0) return drop(l, "the other end closed it");
   l.in.add(static_cast<std::size_t>(n));
   l.heard_ms = loop_.now_ms();
@@ -75,10 +86,12 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
   auto from = said.from;
   auto& error = said.error;
   bool accepted = l.state == link::phase::accepted;
-  if (error.empty() && accepted && from < options_.self)
-    error = fmt::format("node {} has the smaller id and must not dial", from);
+  const auto* known = find(from);
+  if (error.empty() && accepted && from < options_.self && known && known->up)
+    error = fmt::format("node {} has the smaller id, and is linked already", from);
   if (error.empty() && !accepted && from != l.peer)
     error = fmt::format("we dialled node {}, and node {} answers", l.peer, from);
+  if (error.empty()) error = wrong_with_certificate(l, from);
   if (error.empty()) error = wrong_with_secret(l, said);
   if (said.we_too_old) tell_release(from, false, said);
   const bool has_secret = !options_.secret.empty() && !said.secret.challenge.empty();
@@ -91,7 +104,7 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
     // It finds in our Hello why; and one without data, whom it is to join.
     if (accepted && (said.peer_too_old || said.another_mark)) {
       l.out.push(kind::hello, make_hello(options_, from, level_, ours));
-      l.out.flush(l.fd.get());
+      l.flush();
     }
     drop(l, error);
     return false;
@@ -145,6 +158,13 @@ bool peer_links::take_proof(link& l, const shared_bytes& body) {
 void peer_links::welcome(link& l, const hello_result& said) {
   join(said);
   l.level = said.says.known;
+  if (!find(said.from)) {
+    auto& newcomer = peers_.emplace_back();
+    newcomer.who.id = said.from;
+    newcomer.stranger = true;
+    spdlog::warn(fmt::format("node {} ({}) is no member of the ensemble: it learns, and has no vote until it is one",
+                             said.from, l.address));
+  }
   establish(l, said.from);
   tell_release(said.from, true, said);
 }

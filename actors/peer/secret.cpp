@@ -18,6 +18,25 @@ namespace {
 constexpr std::size_t shortest_secret = 16;
 constexpr std::string_view blanks = " \t\r\n";
 
+std::string mac_of(std::string_view secret, std::string_view text) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> mac{};
+  unsigned int size = 0;
+  if (HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
+           reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac.data(), &size) == nullptr)
+    throw std::runtime_error("OpenSSL makes no HMAC");
+  return {reinterpret_cast<const char*>(mac.data()), size};
+}
+
+std::string hexadecimal_digits(std::string_view bytes) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string result;
+  for (const char c : bytes) {
+    result += digits[static_cast<unsigned char>(c) >> 4];
+    result += digits[static_cast<unsigned char>(c) & 15];
+  }
+  return result;
+}
+
 }  // namespace
 
 std::string draw_challenge() {
@@ -34,27 +53,18 @@ std::string prove(std::string_view secret, const proving& p) {
   text += static_cast<char>(p.asked.size());  // so that what stands before it and behind it cannot change places
   text += p.asked;
   text += p.ours;
-  std::array<unsigned char, EVP_MAX_MD_SIZE> mac{};
-  unsigned int size = 0;
-  if (HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
-           reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac.data(), &size) == nullptr)
-    throw std::runtime_error("OpenSSL makes no HMAC");
-  return {reinterpret_cast<const char*>(mac.data()), size};
+  return mac_of(secret, text);
+}
+
+std::string operator_token(std::string_view secret, std::string_view ensemble) {
+  return hexadecimal_digits(mac_of(secret, "troupe operator of " + std::string(ensemble)));
 }
 
 bool is_equal(std::string_view proof, std::string_view expected) {
   return proof.size() == expected.size() && CRYPTO_memcmp(proof.data(), expected.data(), expected.size()) == 0;
 }
 
-std::string new_secret() {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string result;
-  for (const char c : draw_challenge() + draw_challenge()) {
-    result += digits[static_cast<unsigned char>(c) >> 4];
-    result += digits[static_cast<unsigned char>(c) & 15];
-  }
-  return result;
-}
+std::string new_secret() { return hexadecimal_digits(draw_challenge() + draw_challenge()); }
 
 std::string read_secret(const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);

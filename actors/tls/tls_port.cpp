@@ -1,14 +1,19 @@
 #include "actors/tls/tls_port.hpp"
 
 #include <fmt/format.h>
+#include <openssl/ssl.h>
+#include <openssl/x509.h>
 #include <spdlog/spdlog.h>
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <system_error>
 #include <utility>
+
+#include "actors/tls/distinguished_name.hpp"
 
 namespace troupe::tls {
 namespace {
@@ -16,6 +21,8 @@ namespace {
 constexpr std::size_t max_handshakes = 1'000;  ///< under way; others wait in the kernel's queue
 constexpr std::int64_t handshake_ms = 10'000;  ///< as long as the gateway gives a client for its first request
 constexpr int accepts_per_turn = 64;
+constexpr std::size_t most_held = 256;
+constexpr std::ptrdiff_t most_held_of_one = 8;
 
 io::descriptor each_second() {
   io::descriptor clock(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
@@ -27,17 +34,16 @@ io::descriptor each_second() {
 
 }  // namespace
 
-tls_port::tls_port(caf::actor_system& system, io::listener listener, settings s, taker take)
-    : settings_(std::move(s)),
-      take_(std::move(take)),
+tls_port::tls_port(caf::actor_system& system, io::listener listener,
+                   const std::shared_ptr<const live_certificates>& certificates, surroundings around)
+    : around_(std::move(around)),
       listener_(std::move(listener)),
       clock_(each_second()),
-      scratch_(std::make_unique_for_overwrite<char[]>(relay::scratch_size)),
-      read_(times_of_files()),
-      loop_(system) {
-  auto first = load(settings_);
-  if (!first.warning.empty()) spdlog::warn(first.warning);
-  context_ = std::move(first.context);
+      loop_(system),
+      handshakes_(system, certificates, [this](shaken s) {
+        // What is posted can be copied, a descriptor cannot.
+        loop_.post([this, held = std::make_shared<shaken>(std::move(s))] { on_shaken(*held); });
+      }) {
   loop_.watch(listener_.fd.get(), EPOLLIN, this);
   loop_.watch(clock_.get(), EPOLLIN, this);
   thread_ = std::thread([this] { loop_.run(); });
@@ -46,13 +52,12 @@ tls_port::tls_port(caf::actor_system& system, io::listener listener, settings s,
 tls_port::~tls_port() {
   loop_.stop();
   thread_.join();
-  relays_.clear();
 }
 
 void tls_port::on_ready(int fd, std::uint32_t) { fd == clock_.get() ? on_second() : accept_some(); }
 
 void tls_port::accept_some() {
-  for (int i = 0; i < accepts_per_turn && handshakes_ < max_handshakes; ++i) {
+  for (int i = 0; i < accepts_per_turn && callers_.size() < max_handshakes; ++i) {
     sockaddr_storage from{};
     auto fd = listener_.accept(from);
     if (!fd && (errno == EINTR || errno == ECONNABORTED)) continue;
@@ -61,78 +66,82 @@ void tls_port::accept_some() {
       const std::string why = std::strerror(errno);
       loop_.modify(listener_.fd.get(), 0);  // whoever waits keeps it ready: the loop would spin
       listening_ = false;
-      if (may_log()) spdlog::error(fmt::format("secure client port: cannot take connections: {}", why));
+      if (may_log()) spdlog::error(fmt::format("{}: cannot take connections: {}", around_.name, why));
       return;
     }
     io::no_delay(fd.get());
     io::keep_alive(fd.get());
-    auto one = std::make_unique<relay>(*this, loop_, *context_, std::move(fd), io::name_of(from),
-                                       loop_.now_ms() + handshake_ms);
-    auto& added = *one;
-    relays_.emplace(&added, std::move(one));
-    ++handshakes_;
-    added.begin();
+    auto peer = io::name_of(from);
+    if (bad_callers_.may_begin(peer.address, loop_.now_ms()))
+      begin_handshake(std::move(fd), std::move(peer));
+    else
+      hold_back(std::move(fd), std::move(peer));
   }
-  if (handshakes_ < max_handshakes || !listening_) return;
+  if (callers_.size() < max_handshakes || !listening_) return;
   loop_.modify(listener_.fd.get(), 0);
   listening_ = false;
 }
 
+void tls_port::begin_handshake(io::descriptor fd, io::peer_name peer) {
+  callers_.emplace(++last_number_, caller{std::move(peer), loop_.now_ms() + handshake_ms});
+  handshakes_.begin(last_number_, std::move(fd), io::tls_stream::side::accepts);
+}
+
+void tls_port::on_shaken(shaken& s) {
+  const auto found = callers_.find(s.number);
+  if (found == callers_.end()) return;  // it took too long
+  const auto peer = std::move(found->second.peer);
+  callers_.erase(found);
+  listen_again();
+  if (s.secured) return serve(s, peer);
+  bad_callers_.failed(peer.address, loop_.now_ms());
+  tell_refusal(peer, s.error);
+}
+
+void tls_port::serve(shaken& s, const io::peer_name& peer) {
+  bad_callers_.succeeded(peer.address);
+  const auto* shown = SSL_get0_peer_certificate(s.secured->ssl());
+  auto certificate = shown != nullptr ? distinguished_name(*X509_get_subject_name(shown)) : std::string();
+  around_.take(std::move(s), peer, std::move(certificate));
+}
+
+void tls_port::hold_back(io::descriptor fd, io::peer_name peer) {
+  const auto same =
+      std::count_if(held_.begin(), held_.end(), [&](const auto& one) { return one.second.address == peer.address; });
+  if (same < most_held_of_one && held_.size() < most_held)
+    held_.emplace_back(std::move(fd), std::move(peer));
+  else
+    tell_refusal(peer, "too many bad handshakes came from there");
+}
+
+void tls_port::begin_held() {
+  for (auto& [fd, peer] : std::exchange(held_, {})) begin_handshake(std::move(fd), std::move(peer));
+}
+
 void tls_port::listen_again() {
-  if (listening_ || handshakes_ >= max_handshakes) return;
+  if (listening_ || callers_.size() >= max_handshakes) return;
   loop_.modify(listener_.fd.get(), EPOLLIN);
   listening_ = true;
 }
 
-void tls_port::on_secured(relay& r, io::descriptor inner) {
-  --handshakes_;
-  listen_again();
-  take_(std::move(inner), r.peer());
-}
-
-void tls_port::on_over(relay& r, const std::string& why) {
-  if (!r.is_secured()) {
-    --handshakes_;
-    listen_again();
-    if (may_log())
-      spdlog::warn(fmt::format("secure client port: refused {}:{}: {}", r.peer().address, r.peer().port, why));
-  }
-  relays_.erase(&r);
+void tls_port::tell_refusal(const io::peer_name& peer, const std::string& why) {
+  around_.refused(peer, why);
+  if (may_log()) spdlog::warn(fmt::format("{}: refused {}:{}: {}", around_.name, peer.address, peer.port, why));
 }
 
 void tls_port::on_second() {
   std::uint64_t passed = 0;
   [[maybe_unused]] const auto n = ::read(clock_.get(), &passed, sizeof passed);
+  std::erase_if(callers_, [&](const auto& one) {
+    if (one.second.deadline_ms > loop_.now_ms()) return false;
+    handshakes_.forget(one.first);
+    tell_refusal(one.second.peer,
+                 "its handshake took too long");  // perhaps because we are busy: that makes no bad caller
+    return true;
+  });
+  bad_callers_.forget_old(loop_.now_ms());
   listen_again();
-  std::vector<relay*> late;
-  for (const auto& [_, one] : relays_)
-    if (one->deadline_ms() != 0 && one->deadline_ms() <= loop_.now_ms()) late.push_back(one.get());
-  for (auto* one : late) on_over(*one, "its handshake took too long");
-  read_changed_files();
-}
-
-tls_port::times tls_port::times_of_files() const {
-  times result;
-  for (const auto* file : {&settings_.certificate, &settings_.key, &settings_.authorities}) {
-    std::error_code missing;
-    result.push_back(std::filesystem::last_write_time(*file, missing));
-  }
-  return result;
-}
-
-/// New certificates hold for new connections. Of several files that are replaced one after the other some may not fit yet.
-void tls_port::read_changed_files() {
-  auto now = times_of_files();
-  if (now == read_) return;
-  read_ = std::move(now);
-  try {
-    auto fresh = load(settings_);
-    context_ = std::move(fresh.context);
-    spdlog::info("secure client port: new certificates are in use");
-    if (!fresh.warning.empty()) spdlog::warn(fresh.warning);
-  } catch (const std::exception& e) {
-    spdlog::error(fmt::format("the former certificates stay in use: {}", e.what()));
-  }
+  begin_held();
 }
 
 bool tls_port::may_log() {

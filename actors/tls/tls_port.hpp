@@ -1,64 +1,73 @@
 #pragma once
 /// A port for clients that speak TLS.
 ///
-/// Owns    the listening socket, a thread, the connections as far as they are encrypted.
-/// Gives   `take`, on that thread, a socket without TLS for each client that has shown what it has to, and where it comes from.
-/// Ends    with the object: every connection breaks.
+/// Owns    the listening socket, the connections until their handshakes are done, and two threads: one accepts and watches the time,
+///         the other makes the handshakes, each of which costs what hundreds of requests do.
+/// Gives   `take`, on the first thread, each client that has shown what it has to; `refused`, why one was not let in.
+/// Ends    with the object: handshakes that are under way break.
 
 #include <caf/fwd.hpp>
-#include <chrono>
-#include <filesystem>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <string>
 #include <thread>
 #include <unordered_map>
-#include <vector>
+#include <utility>
 
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
-#include "actors/tls/certificates.hpp"
-#include "actors/tls/relay.hpp"
+#include "actors/tls/bad_callers.hpp"
+#include "actors/tls/handshakes.hpp"
+#include "actors/tls/live_certificates.hpp"
 
 namespace troupe::tls {
 
-class tls_port final : public io::fd_handler, public relay_owner {
+class tls_port final : public io::fd_handler {
  public:
-  using taker = std::function<void(io::descriptor, io::peer_name)>;
+  struct surroundings {
+    std::string name;  ///< of the port, for the log
+    /// `certificate`: the subject of that which the client has shown; empty: none.
+    std::function<void(shaken, io::peer_name, std::string certificate)> take;
+    std::function<void(const io::peer_name&, const std::string& why)> refused;
+  };
 
-  /// Throws as `load` does.
-  tls_port(caf::actor_system&, io::listener, settings, taker take);
+  tls_port(caf::actor_system&, io::listener, const std::shared_ptr<const live_certificates>&, surroundings);
   ~tls_port();
   tls_port(const tls_port&) = delete;
   tls_port& operator=(const tls_port&) = delete;
 
  private:
+  struct caller {
+    io::peer_name peer;
+    std::int64_t deadline_ms;
+  };
+
   void on_ready(int fd, std::uint32_t events) override;
-  void on_secured(relay&, io::descriptor inner) override;
-  void on_over(relay&, const std::string& why) override;
-  char* scratch() override { return scratch_.get(); }
 
   void accept_some();
+  void begin_handshake(io::descriptor, io::peer_name);
+  void on_shaken(shaken&);
+  void serve(shaken&, const io::peer_name&);
+  void hold_back(io::descriptor, io::peer_name);
+  void begin_held();
+  void tell_refusal(const io::peer_name&, const std::string& why);
   void listen_again();
   void on_second();
-  void read_changed_files();
   bool may_log();
 
-  using times = std::vector<std::filesystem::file_time_type>;
-  times times_of_files() const;
-
-  const settings settings_;
-  const taker take_;
+  const surroundings around_;
   const io::listener listener_;
-  const io::descriptor clock_;  ///< ready each second
-  const std::unique_ptr<char[]> scratch_;
-  std::shared_ptr<SSL_CTX> context_;
-  times read_;  ///< of the files, when they were read last
-  std::unordered_map<const relay*, std::unique_ptr<relay>> relays_;
-  std::size_t handshakes_ = 0;
+  const io::descriptor clock_;                         ///< ready each second
+  std::unordered_map<std::uint64_t, caller> callers_;  ///< whose handshake is under way
+  std::uint64_t last_number_ = 0;
+  bad_callers bad_callers_;
+  std::deque<std::pair<io::descriptor, io::peer_name>> held_;  ///< of bad callers: until the next second
   bool listening_ = true;
   std::int64_t log_again_ms_ = 0;
   io::io_thread loop_;
   std::thread thread_;
+  handshakes handshakes_;  ///< tells the loop
 };
 
 }  // namespace troupe::tls

@@ -1,3 +1,5 @@
+#include <openssl/crypto.h>
+
 #include <algorithm>
 
 #include "cluster/commit/processor.hpp"
@@ -30,18 +32,30 @@ void commit_processor::impl::on_auth(connection& c, std::int32_t xid, std::strin
   jute::reader r(body);
   r.i32();  // type: always 0
   auto scheme = r.ustring(), data = r.buffer();
-  bool ok = r.ok() && (scheme == "digest" || scheme == "ip");  // "ip" says what we know already
+  const auto is_known = [&] {
+    return std::any_of(c.creds->begin(), c.creds->end(), [&](const zk::id& who) { return who.scheme == scheme; });
+  };
+  // "ip" and "x509" say what we know already.
+  bool ok = r.ok() && (scheme == "digest" || scheme == "ip" || (scheme == "x509" && is_known()));
   if (ok && scheme == "digest") {
     auto who = tree::digest_id(data);
     if (!cfg.super_digest.empty() && who.name == cfg.super_digest) ok = add_identity(c, {"super", ""}, fx);
     ok = ok && add_identity(c, std::move(who), fx);
   }
+  if (scheme == "operator" && !cfg.operator_token.empty() && data.size() == cfg.operator_token.size())
+    ok = CRYPTO_memcmp(data.data(), cfg.operator_token.data(), data.size()) == 0 && add_identity(c, {"super", ""}, fx);
+  note_sign_in(c, scheme, ok, fx);
   auto begin = fx.stream.bytes.size();
   append_frame(fx.stream.bytes, [&](auto& w) {  // ZooKeeper's replies to auth carry zxid 0
     write_reply_header(w, xid, 0, ok ? zk::err::ok : zk::err::auth_failed);
   });
   push_reply(fx.stream, c.id, begin, !ok);
   if (!ok) forget(c);
+}
+
+void commit_processor::impl::on_certificate(connection& c, std::string_view subject, effects& fx) {
+  if (!cfg.x509_super_user.empty() && subject == cfg.x509_super_user) add_identity(c, {"super", ""}, fx);
+  note_sign_in(c, "x509", add_identity(c, {"x509", std::string(subject)}, fx), fx);
 }
 
 bool commit_processor::impl::is_authenticated(const connection& c) const {
@@ -74,6 +88,7 @@ void commit_processor::impl::on_sasl(connection& c, std::int32_t xid, std::strin
   const auto proven = check_digest_md5(token, std::exchange(c.nonce, {}), cfg.users);
   const bool good = proven && add_identity(c, {"sasl", proven->user}, fx) &&
                     (proven->user != cfg.super_user || add_identity(c, {"super", ""}, fx));
+  note_sign_in(c, "sasl", good, fx);
   if (good) return reply(zk::err::ok, &proven->proof);
   const auto& enforced = cfg.enforced_schemes;
   const bool required = std::find(enforced.begin(), enforced.end(), "sasl") != enforced.end();

@@ -66,7 +66,10 @@ void commit_processor::impl::on_frame(connection& c, std::string_view frame, std
   if (between_leaders && op != zk::op::ping) return keep_early(c, frame, fx);
   if (op == zk::op::auth) return on_auth(c, xid, r.rest(), fx);
   if (op == zk::op::sasl && !on_actor_port(c.id)) return on_sasl(c, xid, r.rest(), fx);
-  if (!is_authenticated(c)) return tell(c, xid, not_authenticated, fx, true);
+  if (!is_authenticated(c)) {
+    if (cfg.audits) note_refusal(c, c.creds, op, r.rest(), not_authenticated, fx);
+    return tell(c, xid, not_authenticated, fx, true);
+  }
   if (op == zk::op::ping) return tell(c, zk::xid_ping, zk::err::ok, fx);  // may overtake: clients match it by its xid
   if (op == zk::op::close_session && c.local) {
     c.at = connection::state::closing;
@@ -93,7 +96,7 @@ void commit_processor::impl::submit(connection& c, waiting w, std::string_view b
   auto op = w.op;
   auto xid = w.xid;
   w.creds = c.creds;
-  if (cfg.patience_without_leader_ms > 0) w.request = body;
+  if (cfg.patience_without_leader_ms > 0 || cfg.audits) w.request = body;
   if (op == zk::op::close_session) c.at = connection::state::closing;
   auto id = pending.add(c.id, c.queue.push(std::move(w)));
   const auto session = c.local ? session_id{0} : c.session;  // the leader does not know it
@@ -107,6 +110,7 @@ void commit_processor::impl::submit(connection& c, waiting w, std::string_view b
 void commit_processor::impl::prepare_now(const request_view& r, std::int64_t now_ms, effects& fx) {
   preparing.prepare(r, now_ms, fx.proposals);
   fx.level_missing = std::max(fx.level_missing, preparing.take_level_missing());
+  if (auto why = preparing.take_refusal(); !why.empty()) fx.log.push_back(std::move(why));
 }
 
 void commit_processor::impl::prepare(const request_view& r, const std::shared_ptr<const tree::credentials>& creds,
@@ -140,17 +144,19 @@ bool commit_processor::impl::answer_locally(connection& c, const credentials_poi
   const auto by = about(op).by;
   if (call || by == service::read) {
     reader_of_znodes who{c.id, *creds, c.session};
+    who.members = configured_members;
     if (op == zk::op::set_watches2) who.told = certainly_told(c);
     call ? answer_call(c, *creds, xid, op, body, fx) : answer_read(*db, who, xid, op, body, fx.stream);
+    if (cfg.audits && error_in_reply(std::string_view(fx.stream.bytes).substr(before)) == zk::err::no_auth)
+      note_refusal(c, creds, op, body, zk::err::no_auth, fx);
     c.step_bytes += fx.stream.bytes.size() - before;
     return true;
   }
   if (on_actor_port(c.id) && op == zk::op::subscribe) return subscribe(c, xid, body, fx);
   if (on_actor_port(c.id) && op == zk::op::unsubscribe) return unsubscribe(c, xid, body, fx), true;
-  // What we do not serve costs an error, so that its client can do without; what is no request at all costs the
-  // connection, as in ZooKeeper. An actor client may be newer than we are, and its gateway has seen that it sent a
-  // request.
-  bool known = by == service::missing || on_actor_port(c.id);
+  // What is no request at all costs the connection, as in ZooKeeper. An actor client may be newer than we are, and its gateway has seen
+  // that it sent a request: that costs an error, so that it can do without.
+  const bool known = on_actor_port(c.id);
   append_frame(fx.stream.bytes, [&](auto& w) { write_reply_header(w, xid, db->zxid(), zk::err::unimplemented); });
   push_reply(fx.stream, c.id, before, !known);
   if (!known) forget(c);

@@ -1,9 +1,13 @@
 #include "cluster/commit/commit_processor.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 #include <utility>
 
+#include "cluster/commit/look_ahead.hpp"
 #include "cluster/commit/processor.hpp"
+#include "cluster/members/member_lines.hpp"
+#include "cluster/members/members_record.hpp"
 #include "cluster/session/password.hpp"
 
 namespace troupe::commit {
@@ -22,6 +26,7 @@ void effects::clear() {
   proposals.clear(), forward.clear(), questions.clear(), sessions.clear();
   tree_sums.clear();
   level_missing = 0;
+  audit.clear();
   log.clear();
 }
 
@@ -34,7 +39,9 @@ commit_processor::impl::impl(settings s, std::unique_ptr<tree::database> databas
       pending(static_cast<std::uint64_t>(boot_ms) << request_id_shift),
       next_session(session::first_session_id(s.self, boot_ms)),
       now_ms(boot_ms),
-      past(s.max_session_timeout_ms, 4 * std::int64_t{s.tick_ms}) {}
+      past(s.max_session_timeout_ms, 4 * std::int64_t{s.tick_ms}) {
+  preparing.ensemble.self = s.self;
+}
 
 commit_processor::commit_processor(settings s, std::unique_ptr<tree::database> database, std::int64_t boot_ms,
                                    std::shared_ptr<const extension::request_types> types)
@@ -46,10 +53,15 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
   auto& p = *impl_;
   ++p.step;
   p.now_ms = now_ms;
+  constexpr std::size_t header_bytes = 8;  // xid and opcode
   for (auto& item : batch.items) {
+    look_ahead(*p.db, batch.items, item, [&](auto& next) { return likely_path(batch.view(next), header_bytes); });
     switch (item.what) {
       case request_batch::kind::opened:
         p.on_opened(item.conn, batch.view(item), fx);
+        break;
+      case request_batch::kind::certificate:
+        if (auto* c = p.find(item.conn)) p.on_certificate(*c, batch.view(item), fx);
         break;
       case request_batch::kind::closed:
         p.on_closed(item.conn, fx);
@@ -70,6 +82,7 @@ void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_re
   if (p.current != role::leading) return;  // of a term that is over: the follower drops it, too
   p.now_ms = now_ms;
   for (auto& r : list) {
+    look_ahead(*p.db, list, r, [](auto& next) { return likely_path(next.body, 0); });
     // It lives, whatever it asks. Its node says so as well, but only with the next pong: a session that has just come to
     // another node would expire meanwhile (ZooKeeper touches it when the leader is asked for it, too).
     p.heard_of(r.session);
@@ -80,6 +93,27 @@ void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_re
 void commit_processor::on_allowed_level(level_t to, std::int64_t now_ms, effects& fx) {
   auto& p = *impl_;
   if (p.current == role::leading) p.preparing.raise(to, now_ms, fx.proposals);
+}
+
+void commit_processor::on_members(const zab::membership& now) {
+  auto& p = *impl_;
+  p.preparing.ensemble.members = now;
+  const auto text = members::to_text(now);
+  const auto in_tree = p.db->data_of(*p.db->find(members::config_path));
+  const auto has_no_address = [](const zab::member& m) { return m.address.port == 0; };
+  const bool says_nothing = std::any_of(now.members.begin(), now.members.end(), has_no_address);
+  if (in_tree == text || says_nothing) p.configured_members.clear();
+  if (now.version == 0 && now.former.empty() && !says_nothing) p.configured_members = text;
+}
+
+void commit_processor::on_client_address(node_id node, const endpoint& where) {
+  if (where.port != 0) impl_->preparing.ensemble.clients[node] = where;
+}
+
+void commit_processor::on_in_step(std::vector<node_id> nodes) { impl_->preparing.ensemble.in_step = std::move(nodes); }
+
+void commit_processor::on_end_of_member_change(const shared_bytes& transaction, effects& fx) {
+  if (impl_->current == role::leading) impl_->preparing.end_member_change(transaction, fx.proposals);
 }
 
 void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
@@ -102,7 +136,10 @@ void commit_processor::on_space(bool low) { impl_->preparing.space_low(low); }
 
 void commit_processor::on_committed(const log_records& records, effects& fx) {
   ++impl_->step;
-  for (auto& r : records) impl_->apply(r, fx);
+  for (auto& r : records) {
+    look_ahead(*impl_->db, records, r, [](auto& next) { return likely_path(next.payload); });
+    impl_->apply(r, fx);
+  }
   impl_->prepare_kept(fx);
 }
 

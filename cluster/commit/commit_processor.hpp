@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/commit/audited.hpp"
 #include "cluster/commit/digest_md5.hpp"
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/stream.hpp"
@@ -23,6 +24,7 @@
 #include "cluster/log_record.hpp"
 #include "cluster/tree/database.hpp"
 #include "cluster/tree/tree_sum.hpp"
+#include "cluster/zab/membership.hpp"
 #include "schema/ids.hpp"
 #include "schema/levels.hpp"
 #include "schema/zookeeper.hpp"
@@ -38,10 +40,12 @@ struct settings {
   bool enforces_quotas = false;  ///< their hard limits: else they only warn
   std::string super_digest{};    ///< "super:HASH": whose password may do everything. Empty: nobody's
   std::vector<std::string>
-      enforced_schemes{};      ///< a client must have an identity of one before anything else. Empty: none
-  sasl_users users{};          ///< of SASL DIGEST-MD5. Empty: none is offered
-  std::string super_user{};    ///< the one of them who may do everything
-  std::string nonce_secret{};  ///< nobody else's, another one in each life of the node
+      enforced_schemes{};         ///< a client must have an identity of one before anything else. Empty: none
+  sasl_users users{};             ///< of SASL DIGEST-MD5. Empty: none is offered
+  std::string super_user{};       ///< the one of them who may do everything
+  std::string x509_super_user{};  ///< the subject of the certificate whose owner may do everything. Empty: nobody's
+  bool audits = false;            ///< effects.audit is wanted
+  std::string nonce_secret{};     ///< nobody else's, another one in each life of the node
   /// Connections stay so long without a leader, and what they ask waits for the next one. 0: they are closed at once.
   std::int64_t patience_without_leader_ms = 0;
   std::int64_t read_only_after_ms = 0;   ///< without a leader, those who are content to read are served then. 0: never
@@ -49,6 +53,7 @@ struct settings {
   bool upgrades_local_sessions = false;  ///< until they create an ephemeral znode; else they can't
   level_t known = known_level;           ///< tests play older releases
   bool alone = false;                    ///< no other node can have what this one lacks
+  std::string operator_token{};          ///< who says it (scheme "operator") may do everything. Empty: nobody
 };
 
 /// What one step wants done. Reused by the caller: `clear` keeps the capacity.
@@ -65,6 +70,7 @@ struct effects {
   std::vector<session_change> sessions;   ///< -> session tracker
   std::vector<tree::tree_sum> tree_sums;  ///< -> broadcast: of our tree, oldest first
   level_t level_missing = 0;              ///< a request was refused, because the ensemble is below this; 0: none was
+  std::vector<audited> audit;             ///< -> the audit trail
   std::vector<std::string> log;           ///< warnings about what clients do; the caller may leave some out
   void clear();
 };
@@ -83,6 +89,14 @@ class commit_processor {
   void on_forwarded(node_id from, const std::vector<forwarded_request>&, std::int64_t now_ms, effects&);
   /// Leading: all members allow this level. The ensemble is raised to it, unless it is there.
   void on_allowed_level(level_t, std::int64_t now_ms, effects&);
+  /// Who belongs to the ensemble from now on, committed or not.
+  void on_members(const zab::membership&);
+  /// Where another node serves clients, or this one.
+  void on_client_address(node_id, const endpoint&);
+  /// Leading: who has everything and takes part.
+  void on_in_step(std::vector<node_id>);
+  /// Leading: this transaction is to end a change of members.
+  void on_end_of_member_change(const shared_bytes&, effects&);
   /// Some ten times a second: what happens by the clock alone.
   void on_tick(std::int64_t now_ms, effects&);
   /// Leading: sessions whose deadline has passed.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -42,14 +43,22 @@ bool name_windows::window::can_answer(const extension::child_choice& wanted) con
 void name_windows::window::fill(const extension::child_choice& wanted,
                                 const std::function<void(const visitor&)>& visit_all) {
   std::vector<std::string_view> behind;
+  // Candidates are thinned out on the way, while their names are in the processor's caches.
+  const auto enough = std::max(most_names, wanted.most);
+  std::optional<std::string_view> too_far;
   total = 0;
   visit_all([&](std::string_view name) {
     if (!name.starts_with(prefix)) return;
     ++total;
-    if (name > wanted.after) behind.push_back(name);
+    if (name <= wanted.after || (too_far && name > *too_far)) return;
+    behind.push_back(name);
+    if (behind.size() / 4 < enough) return;
+    std::nth_element(behind.begin(), behind.begin() + static_cast<std::ptrdiff_t>(enough), behind.end());
+    behind.resize(enough + 1);
+    too_far = behind.back();
   });
   const auto count = std::min(names_for(total, wanted.most), behind.size());
-  open = count == behind.size();
+  open = count == behind.size() && !too_far;
   const auto end = behind.begin() + static_cast<std::ptrdiff_t>(count);
   if (!open) std::nth_element(behind.begin(), end, behind.end());
   std::sort(behind.begin(), end);

@@ -73,7 +73,9 @@ operation_type about(zk::op op) {
       return {.by = by::read, .word = "REMW", .read = remove_watches};
 
     case zk::op::reconfig:
-      return {by::missing, "RECO"};
+      return {by::reconfigure, "RECO", needs_space};
+    case zk::op::hand_over:
+      return {by::hand_over, "LEAD"};
 
     case zk::op::ping:
       return {by::immediate, "PING"};

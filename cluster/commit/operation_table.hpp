@@ -22,7 +22,6 @@ class transaction_builder;
 
 enum class service : std::uint8_t {
   none,           ///< no request of a client: costs the connection, as in ZooKeeper
-  missing,        ///< ZooKeeper serves it and we do not: an error, so that its client can do without
   immediate,      ///< ping and auth: answered at once, whatever waits before them
   read,           ///< by the node that was asked, from its own database
   change,         ///< by the leader: a write on one znode
@@ -30,6 +29,8 @@ enum class service : std::uint8_t {
   sync,           ///< by the leader
   open_session,   ///< by the leader; what a handshake becomes between nodes
   close_session,  ///< by the leader
+  reconfigure,    ///< by the leader: who belongs to the ensemble
+  hand_over,      ///< by the leader: who leads
   actor_port,     ///< of actor clients (client.capnp); on the ZooKeeper port it is none
 };
 
@@ -51,7 +52,8 @@ operation_type about(zk::op op);
 
 /// Only the leader can do it.
 constexpr bool is_for_leader(service by) {
-  return by == service::change || by == service::multi || by == service::sync || by == service::close_session;
+  return by == service::change || by == service::multi || by == service::sync || by == service::close_session ||
+         by == service::reconfigure || by == service::hand_over;
 }
 
 }  // namespace troupe::commit

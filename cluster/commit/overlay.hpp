@@ -43,6 +43,7 @@ class overlay {
 
   /// Of the ensemble, once all that is pending is applied: what may be written behind it (schema/levels.hpp).
   level_t level() const { return level_; }
+  zxid_t applied_zxid() const { return db_->zxid(); }
   void raise_level(level_t to) { level_ = to; }
 
   node_state look(std::string_view path) const;

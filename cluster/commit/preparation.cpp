@@ -23,6 +23,8 @@ std::string encode(const session_request& r) {
 }
 
 void preparation::start(const tree::database& db) {
+  ensemble.changing = false;
+  ensemble.in_step.clear();
   pending_.reset(&db);
   txn_.clear(), owners_.clear();
 }
@@ -81,12 +83,15 @@ void preparation::prepare(const request_view& r, std::int64_t now_ms, std::vecto
       return sync(r, out);
     case service::open_session:
       return session(r, now_ms, out);
+    case service::reconfigure:
+      return reconfigure(r, now_ms, out);
+    case service::hand_over:
+      return hand_over(r, out);
     case service::close_session: {
       auto e = r.session == 0 ? err::marshalling_error : check_session(r);  // a local one ends at its node
       return e == err::ok ? close(r, now_ms, out) : answer(r, e, out);
     }
     case service::none:
-    case service::missing:
     case service::immediate:
     case service::read:
     case service::actor_port:

@@ -5,11 +5,13 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "cluster/commit/ensemble_view.hpp"
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/overlay.hpp"
 #include "cluster/commit/prepare_operation.hpp"
@@ -94,9 +96,22 @@ class preparation {
   /// A closeSession is applied.
   void forget_owner(session_id s) { owners_.erase(s); }
 
+  /// The transaction that ends a change of members, which has begun for good.
+  void end_member_change(const shared_bytes& transaction, std::vector<prepared>& out);
+  /// Why the last change of the ensemble was refused, for the log; empty: none was since the last call.
+  std::string take_refusal() { return std::exchange(refusal_, {}); }
+
   const overlay& pending() const { return pending_; }
 
+  ensemble_view ensemble;
+
  private:
+  // ---- prepare_members.cpp
+  zk::err check_operator(const request_view&, level_t needed);
+  void refuse(const request_view&, zk::err, const std::string& why, std::vector<prepared>& out);
+  void reconfigure(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
+  void hand_over(const request_view&, std::vector<prepared>& out);
+
   zk::err check_session(const request_view&);
   void session(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void sync(const request_view&, std::vector<prepared>& out);
@@ -120,6 +135,7 @@ class preparation {
   std::shared_ptr<const extension::request_types> types_;
   bool space_low_ = false;
   level_t level_missing_ = 0;
+  std::string refusal_;
   std::int64_t last_sweep_ms_ = 0;
   overlay pending_;
   transaction_builder txn_;

@@ -5,6 +5,7 @@
 #include "cluster/commit/call.hpp"
 #include "cluster/commit/connection.hpp"
 #include "cluster/commit/operation_table.hpp"
+#include "cluster/members/members_record.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/levels.hpp"
@@ -155,6 +156,8 @@ err prepare_delete_container(const operation& o, const caller& who, overlay& pen
 
 err prepare_set_data(const operation& o, const caller& who, overlay& pending, transaction_builder& txn) {
   if (!tree::valid_path(o.path)) return err::bad_arguments;
+  if (o.path == members::config_path && tree::allowed(pending.look(o.path).acl, zk::perm::write, who.creds))
+    return err::bad_arguments;  // reconfig is the way: nobody would belong by a text alone
   auto node = pending.look(o.path);
   if (!node.exists) return err::no_node;
   if (!tree::allowed(node.acl, zk::perm::write, who.creds)) return err::no_auth;

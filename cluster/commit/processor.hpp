@@ -1,7 +1,7 @@
 #pragma once
 /// The inside of commit_processor: clients.cpp (what connections send), calls.cpp (request types of one's own),
 /// sessions.cpp (handshake, ends of connections), authentication.cpp, local_sessions.cpp, settle.cpp (outcomes back to connections in their order),
-/// subscribing.cpp (subscriptions), between_leaders.cpp (clients that wait while there is none), asking.cpp (questions to actors in the node),
+/// subscribing.cpp (subscriptions), audit.cpp (what the trail is told), between_leaders.cpp (clients that wait while there is none), asking.cpp (questions to actors in the node),
 /// commit_processor.cpp (the surface).
 
 #include <deque>
@@ -91,10 +91,20 @@ struct commit_processor::impl {
   void on_auth(connection&, std::int32_t xid, std::string_view body, effects&);
   /// One step of an exchange (digest_md5.hpp).
   void on_sasl(connection&, std::int32_t xid, std::string_view body, effects&);
+  /// Its client has shown a certificate for this name.
+  void on_certificate(connection&, std::string_view subject, effects&);
   /// False: it has too many.
   bool add_identity(connection&, zk::id, effects&);
   /// By one of the schemes that the configuration enforces, if any.
   bool is_authenticated(const connection&) const;
+
+  // ---- audit.cpp: called only if the settings ask for it
+  /// A write was answered. `answer`: the body of one that left no transaction.
+  void note(const connection&, const waiting&, zk::err, std::string_view answer, effects&);
+  void note_refusal(const connection&, const credentials_pointer&, zk::op, std::string_view body, zk::err, effects&);
+  void note_sign_in(const connection&, std::string_view scheme, bool good, effects&);  ///< also if they do not
+  void note_ephemerals(session_id,
+                       effects&);  ///< that went with their session, by the transaction that was applied last
 
   // ---- settle.cpp
   void apply(const log_record&, effects&);
@@ -105,6 +115,7 @@ struct commit_processor::impl {
   void settle_transaction(std::uint64_t id, zxid_t, std::string_view result, effects&);
   void settle_reply(const reply_only&, effects&);
   void release_replies(effects&);
+  void write_members(jute::writer&) const;
   /// The reply to entry `number` of the connection's queue is known: payload behind the frame's length by `write`.
   template <class F>
   void answer(connection&, std::uint64_t number, bool last, effects&, F&& write);
@@ -154,6 +165,8 @@ struct commit_processor::impl {
   std::int64_t now_ms = 0;                                     ///< of the last step that had a clock
   service_record past;
   std::uint64_t nonces = 0;  ///< that were given out
+  /// Data of /zookeeper/config as long as nobody has changed who belongs to the ensemble. Empty: they are in the tree.
+  std::string configured_members;
 
   struct local_session {
     std::int32_t timeout_ms = 0;

@@ -3,6 +3,7 @@
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/reply.hpp"
+#include "cluster/members/members_record.hpp"
 
 namespace troupe::commit {
 
@@ -22,6 +23,10 @@ err list_children(reading& r, jute::reader& body, bool with_stat) {
   r.db.write_children(*n, r.out);
   if (with_stat) zk::write(r.out, r.db.stat_of(*n));
   return err::ok;
+}
+
+bool is_told_of_members(const reading& r, std::string_view path) {
+  return !r.who.members.empty() && path == members::config_path;
 }
 
 /// Callers that may not administer a znode don't see the hashes of its passwords.
@@ -46,7 +51,9 @@ err read_exists(reading& r, jute::reader& body) {
   if (n && !r.may(*n, perm::read)) return err::no_auth;  // since 3.9.2 (ZOOKEEPER-2590)
   if (watch) r.leave_watch(watch_table::data, path);
   if (!n) return err::no_node;
-  zk::write(r.out, r.db.stat_of(*n));
+  auto stat = r.db.stat_of(*n);
+  if (is_told_of_members(r, path)) stat.data_length = static_cast<std::int32_t>(r.who.members.size());
+  zk::write(r.out, stat);
   return err::ok;
 }
 
@@ -65,6 +72,10 @@ err read_data(reading& r, jute::reader& body) {
     use = tree::text_of(quota->use);
     data = use;
     stat.data_length = static_cast<std::int32_t>(use.size());
+  }
+  if (is_told_of_members(r, path)) {
+    data = r.who.members;
+    stat.data_length = static_cast<std::int32_t>(data.size());
   }
   data.data() ? r.out.buffer(data) : r.out.null_buffer();
   zk::write(r.out, stat);

@@ -13,11 +13,18 @@ inline void write_reply_header(jute::writer& w, std::int32_t xid, zxid_t zxid, z
   w.i32(xid), w.i64(zxid), w.i32(static_cast<std::int32_t>(e));
 }
 
+inline constexpr std::size_t error_in_frame = 4 + 4 + 8;  ///< behind length, xid, zxid
+
+/// Of the reply with which these bytes begin.
+inline zk::err error_in_reply(std::string_view frame) {
+  return frame.size() < error_in_frame + 4 ? zk::err::ok
+                                           : static_cast<zk::err>(jute::reader(frame.substr(error_in_frame)).i32());
+}
+
 /// Makes an error of the successful reply without a body whose frame begins at `frame`.
 inline void fail_reply(std::string& bytes, std::size_t frame, zk::err e) {
-  constexpr std::size_t before_error = 4 + 4 + 8;  // length, xid, zxid
   auto code = jute::big(static_cast<std::uint32_t>(e));
-  std::memcpy(bytes.data() + frame + before_error, &code, sizeof code);
+  std::memcpy(bytes.data() + frame + error_in_frame, &code, sizeof code);
 }
 
 /// Appends one frame, whose payload `write(jute::writer&)` makes, to `out`.

@@ -49,7 +49,8 @@ struct prepared {
   shared_bytes txn;    ///< empty: no transaction, `reply` tells
   node_id origin = 0;  ///< of the reply
   reply_only reply;
-  bool confirm = false;  ///< no transaction: reply only after a quorum confirmed our leadership
+  bool confirm = false;      ///< no transaction: reply only after a quorum confirmed our leadership
+  node_id hand_over_to = 0;  ///< no transaction, nor an answer now: this node is to lead. The next leader answers
 };
 
 }  // namespace troupe::commit

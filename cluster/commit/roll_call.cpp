@@ -16,14 +16,32 @@ roll_call::roll_call(node_id self, release_level own, const std::vector<node_id>
     if (id != self) members_.push_back({id, false, {}});
 }
 
+void roll_call::set_members(const std::vector<node_id>& ids) {
+  auto known = std::move(members_);
+  known.insert(known.end(), others_.begin(), others_.end());
+  members_ = {known.front()};
+  others_.clear();
+  for (auto id : ids)
+    if (id != members_.front().id) members_.push_back({id, false, {}});
+  for (std::size_t i = 1; i < known.size(); ++i)
+    if (known[i].here) came(known[i].id, known[i].says);
+}
+
 void roll_call::came(node_id id, release_level says) {
   for (auto& m : members_)
-    if (m.id == id) m.here = true, m.says = says;
+    if (m.id == id) {
+      m.here = true;
+      m.says = says;
+      return;
+    }
+  left(id);
+  others_.push_back({id, true, says});
 }
 
 void roll_call::left(node_id id) {
   for (auto& m : members_)
     if (m.id == id) m.here = false;
+  std::erase_if(others_, [&](auto& m) { return m.id == id; });
 }
 
 level_t roll_call::allowed() const {

@@ -20,6 +20,8 @@ class roll_call {
   /// `members`: everybody, also ourselves.
   roll_call(node_id self, release_level own, const std::vector<node_id>& members);
 
+  /// Others belong to the ensemble from now on.
+  void set_members(const std::vector<node_id>&);
   void came(node_id, release_level);
   void left(node_id);
 
@@ -34,7 +36,8 @@ class roll_call {
     bool here;
     release_level says;
   };
-  std::vector<member> members_;
+  std::vector<member> members_;  ///< ourselves first
+  std::vector<member> others_;   ///< that are linked, and no members
 };
 
 }  // namespace troupe::commit

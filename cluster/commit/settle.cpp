@@ -3,6 +3,7 @@
 #include "cluster/commit/call.hpp"
 #include "cluster/commit/processor.hpp"
 #include "cluster/commit/results.hpp"
+#include "cluster/members/members_record.hpp"
 #include "schema/flat_message.hpp"
 
 namespace troupe::commit {
@@ -38,8 +39,16 @@ void commit_processor::impl::apply(const log_record& record, effects& fx) {
   if (counter_of(record.zxid) % tree::tree_sum_every == 0) fx.tree_sums.push_back({record.zxid, db->sum()});
   check_level();
   if (current == role::leading) preparing.applied();
+  if (!applied.empty() && applied.front().op == static_cast<std::int32_t>(zk::op::reconfig) &&
+      applied.front().what == tree::applied_change::kind::data_changed) {
+    preparing.ensemble.changing = false;
+    configured_members.clear();
+  }
   publish(record, before, fx);
   auto own = txn.getOriginNode() == cfg.self ? pending.peek(txn.getRequestId()) : pending_requests::entry{};
+  if (cfg.audits)
+    for (auto& a : applied)
+      if (a.what == tree::applied_change::kind::session_closed) note_ephemerals(a.session, fx);
   leave_to_other_node(txn.getSession(), txn.getOriginNode(), fx);
   for (auto& a : applied) {  // whoever is connected on a session that ended, but did not ask for it, is cut off
     if (a.what != tree::applied_change::kind::session_closed) continue;
@@ -162,9 +171,11 @@ void commit_processor::impl::settle_transaction(std::uint64_t id, zxid_t zxid, s
     auto* s = db->find_session(c->session);
     return s ? establish(*c, c->session, s->timeout_ms, fx) : refuse(*c, fx);
   }
+  if (cfg.audits) note(*c, *w, zk::err::ok, {}, fx);
   auto call = call_of(*w);
   answer(*c, own.number, op == zk::op::close_session, fx, [&](jute::writer& out) {
     write_reply_header(out, xid, zxid, zk::err::ok);
+    if (op == zk::op::reconfig) return write_members(out);
     call ? write_call_reply(out, *call, result) : write_result(out, op, applied);
   });
 }
@@ -182,6 +193,7 @@ void commit_processor::impl::settle_reply(const reply_only& r, effects& fx) {
     return s ? establish(*c, c->session, s->timeout_ms, fx) : refuse(*c, fx);
   }
   if (r.error == zk::err::session_moved) return close(*c, fx);  // its client is connected elsewhere by now
+  if (cfg.audits) note(*c, *w, r.error, r.body, fx);
   auto xid = w->xid;
   auto call = call_of(*w);
   answer(*c, own.number, w->op == zk::op::close_session, fx, [&](jute::writer& out) {
@@ -189,6 +201,13 @@ void commit_processor::impl::settle_reply(const reply_only& r, effects& fx) {
     write_reply_header(out, xid, db->zxid(), r.error);
     if (r.error == zk::err::ok) out.out() += r.body;
   });
+}
+
+/// GetDataResponse, as ZooKeeper answers reconfig.
+void commit_processor::impl::write_members(jute::writer& out) const {
+  const auto* node = db->find(members::config_path);
+  out.buffer(db->data_of(*node));
+  zk::write(out, db->stat_of(*node));
 }
 
 void commit_processor::impl::release_replies(effects& fx) {

@@ -22,10 +22,11 @@ namespace troupe {
 /// A batch of what connections sent: one for all that a wake-up of the I/O thread brought.
 struct request_batch {
   enum class kind : std::uint8_t {
-    opened,  ///< bytes: the peer's address as text, without port
-    frame,   ///< bytes: one frame without its length. The first one of a connection is its ConnectRequest
-    closed,  ///< the connection is gone
-    alive,   ///< its client shows life, but its frames have to wait, and among them may be pings
+    opened,       ///< bytes: the peer's address as text, without port
+    frame,        ///< bytes: one frame without its length. The first one of a connection is its ConnectRequest
+    closed,       ///< the connection is gone
+    alive,        ///< its client shows life, but its frames have to wait, and among them may be pings
+    certificate,  ///< behind `opened`. bytes: the subject of the certificate that its client has shown
   };
   struct item {
     conn_id conn = 0;

@@ -67,6 +67,7 @@ void fill(wire::Change::Builder c, const change_draft& d) {
 }  // namespace
 
 level_t level_of(const change_draft& d) {
+  if (d.op == zk::op::reconfig) return level_since("Change.op: reconfig");
   if (d.what == change_draft::kind::raise_level) return level_since("Change.raiseLevel");
   if (d.what == change_draft::kind::create && d.session == container_owner)
     return level_since("Create.ephemeralOwner: container");

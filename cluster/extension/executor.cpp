@@ -1,5 +1,8 @@
 #include "cluster/extension/executor.hpp"
 
+#include <type_traits>
+#include <utility>
+
 #include "cluster/extension/forwarding_context.hpp"
 
 namespace troupe::extension {
@@ -40,11 +43,24 @@ struct deadline {
   const in_place_executor::clock& now_us;
   std::int64_t end_us;
   std::int64_t time_ms;
+  bool has_listed = false;
   template <class F>
   decltype(auto) access(F&& f) {
     if (now_us() > end_us)
       throw request_failed(err::request_timeout, "the handler took longer than " + std::to_string(time_ms) + " ms");
+    if constexpr (std::is_same_v<decltype(f()), child_names>)
+      if (!std::exchange(has_listed, true)) return off_the_clock(f);
     return f();
+  }
+
+  /// Now and then a page of names takes a look at all children, which serves thousands of later requests. The one that happens to
+  /// cause it must not fail for it.
+  template <class F>
+  child_names off_the_clock(F& list) {
+    const auto before_us = now_us();
+    auto names = list();
+    end_us += now_us() - before_us;
+    return names;
   }
 };
 

@@ -25,10 +25,35 @@ bool valid_digest(std::string_view name) {
   return std::count(name.begin(), name.end(), ':') == 1;
 }
 
+/// "CN=app,O=x", types with their values, as Java's X500Principal takes it.
+bool valid_distinguished_name(std::string_view name) {
+  std::size_t of_type = 0;  // letters, until its value begins
+  bool in_value = false;
+  bool in_quotes = false;
+  for (std::size_t i = 0; i < name.size(); ++i) {
+    const char c = name[i];
+    if (c == '\\' && ++i == name.size()) return false;
+    if (c == '"') in_quotes = !in_quotes;
+    if (c == '\\' || c == '"' || in_quotes) continue;
+    if (c == ',' || c == ';' || c == '+') {
+      if (!in_value) return false;
+      in_value = false;
+      of_type = 0;
+    } else if (c == '=' && !in_value) {
+      if (of_type == 0) return false;
+      in_value = true;
+    } else if (!in_value && c != ' ') {
+      ++of_type;
+    }
+  }
+  return in_value && !in_quotes;
+}
+
 bool valid_entry(const zk::id& i) {
   if (world(i)) return true;
   if (i.scheme == "digest") return valid_digest(i.name);
   if (i.scheme == "sasl") return !i.name.empty();
+  if (i.scheme == "x509") return valid_distinguished_name(i.name);
   if (i.scheme == "ip") return parse_ip_prefix(i.name).has_value();
   return false;
 }

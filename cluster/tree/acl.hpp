@@ -33,7 +33,7 @@ using credentials = std::vector<zk::id>;
 bool allowed(const acl_ref& list, std::int32_t wanted, std::span<const zk::id> who);
 
 /// What ZooKeeper's fixupACL does at create and setACL: removes duplicates, checks each entry (world:anyone; digest
-/// "user:hash" with exactly two parts; ip address or address/bits, IPv4 and IPv6), expands scheme `auth` to one entry
+/// "user:hash" with exactly two parts; x509 a distinguished name; ip address or address/bits, IPv4 and IPv6), expands scheme `auth` to one entry
 /// per authenticated identity of the caller ("ip" does not count). Empty result = INVALIDACL (-114). Stops when the
 /// result has a canonical form of more than `max_bytes`, of which the caller can make nothing but a refusal: a frame of
 /// `auth` entries stands for gigabytes.

@@ -21,6 +21,9 @@ class acl_table {
   void release(std::uint32_t id);
   acl_ref list_of(std::uint32_t id) const { return id == 0 ? acl_ref{} : entries_.at(id).list; }
 
+  /// False: only known from a loaded znode, until it is loaded itself.
+  bool knows(std::uint32_t id) const { return id == 0 || entries_.at(id).list; }
+
   /// In jute form; empty for 0.
   std::string_view text_of(std::uint32_t id) const { return id == 0 ? std::string_view{} : entries_.at(id).jute; }
 

@@ -1,14 +1,14 @@
 #include "cluster/tree/database.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "cluster/tree/database_impl.hpp"
 
 namespace troupe::tree {
 
 database::impl::impl() {
-  root = znode::make("", "", false);
+  root = znode::make(memory, "", "", znode::has_children);
+  root->set_kids(new children{.self = root});
   root->serial = next_serial++;
   node_count = 1;
   data_size = 1;
@@ -16,9 +16,9 @@ database::impl::impl() {
   sum = sum_of(*root);
   for (std::string_view path : {"/zookeeper", "/zookeeper/quota", "/zookeeper/config"}) {
     const auto slash = path.rfind('/');
-    auto* z = znode::make(path.substr(slash + 1), "", false);
+    auto* z = znode::make(memory, path.substr(slash + 1), "", 0);
     z->serial = next_serial++;
-    attach(z, *find(slash == 0 ? path.substr(0, 1) : path.substr(0, slash)), path);
+    attach(z, *with_kids(find(slash == 0 ? path.substr(0, 1) : path.substr(0, slash))), path);
     mark(z);
     sum += sum_of(*z);
   }
@@ -27,10 +27,16 @@ database::impl::impl() {
 database::impl::~impl() { clear(); }
 
 void database::impl::clear() {
-  index.for_each([](znode* z) { znode::free(z); });
-  if (root) znode::free(root);
+  index.for_each(znode::end);
+  for (const auto& [hash, z] : unindexed) znode::end(z);
+  unindexed.clear();
+  for (auto& [z, kids] : unexpected) children::end(kids);
+  unexpected.clear();
+  if (root) znode::end(root);
   root = nullptr;
   index.clear();
+  memory.clear();
+  lent.clear();
   dirty.clear();
   expiring.clear();
   limited.clear();
@@ -39,11 +45,11 @@ void database::impl::clear() {
 }
 
 acl_ref database::impl::acl_of(const znode& z) const {
-  // Clients take the addresses of the ensemble from there, so nobody may write it (ZOOKEEPER-2014). A rule and not an
-  // entry of the table: it holds also for data from before it.
+  // Clients take the addresses of the ensemble from there, so nobody may write it (ZOOKEEPER-2014) unless the super user has said
+  // who. A rule and not an entry of the table: it holds also for data from before it.
   static const acl_ref read_only =
       std::make_shared<const indexed_acl>(zk::acl_list{{zk::perm::read, {"world", "anyone"}}});
-  return z.serial == config_serial ? read_only : acls.list_of(z.acl);
+  return z.serial == config_serial && z.aversion() == 0 ? read_only : acls.list_of(z.acl());
 }
 
 znode* database::impl::find(std::string_view path) const {
@@ -55,10 +61,11 @@ znode* database::impl::find(std::string_view path) const {
 zk::stat database::impl::stat_of(const znode& z) {
   zk::stat s;
   s.czxid = z.czxid;
-  s.mzxid = z.mzxid;
+  const auto change = z.change();
+  s.mzxid = change.mzxid;
   s.ctime = z.ctime_ms;
-  s.mtime = z.mtime_ms;
-  s.version = z.version;
+  s.mtime = change.mtime_ms;
+  s.version = change.version;
   // Creates and deletes together; like ZooKeeper's int, it may wrap. Built-in znodes count children nobody created.
   s.cversion = static_cast<std::int32_t>(2 * static_cast<std::uint32_t>(z.creates()) - z.child_count());
   s.aversion = z.aversion();
@@ -85,35 +92,31 @@ std::string database::impl::path_of(const znode& z) {
 
 std::uint64_t database::impl::sum_of(const znode& z) const {
   const auto session = z.is_ephemeral() ? z.owner().session->id : z.has(znode::expires) ? z.expiry().owner : 0;
-  const std::array<std::uint64_t, 9> parts{
-      z.serial,
-      z.parent ? z.parent->self->serial : 0,
-      path_index::hash(z.name()),
-      path_index::hash(z.data()) + (z.has(znode::null_data) ? 1 : 0),
-      path_index::hash(acls.text_of(z.acl)),
-      static_cast<std::uint64_t>(z.czxid),
-      static_cast<std::uint64_t>(z.mzxid),
-      static_cast<std::uint64_t>(session),
-      std::uint64_t{static_cast<std::uint32_t>(z.version)} << 32 | static_cast<std::uint32_t>(z.aversion()),
-  };
-  return path_index::hash({reinterpret_cast<const char*>(parts.data()), sizeof parts});
+  return tree::sum_of(z, z.parent ? z.parent->self->serial : 0, session, acls.text_of(z.acl()));
 }
 
-children& database::impl::kids_of(znode& z) {
-  if (!z.kids) {
-    z.kids = new children;
-    z.kids->self = &z;
-    z.kids->pzxid = z.czxid;
-  }
-  return *z.kids;
+znode* database::impl::with_kids(znode* z, children* kids) {
+  if (z->has(znode::has_children)) return z;
+  const auto path = path_of(*z);
+  auto* e = z == root ? nullptr : index.find(path_index::hash(path), path);
+  auto* to = znode::with(memory, z, znode::has_children);
+  if (!kids) kids = new children{.pzxid = to->czxid};
+  kids->self = to;
+  to->set_kids(kids);
+  relocate(z, to, e);
+  return to;
 }
 
 void database::impl::attach(znode* z, znode& parent, std::string_view path) {
-  kids_of(parent).add(z);
-  children_changed(parent);
+  hang(z, *parent.kids(), path.size());
   index.insert(path_index::hash(path), z);
+}
+
+void database::impl::hang(znode* z, children& parent, std::size_t path_size) {
+  parent.add(z);
+  children_changed(*parent.self);
   ++node_count;
-  data_size += path.size() + z->data_size;
+  data_size += path_size + z->data_size;
 }
 
 void database::impl::own(znode* z, session_record& s) {
@@ -138,7 +141,7 @@ void database::impl::relocate(const znode* from, znode* to, path_index::entry* e
     to->parent->slots[to->slot] = to;
   else
     root = to;
-  if (to->kids) to->kids->self = to;
+  if (auto* kids = to->kids()) kids->self = to;
   if (to->dirty) dirty[to->dirty - 1] = to;
   if (to->has(znode::expires)) expiring.relocate(to);
   if (to->is_ephemeral()) {
@@ -169,6 +172,14 @@ database::database() : impl_(std::make_unique<impl>()) {}
 database::~database() = default;
 
 const znode* database::find(std::string_view path) const { return impl_->find(path); }
+
+void database::prefetch_paths(std::span<const std::string_view> paths) const {
+  std::array<std::uint64_t, prefetched_at_once> hashes{};
+  const auto count = std::min(paths.size(), hashes.size());
+  for (std::size_t i = 0; i < count; ++i) hashes[i] = path_index::hash(paths[i]);
+  for (std::size_t i = 0; i < count; ++i) impl_->index.prefetch(hashes[i]);
+  for (std::size_t i = 0; i < count; ++i) impl_->index.prefetch_znode(hashes[i]);
+}
 zk::stat database::stat_of(const znode& z) const { return impl::stat_of(z); }
 std::string_view database::data_of(const znode& z) const { return z.data(); }
 acl_ref database::acl_of(const znode& z) const { return impl_->acl_of(z); }
@@ -177,7 +188,12 @@ std::size_t database::child_count(const znode& z) const { return z.child_count()
 std::string database::path_of(const znode& z) const { return impl::path_of(z); }
 
 void database::for_each_child(const znode& z, const std::function<void(std::string_view name)>& f) const {
-  for (std::uint32_t i = 0; i < z.child_count(); ++i) f(z.kids->slots[i]->name());
+  constexpr std::uint32_t ahead = 16;  // children lie anywhere in memory
+  const auto count = z.child_count();
+  for (std::uint32_t i = 0; i < count; ++i) {
+    if (i + ahead < count) __builtin_prefetch(&z.kids()->slots[i + ahead]->name_and_flags);
+    f(z.kids()->slots[i]->name());
+  }
 }
 
 std::size_t database::descendants_of(const znode& z) const {
@@ -189,7 +205,7 @@ std::size_t database::descendants_of(const znode& z) const {
     open.pop_back();
     n += at->child_count();
     for (std::uint32_t i = 0; i < at->child_count(); ++i)
-      if (at->kids->slots[i]->kids) open.push_back(at->kids->slots[i]);
+      if (at->kids()->slots[i]->has(znode::has_children)) open.push_back(at->kids()->slots[i]);
   }
   return n;
 }
@@ -198,9 +214,10 @@ void database::write_children(const znode& z, jute::writer& w) const {
   constexpr std::uint32_t ahead = 8;  // children lie scattered in memory: ask for them before they are needed
   const auto count = z.child_count();
   w.i32(static_cast<std::int32_t>(count));
+  const auto* const slots = count == 0 ? nullptr : z.kids()->slots;
   for (std::uint32_t i = 0; i < count; ++i) {
-    if (i + ahead < count) __builtin_prefetch(z.kids->slots[i + ahead] + 1);
-    w.ustring(z.kids->slots[i]->name());
+    if (i + ahead < count) __builtin_prefetch(slots[i + ahead] + 1);
+    w.ustring(slots[i]->name());
   }
 }
 

@@ -4,8 +4,8 @@
 /// Pure and single-threaded. It changes only by `apply`, in zxid order, and by `load` into an empty one. Every node
 /// that applies the same transactions has the same database.
 ///
-/// Memory: one allocation per znode (header, name and data together), a global open-addressing index by path hash,
-/// per-parent child slots, interned ACLs. Goal: 1 million znodes of 100 bytes in at most 250 MB resident.
+/// Memory: one piece per znode (header, name and data together), a global open-addressing index by path hash,
+/// per-parent child slots, interned ACLs.
 
 #include <cstdint>
 #include <functional>
@@ -61,6 +61,9 @@ struct state_delta {
   std::vector<state_entry> entries;
 };
 
+class state_changes;
+class made_znodes;
+
 class database {
  public:
   database();  ///< "/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config" with all-zero stats
@@ -75,7 +78,10 @@ class database {
 
   // ---- reading
   const znode* find(std::string_view path) const;
-  zk::stat stat_of(const znode&) const;  ///< cversion as on the wire: 2 x creates - children
+  /// These will be looked for soon. Each costs three misses of the processor's caches, which it can wait for side by side.
+  void prefetch_paths(std::span<const std::string_view> paths) const;
+  static constexpr std::size_t prefetched_at_once = 16;  ///< further paths are not looked at
+  zk::stat stat_of(const znode&) const;                  ///< cversion as on the wire: 2 x creates - children
   /// data() == nullptr: the data are null (Create.data or SetData.data was not set), which jute tells from empty.
   std::string_view data_of(const znode&) const;
   acl_ref acl_of(const znode&) const;           ///< of /zookeeper/config always world:anyone READ
@@ -126,14 +132,22 @@ class database {
   /// ascending key, sessions. The first call after construction has all, the first after `loaded` what changed since.
   /// No key is erased that was not in an earlier delta or loaded.
   state_delta take_delta();
+  /// The same, but the rows are still to be made (state_changes.hpp).
+  state_changes take_changes();
   std::size_t delta_size() const;  ///< how many entries take_delta would yield now
   /// Restores entries of a checkpoint into a fresh database: nodes by ascending key, the other tables before, after or
   /// between; then `loaded`, which checks what only the whole can tell. Both throw std::runtime_error with what is
   /// wrong when an entry cannot be right; the database is then of no use. Unknown keys of `meta` are ignored.
-  void load(const state_entry&);
+  void load(const state_entry& e) { load(e.where, e.key, e.value); }
+  void load(table, std::uint64_t key, std::string_view value);
+  /// The same for znodes that another thread has made of their rows. None may be making more when `loaded` is called.
+  void load(made_znodes&&);
   void loaded(zxid_t);
+  /// Before the first `load`: about so many entries will come, which makes it faster.
+  void expect(std::size_t entries);
 
  private:
+  void begin_loading();
   struct impl;
   std::unique_ptr<impl> impl_;
   zxid_t zxid_ = 0;

@@ -61,16 +61,18 @@ void database::impl::create(std::string_view path, zxid_t zxid, std::int64_t tim
   const auto data = r.hasData() ? view(r.getData()) : std::string_view{};
   const auto acl = acls.acquire(view(r.getAcl()));
 
-  auto* z = znode::make(name, data, owner != nullptr || goes_by_itself);
-  z->czxid = z->mzxid = zxid;
-  z->ctime_ms = z->mtime_ms = time_ms;
+  auto* z = znode::make(memory, name, data,
+                        (owner != nullptr || goes_by_itself ? znode::has_owner : 0) | (acl != 0 ? znode::has_acl : 0));
+  z->czxid = zxid;
+  z->ctime_ms = time_ms;
   z->serial = next_serial++;
-  z->acl = acl;
+  if (acl != 0) z->set_acl(acl);
+  parent = with_kids(parent);
   attach(z, *parent, path);
   if (owner) own(z, *owner);
   if (goes_by_itself) let_expire(z, r.getEphemeralOwner());
-  parent->kids->pzxid = zxid;
-  parent->kids->creates = r.getParentCreates();
+  parent->kids()->pzxid = zxid;
+  parent->kids()->creates = r.getParentCreates();
   mark(z);
   mark(parent);
   sum += sum_of(*z);
@@ -100,9 +102,9 @@ void database::impl::remove(std::string_view path, zxid_t zxid, applied_change& 
   sum -= sum_of(*z);
 
   index.erase(at.hash, at.entry);
-  parent->kids->remove(z);
+  parent->kids()->remove(z);
   children_changed(*parent);
-  parent->kids->pzxid = zxid;
+  parent->kids()->pzxid = zxid;
   mark(parent);
   unmark(z);
   if (z->has(znode::expires)) expiring.remove(z);
@@ -115,10 +117,10 @@ void database::impl::remove(std::string_view path, zxid_t zxid, applied_change& 
     list.pop_back();
     --ephemeral_count;
   }
-  acls.release(z->acl);
+  acls.release(z->acl());
   --node_count;
   data_size -= path.size() + z->data_size;
-  znode::free(z);
+  znode::free(memory, z);
 }
 
 void database::impl::set_data(std::string_view path, zxid_t zxid, std::int64_t time_ms, wire::SetData::Reader r,
@@ -129,11 +131,9 @@ void database::impl::set_data(std::string_view path, zxid_t zxid, std::int64_t t
   data_size -= at.node->data_size;
   limited.add(path, {0, static_cast<std::int64_t>(data.size()) - static_cast<std::int64_t>(at.node->data_size)});
   sum -= sum_of(*at.node);
-  auto* z = znode::with_data(at.node, data);
+  auto* z = znode::with_data(memory, znode::with(memory, at.node, znode::has_change), data);
   relocate(at.node, z, at.entry);
-  z->mzxid = zxid;
-  z->mtime_ms = time_ms;
-  z->version = r.getVersion();
+  z->set_change({zxid, time_ms, r.getVersion()});
   sum += sum_of(*z);
   if (z->has(znode::expires)) expiring.update(z);
   mark(z);
@@ -148,10 +148,11 @@ void database::impl::set_acl(std::string_view path, wire::SetAcl::Reader r, appl
   const place at(*this, path);
   const auto acl = acls.acquire(view(r.getAcl()));
   sum -= sum_of(*at.node);
-  auto* z = znode::with_aversion(at.node, r.getVersion());
+  auto* z = znode::with(memory, znode::with(memory, at.node, znode::has_aversion), znode::has_acl);
   relocate(at.node, z, at.entry);
-  acls.release(z->acl);
-  z->acl = acl;
+  acls.release(z->acl());
+  z->set_aversion(r.getVersion());
+  z->set_acl(acl);
   sum += sum_of(*z);
   mark(z);
 

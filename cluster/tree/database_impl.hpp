@@ -3,6 +3,8 @@
 /// checkpoints (database_checkpoint.cpp).
 
 #include <deque>
+#include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -12,11 +14,15 @@
 #include "cluster/tree/acl_table.hpp"
 #include "cluster/tree/database.hpp"
 #include "cluster/tree/expiry_queue.hpp"
+#include "cluster/tree/made_znodes.hpp"
 #include "cluster/tree/path_index.hpp"
 #include "cluster/tree/quotas.hpp"
+#include "cluster/tree/tree_sum.hpp"
 #include "cluster/tree/znode.hpp"
 
 namespace troupe::tree {
+
+struct znode_fields;
 
 struct session_record {
   session_id id = 0;
@@ -29,7 +35,11 @@ struct session_record {
 /// Of /zookeeper/config, the fourth znode of every new database.
 inline constexpr std::uint64_t config_serial = 4;
 
+/// In the table `meta` of a checkpoint.
+inline constexpr std::uint64_t next_serial_key = 1, level_key = 2;
+
 struct database::impl {
+  slabs memory;
   znode* root = nullptr;
   path_index index;
   acl_table acls;
@@ -52,8 +62,13 @@ struct database::impl {
   // ---- while loading
   bool loading = false;
   std::uint64_t loaded_next_serial = 0;
-  std::vector<std::pair<std::uint64_t, znode*>> by_serial;
-  znode* last_parent = nullptr;
+  std::size_t expected = 0;
+  std::vector<znode*> by_serial;
+  std::vector<std::pair<std::uint64_t, znode*>> unindexed;  ///< by hash: the index's memory is on its way
+  std::vector<const znode*> unsummed;                       ///< their ACLs come later
+  std::vector<std::shared_ptr<slabs>> lent;                 ///< other threads may still take from them
+  std::map<znode*, children*> unexpected;                   ///< children of those whose rows told of none
+  children* last_parent = nullptr;
   std::string last_parent_path;  ///< without the slash at the end: empty for the root
 
   impl();
@@ -65,11 +80,12 @@ struct database::impl {
   acl_ref acl_of(const znode&) const;
   static zk::stat stat_of(const znode&);
   static std::string path_of(const znode&);
-  /// Of all that is replicated of a znode, but for what its children's own parts tell.
   std::uint64_t sum_of(const znode&) const;
-  static children& kids_of(znode&);
+  /// Makes it ready to have children. Returns where it is now.
+  znode* with_kids(znode*, children* = nullptr);
   /// Hangs a new znode below `parent` and into the index; `path` is its whole path.
   void attach(znode*, znode& parent, std::string_view path);
+  void hang(znode*, children& parent, std::size_t path_size);
   void own(znode*, session_record&);
   void let_expire(znode*, session_id owner);
   void children_changed(const znode& parent);
@@ -93,8 +109,14 @@ struct database::impl {
   void raise_level(level_t);
 
   // ---- database_checkpoint.cpp
-  std::string encode(const znode&) const;
-  void load_node(std::uint64_t serial, wire::StateNode::Reader);
+  static znode_fields fields_of(const znode&);
+
+  // ---- database_loading.cpp
+  void load_node(std::uint64_t serial, std::string_view row);
+  void check(const made_znode&);  ///< throws if it doesn't fit; else its parent is the last one
+  void take(const made_znode&);
+  void find_parent(std::uint64_t serial);
+  void index_loaded();
   void load_session(session_id, wire::StateSession::Reader);
 };
 

@@ -12,7 +12,7 @@ quota_use database::impl::use_of(std::string_view path) const {
     open.pop_back();
     ++use.count;
     use.bytes += at->data_size;
-    for (std::uint32_t i = 0; i < at->child_count(); ++i) open.push_back(at->kids->slots[i]);
+    for (std::uint32_t i = 0; i < at->child_count(); ++i) open.push_back(at->kids()->slots[i]);
   }
   return use;
 }
@@ -29,7 +29,7 @@ void database::impl::find_quotas() {
     const auto* at = open.back();
     open.pop_back();
     if (at->name() == "zookeeper_limits") limits_set(path_of(*at), at->data());
-    for (std::uint32_t i = 0; i < at->child_count(); ++i) open.push_back(at->kids->slots[i]);
+    for (std::uint32_t i = 0; i < at->child_count(); ++i) open.push_back(at->kids()->slots[i]);
   }
 }
 

@@ -10,7 +10,7 @@ std::int64_t expiry_queue::due_ms(const znode& z) {
   constexpr auto never = std::numeric_limits<std::int64_t>::max();
   if (z.child_count() > 0) return never;
   auto owner = z.expiry().owner;
-  if (is_ttl_owner(owner)) return z.mtime_ms + ttl_of(owner);
+  if (is_ttl_owner(owner)) return z.change().mtime_ms + ttl_of(owner);
   return z.creates() > 0 ? 0 : never;  // a container that has not been used yet waits for its first child
 }
 

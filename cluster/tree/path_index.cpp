@@ -80,6 +80,20 @@ path_index::entry* path_index::find(std::uint64_t hash, std::string_view path) c
   return nullptr;
 }
 
+void path_index::prefetch_znode(std::uint64_t hash) const {
+  constexpr std::size_t cache_line = 64;
+  constexpr std::size_t lines = 4;
+  const auto& home = shards_[shard_of(hash)];
+  if (home.count == 0) return;
+  const auto tag = tag_of(hash);
+  auto at = home.home(tag);
+  while (home.entries[at] && home.entries[at] >> 48 != tag) at = home.after(at);
+  if (!home.entries[at]) return;
+  for (std::size_t line = 0; line < lines; ++line) __builtin_prefetch(node_of(home.entries[at] + line * cache_line));
+  // g++ takes a function that only prefetches for one without an effect, and drops the calls.
+  asm volatile("");
+}
+
 void path_index::insert(std::uint64_t hash, znode* z) {
   const auto address = reinterpret_cast<std::uint64_t>(z);
   if (address & ~pointer_mask) throw std::logic_error("path_index: this machine's pointers have more than 48 bits");
@@ -88,6 +102,25 @@ void path_index::insert(std::uint64_t hash, znode* z) {
   if ((s.count + 1) * std::uint64_t{5} > s.capacity * std::uint64_t{4}) s.resize(s.capacity + s.capacity / 4 + 2);
   s.put(tag_of(hash) << 48 | address);
   ++s.count;
+}
+
+bool path_index::has_twin(std::uint64_t hash, const znode& z) const {
+  const auto& s = shards_[shard_of(hash)];
+  if (s.count == 0) return false;
+  const auto tag = tag_of(hash);
+  for (auto i = s.home(tag); s.entries[i]; i = s.after(i)) {
+    if (s.entries[i] >> 48 != tag) continue;
+    const auto* other = node_of(s.entries[i]);
+    if (other->parent == z.parent && other->name() == z.name()) return true;
+  }
+  return false;
+}
+
+void path_index::reserve(std::size_t znodes) {
+  // Shards get a few more or less than the mean, and are at most four fifths full.
+  const auto capacity = static_cast<std::uint32_t>(znodes / shards_.size() * 7 / 5);
+  for (auto& s : shards_)
+    if (s.capacity < capacity) s.resize(capacity);
 }
 
 void path_index::erase(std::uint64_t hash, entry* e) {

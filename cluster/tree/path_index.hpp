@@ -37,6 +37,17 @@ class path_index {
   entry* find(std::uint64_t hash, std::string_view path) const;
   /// `path`'s znode is not there yet.
   void insert(std::uint64_t hash, znode*);
+  /// Whether another znode of the same parent and name is there.
+  bool has_twin(std::uint64_t hash, const znode&) const;
+  /// What insert will touch is fetched meanwhile.
+  void prefetch(std::uint64_t hash) const {
+    const auto& s = shards_[shard_of(hash)];
+    if (s.capacity != 0) __builtin_prefetch(&s.entries[s.home(tag_of(hash))], 1);
+  }
+  /// The same for the beginning of the znode that `find` will look at first.
+  void prefetch_znode(std::uint64_t hash) const;
+  /// Room for about so many, so that few shards have to grow on the way there.
+  void reserve(std::size_t znodes);
   void erase(std::uint64_t hash, entry*);
   void clear();
   /// The znode of `e` has moved.

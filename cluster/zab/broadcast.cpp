@@ -39,12 +39,18 @@ std::size_t leader::pending() const {
 
 /// Gives each transaction the next zxid, and puts what leaves none into its place between them.
 void leader::submit(std::vector<commit::prepared> list, std::int64_t now_ms, effects& fx) {
-  if (phase_ != phase::serving) return;  // its preparer will hear that we look
+  if (phase_ != phase::serving || heir_ != 0) return;  // its preparer will hear that we look
   log_records records;
   records.reserve(list.size());
   std::size_t bytes = 0;
   bool asks_quorum = false;
   for (auto& next : list) {
+    if (next.hand_over_to != 0) {
+      propose(std::move(records), now_ms, fx);
+      records.clear();
+      if (hand_over(next.hand_over_to, fx)) return;
+      next.reply.error = zk::err::new_config_no_quorum;
+    }
     if (next.txn.empty()) {
       next.reply.after = counter_of(assigned_) == 0 ? initial_history_last_ : assigned_;
       if (!next.confirm || self_.ensemble().quorum({self_.id()})) {
@@ -77,7 +83,7 @@ void leader::propose(log_records records, std::int64_t now_ms, effects& fx) {
   assert_that(follows(self_.log.last(), records.front().zxid) && epoch_of(records.front().zxid) == epoch_,
               "a leader proposes in its own epoch, without a hole",
               {{"epoch", epoch_}, {"proposed", records.front().zxid}, {"end of the log", self_.log.last()}});
-  self_.log.append(records, now_ms, fx);
+  if (self_.append(records, now_ms, fx)) on_members();
   auto commit = self_.log.committed();
   bool same = false;
   for (auto& [id, learner] : learners_) {
@@ -112,23 +118,22 @@ void leader::on_ack(learner_progress& learner, zxid_t zxid, std::int64_t now_ms,
 zxid_t leader::durable_on_quorum() const {
   struct voter_log {
     zxid_t durable;
-    std::uint64_t weight;
+    node_id id;
   };
   std::vector<voter_log> logs;
-  std::uint64_t all_weight = 0;
   for (auto& m : self_.ensemble().members) {
-    if (m.observer) continue;
-    all_weight += m.weight;
+    if (!self_.ensemble().votes(m.id)) continue;
     if (m.id == self_.id())
-      logs.push_back({self_.log.durable(), m.weight});  // our own disk votes like any other
+      logs.push_back({self_.log.durable(), m.id});  // our own disk votes like any other
     else if (auto* learner = find(m.id); learner && learner->at == stage::synced)
-      logs.push_back({learner->acked, m.weight});
+      logs.push_back({learner->acked, m.id});
   }
   std::sort(logs.begin(), logs.end(), [](auto& a, auto& b) { return a.durable > b.durable; });
-  std::uint64_t weight = 0;
+  std::vector<node_id> have;
+  have.reserve(logs.size());
   for (auto& log : logs) {
-    weight += log.weight;
-    if (weight * 2 > all_weight) return log.durable;
+    have.push_back(log.id);
+    if (self_.ensemble().quorum(have)) return log.durable;
   }
   return 0;
 }
@@ -142,7 +147,7 @@ void leader::maybe_commit(effects& fx) {
               {{"decided", decided},
                {"end of the initial history", initial_history_last_},
                {"end of the log", self_.log.last()}});
-  self_.log.commit(decided);
+  self_.commit(decided, fx);
   release_overtaken(fx);
   self_.log.deliver(fx);
   for (auto& [id, learner] : learners_) {
@@ -152,6 +157,7 @@ void leader::maybe_commit(effects& fx) {
     else
       self_.send(id, epoch_, commit_up_to{decided}, fx);
   }
+  conclude_member_change(fx);
 }
 
 // ---- leader: requests of other nodes' clients, and answers
@@ -211,7 +217,7 @@ void learner::on_proposals(proposals body, std::int64_t now_ms, effects& fx) {
     last = record.zxid;
   }
   in_order_ = true;
-  self_.log.append(body.records, now_ms, fx);
+  self_.append(body.records, now_ms, fx);
   on_commit(body.commit, fx);
 }
 
@@ -219,7 +225,7 @@ void learner::on_commit(zxid_t up_to, effects& fx) {
   // During the DIFF the leader's commits run ahead of what it has sent us; from NewLeader on they cannot.
   if (at_ >= stage::persisting_history && up_to > self_.log.last())
     return refuse("it commits " + std::to_string(up_to) + ", which it never proposed to us", fx);
-  self_.log.commit(up_to);
+  self_.commit(up_to, fx);
   self_.log.deliver(fx);
   maybe_serve(fx);
 }

@@ -80,7 +80,7 @@ void leader::announce_epoch(effects& fx) {
   for (auto& [id, learner] : learners_) {
     if (learner.at != stage::informed) continue;
     learner.at = stage::epoch_sent;
-    self_.send(id, epoch_, leader_info{}, fx);
+    self_.send(id, epoch_, leader_info{!learner.voter}, fx);
   }
 }
 
@@ -91,6 +91,7 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
   learner.current_epoch = answer.current_epoch;
   learner.promised_before = answer.repeated;
   learner.lost = answer.lost;
+  learner.is_new = answer.is_new;
   learner.progress_ms = now_ms;
   if (phase_ != phase::collecting_ack_epochs) return start_sync(learner, now_ms, fx);
   // Whoever has a newer history must lead (ZOOKEEPER-1154). Observers' epochs do not count (ZOOKEEPER-2959).
@@ -124,6 +125,16 @@ bool leader::quorum_acked_epoch(promise made, blank_voters blank) const {
   return self_.ensemble().quorum(ids);
 }
 
+/// Those who know that nobody ever asked them have forgotten nothing: a majority of them begins an ensemble, whoever else is
+/// late. Had there been one before, somebody of it would have a newer history than we have, or all of its data would be gone.
+bool leader::new_ones_acked_epoch(promise made) const {
+  if (!self_.is_new()) return false;
+  std::vector<node_id> ids{self_.id()};
+  for (auto& [id, learner] : learners_)
+    if (learner.voter && learner.is_new && learner.current_epoch == 0 && acked_epoch(id, made)) ids.push_back(id);
+  return self_.ensemble().quorum(ids);
+}
+
 /// Every voter is here, and those who forgot what they had acknowledged are no quorum: whatever one had, somebody else of it
 /// did not forget.
 bool leader::enough_remember() const {
@@ -145,7 +156,8 @@ bool leader::enough_remember() const {
 /// A blank voter was never synchronised: it is new, or its data were wiped. Nobody knows which: what it had acknowledged
 /// and promised may be forgotten. So it counts only beside every other voter, one of whom then has what it forgot: an
 /// acknowledged record was on another disk of the quorum too, and a promised epoch is on that leader's. Hence the first
-/// start of an ensemble needs all its voters once, and a wiped node never makes up a quorum in the absence of another.
+/// start of an ensemble needs all its voters once, unless they know that they are new, and a wiped node never makes up a quorum in
+/// the absence of another.
 ///
 /// A voter that knows that it has lost what it had acknowledged (persistence/healing.hpp) counts beside all others, too, but only
 /// if those who lost or never had anything are no quorum: two of three could have lost the same record. Else whole voters
@@ -157,9 +169,11 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
     return all_acked_epoch(made) ? blank_voters::counted : blank_voters::left_out;
   };
   const bool all_are_here = all_acked_epoch(promise::to_us) || enough_remember();
-  if (!enough_remember() && !quorum_acked_epoch(promise::to_us, blank_beside_all(promise::to_us))) {
+  const bool begins = new_ones_acked_epoch(promise::to_us);
+  if (!begins && !enough_remember() && !quorum_acked_epoch(promise::to_us, blank_beside_all(promise::to_us))) {
     // Some accepted this epoch before, perhaps from another prospective leader: the next attempt takes a later one.
-    if (quorum_acked_epoch(promise::to_anyone, blank_beside_all(promise::to_anyone)))
+    if (quorum_acked_epoch(promise::to_anyone, blank_beside_all(promise::to_anyone)) ||
+        new_ones_acked_epoch(promise::to_anyone))
       return self_.end("epoch " + std::to_string(epoch_) + " had been accepted before");
     if (quorum_acked_epoch(promise::to_us, blank_voters::counted) && !std::exchange(told_of_blank_, true))
       fx.log.push_back(
@@ -168,8 +182,8 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
     return;
   }
   // All of them have accepted this epoch: nobody can have promised a later one and lost that with its data.
-  if (all_are_here)
-    for (auto& [id, learner] : learners_) learner.witnessed = true;
+  for (auto& [id, learner] : learners_)
+    if (all_are_here || (begins && learner.is_new)) learner.witnessed = true;
 
   if (self_.lacks_what_is_committed(fx)) return;
 
@@ -196,12 +210,12 @@ void leader::tell_of_lost(effects& fx) {
 // ---- learner
 
 /// NEWEPOCH. We promise the epoch on disk before we say so.
-void learner::on_leader_info(epoch_t epoch, std::int64_t now_ms, effects& fx) {
+void learner::on_leader_info(epoch_t epoch, bool votes, std::int64_t now_ms, effects& fx) {
   if (at_ != stage::informed || epoch == 0 || epoch > max_epoch)
     return leave("its LeaderInfo fits no FollowerInfo", fx);
   // An observer's promise is part of no quorum, so it may go back to an older leader than one it once met; but not to
   // one that lacks what is committed here, which may be of an epoch whose synchronisation never came to its end.
-  auto oldest = self_.votes() ? self_.accepted_epoch : std::max(self_.current_epoch, epoch_of(self_.log.committed()));
+  auto oldest = votes ? self_.accepted_epoch : std::max(self_.current_epoch, epoch_of(self_.log.committed()));
   if (epoch < oldest)
     return leave("its epoch " + std::to_string(epoch) + " is older than " + std::to_string(oldest), fx);
   epoch_ = epoch;
@@ -235,7 +249,9 @@ void learner::send_ack_epoch(effects& fx) {
   at_ = stage::synchronizing;
   const bool lost = self_.lost();
   self_.send(leader_, epoch_,
-             ack_epoch{self_.current_epoch, self_.log.last(), promised_before_ || lost, lost && !promised_before_}, fx);
+             ack_epoch{self_.current_epoch, self_.log.last(), promised_before_ || lost, lost && !promised_before_,
+                       self_.is_new()},
+             fx);
 }
 
 }  // namespace troupe::zab

@@ -16,6 +16,8 @@ void effects::clear() {
   drop_links.clear();
   rest = false;
   look = false;
+  heir.reset();
+  members.reset();
   log.clear();
   alarms.clear();
   accused.clear();

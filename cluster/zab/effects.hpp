@@ -10,6 +10,7 @@
 
 #include "cluster/commit/requests.hpp"
 #include "cluster/log_record.hpp"
+#include "cluster/zab/membership.hpp"
 #include "cluster/zab/messages.hpp"
 
 namespace troupe::zab {
@@ -42,18 +43,30 @@ struct mend_records {
   log_records records;
 };
 
+/// A record that says who belongs to the ensemble, kept beside the log, which is trimmed.
+struct kept_members {
+  log_record record;
+  bool committed = false;  ///< for certain: no truncation takes it back
+};
+/// These take the place of those that are kept.
+struct keep_members {
+  std::vector<kept_members> list;
+};
+
 using persist_op = std::variant<append_records, truncate_after, set_accepted_epoch, set_current_epoch, begin_install,
-                                reset_log, mend_records>;
+                                reset_log, mend_records, keep_members>;
 
 /// What recovery found in the log environment.
 struct log_state {
   epoch_t accepted_epoch = 0, current_epoch = 0;
   zxid_t base = 0;  ///< records begin after it
   zxid_t last = 0;  ///< last record, or base
+  std::vector<kept_members> members{};
 
   // ---- what is told once, at the start (persistence/healing.hpp)
   bool lost = false;              ///< what this node had acknowledged was damaged and set aside
   std::vector<zxid_t> damaged{};  ///< records behind the checkpoint that can't be read, but may be had from others
+  bool is_new = false;            ///< this node has never belonged to an ensemble: it can't have forgotten anything
 };
 
 struct role_change {
@@ -73,7 +86,15 @@ struct forwarded {
   node_id from = 0;
   std::vector<commit::forwarded_request> list;
 };
-using local_op = std::variant<deliver, answer, forwarded, role_change>;
+/// Leading: who has all that is committed and takes part, ourselves included. Told when it changes.
+struct in_step {
+  std::vector<node_id> nodes;
+};
+/// Leading: a change of members has begun, for good, and this transaction is to end it.
+struct end_member_change {
+  shared_bytes transaction;
+};
+using local_op = std::variant<deliver, answer, forwarded, role_change, in_step, end_member_change>;
 
 struct read_log {       ///< -> on_log_read
   node_id purpose = 0;  ///< the learner it is for; self: records to deliver
@@ -113,15 +134,17 @@ struct effects {
   std::vector<read_snapshot> snapshot_reads;
   std::vector<install_chunk> installs;
   std::vector<find_records> finds;
-  std::vector<session_id> touched;   ///< leader: sessions that followers heard of -> session tracker
-  std::vector<node_id> drop_links;   ///< close the link to these (too slow, or broke the protocol): text in `log`
-  bool rest = false;                 ///< our role ended, but we are nobody to vote for or with: be silent until `look`
-  bool look = false;                 ///< our role ended, or our rest: start an election
-  std::vector<std::string> log;      ///< for the operator
-  std::vector<std::string> alarms;   ///< for the operator: something is broken, and may need him
-  std::vector<std::string> accused;  ///< who sent what no honest peer sends, and what: also in `log`
-  std::optional<std::string> fatal;  ///< the node must stop, and why
-  bool set_aside = false;            ///< with `fatal`: our data are of no use, the others can give us theirs
+  std::vector<session_id> touched;    ///< leader: sessions that followers heard of -> session tracker
+  std::vector<node_id> drop_links;    ///< close the link to these (too slow, or broke the protocol): text in `log`
+  bool rest = false;                  ///< our role ended, but we are nobody to vote for or with: be silent until `look`
+  bool look = false;                  ///< our role ended, or our rest: start an election
+  std::optional<successor> heir;      ///< with `look`: the last leader wanted this one to follow it
+  std::optional<membership> members;  ///< who belongs to the ensemble from now on
+  std::vector<std::string> log;       ///< for the operator
+  std::vector<std::string> alarms;    ///< for the operator: something is broken, and may need him
+  std::vector<std::string> accused;   ///< who sent what no honest peer sends, and what: also in `log`
+  std::optional<std::string> fatal;   ///< the node must stop, and why
+  bool set_aside = false;             ///< with `fatal`: our data are of no use, the others can give us theirs
   void clear();
 };
 

@@ -24,12 +24,11 @@ bool settled(state_t s) { return s != state_t::looking; }
 }  // namespace
 
 struct election::impl {
-  explicit impl(election_settings s) : settings(std::move(s)), votes(settings.ensemble.votes(settings.self)) {}
+  explicit impl(election_settings s) : settings(std::move(s)) {}
 
   election_settings settings;
-  const bool votes;                                    ///< otherwise we only listen
   std::uint64_t round = 0;                             ///< the logical time
-  notification own;                                    ///< our own candidacy; leader 0 if we may not lead
+  notification candidacy;                              ///< ours, if we may lead
   notification vote;                                   ///< what we tell the others
   std::array<std::optional<notification>, 256> heard;  ///< the last word of each peer in this round
   std::bitset<256> links;
@@ -45,16 +44,19 @@ struct election::impl {
 
   bool looking() const { return vote.state == state_t::looking; }
   node_id self() const { return settings.self; }
+  /// Otherwise we are no candidate. We vote all the same: whether that counts, the others know.
+  bool votes() const { return settings.ensemble.may_lead(self()); }
 
   void tell(node_id to, election_effects& fx) {
     if (to != self() && links.test(to)) fx.send.push_back({to, vote});
   }
   void tell_all(election_effects& fx) {
-    for (auto& m : settings.ensemble.members) tell(m.id, fx);
+    for (std::size_t id = 1; id < links.size(); ++id) tell(static_cast<node_id>(id), fx);
   }
 
-  /// A candidate whom we cannot reach is of no use to us.
-  bool eligible(node_id id) const { return settings.ensemble.votes(id) && (id == self() || links.test(id)); }
+  /// A candidate whom we cannot reach is of no use to us. Whether it may lead, it knows itself: its log may say more of the members
+  /// than ours.
+  bool eligible(node_id id) const { return id == self() ? votes() : links.test(id); }
 
   void vote_for(const notification& candidacy) {
     vote.leader = candidacy.leader;
@@ -65,19 +67,17 @@ struct election::impl {
   void new_round(std::uint64_t number) {
     round = number;
     heard.fill(std::nullopt);
-    vote = own;
+    vote = votes() ? candidacy : notification{};
     vote.round = round;
     waiting_since_ms.reset();
   }
 
-  void look(zxid_t last, epoch_t epoch, std::int64_t now_ms, election_effects& fx) {
-    own = notification{};
-    if (votes) {
-      own.leader = self();
-      own.zxid = last;
-      own.epoch = epoch;
-    }
+  void look(zxid_t last, epoch_t epoch, std::int64_t now_ms, election_effects& fx,
+            const std::optional<successor>& heir) {
+    candidacy = notification{{}, self(), last, epoch};
     new_round(round + 1);
+    // It has the whole history, so it is as good as anybody; only its id may be smaller than that of others.
+    if (heir && heir->last >= last && eligible(heir->node)) vote_for({{}, heir->node, heir->last, epoch});
     resend_ms = settings.resend_min_ms;
     resend_at_ms = now_ms + resend_ms;
     tell_all(fx);
@@ -94,14 +94,14 @@ struct election::impl {
   }
 
   void hear(node_id from, const notification& said, std::int64_t now_ms, election_effects& fx) {
-    auto& ensemble = settings.ensemble;
     if (said.round > max_round) return;  // nobody gets there; from there ours would start again at 0
-    if (!ensemble.find(from) || from == self() || (said.leader && !ensemble.votes(said.leader))) return;
+    if (from == self()) return;
     if (!looking()) {
       // Who looks while we stand behind someone shall join us, not start an election.
       if (!settled(said.state) && vote.leader) tell(from, fx);
       return;
     }
+    // Those who work together may know of members that we have not heard of.
     if (settled(said.state)) {
       heard[from] = said;
       return check(now_ms, fx);
@@ -112,19 +112,24 @@ struct election::impl {
     }
     bool changed = said.round > round;
     if (changed) new_round(said.round);
+    // It may have begun to look after we told it what we want: it has no other way to know before we repeat it.
+    const bool is_news = !heard[from] || settled(heard[from]->state);
     heard[from] = said;
-    if (votes && said.leader && eligible(said.leader) && order(said) > order(vote)) {
+    if (said.leader && eligible(said.leader) && order(said) > order(vote)) {
       vote_for(said);
       changed = true;
     }
-    if (changed) tell_all(fx);
+    if (changed)
+      tell_all(fx);
+    else if (is_news)
+      tell(from, fx);
     check(now_ms, fx);
   }
 
   /// Who supports `leader` as far as we know. Votes of those that look count only in our round; `heard` has no others.
   std::vector<node_id> supporters(node_id leader, bool of_this_round) const {
     std::vector<node_id> ids;
-    if (votes && vote.leader == leader) ids.push_back(self());
+    if (votes() && vote.leader == leader) ids.push_back(self());
     for (auto& m : settings.ensemble.members) {
       auto& said = heard[m.id];
       if (!said || said->leader != leader) continue;
@@ -147,15 +152,16 @@ struct election::impl {
   /// which nothing better was heard. Returns the latter.
   node_id join(election_effects& fx) {
     node_id lone = 0;
-    for (auto& m : settings.ensemble.members) {
-      auto& said = heard[m.id];
-      if (!said || said->state != state_t::leading || said->leader != m.id || !links.test(m.id)) continue;
-      if (settings.ensemble.quorum(supporters(m.id, false))) {
+    for (std::size_t i = 1; i < heard.size(); ++i) {
+      const auto id = static_cast<node_id>(i);
+      auto& said = heard[id];
+      if (!said || said->state != state_t::leading || said->leader != id || !links.test(id)) continue;
+      if (settings.ensemble.quorum(supporters(id, false))) {
         round = std::max(round, said->round);
         decide(*said, fx);
         return 0;
       }
-      if (!lone || order(*said) > order(*heard[lone])) lone = m.id;
+      if (!lone || order(*said) > order(*heard[lone])) lone = id;
     }
     return lone;
   }
@@ -164,7 +170,7 @@ struct election::impl {
     if (!looking()) return;
     auto lone = join(fx);
     if (!looking()) return;
-    bool quorum = votes && vote.leader && settings.ensemble.quorum(supporters(vote.leader, true));
+    bool quorum = votes() && vote.leader && settings.ensemble.quorum(supporters(vote.leader, true));
     if (quorum && all_reachable_support(vote.leader)) return decide(vote, fx);
     auto best = quorum ? vote.leader : lone;
     if (!best) return waiting_since_ms.reset();
@@ -182,14 +188,14 @@ struct election::impl {
     if (chosen.leader == self())
       vote.state = state_t::leading;
     else
-      vote.state = votes ? state_t::following : state_t::observing;
+      vote.state = votes() ? state_t::following : state_t::observing;
     waiting_since_ms.reset();
     fx.decided = chosen.leader;
     tell_all(fx);
   }
 
   void link(node_id peer, bool up, std::int64_t now_ms, election_effects& fx) {
-    if (!settings.ensemble.find(peer) || peer == self()) return;
+    if (peer == self()) return;
     links.set(peer, up);
     if (up) {
       if (looking()) tell(peer, fx);
@@ -201,6 +207,14 @@ struct election::impl {
       new_round(round + 1);
       tell_all(fx);
     }
+    check(now_ms, fx);
+  }
+
+  void on_members(membership now, std::int64_t now_ms, election_effects& fx) {
+    settings.ensemble = std::move(now);
+    if (!looking()) return;
+    new_round(round + 1);
+    tell_all(fx);
     check(now_ms, fx);
   }
 
@@ -220,8 +234,13 @@ election::election(election_settings s) : impl_(std::make_unique<impl>(std::move
 }
 election::~election() = default;
 
-void election::look(zxid_t last_logged, epoch_t current_epoch, std::int64_t now_ms, election_effects& fx) {
-  impl_->look(last_logged, current_epoch, now_ms, fx);
+void election::look(zxid_t last_logged, epoch_t current_epoch, std::int64_t now_ms, election_effects& fx,
+                    const std::optional<successor>& heir) {
+  impl_->look(last_logged, current_epoch, now_ms, fx, heir);
+  impl_->settle();
+}
+void election::on_members(membership now, std::int64_t now_ms, election_effects& fx) {
+  impl_->on_members(std::move(now), now_ms, fx);
   impl_->settle();
 }
 void election::rest(election_effects& fx) {

@@ -39,7 +39,11 @@ class election {
   ~election();
 
   /// Starts a new round with our own vote: after start, and whenever leading or following ended.
-  void look(zxid_t last_logged, epoch_t current_epoch, std::int64_t now_ms, election_effects&);
+  /// `heir`: the last leader wanted this node to follow it.
+  void look(zxid_t last_logged, epoch_t current_epoch, std::int64_t now_ms, election_effects&,
+            const std::optional<successor>& heir = {});
+  /// Others belong to the ensemble from now on.
+  void on_members(membership, std::int64_t now_ms, election_effects&);
   /// Our role ended, but we take no part until the next look().
   void rest(election_effects&);
   void on_notification(node_id from, const notification&, std::int64_t now_ms, election_effects&);

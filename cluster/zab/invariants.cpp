@@ -120,8 +120,8 @@ void invariants::check(const election_view& e) {
   assert_that(e.round >= election_round_, "the rounds of elections only grow",
               {{"round", e.round}, {"before", election_round_}});
   election_round_ = e.round;
-  assert_that(e.vote.leader == 0 || e.ensemble.votes(e.vote.leader), "only voters are voted for",
-              {{"vote", e.vote.leader}});
+  assert_that(e.vote.leader != e.self || e.vote.state != state::looking || e.ensemble.may_lead(e.self),
+              "nobody is a candidate who has no vote", {{"vote", e.vote.leader}});
   assert_that(e.vote.state != state::leading || e.vote.leader == e.self, "whoever leads was elected itself",
               {{"vote", e.vote.leader}, {"self", e.self}});
   assert_that(e.vote.state != state::looking || e.vote.round == e.round, "a vote is of the round that goes on",

@@ -172,6 +172,7 @@ void leader::tick(std::int64_t now_ms, effects& fx) {
     return self_.end("discovery and synchronisation made no progress within init_timeout_ms");
   if (auto ms = self_.disk_hangs_for_ms(now_ms))
     return self_.end("our own disk has not answered for " + std::to_string(*ms) + " ms");
+  give_up_handing_over(now_ms);
   drop_the_stuck(now_ms, fx);
   if (!self_.ended && now_ms - pinged_ms_ >= self_.settings.ping_ms) send_pings(now_ms, fx);
 }
@@ -214,6 +215,7 @@ void leader::maybe_serve(std::int64_t now_ms, effects& fx) {
     learner.up_to_date = true;
     self_.send(id, epoch_, up_to_date{self_.log.committed()}, fx);
   }
+  conclude_member_change(fx);
 }
 
 void leader::close(effects& fx) {

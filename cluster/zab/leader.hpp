@@ -1,7 +1,8 @@
 #pragma once
 /// The leader's side of ZAB, from the election's decision to the end of its leadership: first the paper's prospective
 /// leader, then, from `established_` on, the established one. The three phases are in discovery.cpp,
-/// synchronization.cpp and broadcast.cpp; what concerns its whole life is in leader.cpp.
+/// synchronization.cpp and broadcast.cpp; what concerns its whole life is in leader.cpp, how it hands the lead over and what a
+/// change of members means to it in succession.cpp.
 
 #include <deque>
 #include <map>
@@ -26,6 +27,10 @@ class leader {
   void on_snapshot_chunk(node_id, snap_chunk, std::int64_t now_ms, effects&);
   void submit(std::vector<commit::prepared>, std::int64_t now_ms, effects&);
   void compare_trees(effects&);
+  /// Another node is to lead, and everybody is told; 0: whoever is the best for it. False: nobody can now.
+  bool hand_over(node_id to, effects&);
+  void finish_handing_over(effects&);  ///< once the heir has everything
+  void tell_who_is_in_step(effects&);
   void tick(std::int64_t now_ms, effects&);
   /// After whatever delivered: serves once the whole initial history is delivered.
   void maybe_serve(std::int64_t now_ms, effects&);
@@ -74,6 +79,11 @@ class leader {
   std::int64_t gives_up_ms() const;
   void drop_the_stuck(std::int64_t now_ms, effects&);
 
+  // ---- succession.cpp
+  void give_up_handing_over(std::int64_t now_ms);
+  void on_members();
+  void conclude_member_change(effects&);
+
   // ---- discovery.cpp
   enum class promise { to_us, to_anyone };
   enum class blank_voters { left_out, counted };
@@ -84,6 +94,7 @@ class leader {
   bool acked_epoch(node_id, promise) const;
   bool all_acked_epoch(promise) const;
   bool quorum_acked_epoch(promise, blank_voters) const;
+  bool new_ones_acked_epoch(promise) const;
   void check_ack_epochs(std::int64_t now_ms, effects&);
   bool enough_remember() const;
   void tell_of_lost(effects&);
@@ -126,6 +137,10 @@ class leader {
   std::map<node_id, learner_progress> learners_;
   std::deque<unconfirmed_reply> unconfirmed_;
   tree_comparison trees_;
+  node_id heir_ = 0;  ///< whom we hand over to: we propose nothing more
+  std::int64_t handing_until_ms_ = 0;
+  zxid_t ended_change_ = 0;        ///< beginMembers whose end the preparer was given
+  std::bitset<256> told_in_step_;  ///< as the preparer knows it
   std::uint64_t ping_serial_ = 0;
   std::int64_t started_ms_, pinged_ms_;
 };

@@ -33,7 +33,8 @@ void learner::on_message(message m, std::int64_t now_ms, effects& fx) {
   heard_ms_ = now_ms;
   answered_ = true;
   if (auto* body = std::get_if<ping>(&m.body)) return send_pong(body->serial, m.epoch, now_ms, fx);
-  if (std::holds_alternative<leader_info>(m.body)) return on_leader_info(m.epoch, now_ms, fx);
+  if (auto* body = std::get_if<leader_info>(&m.body))
+    return on_leader_info(m.epoch, self_.votes() && !body->no_vote, now_ms, fx);
   if (m.epoch != epoch_ || at_ <= stage::promising) return;
   if (auto* body = std::get_if<proposals>(&m.body)) return on_proposals(std::move(*body), now_ms, fx);
   if (auto* body = std::get_if<commit_up_to>(&m.body)) return on_commit(body->commit, fx);
@@ -45,6 +46,10 @@ void learner::on_message(message m, std::int64_t now_ms, effects& fx) {
     fx.fatal = "the tree of this node is not that of a majority, at " + hexadecimal(body->zxid);
     fx.set_aside = true;
     return;
+  }
+  if (auto* body = std::get_if<successor>(&m.body)) {
+    self_.heir = *body;
+    return self_.end("node " + std::to_string(body->node) + " takes over the lead from " + std::to_string(leader_));
   }
   if (auto* body = std::get_if<trunc>(&m.body)) return on_trunc(body->to, now_ms, fx);
   if (auto* body = std::get_if<snap_chunk>(&m.body)) return on_snap_chunk(std::move(*body), now_ms, fx);

@@ -53,7 +53,7 @@ class learner {
   /// With the sessions that were heard of. `serial`: of the ping; 0 if none asked for it.
   void send_pong(std::uint64_t serial, epoch_t, std::int64_t now_ms, effects&);
   // ---- discovery.cpp
-  void on_leader_info(epoch_t, std::int64_t now_ms, effects&);
+  void on_leader_info(epoch_t, bool votes, std::int64_t now_ms, effects&);
   void maybe_ack_epoch(std::int64_t now_ms, effects&);
   void send_ack_epoch(effects&);
   // ---- synchronization.cpp

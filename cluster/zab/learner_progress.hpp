@@ -31,6 +31,7 @@ struct learner_progress {
   epoch_t current_epoch = 0;     ///< 0: it was never synchronised, or has lost its data
   bool promised_before = false;  ///< it had accepted our epoch before: that is no promise to us
   bool lost = false;             ///< what it had acknowledged was damaged: it counts beside all others only
+  bool is_new = false;           ///< it has never belonged to an ensemble, and knows it
   zxid_t last = 0;               ///< where its log ends
 
   // ---- its log, as we fill it

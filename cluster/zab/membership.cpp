@@ -1,35 +1,89 @@
 #include "cluster/zab/membership.hpp"
 
+#include <algorithm>
 #include <bitset>
+#include <map>
 
 namespace troupe::zab {
 
-const member* membership::find(node_id id) const {
-  for (auto& m : members)
+namespace {
+
+const member* find_in(const std::vector<member>& list, node_id id) {
+  for (auto& m : list)
     if (m.id == id) return &m;
   return nullptr;
 }
 
-bool membership::votes(node_id id) const {
-  auto* m = find(id);
+bool votes_in(const std::vector<member>& list, node_id id) {
+  auto* m = find_in(list, id);
   return m && !m->observer && m->weight > 0;
 }
 
-bool membership::quorum(const std::vector<node_id>& ids, bool observers_too) const {
+struct share {
+  std::uint64_t all = 0, have = 0;
+  bool is_majority() const { return have * 2 > all; }
+};
+
+/// A group without weight does not count.
+bool majority_of_groups(const std::vector<member>& list, const std::bitset<256>& in) {
+  std::map<std::uint32_t, share> groups;
+  for (auto& m : list) {
+    if (m.observer || m.weight == 0) continue;
+    groups[m.group].all += m.weight;
+    if (in.test(m.id)) groups[m.group].have += m.weight;
+  }
+  share of_groups;
+  for (auto& [number, group] : groups) {
+    ++of_groups.all;
+    of_groups.have += group.is_majority() ? 1 : 0;
+  }
+  return of_groups.is_majority();
+}
+
+bool majority_of(const std::vector<member>& list, const std::bitset<256>& in) {
+  share votes;
+  for (auto& m : list) {
+    if (m.observer) continue;
+    if (m.group != 0) return majority_of_groups(list, in);
+    votes.all += m.weight;
+    if (in.test(m.id)) votes.have += m.weight;
+  }
+  return votes.is_majority();
+}
+
+}  // namespace
+
+const member* membership::find(node_id id) const { return find_in(members, id); }
+
+bool membership::votes(node_id id) const { return votes_in(members, id) || votes_in(former, id); }
+
+bool membership::may_lead(node_id id) const {
+  return votes(id) || std::find(may_still_lead.begin(), may_still_lead.end(), id) != may_still_lead.end();
+}
+
+bool membership::quorum(const std::vector<node_id>& ids) const {
   std::bitset<256> in;
   for (auto id : ids) in.set(id);
-  std::uint64_t all = 0, have = 0;
-  for (auto& m : members) {
-    if (!m.observer) all += m.weight;
-    if (in.test(m.id) && (!m.observer || observers_too)) have += m.weight;
-  }
-  return have * 2 > all;
+  return majority_of(members, in) && (former.empty() || majority_of(former, in));
 }
 
 std::size_t membership::voters() const {
-  std::size_t n = 0;
-  for (auto& m : members) n += !m.observer && m.weight > 0;
-  return n;
+  return static_cast<std::size_t>(
+      std::count_if(members.begin(), members.end(), [](auto& m) { return !m.observer && m.weight > 0; }));
+}
+
+membership between(const membership& before, const std::vector<member>& after) {
+  membership both{after, {}, before.version};
+  for (auto& m : before.members) {
+    if (m.leaving) continue;
+    both.former.push_back(m);
+    if (find_in(after, m.id)) continue;
+    auto leaving = m;
+    leaving.observer = true;
+    leaving.leaving = true;
+    both.members.push_back(leaving);
+  }
+  return both;
 }
 
 }  // namespace troupe::zab

@@ -16,13 +16,16 @@ struct follower_info {
   zxid_t last = 0;
   bool observer = false;
 };
-struct leader_info {};
+struct leader_info {
+  bool no_vote = false;  ///< the learner is part of no quorum, whatever it has heard of the members
+};
 /// `repeated`: the epoch had been accepted before, perhaps from another leader: does not count for the quorum.
 struct ack_epoch {
   epoch_t current_epoch = 0;
   zxid_t last = 0;
   bool repeated = false;
-  bool lost = false;  ///< what it had acknowledged was damaged; but it made this promise to the one who asked
+  bool lost = false;    ///< what it had acknowledged was damaged; but it made this promise to the one who asked
+  bool is_new = false;  ///< it has never belonged to an ensemble, and knows it
 };
 struct trunc {
   zxid_t to = 0;
@@ -35,6 +38,7 @@ struct snap_chunk {
   std::uint32_t index = 0;
   bool last = false;
   shared_bytes chunk;
+  log_record members{};  ///< with the first: the last committed record that names members; zxid 0: there is none
 };
 struct snap_ack {
   std::uint32_t index = 0;
@@ -88,11 +92,17 @@ struct differs {
   zxid_t zxid = 0;
 };
 
+/// Leader: it ends its leadership, and all shall vote for this one, which has the whole history.
+struct successor {
+  node_id node = 0;
+  zxid_t last = 0;
+};
+
 struct message {
   epoch_t epoch = 0;
   std::variant<follower_info, leader_info, ack_epoch, trunc, truncated, snap_chunk, snap_ack, proposals, new_leader,
                ack_new_leader, up_to_date, ack, commit_up_to, ping, pong, requests, replies, records_wanted,
-               records_found, differs>
+               records_found, differs, successor>
       body;
 };
 

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "cluster/zab/log_window.hpp"
+#include "cluster/zab/member_history.hpp"
 #include "cluster/zab/tree_comparison.hpp"
 
 namespace troupe::zab {
@@ -36,7 +37,10 @@ struct peer_state {
         log(settings.self, found, applied, settings.window_bytes, settings.chunk_bytes),
         accepted_epoch(found.accepted_epoch),
         current_epoch(found.current_epoch),
-        found_lost(found.lost) {
+        found_lost(found.lost),
+        found_new(found.is_new),
+        members(settings.ensemble, found.members) {
+    members.committed(applied);
     reset_patience();
   }
 
@@ -48,14 +52,17 @@ struct peer_state {
   /// The paper's f.a: the last epoch whose initial history is in our log. As queued for the disk.
   epoch_t current_epoch;
   const bool found_lost;      ///< what we had acknowledged was damaged, and set aside: see lost()
+  const bool found_new;       ///< see is_new()
   node_id accepted_from = 0;  ///< who proposed accepted_epoch; 0: that was before this process started
   epoch_t epoch_floor = 0;    ///< largest accepted epoch that a voter told us of
 
+  member_history members;
   own_sums sums;  ///< of what the commit processor has applied
   std::bitset<256> links;
   commit::role role = commit::role::looking;
   node_id leader = 0;
   std::optional<std::string> ended;  ///< this conversation is over, and why
+  std::optional<successor> heir;     ///< who is to lead after it
 
   checkpoint_install install;
   // Answers of the state store that belong to conversations that are over: they are counted, and passed over.
@@ -69,12 +76,40 @@ struct peer_state {
   std::int64_t gather_patience_ms = 0;
 
   node_id id() const { return settings.self; }
-  const membership& ensemble() const { return settings.ensemble; }
+  const membership& ensemble() const { return members.now(); }
   bool votes() const { return ensemble().votes(id()); }
 
   /// Then our promises and acks are forgotten, and the others must never need them: unlike a voter that is new, we count
   /// for nothing in discovery, whoever else is there (discovery.cpp). It ends with the first epoch that we enter.
   bool lost() const { return found_lost && current_epoch == 0; }
+
+  /// We can't have forgotten anything: nobody ever asked us. It ends with the first epoch that we enter.
+  bool is_new() const { return found_new && current_epoch == 0; }
+
+  // ---- the log, and who belongs to the ensemble as it says
+  /// Each returns whether members changed with it.
+  bool append(const log_records& records, std::int64_t now_ms, effects& fx) {
+    log.append(records, now_ms, fx);
+    return members.appended(records) && keep_members_of_log(now_ms, fx);
+  }
+  bool truncate(zxid_t to, zxid_t position, std::int64_t now_ms, effects& fx) {
+    log.truncate(to, position, now_ms, fx);
+    return members.truncated(position) && keep_members_of_log(now_ms, fx);
+  }
+  /// In front of a checkpoint, with what its leader says of the members; zxid 0: nothing.
+  bool learn_members(const log_record& last, std::int64_t now_ms, effects& fx) {
+    const bool changed = last.zxid == 0 ? members.truncated(0) : members.learned(last);
+    return changed && keep_members_of_log(now_ms, fx);
+  }
+  bool keep_members_of_log(std::int64_t now_ms, effects& fx) {
+    log.persist(keep_members{members.kept()}, now_ms, fx);
+    fx.members = members.now();
+    return true;
+  }
+  void commit(zxid_t up_to, effects& fx) {
+    log.commit(up_to);
+    if (members.committed(log.committed())) fx.members = members.now();
+  }
 
   /// The first reason counts: what follows from it is no news.
   void end(std::string why) {

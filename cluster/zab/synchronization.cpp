@@ -106,6 +106,7 @@ void leader::on_snapshot_chunk(node_id to, snap_chunk chunk, std::int64_t now_ms
     return drop(to, "our checkpoint at " + std::to_string(chunk.zxid) + " is of no use to it", fx);
   copy.zxid = chunk.zxid;
   copy.last = chunk.last;
+  if (chunk.index == 0 && self_.members.last_committed()) chunk.members = *self_.members.last_committed();
   self_.send(to, epoch_, std::move(chunk), fx);
 }
 
@@ -230,7 +231,7 @@ void leader::check_established(effects& fx) {
   assert_that(self_.log.durable() >= initial_history_last_, "a leader has the initial history on disk before its epoch",
               {{"on disk", self_.log.durable()}, {"end of the initial history", initial_history_last_}});
   established_ = true;
-  self_.log.commit(initial_history_last_);
+  self_.commit(initial_history_last_, fx);
   self_.log.deliver(fx);
 }
 
@@ -270,7 +271,7 @@ void learner::on_log_read(const read_log& read, const zab_peer::log_read_result&
 
 void learner::truncate(zxid_t to, zxid_t position, std::int64_t now_ms, effects& fx) {
   fx.log.push_back("truncating the log from " + std::to_string(self_.log.last()) + " to " + std::to_string(position));
-  self_.log.truncate(to, position, now_ms, fx);
+  self_.truncate(to, position, now_ms, fx);
   self_.send(leader_, epoch_, truncated{position}, fx);
 }
 
@@ -295,6 +296,7 @@ void learner::on_snap_chunk(snap_chunk chunk, std::int64_t now_ms, effects& fx) 
   // Recovery must know that the log may no longer fit the state before the state can change (ZOOKEEPER-3642, 2872).
   fx.log.push_back("copying the leader's checkpoint at " + std::to_string(chunk.zxid));
   at_ = stage::installing;
+  self_.learn_members(chunk.members, now_ms, fx);
   install.reset = 0;
   install.held = std::move(chunk);
   install.marker = self_.log.persist(begin_install{install.zxid}, now_ms, fx);
@@ -349,7 +351,7 @@ void learner::on_up_to_date(zxid_t commit, effects& fx) {
   if (at_ != stage::synced || up_to_date_ || commit > self_.log.last())
     return refuse("its UpToDate at " + std::to_string(commit) + " is out of order", fx);
   up_to_date_ = commit;
-  self_.log.commit(commit);
+  self_.commit(commit, fx);
   self_.log.deliver(fx);
   maybe_serve(fx);
 }

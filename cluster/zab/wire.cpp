@@ -65,7 +65,11 @@ std::size_t body_words(const message& m) {
   return std::visit(overloaded{
                         [](const follower_info&) { return struct_words<wire::FollowerInfo>(); },
                         [](const ack_epoch&) { return struct_words<wire::AckEpoch>(); },
-                        [](const snap_chunk& c) { return struct_words<wire::SnapChunk>() + words(c.chunk.size()); },
+                        [](const snap_chunk& c) {
+                          return struct_words<wire::SnapChunk>() + words(c.chunk.size()) +
+                                 struct_words<wire::Record>() + words(c.members.payload.size());
+                        },
+                        [](const successor&) { return struct_words<wire::Successor>(); },
                         [](const proposals& p) {
                           auto n =
                               struct_words<wire::Proposals>() + 1 + p.records.size() * struct_words<wire::Record>();
@@ -118,13 +122,17 @@ void fill(wire::Zab::Builder out, const message& m) {
                    b.setLastZxid(v.last);
                    b.setObserver(v.observer);
                  },
-                 [&](const leader_info&) { out.setLeaderInfo(); },
+                 [&](const leader_info& v) {
+                   out.setLeaderInfo();
+                   out.setNoVote(v.no_vote);
+                 },
                  [&](const ack_epoch& v) {
                    auto b = out.initAckEpoch();
                    b.setCurrentEpoch(v.current_epoch);
                    b.setLastZxid(v.last);
                    b.setRepeated(v.repeated);
                    b.setLost(v.lost);
+                   b.setIsNew(v.is_new);
                  },
                  [&](const trunc& v) { out.setTrunc(v.to); },
                  [&](const truncated& v) { out.setTruncated(v.last); },
@@ -134,6 +142,9 @@ void fill(wire::Zab::Builder out, const message& m) {
                    b.setIndex(v.index);
                    b.setLast(v.last);
                    b.setChunk(raw(v.chunk));
+                   if (v.members.zxid == 0) return;
+                   b.initMembers().setZxid(v.members.zxid);
+                   b.getMembers().setPayload(raw(v.members.payload));
                  },
                  [&](const snap_ack& v) { out.setSnapAck(v.index); },
                  [&](const proposals& v) {
@@ -169,6 +180,11 @@ void fill(wire::Zab::Builder out, const message& m) {
                    b.setWhole(v.whole);
                  },
                  [&](const differs& v) { out.setDiffers(v.zxid); },
+                 [&](const successor& v) {
+                   auto b = out.initSuccessor();
+                   b.setNode(v.node);
+                   b.setLastZxid(v.last);
+                 },
                  [&](const requests& v) {
                    auto list = out.initRequests(static_cast<unsigned>(v.list.size()));
                    unsigned i = 0;
@@ -309,11 +325,11 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       break;
     }
     case wire::Zab::LEADER_INFO:
-      m.body = leader_info{};
+      m.body = leader_info{in.getNoVote()};
       break;
     case wire::Zab::ACK_EPOCH: {
       auto b = in.getAckEpoch();
-      m.body = ack_epoch{b.getCurrentEpoch(), zxid(b.getLastZxid()), b.getRepeated(), b.getLost()};
+      m.body = ack_epoch{b.getCurrentEpoch(), zxid(b.getLastZxid()), b.getRepeated(), b.getLost(), b.getIsNew()};
       break;
     }
     case wire::Zab::TRUNC:
@@ -324,7 +340,10 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       break;
     case wire::Zab::SNAP_CHUNK: {
       auto b = in.getSnapChunk();
-      m.body = snap_chunk{zxid(b.getZxid()), b.getIndex(), b.getLast(), frame.slice(frame.to_keep(), b.getChunk())};
+      const auto kept = frame.to_keep();
+      snap_chunk c{zxid(b.getZxid()), b.getIndex(), b.getLast(), frame.slice(kept, b.getChunk())};
+      if (b.hasMembers()) c.members = {zxid(b.getMembers().getZxid()), frame.slice(kept, b.getMembers().getPayload())};
+      m.body = std::move(c);
       break;
     }
     case wire::Zab::SNAP_ACK:
@@ -377,6 +396,9 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       break;
     case wire::Zab::DIFFERS:
       m.body = differs{zxid(in.getDiffers())};
+      break;
+    case wire::Zab::SUCCESSOR:
+      m.body = successor{in.getSuccessor().getNode(), zxid(in.getSuccessor().getLastZxid())};
       break;
     default:
       throw std::runtime_error("a zab message of the unknown kind " + std::to_string(in.which()));

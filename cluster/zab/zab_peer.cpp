@@ -2,6 +2,7 @@
 
 #include <map>
 #include <stdexcept>
+#include <utility>
 
 #include "cluster/zab/assertion.hpp"
 #include "cluster/zab/invariants.hpp"
@@ -31,6 +32,8 @@ struct zab_peer::impl {
       self.log.deliver(fx);
       if (leading) leading->maybe_serve(now_ms, fx);
       if (learning) learning->maybe_serve(fx);
+      if (leading) leading->finish_handing_over(fx);
+      if (leading) leading->tell_who_is_in_step(fx);
     }
     if (self.ended) end_conversation(now_ms, fx);
     facts.check(self, leading.get(), learning.get());
@@ -58,6 +61,7 @@ struct zab_peer::impl {
     resting = false;
     fx.rest = false;
     fx.look = true;
+    fx.heir = std::exchange(self.heir, {});
   }
 
   void require_no_role() const {
@@ -99,7 +103,7 @@ void zab_peer::follow(node_id leader, std::int64_t now_ms, effects& fx) {
 void zab_peer::on_message(node_id from, message m, std::int64_t now_ms, effects& fx) {
   auto& i = *impl_;
   // What still comes over a link that we asked to drop belongs to a conversation that has ended.
-  if (!i.self.links.test(from) || !i.self.ensemble().find(from)) return;
+  if (!i.self.links.test(from)) return;
   if (auto* wanted = std::get_if<records_wanted>(&m.body)) {
     if (wanted->zxids.size() <= most_records_wanted) fx.finds.push_back({from, std::move(wanted->zxids)});
     return;
@@ -222,6 +226,12 @@ void zab_peer::forward(std::vector<commit::forwarded_request> list, std::int64_t
   impl_->settle(now_ms, fx);
 }
 
+bool zab_peer::hand_over(node_id to, std::int64_t now_ms, effects& fx) {
+  const bool begun = impl_->leading && impl_->leading->hand_over(to, fx);
+  impl_->settle(now_ms, fx);
+  return begun;
+}
+
 void zab_peer::touched(std::vector<session_id> list) {
   if (impl_->learning) impl_->learning->touched(std::move(list));
 }
@@ -249,6 +259,7 @@ epoch_t zab_peer::accepted_epoch() const { return impl_->self.accepted_epoch; }
 epoch_t zab_peer::current_epoch() const { return impl_->self.current_epoch; }
 commit::role zab_peer::role() const { return impl_->self.role; }
 node_id zab_peer::leader() const { return impl_->self.leader; }
+const membership& zab_peer::members() const { return impl_->self.ensemble(); }
 std::size_t zab_peer::learners() const { return impl_->leading ? impl_->leading->learners() : 0; }
 std::size_t zab_peer::synced_followers() const { return impl_->leading ? impl_->leading->synced_followers() : 0; }
 std::size_t zab_peer::synced_observers() const { return impl_->leading ? impl_->leading->synced_observers() : 0; }

@@ -71,6 +71,8 @@ class zab_peer {
   // ---- from the commit processor
   void submit(std::vector<commit::prepared>, std::int64_t now_ms, effects&);            ///< leading
   void forward(std::vector<commit::forwarded_request>, std::int64_t now_ms, effects&);  ///< following
+  /// Leading: another node is to lead; 0: whoever is the best for it. False: nobody can now. All nodes must know level 3.
+  bool hand_over(node_id to, std::int64_t now_ms, effects&);
   void touched(std::vector<session_id>);  ///< following: for the next pong
   void on_tree_sums(const std::vector<tree::tree_sum>&, effects&);
 
@@ -88,6 +90,7 @@ class zab_peer {
   epoch_t current_epoch() const;
   commit::role role() const;
   node_id leader() const;
+  const membership& members() const;
   std::size_t learners() const;          ///< leading: connected
   std::size_t synced_followers() const;  ///< leading
   std::size_t synced_observers() const;  ///< leading

@@ -1,7 +1,6 @@
 # An ensemble of three nodes. Clients connect to troupe:2181.
 #   kubectl create secret generic troupe-links --from-literal=link-secret=$(openssl rand -hex 32)   what only its nodes know
 #   kubectl apply -f troupe.yaml
-# The names of the members hold for the namespace `default`: another one goes into the ConfigMap.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -12,9 +11,9 @@ data:
     data-dir = "/var/lib/troupe/data"
     client-address = "0.0.0.0"
     members = [
-      {id = 1, address = "troupe-0.troupe-peers.default.svc.cluster.local:2681"},
-      {id = 2, address = "troupe-1.troupe-peers.default.svc.cluster.local:2681"},
-      {id = 3, address = "troupe-2.troupe-peers.default.svc.cluster.local:2681"},
+      {id = 1, address = "troupe-0.troupe-peers:2681"},
+      {id = 2, address = "troupe-1.troupe-peers:2681"},
+      {id = 3, address = "troupe-2.troupe-peers:2681"},
     ]
     peer-address = "0.0.0.0:2681"
     link-secret = "/etc/troupe-links/link-secret"
@@ -69,7 +68,15 @@ spec:
       labels: {app: troupe}
     spec:
       terminationGracePeriodSeconds: 60
-      securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001}
+      # As the strictest of the Pod Security Standards wants it.
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      automountServiceAccountToken: false
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -82,6 +89,10 @@ spec:
         - name: troupe
           image: troupe:latest
           imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           # troupe-0 is node 1.
           command: ["/bin/sh", "-c"]
           args: ["exec troupe node --config-file=/etc/troupe/node.conf --set=id=$((${HOSTNAME##*-} + 1))"]

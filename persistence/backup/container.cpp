@@ -12,9 +12,10 @@ namespace troupe::backup {
 namespace {
 
 constexpr std::string_view container_magic = "TROUPE-BACKUP 1\n";
-constexpr int compression_level = 3;
+/// More of it makes a checkpoint hardly smaller, and takes twice the time.
+constexpr int compression_level = 1;
 constexpr std::size_t part_header_bytes = 5, record_header_bytes = 12;
-/// Parts are of a megabyte, or as long as one value with what stands around it.
+/// Parts are of a megabyte at most, or as long as one value with what stands around it.
 constexpr std::size_t longest_part = std::size_t{256} << 20;
 
 void check(std::size_t code, const char* doing) {

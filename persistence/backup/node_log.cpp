@@ -2,8 +2,6 @@
 
 #include <optional>
 
-#include "persistence/read_only_medium.hpp"
-
 namespace troupe::backup {
 
 using persistence::storage_error;
@@ -15,11 +13,12 @@ constexpr std::size_t log_map_size = std::size_t{1} << 36;
 constexpr int most_tries = 100;
 
 /// What the node keeps in front of LMDB. Nothing if it has gone to LMDB meanwhile: then that is to be read again.
-std::optional<log_records> read_journal(const std::filesystem::path& file, persistence::lmdb_log& log) {
+std::optional<log_records> read_journal(const std::filesystem::path& file, persistence::medium& on,
+                                        persistence::lmdb_log& log) {
   const auto mark = log.journal();
   if (mark.id == 0) return log_records{};
   try {
-    auto records = persistence::journal(file, mark, persistence::reading_beside_a_node()).recover();
+    auto records = persistence::journal(file, mark, on).recover();
     log.refresh();
     if (log.journal() == mark) return records;
   } catch (const storage_error&) {
@@ -31,10 +30,10 @@ std::optional<log_records> read_journal(const std::filesystem::path& file, persi
 
 }  // namespace
 
-node_log::node_log(const std::filesystem::path& data)
-    : journal_(data / "log" / "journal"),
-      log_({.directory = data / "log", .map_size_bytes = log_map_size, .journaled = true},
-           persistence::reading_beside_a_node()) {}
+node_log::node_log(const node_files& node)
+    : journal_(node.data / "log" / "journal"),
+      on_(node.on),
+      log_({.directory = node.data / "log", .map_size_bytes = log_map_size, .journaled = true}, *node.on) {}
 
 bool node_log::read(zxid_t after, zxid_t upto, const std::function<bool(const log_record&)>& f) {
   bool found = false;
@@ -58,7 +57,7 @@ bool node_log::read(zxid_t after, zxid_t upto, const std::function<bool(const lo
       found = true;
     }
     if (!wanted) return true;
-    const auto newest = read_journal(journal_, log_);
+    const auto newest = read_journal(journal_, *on_, log_);
     if (!newest) continue;
     for (const auto& r : *newest)
       if (found || r.zxid == after) take(r);

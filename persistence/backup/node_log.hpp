@@ -5,19 +5,32 @@
 #include <functional>
 
 #include "persistence/lmdb_log.hpp"
+#include "persistence/read_only_medium.hpp"
 
 namespace troupe::backup {
 
+/// The data directory of a node, and how it is read without a change to it.
+struct node_files {
+  // NOLINTNEXTLINE(google-explicit-constructor): a directory is all that most know
+  node_files(std::filesystem::path directory, persistence::medium& m = persistence::reading_beside_a_node())
+      : data(std::move(directory)), on(&m) {}
+  std::filesystem::path data;
+  persistence::medium* on;
+};
+
 class node_log {
  public:
-  explicit node_log(const std::filesystem::path& data);
+  explicit node_log(const node_files&);
   /// Hands over every record behind `after` up to `upto`, verified, oldest first, until `f` returns false. False, before the
   /// first one: `after` is not in the log. It was trimmed, or is of another history.
+  /// The node copies another one's state: what it has applied and what is in its log don't belong together until it is done.
+  bool is_replaced() const { return log_.unfinished_install() != 0; }
   bool read(zxid_t after, zxid_t upto, const std::function<bool(const log_record&)>& f);
   epoch_t epoch() const { return log_.state().accepted_epoch; }
 
  private:
   std::filesystem::path journal_;
+  persistence::medium* on_;
   persistence::lmdb_log log_;
 };
 

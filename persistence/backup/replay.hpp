@@ -2,7 +2,6 @@
 /// The tree that a backup's rows and records make.
 
 #include <memory>
-#include <unordered_map>
 #include <vector>
 
 #include "cluster/log_record.hpp"
@@ -11,13 +10,18 @@
 
 namespace troupe::backup {
 
+/// Equal for equal trees, whichever way led to them. The rows of a checkpoint are not: ids of ACLs differ between nodes.
+struct tree_outline {
+  std::uint64_t sum = 0;
+  std::size_t znodes = 0, sessions = 0;
+  bool operator==(const tree_outline&) const = default;
+};
+tree_outline outline_of(const tree::database&);
+
 class replay {
  public:
-  /// `summed`: sum() will be asked for.
-  explicit replay(bool summed) : summed_(summed) {}
-
   /// A StateChunk. All of them come before the first record. Throws std::runtime_error with what is wrong.
-  void add_rows(std::string_view chunk);
+  void add_rows(const shared_bytes& chunk);
   void rows_end(zxid_t checkpoint);
   /// Records up to the tree's zxid are passed over.
   void apply(const log_record&);
@@ -26,25 +30,14 @@ class replay {
   tree::database& tree() { return *tree_; }
   /// The object is of no use afterwards.
   std::unique_ptr<tree::database> take_tree() { return std::move(tree_); }
-  /// What the rows of a checkpoint amount to that were written now: two ways to one state have one sum.
-  const persistence::state_sum& sum();
+
+  const persistence::state_sum& rows() const { return rows_; }    ///< what they amount to
+  const tree_outline& checkpoint() const { return checkpoint_; }  ///< of the tree before the first record
 
  private:
-  struct row {
-    tree::table where;
-    std::uint64_t key;
-    bool operator==(const row&) const = default;
-  };
-  struct row_hash {
-    std::size_t operator()(const row& r) const {
-      return r.key * 0x9e3779b97f4a7c15u + static_cast<std::size_t>(r.where);
-    }
-  };
-
-  bool summed_;
   std::unique_ptr<tree::database> tree_ = std::make_unique<tree::database>();
-  persistence::state_sum sum_;
-  std::unordered_map<row, std::uint64_t, row_hash> seals_;
+  persistence::state_sum rows_;
+  tree_outline checkpoint_;
   std::vector<tree::applied_change> changes_;
 };
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <stdexcept>
+#include <utility>
 
+#include "persistence/hand_over.hpp"
 #include "schema/flat_message.hpp"
 
 namespace troupe::backup {
@@ -26,22 +28,51 @@ bool is_later(const log_record& r, const moment& when) {
   return message.get<wire::Transaction>().getTimeMs() > *when.time_ms;
 }
 
+using unpacked = std::pair<part, shared_bytes>;
+
+/// Rows go to an empty store as they are. The last of them must be marked, so that one always waits.
+class copier {
+ public:
+  copier(persistence::state_store* to, zxid_t checkpoint) : to_(to), checkpoint_(checkpoint) {}
+  void add(const unpacked& next) {
+    if (to_ == nullptr || next.first != part::rows) return;
+    if (!waiting_.empty()) install(false);
+    waiting_ = next.second;
+  }
+  void finish() {
+    if (!waiting_.empty()) install(true);
+  }
+
+ private:
+  void install(bool last) { to_->install_chunk({checkpoint_, index_++, last, std::exchange(waiting_, {})}); }
+
+  persistence::state_store* to_;
+  zxid_t checkpoint_;
+  std::uint32_t index_ = 0;
+  shared_bytes waiting_;  ///< empty: none
+};
+
 /// One file after another; the records end where the moment is.
 class restoration {
  public:
   restoration(replay& to, const moment& when) : to_(to), when_(when) {}
 
+  /// Unpacking, the tree and the copy keep a thread each busy, if there is much.
   void read_base(container_reader& parts, const manifest& m, persistence::state_store* copy) {
-    auto next = parts.next();
-    for (std::uint32_t index = 0; next && next->first == part::rows; ++index) {
-      const auto rows = std::move(next->second);
-      to_.add_rows(rows);
-      next = parts.next();
-      const bool last = !next || next->first != part::rows;
-      if (copy != nullptr) copy->install_chunk({m.checkpoint, index, last, shared_bytes::copy_of(rows)});
-    }
-    to_.rows_end(m.checkpoint);
-    for (; next; next = parts.next()) add_records(next->second);
+    const bool much = m.bytes >= much_bytes;
+    const auto unpack = [&](const std::function<void(unpacked)>& give) {
+      while (auto next = parts.next()) give({next->first, shared_bytes::take(std::move(next->second))});
+    };
+    const auto build = [&](const std::function<void(unpacked)>& give) {
+      persistence::hand_over<unpacked>(much, unpack, [&](unpacked next) {
+        add_base(next, m.checkpoint);
+        give(std::move(next));
+      });
+      end_rows(m.checkpoint);
+    };
+    copier rows(copy, m.checkpoint);
+    persistence::hand_over<unpacked>(much && copy != nullptr, build, [&](const unpacked& next) { rows.add(next); });
+    rows.finish();
   }
   void read_log(container_reader& parts) {
     for (auto next = parts.next(); next; next = parts.next()) add_records(next->second);
@@ -49,7 +80,20 @@ class restoration {
   bool done() const { return done_; }
 
  private:
-  void add_records(const std::string& records) {
+  static constexpr std::uint64_t much_bytes = std::uint64_t{4} << 20;
+
+  void add_base(const unpacked& next, zxid_t checkpoint) {
+    if (next.first != part::rows) {
+      end_rows(checkpoint);
+      return add_records(next.second.view());
+    }
+    if (rows_ended_) throw std::runtime_error("it has rows behind its records");
+    to_.add_rows(next.second);
+  }
+  void end_rows(zxid_t checkpoint) {
+    if (!std::exchange(rows_ended_, true)) to_.rows_end(checkpoint);
+  }
+  void add_records(std::string_view records) {
     if (done_) return;
     for_each_record(records, [&](const log_record& r) {
       done_ = done_ || is_later(r, when_);
@@ -59,7 +103,7 @@ class restoration {
 
   replay& to_;
   const moment& when_;
-  bool done_ = false;
+  bool rows_ended_ = false, done_ = false;
 };
 
 std::string hint_of(const manifest& m, zxid_t good) {
@@ -75,8 +119,8 @@ std::optional<manifest> choose(const contents& all, const moment& when) {
 }
 
 std::unique_ptr<replay> restore(const store& from, const contents& all, const manifest& m, const moment& when,
-                                bool summed, persistence::state_store* copy, const progress& told) {
-  auto out = std::make_unique<replay>(summed);
+                                persistence::state_store* copy, const progress& told) {
+  auto out = std::make_unique<replay>();
   restoration to(*out, when);
   {
     const auto base = from.open(m);
@@ -120,8 +164,13 @@ void for_each_record(const store& from, const contents& all, zxid_t first,
 
 verdict verify(const store& from, const contents& all, const manifest& m, const progress& told) {
   verdict out;
+  tree_outline checkpoint;
   {
-    const auto restored = restore(from, all, m, {}, true, nullptr, told);
+    const auto restored = restore(from, all, m, {}, nullptr, told);
+    const auto& rows = restored->rows();
+    if (rows.count != m.rows || rows.hash != m.digest)
+      throw storage_error("the backup " + m.name + " has other rows than its manifest says: take a new one");
+    checkpoint = restored->checkpoint();
     const auto& tree = restored->tree();
     out.last = tree.zxid();
     out.znodes = tree.node_count();
@@ -129,10 +178,9 @@ verdict verify(const store& from, const contents& all, const manifest& m, const 
   }
   for (auto other = all.bases.rbegin(); other != all.bases.rend(); ++other) {
     if (other->checkpoint >= m.checkpoint || all.end_of(*other) < m.checkpoint) continue;
-    const auto restored = restore(from, all, *other, {m.checkpoint, {}}, true, nullptr, told);
-    const auto& sum = restored->sum();
+    const auto restored = restore(from, all, *other, {m.checkpoint, {}}, nullptr, told);
     if (restored->tree().zxid() != m.checkpoint) break;  // of another history
-    if (sum.count != m.rows || sum.hash != m.digest)
+    if (outline_of(restored->tree()) != checkpoint)
       throw storage_error("the backups " + other->name + " and " + m.name + " lead to different trees at " +
                           zxid_text(m.checkpoint) + ": take a new one on another node, and compare (troupe diff)");
     out.compared_with = other->name;

@@ -21,14 +21,14 @@ std::optional<manifest> choose(const contents&, const moment&);
 
 /// The tree as of the moment, from this base backup and the log behind it. With `copy`, an empty store, the rows of the
 /// base backup are installed in it, so that tree().take_delta() is what it lacks. Throws persistence::storage_error.
-std::unique_ptr<replay> restore(const store&, const contents&, const manifest&, const moment&, bool summed,
+std::unique_ptr<replay> restore(const store&, const contents&, const manifest&, const moment&,
                                 persistence::state_store* copy = nullptr, const progress& = no_progress);
 
 /// Every transaction from `from` on that the backups still have, oldest first, until `f` returns false. Between two of them
 /// some may be missing, if the log was not kept then.
 void for_each_record(const store&, const contents&, zxid_t from, const std::function<bool(const log_record&)>& f);
 
-/// Restores all of it in memory. Beside that, an earlier base backup and the log between the two must lead to the same rows,
+/// Restores all of it in memory. Beside that, an earlier base backup and the log between the two must lead to the same tree,
 /// if there is one. Throws persistence::storage_error.
 struct verdict {
   zxid_t last = 0;

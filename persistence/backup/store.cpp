@@ -189,10 +189,10 @@ contents store::list() {
   return out;
 }
 
-manifest store::take(const fs::path& data, zxid_t committed, const progress& told) {
+manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told) {
   remove_unfinished();
   making file(*this);
-  auto m = read_node(data, committed, file.parts(), told);
+  auto m = read_node(node, committed, now_ms, file.parts(), told);
   file.finish();
   m.bytes = file.bytes();
   m.sha256 = file.sum();

@@ -10,6 +10,7 @@
 
 #include "persistence/backup/container.hpp"
 #include "persistence/backup/manifest.hpp"
+#include "persistence/backup/node_log.hpp"
 #include "persistence/backup/sealing.hpp"
 #include "persistence/backup/target.hpp"
 
@@ -49,7 +50,7 @@ class store {
   contents list();
   /// Takes a base backup of a node's data; it is listed on return, or nothing is there. `committed`: what is behind it is
   /// left out, since it may come to nothing.
-  manifest take(const std::filesystem::path& data, zxid_t committed, const progress& = no_progress);
+  manifest take(const node_files&, zxid_t committed, std::int64_t now_ms, const progress& = no_progress);
   /// Records that follow on `after`.
   log_piece add_log(zxid_t after, const log_records&);
   /// One file in the place of several, which follow on each other.

@@ -1,14 +1,12 @@
 #include "persistence/backup/taking.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <vector>
 
-#include "persistence/backup/node_log.hpp"
 #include "persistence/data_directory.hpp"
+#include "persistence/hand_over.hpp"
 #include "persistence/lmdb_state.hpp"
-#include "persistence/read_only_medium.hpp"
 #include "persistence/state_sum.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/records.capnp.h"
@@ -19,77 +17,90 @@ using persistence::storage_error;
 
 namespace {
 
-constexpr std::size_t part_bytes = std::size_t{1} << 20;
+/// One block of zstd, and a millisecond of work: after each, whoever takes the backup may rest.
+constexpr std::size_t part_bytes = std::size_t{128} << 10;
 constexpr std::size_t map_size = std::size_t{1} << 36;
+/// A checkpoint of so many bytes is worth a thread that reads it, while this one compresses.
+constexpr std::size_t read_apart_from = std::size_t{8} << 20;
 
 std::int64_t time_of(const log_record& r) {
   wire::flat_message message(r.payload);
   return message.get<wire::Transaction>().getTimeMs();
 }
 
-class records_writer {
- public:
-  records_writer(container_writer& to, manifest& m) : to_(to), manifest_(m) {}
-  void add(const log_record& r) {
-    append_record(part_, r);
-    manifest_.last = r.zxid;
-    ++manifest_.records;
-    if (part_.size() >= part_bytes) flush();
-  }
-  void flush() {
-    if (part_.empty()) return;
-    to_.add(part::records, part_);
-    part_.clear();
-  }
-
- private:
-  container_writer& to_;
-  manifest& manifest_;
-  std::string part_;
+/// Some rows of the checkpoint as of `checkpoint`.
+struct rows_part {
+  zxid_t checkpoint;
+  shared_bytes rows;
 };
 
-void read_checkpoint(const std::filesystem::path& data, container_writer& to, manifest& m,
-                     const std::function<void(std::uint64_t, std::uint64_t)>& told) {
-  persistence::lmdb_state state(data / "state", map_size, persistence::reading_beside_a_node());
-  const auto expected = state.size_bytes();
+/// Every row, in parts.
+persistence::state_sum read_rows(persistence::lmdb_state& state, const std::function<void(rows_part)>& give) {
   std::vector<persistence::stored_entry> entries;
   persistence::state_sum sum;
   std::size_t bytes = 0;
-  std::uint64_t done = 0;
   const auto flush = [&] {
     if (entries.empty()) return;
-    to.add(part::rows, persistence::build_chunk(entries).view());
+    give({state.zxid(), persistence::build_chunk(entries)});
     entries.clear();
-    done += bytes;
     bytes = 0;
-    told(std::min<std::uint64_t>(done, expected), expected);
   };
-  m.checkpoint = state.for_each_row([&](const persistence::stored_entry& e) {
-    entries.push_back(e);
-    sum.add(e.where, e.key, e.stored);
-    bytes += e.stored.size() + 24;
+  const auto take = [&](const persistence::stored_entry& row) {
+    entries.push_back(row);
+    sum.add(row.where, row.key, row.stored);
+    bytes += row.stored.size() + 24;
     if (bytes >= part_bytes) flush();
-  });
-  flush();
-  m.rows = sum.count;
-  m.digest = sum.hash;
+  };
+  state.for_each_row(take, flush);
+  return sum;
 }
 
-void read_log(const std::filesystem::path& data, zxid_t committed, container_writer& to, manifest& m) {
-  node_log log(data);
-  records_writer records(to, m);
+/// The log behind the checkpoint, in parts.
+std::vector<std::string> read_log(const node_files& node, zxid_t checkpoint, zxid_t committed, manifest& m) {
+  m.checkpoint = m.last = checkpoint;
+  node_log log(node);
+  std::vector<std::string> parts;
   std::optional<log_record> newest;
-  const bool there = log.read(m.checkpoint, committed, [&](const log_record& r) {
+  const bool there = log.read(checkpoint, committed, [&](const log_record& r) {
     if (m.checkpoint_ms == 0) m.checkpoint_ms = time_of(r);  // it was reached by then
-    records.add(r);
+    if (parts.empty() || parts.back().size() >= part_bytes) parts.emplace_back();
+    append_record(parts.back(), r);
+    m.last = r.zxid;
+    ++m.records;
     newest = r;
     return true;
   });
   if (!there)
-    throw storage_error(data.string() + ": the log behind the checkpoint was trimmed while it was read; try again");
-  records.flush();
+    throw storage_error(node.data.string() +
+                        ": the log behind the checkpoint was trimmed while it was read; try again");
   if (newest) m.last_ms = time_of(*newest);
   m.epoch = log.epoch();
+  return parts;
+}
+
+/// The log stands behind the rows, but is read as soon as the checkpoint is known: a busy node has trimmed it by the last row.
+void copy_data(const node_files& node, zxid_t committed, container_writer& to, manifest& m,
+               const std::function<void(std::uint64_t, std::uint64_t)>& told) {
+  persistence::lmdb_state state(node.data / "state", map_size, *node.on);
+  const std::uint64_t expected = state.size_bytes();
+  std::uint64_t done = 0;
+  const auto add = [&](part what, std::string_view bytes) {
+    to.add(what, bytes);
+    done += bytes.size();
+    told(std::min(done, expected), expected);
+  };
+  std::optional<std::vector<std::string>> log;
+  persistence::state_sum sum;
+  persistence::hand_over<rows_part>(
+      expected >= read_apart_from, [&](const auto& give) { sum = read_rows(state, give); },
+      [&](const rows_part& next) {
+        if (!log) log = read_log(node, next.checkpoint, committed, m);
+        add(part::rows, next.rows.view());
+      });
+  m.rows = sum.count;
+  m.digest = sum.hash;
+  if (!log) log = read_log(node, state.zxid(), committed, m);
+  for (const auto& records : *log) add(part::records, records);
 }
 
 /// "node 1 of ensemble 'troupe'": the name.
@@ -100,19 +111,16 @@ std::string ensemble_in(const std::string& owner) {
 
 }  // namespace
 
-manifest read_node(const std::filesystem::path& data, zxid_t committed, container_writer& to,
+manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms, container_writer& to,
                    const std::function<void(std::uint64_t, std::uint64_t)>& told) {
-  std::error_code ignored;
-  if (!std::filesystem::exists(data / "log" / "data.mdb", ignored))
+  const auto& data = node.data;
+  if (!node.on->exists(data / "log" / "data.mdb"))
     throw storage_error(data.string() + ": holds no data of a node; name its data-dir");
   manifest m;
-  m.source = persistence::describe_owner(data);
+  m.source = persistence::describe_owner(data, *node.on);
   m.ensemble = ensemble_in(m.source);
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  m.taken_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-  read_checkpoint(data, to, m, told);
-  m.last = m.checkpoint;
-  read_log(data, committed, to, m);
+  m.taken_ms = now_ms;
+  copy_data(node, committed, to, m, told);
   if (m.last == 0)
     throw storage_error(data.string() + ": there is nothing to back up: no transaction was ever written");
   if (m.checkpoint_ms == 0) m.checkpoint_ms = m.taken_ms;

@@ -283,13 +283,13 @@ TEST_CASE("an actor client with too many requests outstanding is not read until 
                            {3 * i + 3, get_data, get_body("/")}});
   c.send(all);
   CHECK(f.book.frames == before + 12);  // whole frames, until the bound is reached
-  CHECK(f.stats.outstanding == 12);
+  CHECK(f.stats.clients().outstanding.load() == 12);
   f.book.hold = false;
   caf::anon_send(f.node, std::uint64_t{0});
   auto items = c.items();
   REQUIRE(items.size() == 90);
   for (int i = 0; i < 90; ++i) CHECK(items[i].call == i + 1);
-  CHECK(f.stats.outstanding == 0);
+  CHECK(f.stats.clients().outstanding.load() == 0);
 }
 
 TEST_CASE("replies that wait for a slow client's subscription take no other client's place at the port") {
@@ -304,7 +304,7 @@ TEST_CASE("replies that wait for a slow client's subscription take no other clie
   slow.send(requests_frame(many));
   other.send(hello_frame());
   CHECK(other.frames().size() == 1);
-  CHECK(f.stats.outstanding == 0);
+  CHECK(f.stats.clients().outstanding.load() == 0);
   std::int32_t answered = 0;
   for (auto& i : slow.items()) answered += i.what == response && i.call == answered + 1;
   CHECK(answered == 20);
@@ -325,7 +325,7 @@ TEST_CASE("an actor client that never reads is closed at the bound, others are s
   actor_client c(f);
   c.hello();
   CHECK(c.ask(get_data, get_body("/")).error == 0);
-  CHECK(f.stats.outstanding == 0);
+  CHECK(f.stats.clients().outstanding.load() == 0);
 }
 
 TEST_CASE("a frame begins where a word does, also behind one of which the socket took an odd number of bytes") {

@@ -148,7 +148,7 @@ class schedule : testing::turned_fixture, testing::local_listener {
     }
     for (auto& c : clients_)
       if (!c->to_write.empty() || got(*c) != c->expected) return false;
-    return stats_.connections == clients_.size() && stats_.outstanding == 0;
+    return stats_.connections == clients_.size() && stats_.clients().outstanding.load() == 0;
   }
   std::size_t pauses() const { return full_; }
 

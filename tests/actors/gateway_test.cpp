@@ -400,8 +400,8 @@ TEST_CASE("an event does not count as a reply") {
   for (int i = 0; i < 100; ++i) c.send(frame("many 10"));
   CHECK(c.read(100 * (14 + 11)).size() == 2500);
   f.on_loop([] {});
-  CHECK(f.stats.outstanding == 0);
-  CHECK(f.stats.latency_count == 101);
+  CHECK(f.stats.clients().outstanding.load() == 0);
+  CHECK(f.stats.clients().latency_count.load() == 101);
 }
 
 TEST_CASE("a client that takes its last replies slowly gets all of them") {

@@ -75,7 +75,11 @@ void final_reader::on_reply(client_session& s, const history::request& asked, co
     text += text_of(got);
   if (asked.op == zk::op::get_data && got.stat && got.stat->ephemeral_owner != 0) ephemerals_.push_back(asked.path);
   for (auto& a : got.acl) text += " acl=" + std::to_string(a.perms) + ":" + a.who.scheme + ":" + a.who.name;
-  for (auto& name : got.children) todo_.push_back((asked.path == "/" ? "" : asked.path) + "/" + name);
+  for (auto& name : got.children) {
+    const auto child = (asked.path == "/" ? "" : asked.path) + "/" + name;
+    // Until members change each node says there what its own configuration says, which has the ports of its own proxies.
+    if (child != "/zookeeper/config") todo_.push_back(child);
+  }
 }
 
 std::string differences(const tree_text& a, const tree_text& b, std::size_t lines) {

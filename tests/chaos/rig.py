@@ -3,10 +3,8 @@
 import itertools
 import json
 import os
-import random as random_module
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -24,21 +22,8 @@ PATIENCE_S = 120
 
 
 def consecutive_ports(count):
-    for _ in range(500):
-        base = random_module.SystemRandom().randrange(11000, 31000, 10)
-        sockets = []
-        try:
-            for i in range(count):
-                s = socket.socket()
-                sockets.append(s)
-                s.bind(("127.0.0.1", base + i))
-            return iter(range(base, base + count))
-        except OSError:
-            continue
-        finally:
-            for s in sockets:
-                s.close()
-    raise AssertionError("no free ports")
+    base = harness.free_ports(count, distances=[0])
+    return iter(range(base, base + count))
 
 
 class Rig:

@@ -11,8 +11,8 @@ if(TARGET troupe)
   endforeach()
   troupe_python_test(ensemble request_types.py ${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_BINARY_DIR}/examples/request_type)
 
-  foreach(program operations watches sessions access bad_input link_secret four_letter_words http_port console zkcli shell curator
-          synchronization crashes failover small_disk healing change_feed
+  foreach(program operations watches sessions access bad_input link_secret link_tls four_letter_words http_port prometheus console zkcli shell curator
+          synchronization crashes failover members small_disk healing change_feed
           zookeeper_data)
     troupe_python_test(ensemble ${program}.py)
   endforeach()
@@ -45,6 +45,9 @@ if(TARGET troupe)
     set_tests_properties(ensemble/${program} PROPERTIES LABELS ensemble TIMEOUT 180
       ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>")
   endforeach()
+  troupe_doctest(ensemble_actor_tls test_headers_caf SOURCES actor_tls.cpp LINK troupe_recipes)
+  add_dependencies(ensemble_tests ensemble_actor_tls)
+  troupe_python_test(ensemble tls_ports.py $<TARGET_FILE:ensemble_actor_tls>)
   # It writes the requests of examples/request_type in their binary form.
   set(bank ${CMAKE_BINARY_DIR}/examples/request_type/bank.capnp)
   set_source_files_properties(${bank}.c++ PROPERTIES GENERATED TRUE COMPILE_OPTIONS "-w" SKIP_LINTING ON)

@@ -27,17 +27,45 @@ class Console(harness.EnsembleTest):
     def see(self, text, where="main"):
         self.page.wait_for("return document.querySelector('%s').innerText.includes(%r)" % (where, text), "the page says " + text)
 
-    def test_a_znode_among_many_is_found_and_its_owner_seen(self):
+    def search(self, text, entered=False):
+        self.page.run("""const search = document.querySelector(".search");
+                         search.value = arguments[0];
+                         search.dispatchEvent(new Event("input"));
+                         if (arguments[1]) search.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter" }))""", text, entered)
+
+    def test_a_znode_among_a_hundred_thousand_is_found_and_its_owner_seen(self):
         client = self.client(1)
         home = self.place(client)
-        for i in range(250):
-            client.create("%s/%03d" % (home, i), ephemeral=i == 240)
+        client.create(home + "/lock-of-anna-0000050000", ephemeral=True)
+        made = []
+        for begin in range(1, 100_000, 1000):  # with the lock, there are 100,000
+            some = client.transaction()
+            for i in range(begin, min(begin + 1000, 100_000)):
+                some.create("%s/job-%010d" % (home, i))
+            made.append(some.commit_async())
+        for some in made:
+            self.assertIsInstance(some.get(timeout=harness.PATIENCE_S)[0], str)
         self.go("tree" + home)
-        self.see("250 children")
-        self.page.run("""const search = document.querySelector(".search");
-                         search.value = "24"; search.dispatchEvent(new Event("change"))""")
-        self.page.click("240", ".tree")
+        self.see("100 of 100000: show more")
+        self.search("50000")
+        self.page.click("lock-of-anna-0000050000", ".tree")
         self.see("0x%x" % client.client_id[0], "#znode")
+        self.assertEqual(self.page.run("return [...document.querySelectorAll('.tree li li li a')].map((a) => a.textContent)"),
+                         ["job-0000050000", "lock-of-anna-0000050000"])
+        self.search("nobody")
+        self.see("None has this in its name", ".tree")
+        self.search("")
+        self.see("show more", ".tree")
+        self.search(home + "/job-0000099999", entered=True)
+        self.see("job-0000099999", "#znode")
+        self.page.wait_for("""const chosen = document.querySelector(".tree [aria-current]")?.getBoundingClientRect();
+                              const box = document.querySelector(".tree").getBoundingClientRect();
+                              return chosen && chosen.top >= box.top && chosen.bottom <= box.bottom""", "the chosen znode is in sight")
+        client.create(home + "/one-more")
+        self.search("50000")
+        self.see("There are too many to look for it within their names", ".tree")
+        self.search("one")
+        self.page.click("one-more", ".tree")
 
     def test_what_a_znode_holds_stays_text(self):
         client = self.client(1)

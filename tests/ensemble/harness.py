@@ -23,6 +23,8 @@ import threading
 import time
 import unittest
 
+from ports import claim as free_ports
+
 EXECUTABLE = os.environ.get("TROUPE", "")
 EXTERNAL = os.environ.get("TROUPE_CONNECT", "")
 
@@ -45,26 +47,6 @@ def wait_until(condition, what, deadline_s=PATIENCE_S, pause_s=0.02):
 def needs_processes(test):
     """For tests that start and kill nodes."""
     return unittest.skipIf(EXTERNAL, "needs nodes of its own")(test)
-
-
-def free_ports(count):
-    """A port such that `count` ports from there on, and those a node derives from them, are free on loopback."""
-    for _ in range(200):
-        base = random.randrange(12000, 31000, 20)
-        sockets = []
-        try:
-            for offset in (0, 500, 1000, 1500):  # clients, peers, actor clients, HTTP
-                for i in range(count):
-                    s = socket.socket()
-                    sockets.append(s)
-                    s.bind(("127.0.0.1", base + offset + i))
-            return base
-        except OSError:
-            continue
-        finally:
-            for s in sockets:
-                s.close()
-    raise AssertionError("no free ports")
 
 
 def parse(connect):

@@ -84,6 +84,7 @@ class HttpPort(harness.EnsembleTest):
         leader = self.ensemble.wait_for_all()
         known = set(self.numbers(leader)) | set(self.numbers(self.ensemble.followers()[0]))
         known.add("troupe_request_type_timeouts_total")  # of nodes that have request types: these do
+        known |= {"troupe_certificate_days_left", "troupe_handshakes_refused"}  # of nodes that speak TLS: tools/secure_port.py
         with open(SOURCE + "/monitoring/alerts.yml") as f:
             expressions = re.findall(r"(?m)^\s+expr: (.*)$", f.read())
         with open(SOURCE + "/monitoring/dashboard.json") as f:
@@ -106,6 +107,7 @@ class HttpPort(harness.EnsembleTest):
             harness.wait_until(lambda: self.ask("/readyz")[0] == 503, "a node without a quorum says that it does not serve")
             self.assertEqual(self.ask("/healthz"), (200, "ok\n"))
             self.assertIn("not currently serving requests", self.json("/commands/mntr", status=503)["error"])
+            self.assertIn("this node has no leader", self.json(CONSOLE + "znode", path="/", status=503)["error"])
         finally:
             for node in stopped:
                 self.ensemble.resume(node)
@@ -147,6 +149,22 @@ class HttpPort(harness.EnsembleTest):
         self.assertEqual(int(page["items"][3]["ephemeralOwner"]), client.client_id[0])
         page = self.json(CONSOLE + "children", path=home, limit=10, after="19", prefix="2")
         self.assertEqual([i["name"] for i in page["items"]], ["20", "21", "22", "23", "24"])
+        page = self.json(CONSOLE + "children", path=home, limit=2, after="03", containing="3")
+        self.assertEqual(([i["name"] for i in page["items"]], page["more"], page["total"]), (["13", "23"], False, "3"))
+        page = self.json(CONSOLE + "children", path=home, limit=1, containing="3")
+        self.assertEqual(([i["name"] for i in page["items"]], page["more"]), (["03"], True))
+        self.assertEqual(int(page["items"][0]["ephemeralOwner"], 16), client.client_id[0])
+
+    def test_data_are_not_compressed_which_would_take_longer_than_to_send_them(self):
+        home = self.place(self.client(1))
+        seen = self.headers(CONSOLE + "znode?path=" + home)
+        self.assertEqual((seen["Content-Type"].split(";")[0], seen["Content-Encoding"]), ("application/json", None))
+
+    def headers(self, address):
+        request = urllib.request.Request("http://127.0.0.1:%s%s" % (self.ensemble.setting(1, "http-port"), address),
+                                         headers={"Accept-Encoding": "gzip, br"})
+        with urllib.request.urlopen(request, timeout=harness.PATIENCE_S) as answer:
+            return answer.headers
 
     def test_a_change_takes_effect_only_on_what_was_seen(self):
         client = self.client(1)

@@ -1,8 +1,10 @@
 /// Notifications of peers, fed to the election of a voter or an observer among links that come and go. What must hold:
-/// no exception; it decides only for a voter, and only while it looks; the round never goes back; it sends only to
-/// members.
+/// no exception; it decides only for itself, if it has a vote, or for somebody whom it can reach, and only while it looks; the round
+/// never goes back; it sends only where there is a link. Who belongs, others may know better than it does.
 ///
 /// The input: one byte that says who we are, then steps: which, from whom, and the fields of a notification, packed.
+
+#include <bitset>
 
 #include "cluster/zab/election.hpp"
 #include "tests/fuzz/fuzz.hpp"
@@ -20,6 +22,7 @@ void fuzz_one(std::string_view bytes) {
   election e(s);
   std::int64_t now_ms = 1000;
   auto round = e.round();
+  std::bitset<256> links;
   while (!in.empty()) {
     auto control = in.u8();
     auto peer = static_cast<node_id>(control & 7);
@@ -27,9 +30,11 @@ void fuzz_one(std::string_view bytes) {
     bool looked = e.looking();
     switch (control >> 3 & 7) {
       case 0:
+        links.set(peer, peer != s.self);
         e.on_link(peer, true, now_ms, fx);
         break;
       case 1:
+        links.reset(peer);
         e.on_link(peer, false, now_ms, fx);
         break;
       case 2:
@@ -57,11 +62,12 @@ void fuzz_one(std::string_view bytes) {
       }
     }
     FUZZ_CHECK(!fx.decided || looked);
-    FUZZ_CHECK(!fx.decided || s.ensemble.votes(*fx.decided), std::to_string(*fx.decided));
+    const auto may_decide = [&](node_id id) { return id == s.self ? s.ensemble.votes(id) : links.test(id); };
+    FUZZ_CHECK(!fx.decided || may_decide(*fx.decided), std::to_string(*fx.decided));
     FUZZ_CHECK(!fx.decided || !e.looking());
     FUZZ_CHECK(e.round() >= round);
     round = e.round();
-    for (auto& o : fx.send) FUZZ_CHECK(s.ensemble.find(o.to) && o.to != s.self);
+    for (auto& o : fx.send) FUZZ_CHECK(links.test(o.to));
   }
 }
 

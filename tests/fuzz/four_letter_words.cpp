@@ -16,7 +16,9 @@ struct nobody : connection_owner {
 void read_stats(fuzz::input& in, node_stats& s) {
   auto packed = in.u8();
   s.role = static_cast<node_stats::role_is>(packed % 3);
-  if (packed & 4) s.latency_count = in.u64(), s.latency_min_us = in.u64(), s.latency_sum_us = in.u64();
+  auto& clients = s.of_clients.front();
+  if (packed & 4)
+    clients.latency_count = in.u64(), clients.latency_min_us = in.u64(), clients.latency_sum_us = in.u64();
   if (packed & 8) s.log_writes.add(in.u64()), s.log_records = in.u64();
   if (packed & 16) s.zxid = in.i64(), s.proposal_size_last = in.i64(), s.started_ms = in.i64() >> 1;
   if (packed & 32) s.connections = in.u64(), s.node_count = in.u64(), s.watch_count = in.u64();
@@ -31,23 +33,16 @@ void fuzz_one(std::string_view bytes) {
   if (auto conf = in.string(); !conf.empty()) opts.conf = conf;
   if (auto allowed = in.string(); !allowed.empty()) opts.words = {std::string(allowed.substr(0, 4))};
   nobody owner;
-  std::vector<std::unique_ptr<connection>> open;
+  std::vector<connection_facts> open;
   for (auto n = in.u8() & 3; n; --n) {
-    auto& c = *open.emplace_back(
-        std::make_unique<connection>(owner, n, io::descriptor{}, io::peer_name{std::string(in.string()), in.u16()}));
+    connection c(owner, n, io::descriptor{}, io::peer_name{std::string(in.string()), in.u16()});
     c.session = in.i64(), c.stats.last_op = static_cast<zk::op>(in.i32()), c.stats.latency_count = in.u8(),
     c.stats.last_zxid = in.i64();
-    c.state = static_cast<connection::phase>(in.u8() & 3);
+    open.emplace_back(c);
   }
   const std::string argument(8, static_cast<char>(in.u8()));
-  const word_context w{opts,
-                       stats,
-                       1000,
-                       [&](const std::function<void(connection&)>& what) {
-                         for (auto& c : open) what(*c);
-                       },
-                       argument,
-                       7};
+  word_context w{opts, stats, 1000, argument, 7};
+  w.connections = &open;
   // What is no word is the length of a frame, and never asked for.
   if (!is_four_letter_word(word)) return;
   const auto text = answer(word, w);

@@ -158,6 +158,7 @@ class player {
     auto& last = t.changes.back();
     if (last.what == change::kind::open_session) return find_connect(t, last), none;
     if (last.what == change::kind::raise_level) return none;
+    if (last.op == zk::op::reconfig) return none;                                             // an operator did it
     if (last.op == zk::op::delete_container && t.session == 0 && t.origin == 0) return none;  // its time had come
     auto ack = acknowledged_.find(t.zxid);
     if (ack != acknowledged_.end()) {

@@ -3,5 +3,6 @@ if(TARGET troupe AND NOT TROUPE_SANITIZE)
   foreach(test package embedded debian)
     troupe_python_test(package ${test}.py ${CMAKE_BINARY_DIR})
   endforeach()
+  troupe_python_test(package containers.py)
   set_tests_properties(package/package package/debian PROPERTIES RESOURCE_LOCK build_directory)  # both install from it, and build what it lacks
 endif()

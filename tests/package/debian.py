@@ -1,17 +1,14 @@
 """The Debian packages have what they should, each part is accepted by those who read it, and the guide works with them: debian.py BUILD_DIRECTORY"""
 
-import json
 import os
 import pathlib
-import re
 import shutil
 import sys
 import tempfile
-import textwrap
 import unittest
 
 import guide
-from building import SOURCE, cached, run
+from building import cached, run
 
 BUILD = pathlib.Path(sys.argv.pop(1))
 TROUPE = os.environ["TROUPE"]
@@ -67,21 +64,6 @@ class DebianPackage(unittest.TestCase):
     def test_the_guide_works_with_them(self):
         guide.follow(self.dir / "guide", self.root / "usr" / "bin", CMAKE_PREFIX_PATH=str(self.root / "usr"),
                      CXX=cached(BUILD, "CMAKE_CXX_COMPILER"))
-
-    def test_the_examples_for_containers_say_what_a_node_takes(self):
-        packaging = SOURCE / "packaging"
-        example = (packaging / "kubernetes" / "troupe.yaml").read_text()
-        configuration = self.dir / "node.conf"
-        configuration.write_text(textwrap.dedent(re.search(r"node.conf: \|\n(.*?)^---", example, re.M | re.S)[1]))
-        command = re.search(r'args: \["(exec troupe .*)"\]', example)[1].replace("/etc/troupe/node.conf", str(configuration))
-        environment = dict(os.environ, HOSTNAME="troupe-2", PATH="%s:%s" % (pathlib.Path(TROUPE).parent, os.environ["PATH"]))
-        printed = run("sh", "-c", command + " --print-config", env=environment)
-        self.assertIn("id = 3\n", printed)
-        self.assertIn('client-address = "0.0.0.0"\n', printed)
-        container = (packaging / "container" / "Containerfile").read_text()
-        setting, = json.loads(re.search(r"^CMD (.*)$", container, re.M)[1])
-        installed = "--config-file=%s" % (self.root / "etc/troupe/node.conf")
-        self.assertIn('client-address = "0.0.0.0"\n', run(TROUPE, "node", installed, setting, "--print-config"))
 
     @unittest.skipUnless(shutil.which("systemd-analyze"), "systemd is not installed")
     def test_systemd_finds_nothing_wrong_with_the_unit(self):

@@ -89,6 +89,21 @@ TEST_CASE("on a low disk no checkpoint begins that might not fit") {
   CHECK(s.begins(1, much));
 }
 
+TEST_CASE("a checkpoint is due when the tree has grown, not when the same data are set again") {
+  checkpoint_schedule schedule({.growth = 1'000});
+  const auto begins_at = [&](std::uint64_t data_bytes) {
+    schedule.applied(records(1, 1, 1, 5'000).records);
+    return schedule.begins(1, data_bytes);
+  };
+  CHECK(!begins_at(50'000));
+  CHECK(!begins_at(50'999));
+  CHECK(begins_at(51'000));
+  schedule.written();
+  CHECK(!begins_at(51'000));
+  CHECK(!begins_at(20'000));
+  CHECK(begins_at(21'000));
+}
+
 TEST_CASE("on a low disk a value that was set again and again counts once") {
   checkpoint_schedule s({.transactions = 100, .bytes = 1 << 20, .entries = 7});
   s.applied(applied(9, 10'000));

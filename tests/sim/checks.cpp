@@ -61,6 +61,10 @@ constexpr std::array list{
     check_info{"subscriptions_complete",
                "A subscription is told of each committed transaction that concerns it, once and in order, over all "
                "connections; it begins anew only where the log is trimmed."},
+    check_info{
+        "backups_restore",
+        "Backups are taken while nodes die and others take over; they lead to committed transactions only, and restore "
+        "to the tree that the history has there."},
     check_info{"protocol", "Every call is answered once, in order, with the body that belongs to it."},
     check_info{"calm",
                "While nothing fails and no role changes, a client that re-attached elsewhere keeps its connection "

@@ -143,13 +143,17 @@ class ensemble::virtual_surroundings final : public surroundings {
 ensemble::ensemble(stage& s, world& w)
     : stage_(s),
       world_(w),
-      membership_([&] {
+      configured_([&] {
         zab::membership m;
         auto& o = w.set;
-        for (int i = 1; i <= o.voters + o.observers; ++i)
-          m.members.push_back({static_cast<node_id>(i), i > o.voters, i == o.voters ? o.last_weight : 1});
+        for (int i = 1; i <= o.voters + o.observers; ++i) {
+          auto& one = m.members.emplace_back(member_of(static_cast<node_id>(i)));
+          one.observer = i > o.voters;
+          if (i == o.voters) one.weight = o.last_weight;
+        }
         return m;
       }()),
+      membership_(configured_),
       observer_(w, membership_),
       chance_(w.chance_of("timers of nodes")),
       turn_chance_(w.chance_of("turns")),
@@ -157,7 +161,7 @@ ensemble::ensemble(stage& s, world& w)
       slow_chance_(w.chance_of("slow-sync")),
       release_chance_(w.chance_of("upgrade")) {
   auto drift = w.chance_of("drift");
-  for (auto& m : membership_.members) {
+  for (auto& m : configured_.members) {
     ids_.push_back(m.id);
     auto& n = *(nodes_[m.id] = std::make_unique<node>(m.id, world_));
     if (auto kib = world_.set.small_disk) n.on_disk.resize(static_cast<std::uint64_t>(kib) << 10);
@@ -231,9 +235,9 @@ node_config ensemble::config_of(node_id id) const {
   auto& o = world_.set;
   node_config c;
   c.id = id;
-  for (auto& m : membership_.members) {
+  for (auto& m : configured_.members) {
     member_config one;
-    one.id = m.id, one.observer = m.observer, one.weight = m.weight;
+    one.id = m.id, one.observer = m.observer, one.weight = m.weight, one.address = m.address;
     c.members.push_back(one);
   }
   c.tick_ms = o.tick_ms, c.ping_interval_ms = o.ping_interval_ms;
@@ -484,6 +488,8 @@ void ensemble::from_node(node& n, caf::message& m) {
       if (i.paced) caf::anon_send(n.ctx->notifier, box(msg::drained{i.conn}));
   } else if (auto* f = sent<msg::fatal>(m)) {
     on_fatal(n, f->why, f->damage);
+  } else if (sent<msg::members>(m)) {
+    follow_members(n);
   } else if (auto* r = sent<msg::role>(m)) {
     if (n.role == r->what.role && n.epoch == r->what.epoch) return;  // gateway and supervisor both hear of it
     n.role = r->what.role, n.epoch = r->what.epoch, n.turned_us = world_.now_us();
@@ -495,8 +501,51 @@ void ensemble::from_node(node& n, caf::message& m) {
     });
     world_.count("role changed");
     if (n.role == commit::role::leading) world_.count("leader established");
+    follow_members(n);
     observer_.on_role(n, r->what);
   }
+}
+
+void ensemble::follow_members(const node& n) {
+  if (n.role != commit::role::leading || n.id != leader() || !n.zab) return;
+  auto& now = n.zab->members();
+  if (now.members == membership_.members && now.former == membership_.former) return;
+  membership_ = now;
+  observer_.on_members(now);
+  world_.count(now.former.empty() ? "members have changed" : "members are changing");
+  world_.trace([&] {
+    std::string text = "members";
+    for (auto& m : now.members)
+      text += " " + std::to_string(m.id) + (m.leaving ? " leaves" : m.observer ? " observes" : "");
+    return text + (now.former.empty() ? "" : ", a change is under way");
+  });
+}
+
+zab::member ensemble::member_of(node_id id) {
+  zab::member m;
+  m.id = id;
+  m.address = {"node-" + std::to_string(id), static_cast<std::uint16_t>(2000 + id)};
+  return m;
+}
+
+bool ensemble::ask_leader(zk::op op, std::string body) {
+  auto l = leader();
+  if (!l || at(l).paused) return false;
+  commit::forwarded_request r;
+  r.op = op;
+  r.body = std::move(body);
+  r.creds = std::make_shared<const tree::credentials>(tree::credentials{{"super", ""}});
+  msg::local asked;
+  asked.ops.emplace_back(zab::forwarded{l, {std::move(r)}});
+  caf::anon_send(at(l).ctx->commit, box(std::move(asked)));
+  return true;
+}
+
+bool ensemble::hand_over() {
+  auto l = leader();
+  if (!l || at(l).paused) return false;
+  caf::anon_send(at(l).ctx->broadcast, box(msg::hand_over{}));
+  return true;
 }
 
 /// A leader without an epoch yet; it says so again and again.

@@ -45,6 +45,10 @@ class ensemble {
   node_id leader() const;  ///< established, of the highest epoch; 0
   const zab::membership& membership() const { return membership_; }
   bool votes(node_id id) const { return membership_.votes(id); }
+  static zab::member member_of(node_id);  ///< as it may be added
+  /// An operator's request. False: there is no leader.
+  bool ask_leader(zk::op, std::string body);
+  bool hand_over();  ///< the leader is about to be stopped. False: there is none
   network& links() { return *network_; }
   ports& doors() { return *ports_; }
   std::function<void(node_id)> on_elected;     ///< by the others; it gathers its followers
@@ -74,6 +78,7 @@ class ensemble {
   void wake(node&, node_id link);
   void run(seat&);
   void gathers(node&);
+  void follow_members(const node&);
   void on_fatal(node&, const std::string& why, persistence::damage = persistence::damage::none);
   void choose_release(node&);
   bool fails_to_start(node&, std::uint64_t errors_before, const std::string& why);
@@ -81,7 +86,8 @@ class ensemble {
   stage& stage_;
   world& world_;
   std::vector<node_id> ids_;
-  zab::membership membership_;
+  const zab::membership configured_;  ///< as the nodes' files say it
+  zab::membership membership_;        ///< as the leader has it
   observer observer_;
   random_stream chance_, turn_chance_, disk_chance_, slow_chance_, release_chance_;
   std::map<node_id, std::unique_ptr<node>> nodes_;

@@ -46,6 +46,8 @@ constexpr kind kinds[] = {
     {"hide-elected", &options::hide_elected, 60},
     {"fail-truncation", &options::fail_truncation, 100},
     {"crash-in-copy", &options::crash_in_copy, 20},
+    {"change-members", &options::change_members, 800},
+    {"hand-over", &options::hand_over, 800},
 };
 
 constexpr std::pair<const char*, std::int64_t options::*> delays[] = {

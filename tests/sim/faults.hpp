@@ -31,6 +31,9 @@ class faults {
   bool move_client();
   void hide(node_id elected);
   void fail_truncation(node_id);
+  // ---- changing.cpp
+  bool change_members();
+  bool hand_over();
   bool fired(const char* what);  ///< counts it; always true
   bool partition(node_id, node_id);
   bool one_way(node_id);
@@ -83,6 +86,8 @@ class faults {
   fault wipe_behind_{world_, &options::wipe_behind};
   fault hide_elected_{world_, &options::hide_elected};
   fault fail_truncation_{world_, &options::fail_truncation};
+  fault change_members_{world_, &options::change_members};
+  fault hand_over_{world_, &options::hand_over};
 };
 
 }  // namespace troupe::sim

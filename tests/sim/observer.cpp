@@ -271,9 +271,10 @@ void observer::enter_epoch(const node& n, const image& d, epoch_t e) {
   choose(n, e, h);
 }
 
+/// What a quorum is, the log of whoever enters says.
 void observer::choose(const node& n, epoch_t e, epoch_history& h) {
-  h.entered.push_back(n.id);
-  if (h.chosen || !ensemble_.quorum(h.entered)) return;
+  if (std::find(h.entered.begin(), h.entered.end(), n.id) == h.entered.end()) h.entered.push_back(n.id);
+  if (h.chosen || !n.zab->members().quorum(h.entered)) return;
   h.chosen = true;
   for (auto later = histories_.upper_bound(e); later != histories_.end(); ++later) extends(n, later->first, e);
 }
@@ -389,6 +390,7 @@ void observer::on_role(const node& n, const zab::role_change& r) {
         "one_leader_per_epoch", n,
         "is established in epoch " + std::to_string(r.epoch) + ", which node " + std::to_string(it->second) + " led");
   // Its initial history is committed with that.
+  if (auto h = histories_.find(r.epoch); h != histories_.end()) choose(n, r.epoch, h->second);
   if (auto h = histories_.find(r.epoch); h == histories_.end() || !h->second.chosen)
     breach("commit_quorum", n,
            "is established in epoch " + std::to_string(r.epoch) + ", whose initial history no quorum has on disk");
@@ -489,6 +491,7 @@ void observer::check_delivery(const node& n, node_view& v, zxid_t now) {
 
 void observer::check_decision(const node& n, node_view& v) {
   auto now = n.zab->committed();
+  const auto before = std::exchange(v.went_by, n.zab->members());
   if (n.zab->delivered() > now) breach("total_order", n, "has delivered more than is committed");
   // A learner hears of commits before it has the records, but has them all when it serves.
   if (n.zab->role() != commit::role::looking && now > n.zab->last_logged())
@@ -505,7 +508,8 @@ void observer::check_decision(const node& n, node_view& v) {
         have.push_back(id);
         break;
       }
-  if (!ensemble_.quorum(have)) breach("commit_quorum", n, "decides " + z(now) + ", which no quorum has on disk");
+  if (!v.went_by.quorum(have) && !before.quorum(have))
+    breach("commit_quorum", n, "decides " + z(now) + ", which no quorum has on disk");
 }
 
 void observer::compare_tree(const node& n) {

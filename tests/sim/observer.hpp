@@ -21,6 +21,8 @@ class observer {
  public:
   observer(world&, zab::membership);
 
+  void on_members(const zab::membership& now) { ensemble_ = now; }
+
   // ---- a node and its disk
   void on_boot(const node&, persistence::log_store&, zxid_t checkpoint);
   void on_writing(const node&, std::span<const zab::persist_op>);  ///< is about to
@@ -92,12 +94,13 @@ class observer {
     std::set<epoch_t> promised;                  ///< AckEpoch: it is a learner of that epoch, if it enters it
     std::map<epoch_t, std::set<zxid_t>> closed;  ///< where NewLeader said that its history ends
     zxid_t installed = 0, checkpoint = 0;
-    zxid_t delivered = 0;                              ///< of its commit processor, since its start
-    std::size_t position = 0;                          ///< of what comes next, in committed_
-    zxid_t decided = 0;                                ///< commit decision that was looked at
-    std::set<node_id> followers;                       ///< that it told UpToDate, as long as their links stand
-    signs_of_life signs;                               ///< since it leads
-    std::size_t unsaved = 0;                           ///< changes since its last checkpoint
+    zxid_t delivered = 0;         ///< of its commit processor, since its start
+    std::size_t position = 0;     ///< of what comes next, in committed_
+    zxid_t decided = 0;           ///< commit decision that was looked at
+    zab::membership went_by;      ///< at the end of the last step: a step may decide, then change it
+    std::set<node_id> followers;  ///< that it told UpToDate, as long as their links stand
+    signs_of_life signs;          ///< since it leads
+    std::size_t unsaved = 0;      ///< changes since its last checkpoint
     std::uint64_t accusations = 0, failed_writes = 0;  ///< that were looked at
   };
   struct epoch_history {

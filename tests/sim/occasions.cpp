@@ -9,6 +9,8 @@ namespace troupe::sim {
 void faults::occasions() {
   if (freeze_leader_.happens()) freeze_leader();
   if (move_client_.happens() && move_client()) fired("client moved");
+  if (change_members_.happens() && change_members()) fired("members changed");
+  if (hand_over_.happens() && hand_over()) fired("lead handed over");
   wipe_behind();
   if (rot_apart_.happens() && !recovering_) rot_apart();
   if (!crash_in_copy_.in_use()) return;

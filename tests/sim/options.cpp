@@ -81,8 +81,9 @@ options random_options(std::uint64_t seed) {
   if (of("subscribers").one_in(4)) o.subscribers = r.between<int>(1, 2);
   if (!of("subscription bytes").one_in(3) && o.subscribers) o.subscription_bytes = r.between<std::size_t>(1, 4000);
   if (of("upgrade").one_in(5)) o.upgrade = r.between<int>(20, 90);
+  o.backups = of("backups").one_in(6);
 
-  if (o.voters < 3) o.wipe_behind = 0;
+  if (o.voters < 3) o.wipe_behind = o.change_members = 0;
   if (o.voters < 3) o.rot = o.wipe = o.lost_commit = 0;  // what one disk loses, the others must have
   return o;
 }

@@ -38,7 +38,8 @@ struct options {
   int subscribers = 0;                 ///< actor clients, beside the others
   std::size_t subscription_bytes = 0;  ///< that a node keeps and sends at a time for them; 0: as it ships
 
-  int watchers = 0;  ///< ZooKeeper clients with persistent watches, beside the others
+  int watchers = 0;      ///< ZooKeeper clients with persistent watches, beside the others
+  bool backups = false;  ///< are taken, and restored at the end
 
   // ---- the network
   std::int64_t delay_us = 300, jitter_us = 500;
@@ -65,6 +66,9 @@ struct options {
   int hide_elected = 0;     ///< of 100: whoever was just elected is hidden from the other voters
   int fail_truncation = 0;  ///< of 100: the disk fails while its log is truncated
   int crash_in_copy = 0;    ///< of 100 ms: a node that copies a checkpoint is killed, or loses its links
+
+  // ---- what an operator does (changing.cpp)
+  int change_members = 0, hand_over = 0;
 
   // ---- disks
   std::int64_t sync_us = 200, slow_sync_us = 0;

@@ -9,6 +9,7 @@
 #include "tests/history/check.hpp"
 #include "tests/history/transaction_reader.hpp"
 #include "tests/history/wgl.hpp"
+#include "tests/sim/backups.hpp"
 #include "tests/sim/ensemble.hpp"
 #include "tests/sim/faults.hpp"
 #include "tests/sim/subscriber.hpp"
@@ -39,6 +40,7 @@ class run_of_one_seed {
     auto logger = std::make_shared<spdlog::logger>("simulation", std::make_shared<trace_sink>(world_));
     logger->set_level(world_.tracing() ? spdlog::level::info : spdlog::level::off);
     spdlog::set_default_logger(std::move(logger));
+    if (o.backups) backups_ = std::make_unique<backups>(world_, nodes_);
     for (int i = 1; i <= o.clients; ++i)
       clients_.push_back(
           std::make_unique<client>(world_, nodes_.doors(), seen_, static_cast<history::client_id>(i), nodes_.ids()));
@@ -86,6 +88,7 @@ class run_of_one_seed {
     for (auto& s : subscribers_) s->start();
     for (auto& w : watchers_) w->start();
     faults.start();
+    if (backups_) backups_->start();
     for (auto end = world_.now_ms() + o.faults_ms; world_.now_ms() < end;) step();
 
     world_.trace([] { return std::string("---- no more faults"); });
@@ -108,6 +111,7 @@ class run_of_one_seed {
     for (auto id : nodes_.ids())
       if (nodes_.at(id).up) nodes_.watch().compare_tree(nodes_.at(id));  // all are, but with `converges` switched off
     if (world_.chance_of("calm").one_in(4)) calm();
+    if (backups_) backups_->judge();
     judge();
     leave();
   }
@@ -209,6 +213,7 @@ class run_of_one_seed {
   std::vector<std::unique_ptr<client>> clients_;
   std::vector<std::unique_ptr<subscriber>> subscribers_;
   std::vector<std::unique_ptr<watcher>> watchers_;
+  std::unique_ptr<backups> backups_;
   std::uint64_t steps_ = 0;
 };
 

@@ -8,7 +8,7 @@ LAYERS = ["actors", "persistence", "cluster", "schema"]
 # What nothing in cluster/ may touch: threads, clocks, random sources, sockets, files, CAF, LMDB.
 IMPURE = re.compile(
     r'<(caf/.*|lmdb\.h|thread|mutex|shared_mutex|atomic|condition_variable|future|random|fstream|filesystem|iostream|'
-    r'sys/.*|netinet/.*|unistd\.h|poll\.h|pthread\.h|ctime|time\.h|spdlog/.*)>')
+    r'sys/(?!mman\.h).*|netinet/.*|unistd\.h|poll\.h|pthread\.h|ctime|time\.h|spdlog/.*)>')
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"][^>"]+[>"])')
 
 

@@ -33,6 +33,21 @@ def sizes(compiler):
             yield "%s: %s bytes" % (name, size)
 
 
+def check_text(compiler):
+    """What a plug-in says of itself tells apart the flags that change what passes, and no other ones."""
+    def text(*flags):
+        source = '#include "actors/extension/abi.hpp"\nTROUPE_PLUGIN_ABI\n'
+        done = subprocess.run([compiler, "-std=c++20", *flags, "-E", "-P", "-I%s" % TREE, "-x", "c++", "-"], input=source,
+                              stdout=subprocess.PIPE, universal_newlines=True, check=True)
+        return done.stdout.splitlines()[-1]
+
+    usual = text()
+    for flag in "-D_GLIBCXX_DEBUG", "-fno-exceptions", "-std=c++23", "-D_GLIBCXX_USE_CXX11_ABI=0":
+        assert text(flag) != usual, "a plug-in built with %s is taken for one that fits: %s" % (flag, usual)
+    for flag in "-O3", "-g", "-DNDEBUG", "-fPIC":
+        assert text(flag) == usual, "a plug-in built with %s is refused" % flag
+
+
 def by_class(lines):
     """What each class has, by its name: virtual members begin with the destructor."""
     classes, name = {}, ""
@@ -65,6 +80,7 @@ def main():
     if now != known:
         changes = ["- " + l for l in known if l not in now] + ["+ " + l for l in now if l not in known]
         sys.exit("%s\nThe interface of plug-ins is another one. %s" % ("\n".join(changes) or "another order", __doc__))
+    check_text(sys.argv[1])
 
 
 if __name__ == "__main__":

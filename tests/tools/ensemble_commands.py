@@ -4,10 +4,21 @@ import re
 import signal
 import socket
 import subprocess
+import sys
 import time
 import unittest
 
 import support
+
+# As a node that was killed while one of its threads waits for the disk: the first thread is gone, the lock is not.
+HALF_DEAD = """
+import ctypes, fcntl, os, sys, threading
+lock = open(sys.argv[1], "w")
+fcntl.lockf(lock, fcntl.LOCK_EX)
+print(os.getpid(), file=lock, flush=True)
+threading.Thread(target=lambda: (sys.stdin.read(), os._exit(0))).start()
+ctypes.CDLL(None).pthread_exit(None)
+"""
 
 
 def ask(port, word):
@@ -144,8 +155,7 @@ class EnsembleCommands(support.TestCase):
     def test_a_node_restarted_by_hand_is_known_to_status_and_down(self):
         self.up(1)
         self.kill(1)
-        child = subprocess.Popen([support.TROUPE, "node", f"--config-file={self.ensemble}/node-1/node.conf"],
-                                 stderr=subprocess.DEVNULL)
+        child = subprocess.Popen([support.TROUPE, "node", f"--config-file={self.ensemble}/node-1/node.conf"])
         self.addCleanup(child.kill)
         self.wait_until_serves(self.base)
         self.assertEqual(self.status()[0][1][1:3], [str(child.pid), "standalone"])
@@ -153,6 +163,19 @@ class EnsembleCommands(support.TestCase):
         support.run("down", f"--dir={self.ensemble}")
         child.wait(30)
         self.assertEqual(self.status()[1], 1)
+
+    def test_a_node_waits_for_the_end_of_the_one_that_was_killed_before_it(self):
+        self.up(1)
+        support.run("down", f"--dir={self.ensemble}")
+        node = self.ensemble / "node-1"
+        with subprocess.Popen([sys.executable, "-c", HALF_DEAD, node / "data/lock"], stdin=subprocess.PIPE) as former:
+            while ") Z " not in pathlib.Path(f"/proc/{former.pid}/stat").read_text():
+                time.sleep(0.01)
+            child = subprocess.Popen([support.TROUPE, "node", f"--config-file={node}/node.conf"], stderr=subprocess.PIPE, text=True)
+            self.addCleanup(child.communicate)
+            self.addCleanup(child.kill)
+            self.assertIn(f"waiting for the end of process {former.pid}", child.stderr.readline())
+        self.wait_until_serves(self.base)
 
     def test_a_second_start_by_hand_hides_no_node_from_status_and_down(self):
         self.up(1)

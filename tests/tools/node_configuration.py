@@ -36,6 +36,7 @@ class NodeConfiguration(support.TestCase):
     def test_a_missing_file_and_a_syntax_error_are_refused(self):
         self.assert_refused(support.run("node", f"--config-file={self.dir}/none"), "cannot be read: No such file")
         self.assert_refused(self.node("[troupe]\nid = = 1\n"), "node.conf:2: syntax error")
+        self.assert_refused(support.run("node", "--set=tick=1s", "--print-config"), "--config-file=FILE is missing")
 
     def test_a_taken_port_is_refused_before_anything_is_created(self):
         with socket.socket() as s:

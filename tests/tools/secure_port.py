@@ -1,15 +1,39 @@
-"""The port for clients that speak TLS: who is let in, who is not, and that what comes through is the same."""
+"""The ports for clients that speak TLS: who is let in, who is not, and that what comes through is the same."""
+import ctypes
+import glob
 import os
 import re
 import shutil
 import socket
 import ssl
+import struct
 import subprocess
 import time
 import unittest
+import urllib.request
 
 import support
 from kazoo.client import KazooClient
+from kazoo.exceptions import NoAuthError
+from kazoo.security import make_acl
+
+# What Java's X500Principal.getName() says of the subject before it.
+ODD_SUBJECT = ("/C=DE/ST=Some State/L=K\u00f6ln/O=Ex, \"ample\" <a>;#=\\\\x/OU=one+OU=two/DC=org/UID=u1/street=Way 1"
+               "/emailAddress=a@b.c/title=Dr/CN= app ")
+ODD_NAME = ("CN=\\ app\\ ,2.5.4.12=#0c024472,1.2.840.113549.1.9.1=#16056140622e63,STREET=Way 1,UID=u1,DC=org,OU=one+OU=two,"
+            "O=Ex\\, \\\"ample\\\" \\<a\\>\\;\\#\\=\\\\x,L=K\u00f6ln,ST=Some State,C=DE")
+WHO_AM_I = 107
+JAVA_CLASSES = ["/usr/share/java/zookeeper.jar", "/usr/share/java/zookeeper-jute.jar", "/usr/share/java/slf4j-api.jar",
+                "/usr/share/java/slf4j-simple.jar", "/usr/share/java/commons-cli.jar", *glob.glob("/usr/share/java/netty*.jar")]
+
+
+def c_client():
+    """ZooKeeper's, if it speaks TLS. Debian's does not: ZOOKEEPER_C_CLIENT names that of build_c_client."""
+    try:
+        library = ctypes.CDLL(os.environ.get("ZOOKEEPER_C_CLIENT", "libzookeeper_mt.so.2"))
+        return library if hasattr(library, "zookeeper_init_ssl") else None
+    except OSError:
+        return None
 
 
 class Authority:
@@ -19,15 +43,16 @@ class Authority:
         self.folder, self.file = folder, folder / f"{name}.pem"
         self.make(name)
 
-    def make(self, name, *more):
+    def make(self, name, *more, subject=None):
         key, file = self.folder / f"{name}.key", self.folder / f"{name}.pem"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "60",
-                        "-subj", f"/CN={name}", "-keyout", key, "-out", file, *more], check=True, stderr=subprocess.DEVNULL)
+                        "-utf8", "-subj", subject or f"/CN={name}", "-keyout", key, "-out", file, *more], check=True, stderr=subprocess.DEVNULL)
         file.write_text(file.read_text() + key.read_text())
         return file
 
-    def sign(self, name):
-        return self.make(name, "-CA", self.file, "-CAkey", self.file, "-addext", "basicConstraints=critical,CA:FALSE")
+    def sign(self, name, subject=None):
+        return self.make(name, "-CA", self.file, "-CAkey", self.file, "-addext", "basicConstraints=critical,CA:FALSE",
+                         "-addext", "subjectAltName=IP:127.0.0.1", subject=subject)
 
 
 @unittest.skipUnless(shutil.which("openssl"), "needs openssl")
@@ -36,7 +61,7 @@ class SecurePort(support.TestCase):
         super().setUp()
         self.ours = Authority(self.dir)
         self.node_file = self.ours.sign("node")
-        self.plain = support.free_base_port(2)
+        self.plain = support.free_base_port(3)
         self.port = self.plain + 1
         self.log = self.dir / "log"
 
@@ -56,11 +81,16 @@ tls-certificate = "{certificate}"
         self.wait_for_line("node 1 leads")
         return node
 
-    def wait_for_line(self, words, times=1):
+    def wait_for_line(self, words, file=None):
+        file = file or self.log
         deadline = time.monotonic() + 60
-        while self.log.read_text().count(words) < times:
-            self.assertLess(time.monotonic(), deadline, f"no '{words}' in\n{self.log.read_text()}")
+        while words not in file.read_text():
+            self.assertLess(time.monotonic(), deadline, f"no '{words}' in\n{file.read_text()}")
             time.sleep(0.01)
+
+    def renew(self):
+        os.replace(self.ours.sign("fresh"), self.node_file)
+        self.wait_for_line("TLS for clients: new certificates are in use")
 
     def client(self, certificate=None):
         name = str(certificate) if certificate else None
@@ -114,6 +144,30 @@ tls-certificate = "{certificate}"
             s.sendall(b"cons")
             self.assertIn("/127.0.0.1:", s.makefile().read())
 
+    def test_what_comes_in_one_piece_with_the_handshake_is_heard_and_so_is_a_goodbye(self):
+        self.start("io-threads = 2")
+        for goodbye in False, True:
+            incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+            tls = ssl.create_default_context(cafile=self.ours.file).wrap_bio(incoming, outgoing, server_hostname="127.0.0.1")
+            with self.subTest(goodbye=goodbye), socket.create_connection(("127.0.0.1", self.port), timeout=20) as raw:
+                def patiently(step):
+                    while True:
+                        try:
+                            return step()
+                        except ssl.SSLWantReadError:
+                            raw.sendall(outgoing.read())
+                            self.assertNotEqual(incoming.write(raw.recv(65536)), 0, "the node has hung up")
+
+                patiently(tls.do_handshake)
+                tls.write(struct.pack(">iiqiqi16s", 44, 0, 0, 40_000, 0, 16, b""))
+                if not goodbye:
+                    self.assertEqual(struct.unpack_from(">iii", patiently(tls.read))[2], 40_000)
+                    continue
+                self.assertRaises(ssl.SSLWantReadError, tls.unwrap)
+                raw.sendall(outgoing.read())
+                while raw.recv(65536):  # times out unless the node closes, long before the session ends
+                    pass
+
     def test_certificates_of_troupe_certs_serve_nodes_and_clients(self):
         code, out, err = support.run("certs", f"--dir={self.dir}/certs", "localhost", "127.0.0.1", "app")
         self.assertEqual((code, err, len(out.splitlines())), (0, "", 4))
@@ -146,6 +200,120 @@ tls-certificate = "{certificate}"
                 self.attempt_until_told(lambda s, c=certificate: self.secured(s, c), why)
         self.attempt_until_told(lambda s: s, "it does not speak TLS")
         self.assertEqual(client.get_children("/"), ["zookeeper"])
+
+    def test_a_certificate_is_its_clients_identity(self):
+        self.start('tls-authorities = "authority.pem"\nx509-super-user = "CN=admin"\naudit = "audit.log"\n')
+        names = {}
+        for name in "owner", "other", "admin":
+            names[name] = self.client(self.ours.sign(name))
+            names[name].start(60)
+        mine = [make_acl("x509", "CN=owner", all=True)]
+        names["owner"].create("/mine", b"x", acl=mine)
+        names["owner"].create("/mine/too", b"x", acl=[make_acl("auth", "", all=True)])
+        self.assertEqual([(a.id.scheme, a.id.id) for a in names["owner"].get_acls("/mine/too")[0]], [("x509", "CN=owner")])
+        self.assertEqual(names["admin"].get("/mine")[0], b"x")
+        with self.assertRaises(NoAuthError):
+            names["other"].get("/mine")
+        names["other"].add_auth("x509", "")  # says what is known
+        self.assertEqual(sorted(names["other"].get_children("/")), ["mine", "zookeeper"])
+        odd = self.ours.sign("odd", ODD_SUBJECT)
+        tls = f"--tls-authorities={self.ours.file}"
+        said = support.run("cli", f"--server=127.0.0.1:{self.port}", tls, f"--tls-certificate={odd}", "whoami")
+        self.assertEqual(said[1], f"Auth scheme: User\nip: 127.0.0.1\nx509: {ODD_NAME}\n", said)
+        code, _, err = support.run("cli", f"--server=127.0.0.1:{self.port}", tls, "ls", "/")
+        self.assertNotEqual(code, 0)
+        self.assertIn("it asks for a certificate", err)
+        for words in ("user=127.0.0.1,CN=owner\tip=127.0.0.1\toperation=create\tznode=/mine\t",
+                      "operation=handshake\treason=peer did not return a certificate\tresult=failure"):
+            self.wait_for_line(words, self.dir / "audit.log")
+
+    @unittest.skipUnless(shutil.which("java") and all(map(os.path.exists, JAVA_CLASSES)), "needs java and Debian's package zookeeper")
+    def test_javas_client_is_served_with_and_without_a_certificate_over_a_reload(self):
+        self.start('tls-authorities = "authority.pem"\ntls-client-certificates = "want"\n', plain=False)
+
+        def who_am_i(more):
+            flags = {"client.secure": "true", "clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty",
+                     "ssl.trustStore.location": self.ours.file, **more}
+            return subprocess.run(["java", "-cp", ":".join(JAVA_CLASSES), *(f"-Dzookeeper.{k}={v}" for k, v in flags.items()),
+                                   "org.apache.zookeeper.ZooKeeperMain", "-server", f"127.0.0.1:{self.port}", "whoami"],
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120).stdout
+
+        self.assertIn("x509: CN=app\n", who_am_i({"ssl.keyStore.location": self.ours.sign("app")}))
+        self.renew()
+        said = who_am_i({})
+        self.assertIn("ip: 127.0.0.1\n", said)
+        self.assertNotIn("x509: ", said)
+
+    @unittest.skipUnless(c_client(), "needs a C client of ZooKeeper that was built with TLS: ZOOKEEPER_C_CLIENT")
+    def test_the_c_client_is_served_with_and_without_a_certificate_over_a_reload(self):
+        zookeeper = c_client()
+        zookeeper.zookeeper_init_ssl.restype = ctypes.c_void_p
+        watcher = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_int, ctypes.c_int, ctypes.c_char_p, ctypes.c_void_p)
+        key = self.ours.sign("client")
+        files = f"{self.ours.file},{key},{key},none"  # it cannot do without, but shows it only to a node that asks
+        for demand in 'tls-authorities = "authority.pem"', "":
+            with self.subTest(demand=demand):
+                node = self.start(demand)
+                silent = watcher(lambda *_: None)
+                client = ctypes.c_void_p(zookeeper.zookeeper_init_ssl(f"127.0.0.1:{self.port}".encode(), files.encode(), silent, 10_000,
+                                                                      None, None, 0))
+                self.assertEqual(zookeeper.zoo_exists(client, b"/zookeeper", 0, ctypes.create_string_buffer(256)), 0)
+                self.renew()
+                self.assertEqual(zookeeper.zoo_exists(client, b"/zookeeper", 0, ctypes.create_string_buffer(256)), 0)
+                self.assertEqual(zookeeper.zookeeper_close(client), 0)
+                node.kill()
+                node.wait()
+
+    def test_a_client_takes_up_its_tls_session_at_each_node_with_the_secret(self):
+        (self.dir / "secret").write_text("known to all nodes")
+        context = ssl.create_default_context(cafile=self.ours.file)
+        context.load_cert_chain(self.ours.sign("client"))
+        session = None
+        for _ in range(2):
+            node = self.start('tls-authorities = "authority.pem"\nlink-secret = "secret"\n')
+            raw = socket.create_connection(("127.0.0.1", self.port), timeout=60)
+            with context.wrap_socket(raw, server_hostname="127.0.0.1", session=session) as s:
+                s.sendall(struct.pack(">iiqiqi16s", 44, 0, 0, 10_000, 0, 16, b"") + struct.pack(">iii", 8, 1, WHO_AM_I))
+                said = b""
+                while b"CN=client" not in said:
+                    piece = s.recv(1000)
+                    self.assertTrue(piece, said)
+                    said += piece
+                self.assertEqual(s.session_reused, session is not None)
+                session = s.session
+            node.kill()
+            node.wait()
+
+    def test_who_fails_again_and_again_has_to_wait_and_others_from_there_get_in(self):
+        self.start('tls-authorities = "authority.pem"\n')
+        self.attempt_until_told(lambda s: s, "it does not speak TLS")
+        many = []
+        deadline = time.monotonic() + 60
+        while "too many bad handshakes came from there" not in self.log.read_text():
+            self.assertLess(time.monotonic(), deadline, self.log.read_text())
+            many.append(socket.create_connection(("127.0.0.1", self.port), timeout=60))
+            many[-1].sendall(b"no hello of TLS")
+        for one in many:
+            one.close()
+        client = self.client(self.ours.sign("client"))
+        client.start(60)
+        self.assertEqual(client.get_children("/"), ["zookeeper"])
+
+    def test_the_http_port_speaks_tls(self):
+        self.start(f'tls-authorities = "authority.pem"\nhttp-port = {self.plain + 2}\nhttp-tls = true\n')
+        with self.assertRaises(OSError):
+            self.connect().recv(1)  # without a certificate
+        page = f"https://127.0.0.1:{self.plain + 2}"
+        context = ssl.create_default_context(cafile=self.ours.file)
+        before = ssl.get_server_certificate(("127.0.0.1", self.plain + 2))
+        with urllib.request.urlopen(page + "/metrics", context=context, timeout=60) as said:
+            numbers = dict(line.rsplit(" ", 1) for line in said.read().decode().splitlines() if not line.startswith("#"))
+        self.assertIn(numbers["troupe_certificate_days_left"], ("59", "60"))
+        self.assertEqual(numbers["troupe_handshakes_refused"], "1")
+        self.assertEqual(support.run("why", "--slow", f"--node={page}", f"--tls-authorities={self.ours.file}")[2], "")
+        os.replace(self.ours.sign("fresh"), self.node_file)
+        self.wait_for_line("TLS for HTTP: new certificates are in use")
+        self.assertNotEqual(ssl.get_server_certificate(("127.0.0.1", self.plain + 2)), before)
 
     def test_new_certificates_hold_for_new_connections_and_bad_ones_do_not(self):
         self.start()

@@ -2,13 +2,19 @@
 import os
 import pathlib
 import shutil
-import socket
 import subprocess
+import sys
 import tempfile
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "ensemble"))
+import ports  # noqa: E402
+
 TROUPE = os.environ["TROUPE"]
 SOURCE = pathlib.Path(os.environ["TROUPE_SOURCE"])
+
+free_base_port = ports.claim
+is_free = ports.is_free
 
 
 def run(*arguments, timeout=120, cwd=None):
@@ -16,25 +22,6 @@ def run(*arguments, timeout=120, cwd=None):
     done = subprocess.run([TROUPE, *map(str, arguments)], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                           stdin=subprocess.DEVNULL, text=True, timeout=timeout, cwd=cwd)
     return done.returncode, done.stdout, done.stderr
-
-
-def is_free(port):
-    with socket.socket() as s:
-        s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            s.bind(("127.0.0.1", port))
-            return True
-        except OSError:
-            return False
-
-
-def free_base_port(nodes):
-    """A base port with free ports for `nodes` clients, peers, actor clients and HTTP, below the range that the kernel gives to clients."""
-    start = 20000 + os.getpid() * 10 % 10000
-    for base in list(range(start, 31000, 10)) + list(range(20000, start, 10)):
-        if all(is_free(base + distance + i) for distance in (0, 500, 1000, 1500) for i in range(nodes)):
-            return base
-    raise RuntimeError("no free ports")
 
 
 class TestCase(unittest.TestCase):

@@ -66,8 +66,8 @@ class ZooCfg(support.TestCase):
         self.wait_for_mode(base + 2, "observer")
 
     def test_one_that_asks_for_more_than_there_is_is_refused_and_what_is_ignored_is_told(self):
-        file = self.write("dataDir=d\nclientPort=2181\nsslQuorum=true\nautopurge.purgeInterval=1\n", "zoo.cfg")
-        self.assert_refused(support.run("node", f"--zoo-cfg={file}"), f"{file}:3: sslQuorum=true: nodes speak to each other without TLS",
+        file = self.write("dataDir=d\nclientPort=2181\nquorum.auth.enableSasl=true\nautopurge.purgeInterval=1\n", "zoo.cfg")
+        self.assert_refused(support.run("node", f"--zoo-cfg={file}"), f"{file}:3: quorum.auth.enableSasl=true: nodes show each other a secret instead",
                             f"{file}:4: autopurge.purgeInterval is ignored: ")
         self.assertFalse((self.dir / "d").exists())
 

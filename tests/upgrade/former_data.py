@@ -40,7 +40,11 @@ class FormerData(harness.EnsembleTest):
                 self.start_on(name, about)
                 client = self.client()
                 client.add_auth("digest", USER + ":" + SECRET)
-                self.assertEqual(found(client), about["tree"])
+                expected = dict(about["tree"])
+                tree = found(client)
+                for one in expected, tree:  # who belongs to the ensemble: that release did not tell
+                    del one["/zookeeper/config"]
+                self.assertEqual(tree, expected)
                 self.go_on_with_sessions(client, about)
 
     def go_on_with_sessions(self, client, about):

@@ -6,5 +6,5 @@ list(FILTER sources EXCLUDE REGEX "/cli_command.cpp$")  # the command line's: it
 add_library(troupe_cli STATIC ${sources} ../client.cpp)
 target_include_directories(troupe_cli PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(troupe_cli PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(troupe_cli PUBLIC troupe_schema nlohmann_json::nlohmann_json PRIVATE PkgConfig::libedit OpenSSL::Crypto
+target_link_libraries(troupe_cli PUBLIC troupe_schema nlohmann_json::nlohmann_json troupe_io PRIVATE PkgConfig::libedit OpenSSL::Crypto
                       troupe_warnings)

@@ -42,7 +42,8 @@ std::string who_may(const std::string& path, znodes& nodes) {
         entries += (entries.empty() ? "" : ", ") + entry.who.scheme + ":" + entry.who.name + ":" +
                    permissions_text(entry.perms);
       return "ACL of " + place + ": " + entries + ". " + text;
-    } catch (const refusal&) {  // that, too, needs a right
+    } catch (const refusal& e) {  // of what is not there yet, the parent decides
+      if (e.code != zk::err::no_node) return "Its ACL may not be seen either. " + text;
     }
   return text;
 }

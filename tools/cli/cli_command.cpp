@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <clocale>
+#include <cstdlib>
 #include <iostream>
 
 #include "tools/cli/command.hpp"
@@ -21,6 +22,11 @@ class command_line_options {
  public:
   command_line_options(const words& given, bool like_zkcli) : given_(given) {
     shell.like_zkcli = like_zkcli;
+    const auto said = [](const char* name) {
+      const char* text = std::getenv(name);
+      return std::string(text != nullptr ? text : "");
+    };
+    shell.session.tls = {said("TROUPE_TLS_AUTHORITIES"), said("TROUPE_TLS_CERTIFICATE")};
     while (at_ < given_.size() && given_[at_].size() > 1 && given_[at_][0] == '-') read(given_[at_++]);
     command.assign(given_.begin() + static_cast<std::ptrdiff_t>(at_), given_.end());
   }
@@ -47,13 +53,18 @@ class command_line_options {
       shell.session.patient = true;
     } else if (name == "auth") {
       shell.session.identities.push_back({"digest", value()});
+    } else if (name == "tls-authorities") {
+      shell.session.tls.authorities = value();
+    } else if (name == "tls-certificate") {
+      shell.session.tls.certificate = value();
     } else if (name == "json") {
       shell.json = true;
     } else if (name == "stop-at-error" || name == "e") {
       shell.stop_at_error = true;
     } else if (name == "client-configuration") {
       throw command_error(
-          "-client-configuration names a file of Java's client, for TLS and SASL: this shell has neither");
+          "-client-configuration names a file of Java's client: for TLS, say --tls-authorities=FILE and "
+          "--tls-certificate=FILE; this shell has no SASL");
     } else if (!shell.like_zkcli) {
       throw command_error("unknown option " + word + " (`troupe cli --help`)");
     }
@@ -109,6 +120,9 @@ void describe(CLI::App& program) {
   app->add_option("--server", ignored, "where (localhost:2181)")->type_name("HOST:PORT,...");
   app->add_option("--timeout", ignored, "of the session (30000)")->type_name("MS");
   app->add_option("--auth", ignored, "an identity of scheme digest; repeatable")->type_name("USER:PASSWORD");
+  app->add_option("--tls-authorities", ignored, "the servers speak TLS: who signs their certificates")
+      ->type_name("FILE");
+  app->add_option("--tls-certificate", ignored, "to show them, with its key")->type_name("FILE");
   app->add_flag("--json", flag, "one line of JSON for each command");
   app->add_flag("--stop-at-error", flag, "a script ends at the first command that fails, with its exit code");
   app->add_flag("--waitforconnection", flag, "waits for a server as long as the session's timeout");

@@ -61,7 +61,8 @@ function membersOf({ node, members, numbers }) {
   };
   const rows = members.map((m) => [String(m.id), m.address, m.role, told(m)]);
   const followers = numbers.quorum_size - 1;
-  const learners = node.state !== "leader" ? `The console of node ${node.leader || "?"}, which leads, says who has everything.`
+  const learners = node.state === "looking" ? "Nobody leads until a majority of the voters run and reach each other: the log says whom this node misses."
+    : node.state !== "leader" ? `The console of node ${node.leader}, which leads, says who has everything.`
     : `${numbers.synced_followers} of ${followers} followers have everything` + (numbers.pending_syncs ? `, ${numbers.pending_syncs} catching up.` : ".");
   return make("div", {}, table(["Node", "Address for peers", "Role", ""], rows), make("p", { class: "faint" }, learners));
 }

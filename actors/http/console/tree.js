@@ -4,12 +4,15 @@ import { read } from "./api.js";
 import { showZnode } from "./znode.js";
 
 const page_size = 100;
+const pause_ms = 250; // of whoever types
 export const link = (path) => "#/tree/" + path.slice(1).split("/").map(encodeURIComponent).join("/");
 export const below = (path, name) => (path === "/" ? "/" : path + "/") + name;
 export const parentOf = (path) => path.slice(0, path.lastIndexOf("/")) || "/";
 
 let branches = new Map(); // path -> what is shown of it
 let tree = null;
+let search = null;
+let typed = 0; // the timer of that pause
 let chosen = "/";
 let revealed = Promise.resolve(); // one way after the other: each begins where the last one ended
 
@@ -23,6 +26,7 @@ function mark() {
 class Branch {
   constructor(path, label, item) {
     this.path = path;
+    this.text = "";
     this.list = make("ul", { hidden: true });
     this.name = make("a", { class: "name mono", href: link(path) }, label);
     const children = Number(item.children ?? 0);
@@ -42,13 +46,15 @@ class Branch {
     this.toggle.setAttribute("aria-expanded", "false");
   }
 
-  async open(prefix = "") {
+  // `text`: of the children, those that have it in their names.
+  async open(text = this.text) {
     this.list.hidden = false;
     this.toggle.textContent = "▾";
     this.toggle.style.visibility = "";
     this.toggle.setAttribute("aria-expanded", "true");
-    this.prefix = prefix;
+    this.text = text;
     this.list.replaceChildren();
+    for (const [path, { element }] of branches) if (!element.isConnected) branches.delete(path);
     await this.more("");
   }
 
@@ -68,11 +74,17 @@ class Branch {
     return new Branch(path, item.name, item);
   }
 
+  nothing({ beginning }) {
+    if (!this.text) return "No children.";
+    return beginning ? "None begins so. There are too many to look for it within their names." : "None has this in its name.";
+  }
+
   async more(after) {
     const wait = make("li", { class: "more faint" }, "…");
     this.list.append(wait);
     try {
-      const page = await read("children", { path: this.path, prefix: this.prefix, after, limit: page_size });
+      const page = await read("children", { path: this.path, containing: this.text, after, limit: page_size });
+      if (!wait.isConnected) return; // another search has begun
       const items = page.items ?? [];
       wait.replaceWith(...items.map((item) => this.branch(item).element));
       const shown = this.list.children.length;
@@ -83,7 +95,7 @@ class Branch {
         } }, `${shown} of ${page.total}: show more`);
         this.list.append(make("li", { class: "more" }, button));
       }
-      if (!shown) this.list.append(make("li", { class: "more faint" }, this.prefix ? "None begins so." : "No children."));
+      if (!shown) this.list.append(make("li", { class: "more faint" }, this.nothing(page)));
       mark();
     } catch (error) {
       wait.replaceWith(make("li", { class: "more said bad" }, error.message));
@@ -107,7 +119,34 @@ async function reveal(path) {
 
 // After a change: the parent's children as they are now.
 export function refresh(path) {
-  branches.get(path)?.open(branches.get(path).prefix);
+  branches.get(path)?.open();
+}
+
+// Where the search looks: among the children of the chosen one, or of its parent if it has none.
+const searched = () => (branches.get(chosen)?.hasChildren ? chosen : parentOf(chosen));
+
+function offerSearch() {
+  search.placeholder = `Find in ${searched()}, or type a whole path`;
+  search.value = branches.get(searched())?.text ?? "";
+}
+
+// Names are looked for as they are typed; a whole path is gone to once Enter says that it is one.
+function find(entered) {
+  clearTimeout(typed);
+  const text = search.value;
+  const look = () => {
+    const branch = branches.get(searched());
+    if (branch && branch.text !== text) branch.open(text);
+  };
+  if (!text.startsWith("/")) typed = setTimeout(() => revealed.then(look), entered ? 0 : pause_ms);
+  else if (entered) location.hash = link(text);
+}
+
+// In its own box only: the page stays where it is.
+function scrollTo(path) {
+  const row = branches.get(path)?.name.getBoundingClientRect();
+  const box = tree.getBoundingClientRect();
+  if (row && (row.top < box.top || row.bottom > box.bottom)) tree.scrollTop += row.top - box.top - box.height / 2;
 }
 
 export async function showTree(main, rest) {
@@ -115,8 +154,8 @@ export async function showTree(main, rest) {
   if (!tree || !main.contains(tree)) {
     branches = new Map();
     const root = new Branch("/", "/", { children: 1 });
-    const search = make("input", { class: "search", type: "search", placeholder: "Children of the chosen znode that begin with …",
-      "aria-label": "Names that begin with", spellcheck: "false", change: () => revealed.then(() => branches.get(chosen)?.open(search.value)) });
+    search = make("input", { class: "search", type: "search", "aria-label": "Find a znode", spellcheck: "false",
+      input: () => find(false), keydown: ({ key }) => key === "Enter" && find(true) });
     tree = make("nav", { class: "sheet tree", "aria-label": "Tree" }, search, make("ul", {}, root.element));
     main.replaceChildren(make("div", { class: "tree-page" }, tree, make("section", { class: "sheet", id: "znode" })));
   }
@@ -125,6 +164,9 @@ export async function showTree(main, rest) {
   const path = chosen;
   revealed = revealed.then(() => reveal(path));
   await revealed;
+  if (path !== chosen) return; // somebody has gone on
   mark();
+  offerSearch();
+  scrollTo(path);
   await shown;
 }

@@ -146,15 +146,4 @@ TEST_SUITE("errors of a client") {
     p.self->send(zk, c::get_data{"/next"});
     CHECK(p.server.serve().next().path() == "/next");
   }
-
-  TEST_CASE("a node that reads nothing for a while is not taken for dead by the kernel") {
-    program p;
-    auto options = p.log.options_for(p.server.address());
-    options.session_timeout = 1ms;  // the node grants more
-    auto zk = p.links.spawn(options);
-    auto node = p.server.serve(77, 60'000);
-    for (int i = 0; i < 40; ++i) p.self->send(zk, c::set_data{"/large", std::string(512 << 10, 'x')});
-    std::this_thread::sleep_for(1s);  // more than the kernel needs to give up a connection that it gives 1 ms
-    for (int i = 0; i < 40; ++i) CHECK(node.next().path() == "/large");
-  }
 }

@@ -52,6 +52,7 @@ class scripted_connection {
     }
   }
   void close() { fd_.reset(); }
+  int socket() const { return fd_.get(); }
 
  private:
   bool wait() {

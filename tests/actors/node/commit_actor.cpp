@@ -50,7 +50,7 @@ struct commit_fixture {
     self->send(commit, box(std::move(what)));
     self->send(commit, box(msg::committed_wanted{-1}));
     bool more = true;
-    self->receive_while(more)([&](boxed<msg::checkpoint>& m) { out.push_back(m->delta.zxid); },
+    self->receive_while(more)([&](boxed<msg::checkpoint>& m) { out.push_back(m->changes.zxid()); },
                               [&](boxed<msg::committed>&) { more = false; }, [&](boxed<msg::session_changes>&) {},
                               [&](stream_batch&) {}, [&](boxed<msg::fatal>& m) { FAIL(m->why); });
     return out;

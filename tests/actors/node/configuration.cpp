@@ -191,6 +191,10 @@ TEST_CASE("a missing data directory is named") {
 
 TEST_CASE("a syntax error is told with its line") {
   CHECK(contains(complaint("tick = = 1"), "node.conf:3: syntax error at column"));
+  for (const auto* line : {"min-free-space = 50GiB", "pid-file = /run/x", "console = yes\ntick = 1s"}) {
+    CHECK(contains(complaint(line), "node.conf:3: syntax error at column"));
+    CHECK(contains(complaint(line), "; only numbers, times such as 500ms, true and false stand without double quotes"));
+  }
 }
 
 TEST_CASE("a comment begins with ; or #, on a line of its own or behind a value, but not within quotes") {

@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "actors/node/java_properties.hpp"
-#include "actors/node/zoo_cfg_server.hpp"
+#include "cluster/members/server_line.hpp"
 
 namespace troupe {
 namespace {
@@ -141,18 +141,25 @@ TEST_CASE("a node does not begin with an empty tree beside ZooKeeper's data, unl
   CHECK(folder.load_more("").loaded.errors.empty());
 }
 
-TEST_CASE(
-    "what the author relies on and a node cannot honour is refused: TLS and SASL between nodes, hierarchical quorums") {
+TEST_CASE("what the author relies on and a node cannot honour is refused: SASL between nodes") {
   const zookeeper_folder folder;
   folder.write("data/myid", "1");
-  CHECK(has(folder.complaint("sslQuorum=true"), "zoo.cfg:3: sslQuorum=true: nodes speak to each other without TLS"));
   CHECK(has(folder.complaint("client.portUnification=true"), "give each a port"));
   CHECK(has(folder.complaint("quorum.auth.enableSasl=true"), "nodes show each other a secret instead"));
-  CHECK(has(folder.complaint("authProvider.1=com.example.Own"), "digest, sasl, ip and world only"));
+  CHECK(has(folder.complaint("authProvider.1=com.example.Own"), "digest, sasl, x509, ip and world only"));
   CHECK(folder.load_more("authProvider.1=org.apache.zookeeper.server.auth.DigestAuthenticationProvider")
             .loaded.errors.empty());
-  CHECK(has(folder.complaint(three_servers + std::string("group.1=1:2\n")), "no hierarchical quorums"));
-  CHECK(folder.load_more(three_servers + std::string("group.1=1:2:3\n")).loaded.errors.empty());
+}
+
+TEST_CASE("groups of servers make hierarchical quorums; one of all is none") {
+  const zookeeper_folder folder;
+  folder.write("data/myid", "1");
+  CHECK(folder.load_more(three_servers + std::string("group.1=1:2:3\n")).loaded.config.members[0].group == 0);
+  const auto two = folder.load_more(three_servers + std::string("group.1=1:2\ngroup.2=3\n")).loaded;
+  CHECK(two.errors.empty());
+  CHECK(two.config.members[2].group == 2);
+  CHECK(has(folder.complaint(three_servers + std::string("group.1=1:2\ngroup.2=2:3\n")), "in another group already"));
+  CHECK(has(folder.complaint(three_servers + std::string("group.1=1\ngroup.2=3\n")), "for all voters, or for none"));
 }
 
 TEST_CASE("a port with TLS comes with its PEM files, and asks clients for certificates as ZooKeeper does") {
@@ -174,12 +181,31 @@ TEST_CASE("a port with TLS comes with its PEM files, and asks clients for certif
   CHECK(has(remarks[0], "zoo.cfg:7: ssl.protocol is ignored: TLS 1.2 and 1.3 are spoken"));
 }
 
+TEST_CASE("nodes speak TLS as ZooKeeper's keys say, beside those without while the port is shared") {
+  const zookeeper_folder folder;
+  const std::string files = "ssl.quorum.keyStore.location=node.pem\nssl.quorum.trustStore.location=/ca.pem\n";
+  const auto both = folder.load_more(files + "sslQuorum=true\nportUnification=true\n");
+  REQUIRE(both.loaded.errors == std::vector<std::string>{});
+  CHECK(both.loaded.config.link_tls.certificate == folder.path / "node.pem");
+  CHECK(both.loaded.config.link_tls.key == folder.path / "node.pem");
+  CHECK(both.loaded.config.link_tls.authorities == "/ca.pem");
+  CHECK_FALSE(both.loaded.config.link_tls_required);
+  CHECK(folder.load_more(files + "sslQuorum=true\n").loaded.config.link_tls_required);
+  const auto without = folder.load_more(files);
+  CHECK(without.loaded.config.link_tls.certificate.empty());
+  CHECK(without.remarks.size() == 2);
+  CHECK(has(folder.complaint("ssl.quorum.trustStore.location=/ca.pem\nsslQuorum=true"),
+            "sslQuorum=true: ssl.quorum.keyStore.location is missing"));
+  CHECK(has(folder.complaint(files + "sslQuorum=true\nssl.quorum.hostnameVerification=false"), "for its address"));
+}
+
 TEST_CASE("who gets in and what he may do is as ZooKeeper's keys say") {
   const zookeeper_folder folder;
   const std::string digest = "super:" + std::string(27, 'a') + "=";
   const auto [loaded, remarks] = folder.load_more(
       "enforceQuota=true\nreadonlymode.enabled=true\nsuperUser=ann\n"
-      "localSessionsEnabled=true\nsessionRequireClientSASLAuth=true\n"
+      "localSessionsEnabled=true\nsessionRequireClientSASLAuth=true\naudit.enable=true\n"
+      "X509AuthenticationProvider.superUser=CN=admin\n"
       "DigestAuthenticationProvider.superDigest=" +
       digest + "\n");
   REQUIRE(loaded.errors == std::vector<std::string>{});
@@ -190,6 +216,8 @@ TEST_CASE("who gets in and what he may do is as ZooKeeper's keys say") {
   CHECK(c.local_sessions);
   CHECK_FALSE(c.upgrades_local_sessions);
   CHECK(c.sasl_super_user == "ann");
+  CHECK(c.x509_super_user == "CN=admin");
+  CHECK(c.audit_file == "log");
   CHECK(c.super_digest == digest);
   CHECK(c.enforced_schemes == std::vector<std::string>{"sasl"});
   const auto both = folder.load_more("enforce.auth.enabled=true\nenforce.auth.schemes=digest, sasl\n");
@@ -199,8 +227,8 @@ TEST_CASE("who gets in and what he may do is as ZooKeeper's keys say") {
 TEST_CASE("authentication that nobody could pass is refused") {
   const zookeeper_folder folder;
   CHECK(has(folder.complaint("enforce.auth.enabled=true"), "enforce.auth.schemes is missing"));
-  CHECK(
-      has(folder.complaint("enforce.auth.enabled=true\nenforce.auth.schemes=x509"), "zoo.cfg:4: enforce.auth.schemes"));
+  CHECK(has(folder.complaint("enforce.auth.enabled=true\nenforce.auth.schemes=kerberos"),
+            "zoo.cfg:4: enforce.auth.schemes"));
   const std::string sasl = "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n";
   CHECK(has(folder.complaint(sasl), "--set=sasl-users=FILE"));
 }
@@ -236,23 +264,23 @@ TEST_CASE("what is wrong in a zoo.cfg is told with its place and its own name") 
 }
 
 TEST_CASE("a server's line is read in all its forms") {
-  const auto plain = parse_zoo_cfg_server("h:2888:3888");
+  const auto plain = parse_server_line("h:2888:3888");
   REQUIRE(plain);
   CHECK(plain->address.text() == "h:2888");
   CHECK(plain->client_port == 0);
-  const auto full = parse_zoo_cfg_server("[fd00::1]:2888:3888:OBSERVER ; [::]:2181");
+  const auto full = parse_server_line("[fd00::1]:2888:3888:OBSERVER ; [::]:2181");
   REQUIRE(full);
   CHECK(full->address.text() == "[fd00::1]:2888");
   CHECK(full->observer);
   CHECK(full->client_host == "::");
   CHECK(full->client_port == 2181);
-  const auto several = parse_zoo_cfg_server("a:1:2|b:3:4:observer;5");
+  const auto several = parse_server_line("a:1:2|b:3:4:observer;5");
   REQUIRE(several);
   CHECK(several->address.text() == "a:1");
   CHECK(several->observer);
   CHECK(several->rest == "b:3:4:observer");
   for (const auto* wrong : {"", "h", "h:1", "h:1:2:leader", "h:1:2;", "h:1:2;a:b", "h:0:2", "h:1:99999", "::1:1:2"})
-    CHECK_FALSE_MESSAGE(parse_zoo_cfg_server(wrong), wrong);
+    CHECK_FALSE_MESSAGE(parse_server_line(wrong), wrong);
 }
 
 TEST_CASE("properties are read as Java reads them") {

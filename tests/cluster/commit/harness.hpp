@@ -149,6 +149,11 @@ class ensemble {
     at(leader).on_allowed_level(level, now_ms, fx);
     route(leader, fx);
   }
+  void end_member_change(const shared_bytes& transaction) {
+    commit::effects fx;
+    at(leader).on_end_of_member_change(transaction, fx);
+    route(leader, fx);
+  }
   /// As much later.
   void tick(std::int64_t later_ms) {
     now_ms += later_ms;

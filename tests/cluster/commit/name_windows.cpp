@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <random>
 
 using namespace troupe;
@@ -39,4 +40,24 @@ TEST_CASE("whatever is created, deleted and asked for, a window tells the same a
     REQUIRE(got.more == right.more);
   }
   CHECK(looks < 50'000 / 16);
+}
+
+TEST_CASE("pages of a directory that is many windows long have every name once, in order") {
+  std::vector<std::string> sorted;
+  for (int i = 100'000; i < 170'000; ++i) sorted.push_back(std::to_string(i));
+  auto shuffled = sorted;
+  std::shuffle(shuffled.begin(), shuffled.end(), std::mt19937(7));
+  for (const auto* all : {&sorted, &shuffled}) {
+    commit::name_windows windows;
+    std::vector<std::string> listed;
+    for (bool more = true; more;) {
+      const auto after = listed.empty() ? std::string() : listed.back();
+      const auto page = windows.find("/q", {"", after, 17'000}, [&](const auto& visit) {
+        for (const auto& one : *all) visit(one);
+      });
+      listed.insert(listed.end(), page.names.begin(), page.names.end());
+      more = page.more;
+    }
+    CHECK(listed == sorted);
+  }
 }

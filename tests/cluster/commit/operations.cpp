@@ -246,23 +246,6 @@ TEST_CASE_FIXTURE(operation_fixture,
   }
 }
 
-TEST_CASE_FIXTURE(
-    operation_fixture,
-    "an operation that ZooKeeper serves and we don't gets UNIMPLEMENTED in its turn, and no more happens") {
-  for (int number : {16}) {
-    CAPTURE(number);
-    auto write = c.send(op::create, create_body("/seq-", "", 2));
-    auto odd = c.send(static_cast<op>(number), path_version("/"));
-    e.commit();
-    CHECK(c.take()->xid() == write);
-    auto answer = c.take();
-    REQUIRE(answer.has_value());
-    CHECK(answer->xid() == odd);
-    CHECK(answer->error() == err::unimplemented);
-    REQUIRE_FALSE(c.ended());
-  }
-}
-
 TEST_CASE_FIXTURE(operation_fixture, "what is no operation gets UNIMPLEMENTED in its turn and ends the connection") {
   for (int number : {0, 10, 13, 99, -10, -1, 500}) {
     client d(e);

@@ -276,6 +276,33 @@ TEST_CASE("a handler in place is stopped at its first access after its time, by 
   CHECK(run(50'001) == err::request_timeout);
 }
 
+TEST_CASE("the first page of names that a handler asks for takes none of its time") {
+  const auto run = [](int pages) {
+    std::int64_t us = 0;
+    bool slow = false;  // a page takes a second, which passes after the two looks at the clock before it
+    int looks = 0;
+    auto types = types_with({type_of(named("t"), [&](std::string_view, request_context& c) {
+      for (int page = 0; page < pages; ++page) {
+        slow = true;
+        looks = 0;
+        c.some_children("/", {.prefix = {}, .after = {}, .most = 1});
+        if (std::exchange(slow, false)) us += 1'000'000;
+      }
+      c.exists("/");
+      return std::string();
+    })});
+    types->how = std::make_unique<extension::in_place_executor>([&] {
+      if (++looks > 2 && std::exchange(slow, false)) us += 1'000'000;
+      return us;
+    });
+    ensemble e(1, {}, everywhere(types));
+    actor_client c(e);
+    return call(c, "t").code;
+  };
+  CHECK(run(1) == err::ok);
+  CHECK(run(2) == err::request_timeout);
+}
+
 TEST_CASE("clients of the ZooKeeper port get no code that they do not know") {
   CHECK(commit::call_error(op::create, err::request_timeout) == err::operation_timeout);
   CHECK(commit::call_error(op::create2, err::quota_exceeded) == err::bad_arguments);

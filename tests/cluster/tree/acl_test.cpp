@@ -91,6 +91,13 @@ TEST_CASE("an ACL with an ill-formed entry is refused whole") {
   CHECK_FALSE(fix_acl({}, bob));
 }
 
+TEST_CASE("an entry of scheme x509 is a distinguished name") {
+  for (const auto* name : {"CN=app", "CN=app,O=Example\\, Ltd,C=DE", "O=\"a, b\"+OU=c; CN=x=y", "1.2.3=#0402"})
+    CHECK_MESSAGE(fixes("x509", name), name);
+  for (const auto* name : {"", "app", "CN=app,O", "=app", "CN=app,", "CN=\"app", "CN=app\\"})
+    CHECK_FALSE_MESSAGE(fixes("x509", name), name);
+}
+
 TEST_CASE("duplicate ACL entries are removed and the order is kept") {
   const zk::acl a{1, {"world", "anyone"}}, b{1, {"digest", "u:h"}}, c{2, {"world", "anyone"}};
   CHECK(*fix_acl({a, b, a, c, b}, {}) == zk::acl_list{a, b, c});

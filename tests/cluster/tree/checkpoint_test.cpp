@@ -1,3 +1,10 @@
+#include <capnp/message.h>
+#include <capnp/serialize.h>
+
+#include <array>
+#include <cstring>
+
+#include "cluster/tree/made_znodes.hpp"
 #include "tests/cluster/tree/model.hpp"
 
 using namespace troupe;
@@ -31,6 +38,18 @@ struct store {
     db.loaded(zxid);
   }
 };
+
+/// The same row in another form that Cap'n Proto allows: each text in a segment of its own.
+std::string in_segments(const std::string& row) {
+  std::vector<capnp::word> words(row.size() / sizeof(capnp::word));
+  std::memcpy(words.data(), row.data(), row.size());
+  capnp::FlatArrayMessageReader reader({words.data(), words.size()});
+  capnp::MallocMessageBuilder message(1, capnp::AllocationStrategy::FIXED_SIZE);
+  message.setRoot(reader.getRoot<wire::StateNode>());
+  const auto flat = capnp::messageToFlatArray(message);
+  const auto bytes = flat.asChars();
+  return {bytes.begin(), bytes.size()};
+}
 
 std::string error_of_loading(const store& s) {
   database db;
@@ -168,6 +187,49 @@ TEST_CASE("a checkpoint that cannot be right is refused with what is wrong") {
   s.entries[{static_cast<table>(9), 1}] = "";
   database db;
   CHECK_THROWS_AS(db.load({static_cast<table>(9), 1, "12345678"}), std::runtime_error);
+}
+
+TEST_CASE("rows lead to the same tree in any form, and made by others in parts") {
+  model m;
+  random_steps random(m, 9);
+  database db;
+  applier apply(db);
+  for (zxid_t z = 1; z <= 3000; ++z) apply(z, z, random.next(z, z));
+  store s;
+  s.write(db.take_delta());
+
+  auto other_form = s;
+  for (auto& [k, value] : other_form.entries)
+    if (k.first == table::nodes) value = in_segments(value);
+  CHECK(other_form.entries != s.entries);
+  database again;
+  other_form.load_into(again);
+  CHECK(again.sum() == db.sum());
+  check_equal(again, m);
+
+  database of_parts;
+  const std::array memory{std::make_shared<slabs>(), std::make_shared<slabs>(true)};
+  std::size_t rows = 0;
+  made_znodes part(memory[0]);
+  for (auto& [k, value] : s.entries) {
+    if (k.first != table::nodes) {
+      of_parts.load({k.first, k.second, value});
+      continue;
+    }
+    part.add(k.second, value);
+    if (++rows % 50 == 0) of_parts.load(std::exchange(part, made_znodes(memory[rows / 50 % 2])));
+  }
+  of_parts.load(std::move(part));
+  of_parts.loaded(s.zxid);
+  CHECK(of_parts.sum() == db.sum());
+  check_equal(of_parts, m);
+  for (zxid_t z = 3001; z <= 6000; ++z) {
+    const auto steps = random.next(z, z);
+    apply(z, z, steps);
+    applier{of_parts}(z, z, steps);
+  }
+  CHECK(of_parts.sum() == db.sum());
+  check_equal(of_parts, m);
 }
 
 TEST_CASE("a value that is cut or overwritten loads or is refused, and never does anything else") {

@@ -96,6 +96,27 @@ TEST_CASE("a later round is joined, an older one answered") {
   CHECK(v.said().round == 7);
 }
 
+TEST_CASE("one without a vote is no candidate, whatever others say") {
+  voter v(3, {{1}, {2}, {3, true}});
+  v.link(1);
+  v.hear(1, {state_t::looking, 3, 9, 1, 1});
+  CHECK(v.said().leader == 0);
+}
+
+TEST_CASE("who begins to look after us hears at once what we want, and once") {
+  voter v(3, three);
+  v.link(1);
+  v.link(2);
+  v.hear(1, {state_t::following, 2, 5, 1, 0});  // it did not listen when we told it
+  const auto told = v.fx.send.size();
+  v.hear(1, {state_t::looking, 1, 5, 1, 1});
+  REQUIRE(v.fx.send.size() == told + 1);
+  CHECK(v.fx.send.back().to == 1);
+  CHECK(v.said().leader == 3);
+  v.hear(1, {state_t::looking, 1, 5, 1, 1});
+  CHECK(v.fx.send.size() == told + 1);
+}
+
 TEST_CASE("one who leads is followed once a quorum stands behind it and it says so itself") {
   voter v(1, three);
   v.link(2);
@@ -147,14 +168,15 @@ TEST_CASE("observers and voters of weight 0 never win, and follow what the voter
   CHECK(w.said().leader == 0);
 }
 
-TEST_CASE("notifications of strangers, or for strangers, are ignored") {
+TEST_CASE("votes of strangers count for nobody, but a candidate may belong by a newer list than ours") {
   voter v(2, three);
   v.link(1);
-  v.fx.send.clear();
-  v.hear(9, {state_t::looking, 3, 9, 9, 9});
-  v.hear(1, {state_t::looking, 9, 9, 9, 9});
-  CHECK(v.e.round() == 1);
-  CHECK(v.fx.send.empty());
+  v.link(9);
+  v.hear(9, {state_t::looking, 2, 5, 1, 1});
+  CHECK_FALSE(v.fx.decided);
+  v.hear(9, {state_t::looking, 9, 9, 9, 1});
+  CHECK(v.said().leader == 9);
+  CHECK_FALSE(v.fx.decided);
 }
 
 TEST_CASE("one who has decided answers those who look, with its epoch once established (ZOOKEEPER-1732)") {

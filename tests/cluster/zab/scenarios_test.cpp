@@ -263,7 +263,9 @@ TEST_CASE("the end of the zxid counter begins a new epoch instead of wrapping (Z
   ensemble e({.max_counter = 5});
   start(e);
   auto first = e.at(e.leader()).epoch;
-  e.submit(e.leader(), 8);
+  e.submit(e.leader(), 5);
+  e.until("the epoch is full", [&] { return e.committed().size() == 5; });
+  e.submit(e.leader(), 3);
   e.until("it looks or leads anew", [&] { return !e.leader() || e.at(e.leader()).epoch > first; });
   e.converge();
   CHECK(e.at(e.leader()).epoch > first);

@@ -1,5 +1,8 @@
 #include "sim_ensemble.hpp"
 
+#include "change_of_members.hpp"
+#include "cluster/members/member_change.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -65,6 +68,8 @@ void disk::apply(const persist_op& op) {
     log.clear();
     base = r->base;
     marker = 0;
+  } else if (auto* k = std::get_if<keep_members>(&op)) {
+    members = k->list;
   } else if (auto* m = std::get_if<mend_records>(&op)) {
     for (auto& r : m->records) {
       if (damaged.erase(r.zxid) == 0) breach("mends " + z(r.zxid) + ", which is whole");
@@ -142,7 +147,10 @@ void ensemble::restart(node_id id) {
   log_state found{d.accepted, d.current, d.base, d.last()};
   found.lost = d.lost && d.current == 0;
   found.damaged.assign(d.damaged.begin(), d.damaged.end());
+  found.members = d.members;
+  found.is_new = options_.all_are_new && d.current == 0;
   n.peer = std::make_unique<zab_peer>(s, found, d.checkpoint_zxid());
+  e.ensemble = n.peer->members();
   n.vote = std::make_unique<zab::election>(e);
   trace("restart " + std::to_string(id) + " last " + z(d.last()) + " current " + std::to_string(d.current));
   if (n.peer->mending()) return;
@@ -374,6 +382,31 @@ void ensemble::submit(node_id id, int count, bool confirm) {
   carry_out(n, fx);
 }
 
+void ensemble::submit_record(node_id id, shared_bytes payload) {
+  std::vector<commit::prepared> list(1);
+  list[0].txn = std::move(payload);
+  effects fx;
+  at(id).peer->submit(std::move(list), now_ms_, fx);
+  carry_out(at(id), fx);
+}
+
+bool ensemble::change_members(const std::vector<member>& to) {
+  const auto l = leader();
+  if (!l) return false;
+  const auto& now = at(l).peer->members();
+  if (!now.former.empty() || at(l).peer->pending() != 0) return false;
+  if (members::checked(now, {to}, at(l).in_step).error != zk::err::ok) return false;
+  ++counts_["members changed"];
+  submit_record(l, change_of_members(now, to).begin);
+  return true;
+}
+
+void ensemble::hand_over(node_id from, node_id to) {
+  effects fx;
+  if (at(from).peer->hand_over(to, now_ms_, fx)) ++counts_["handed over"];
+  carry_out(at(from), fx);
+}
+
 bool ensemble::one_event() {
   for (auto& [k, q] : inbox_)
     if (!clogged_.contains(k) && deliver_one(k.first, k.second)) return true;
@@ -409,10 +442,10 @@ void ensemble::carry_out(node& n, election_effects& ex) {
 }
 
 void ensemble::check_send(node& n, const message& m) {
-  static const char* names[] = {"FollowerInfo", "LeaderInfo", "AckEpoch",      "Trunc",        "Truncated",
-                                "SnapChunk",    "SnapAck",    "Proposals",     "NewLeader",    "AckNewLeader",
-                                "UpToDate",     "Ack",        "Commit",        "Ping",         "Pong",
-                                "Requests",     "Replies",    "RecordsWanted", "RecordsFound", "Differs"};
+  static const char* names[] = {"FollowerInfo", "LeaderInfo", "AckEpoch",  "Trunc",        "Truncated", "SnapChunk",
+                                "SnapAck",      "Proposals",  "NewLeader", "AckNewLeader", "UpToDate",  "Ack",
+                                "Commit",       "Ping",       "Pong",      "Requests",     "Replies",   "RecordsWanted",
+                                "RecordsFound", "Differs",    "Successor"};
   ++counts_[names[m.body.index()]];
   auto& d = n.on_disk;
   if (auto* a = std::get_if<ack>(&m.body); a && a->last > d.last())
@@ -461,6 +494,12 @@ void ensemble::carry_out(node& n, effects& fx) {
     if (auto* d = std::get_if<zab::deliver>(&op)) deliver(n, d->committed);
     if (auto* r = std::get_if<role_change>(&op)) on_role(n, *r, more);
     if (auto* a = std::get_if<answer>(&op)) on_answers(n, a->replies);
+    if (auto* s = std::get_if<in_step>(&op)) n.in_step = s->nodes;
+    if (auto* e = std::get_if<end_member_change>(&op)) {
+      std::vector<commit::prepared> list(1);
+      list[0].txn = e->transaction;
+      n.peer->submit(std::move(list), now_ms_, more);
+    }
     if (auto* f = std::get_if<forwarded>(&op)) {
       std::vector<commit::prepared> list;
       for (auto& q : f->list) {
@@ -474,6 +513,15 @@ void ensemble::carry_out(node& n, effects& fx) {
     }
   }
   check(n);
+  if (fx.members) {
+    std::string text = std::to_string(n.id) + " members";
+    for (auto& m : fx.members->members)
+      text += " " + std::to_string(m.id) + (m.leaving ? " leaves" : m.observer ? " observes" : "");
+    trace(text + (fx.members->former.empty() ? "" : ", changing"));
+    election_effects ex;
+    n.vote->on_members(*fx.members, now_ms_, ex);
+    carry_out(n, ex);
+  }
   if (fx.rest) {
     election_effects ex;
     n.vote->rest(ex);
@@ -481,7 +529,7 @@ void ensemble::carry_out(node& n, effects& fx) {
   }
   if (fx.look) {
     election_effects ex;
-    n.vote->look(n.peer->last_logged(), n.peer->current_epoch(), now_ms_, ex);
+    n.vote->look(n.peer->last_logged(), n.peer->current_epoch(), now_ms_, ex, fx.heir);
     carry_out(n, ex);
   }
   if (!more.send.empty() || !more.persist.empty() || !more.local.empty() || more.rest || more.look) carry_out(n, more);
@@ -591,6 +639,13 @@ void ensemble::step() {
     heal();
   } else if (chance(options_.disk_stall)) {
     at(pick()).frozen = true;
+  } else if (chance(options_.change_members)) {
+    std::vector<member> next;
+    for (auto& m : options_.members)
+      if (draw(4) != 0) next.push_back({m.id, draw(3) == 0});
+    change_members(next);
+  } else if (chance(options_.hand_over)) {
+    if (leader()) hand_over(leader(), draw(2) ? pick() : node_id{0});
   } else if (chance(options_.checkpoint)) {
     checkpoint(pick(), draw(3) != 0);
   } else if (chance(options_.submit)) {
@@ -672,6 +727,8 @@ options random_options(std::uint64_t seed) {
   o.submit = 50 + some(1000);
   o.window_bytes = r() % 2 ? 500 : 5000;
   o.snapshot_chunk_records = 1 + r() % 20;
+  if (r() % 3 == 0) o.change_members = 50;
+  if (r() % 3 == 0) o.hand_over = 30;
   return o;
 }
 

@@ -34,8 +34,10 @@ struct options {
   std::size_t window_bytes = 1000, chunk_bytes = 300;  ///< small, so that logs and chunks come into play
   std::size_t snapshot_chunk_records = 4;
   std::uint32_t max_counter = 0xffffffff;
-  epoch_t first_epoch = 0;  ///< accepted and current, of every disk at the start
-  bool trace = false;       ///< to stderr
+  epoch_t first_epoch = 0;                ///< accepted and current, of every disk at the start
+  bool all_are_new = false;               ///< and know it
+  int change_members = 0, hand_over = 0;  ///< chances out of 10,000 steps
+  bool trace = false;                     ///< to stderr
 };
 
 /// What survives a crash: the log environment and the checkpoint of one node.
@@ -45,7 +47,8 @@ struct disk {
   epoch_t accepted = 0, current = 0;
   std::set<zxid_t> damaged;  ///< of the log: nobody can read them
   bool lost = false;         ///< it was set aside, and is new since
-  log_records checkpoint;    ///< the "tree": all that was ever delivered up to its zxid
+  std::vector<kept_members> members;
+  log_records checkpoint;  ///< the "tree": all that was ever delivered up to its zxid
   zxid_t checkpoint_zxid() const { return checkpoint.empty() ? 0 : checkpoint.back().zxid; }
   zxid_t last() const { return log.empty() ? base : log.rbegin()->first; }
   void apply(const persist_op&);
@@ -72,6 +75,7 @@ struct node {
   epoch_t epoch = 0;
   int became_leader = 0, installs = 0;
   std::uint64_t last_answer = 0;
+  std::vector<node_id> in_step;  ///< leading
 };
 
 class ensemble {
@@ -98,6 +102,10 @@ class ensemble {
   void connect_some(bool all);
   void checkpoint(node_id, bool trim);
   void submit(node_id, int count, bool confirm = false);
+  void submit_record(node_id, shared_bytes);
+  /// Begins a change to a list that is allowed now. False: it is not.
+  bool change_members(const std::vector<member>&);
+  void hand_over(node_id from, node_id to);
   void tell_tree_sum(node_id, tree::tree_sum);
   bool deliver_one(node_id from, node_id to);  ///< next message or link event
   bool disk_one(node_id);

@@ -35,6 +35,9 @@ std::vector<message> one_of_each() {
       {8, requests{{{5, -6, 7, zk::op::set_data, "body of some length", creds},
                     {6, 1, -1, zk::op::close_session, "", nullptr}}}},
       {8, replies{{{5, zk::err::no_node, 13, "x"}, {6, zk::err::ok, 14, ""}}}},
+      {8, leader_info{true}},
+      {8, successor{3, make_zxid(8, 2)}},
+      {8, snap_chunk{make_zxid(6, 4), 0, false, bytes("state"), {make_zxid(5, 1), bytes("who belongs")}}},
   };
 }
 

@@ -143,7 +143,9 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "session overdue",
                                 "start of the release before",
                                 "start of this release",
-                                "subscription judged"};
+                                "subscription judged",
+                                "backups taken over",
+                                "moment restored"};
   campaign c;
   for (c.first = 1; c.first <= 400 && !not_yet.empty(); c.first += 50) {
     c.last = c.first + 49;

@@ -1,14 +1,14 @@
 #pragma once
-/// One line server.N of ZooKeeper's configuration: what stands behind its '='.
+/// One line server.N of ZooKeeper's configurations: what stands behind its '='.
 
 #include <optional>
 #include <string>
 
-#include "actors/node/configuration.hpp"
+#include "schema/endpoint.hpp"
 
 namespace troupe {
 
-struct zoo_cfg_server {
+struct server_line {
   endpoint address;  ///< for peers: Troupe speaks all of it at ZooKeeper's first port
   bool observer = false;
   std::optional<std::string> client_host;  ///< in the form since 3.5, before the client port
@@ -17,6 +17,6 @@ struct zoo_cfg_server {
 };
 
 /// "host:2888:3888", then perhaps ":observer" or ":participant", then perhaps ";2181" or ";address:2181". Nothing if it is not that.
-std::optional<zoo_cfg_server> parse_zoo_cfg_server(const std::string&);
+std::optional<server_line> parse_server_line(const std::string&);
 
 }  // namespace troupe

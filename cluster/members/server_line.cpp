@@ -1,4 +1,4 @@
-#include "actors/node/zoo_cfg_server.hpp"
+#include "cluster/members/server_line.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -34,7 +34,7 @@ std::string lower(std::string text) {
   return text;
 }
 
-bool read_client(const std::string& text, zoo_cfg_server& to) {
+bool read_client(const std::string& text, server_line& to) {
   const bool only_port = text.find(':') == std::string::npos;
   const auto client = parse_endpoint(only_port ? "any:" + text : text);
   if (!client) return false;
@@ -45,12 +45,12 @@ bool read_client(const std::string& text, zoo_cfg_server& to) {
 
 }  // namespace
 
-std::optional<zoo_cfg_server> parse_zoo_cfg_server(const std::string& text) {
+std::optional<server_line> parse_server_line(const std::string& text) {
   const std::string line = without_blanks(text);
   const auto semicolon = line.find(';');
   const std::string for_peers = line.substr(0, semicolon);
   const auto bar = for_peers.find('|');
-  zoo_cfg_server result;
+  server_line result;
   if (bar != std::string::npos) result.rest = for_peers.substr(bar + 1);
 
   auto parts = split_at_colons(for_peers.substr(0, bar));

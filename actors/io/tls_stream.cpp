@@ -1,0 +1,262 @@
+#include "actors/io/tls_stream.hpp"
+
+#include <arpa/inet.h>
+#include <openssl/bio.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/sslerr.h>
+#include <openssl/x509v3.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <stdexcept>
+
+namespace troupe::io {
+namespace {
+
+constexpr std::size_t record_bytes = 16 << 10;  ///< TLS encrypts no more at a time
+/// More than OpenSSL takes from a socket at once.
+constexpr std::size_t read_ahead_bytes = 2 * record_bytes;
+
+/// OpenSSL judges a call by what stands in the thread's list. To look at it is cheaper than to clear it.
+void forget_complaints() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
+std::string address_text(const ASN1_OCTET_STRING& address) {
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  const int family = ASN1_STRING_length(&address) == sizeof(in_addr) ? AF_INET : AF_INET6;
+  return ::inet_ntop(family, ASN1_STRING_get0_data(&address), text.data(), text.size()) != nullptr ? text.data() : "?";
+}
+
+/// Somebody else wrote it: nothing in it ends the line or moves the cursor.
+std::string harmless(const ASN1_STRING& name) {
+  constexpr int longest = 64;
+  std::string text(reinterpret_cast<const char*>(ASN1_STRING_get0_data(&name)),
+                   static_cast<std::size_t>(std::min(ASN1_STRING_length(&name), longest)));
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
+}  // namespace
+
+std::string last_tls_complaint() {
+  const auto code = ERR_peek_last_error();
+  ERR_clear_error();
+  const char* text = ERR_reason_error_string(code);
+  return text != nullptr ? text : "the connection broke";
+}
+
+std::string why_no_handshake(const SSL* ssl) {
+  if (const auto verdict = SSL_get_verify_result(ssl); verdict != X509_V_OK) {
+    ERR_clear_error();
+    return std::string("its certificate is not accepted: ") + X509_verify_cert_error_string(verdict);
+  }
+  const auto reason = ERR_GET_REASON(ERR_peek_last_error());
+  const auto complaint = last_tls_complaint();
+  switch (reason) {
+    case SSL_R_WRONG_VERSION_NUMBER:
+    case SSL_R_HTTP_REQUEST:
+      return "it does not speak TLS";
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+    case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:  // of an authority that has the name of its own
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+      return "it does not accept our certificate: " + complaint;
+    case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
+      return "it asks for a certificate, and we have none";
+    default:
+      return complaint;
+  }
+}
+
+/// OpenSSL's own would end a program that does not ignore SIGPIPE when the other end hangs up.
+struct tls_stream::socket_calls {
+  static tls_stream& stream_of(BIO* b) { return *static_cast<tls_stream*>(BIO_get_data(b)); }
+
+  static int write(BIO* b, const char* data, int size) {
+    BIO_clear_retry_flags(b);
+    const auto n = ::send(stream_of(b).fd_, data, static_cast<std::size_t>(size), MSG_NOSIGNAL);
+    stream_of(b).last_error_ = n < 0 ? errno : 0;
+    if (n < 0 && (errno == EAGAIN || errno == EINTR)) BIO_set_retry_write(b);
+    if (n > 0) stream_of(b).sent_ += static_cast<std::uint64_t>(n);
+    return static_cast<int>(n);
+  }
+
+  static int read(BIO* b, char* to, int size) {
+    BIO_clear_retry_flags(b);
+    auto& s = stream_of(b);
+    if (s.spares_socket_) {
+      BIO_set_retry_read(b);
+      return -1;
+    }
+    const auto n = ::recv(s.fd_, to, static_cast<std::size_t>(size), 0);
+    s.last_error_ = n < 0 ? errno : 0;
+    if (n < 0 && (errno == EAGAIN || errno == EINTR)) BIO_set_retry_read(b);
+    if (n > 0) s.received_ += static_cast<std::uint64_t>(n);
+    if (n == 0) s.ended_ = true;
+    return static_cast<int>(n);
+  }
+
+  static long control(BIO* b, int what, long, void*) {
+    if (what == BIO_CTRL_EOF) return stream_of(b).ended_ ? 1 : 0;
+    return what == BIO_CTRL_FLUSH ? 1 : 0;
+  }
+
+  static BIO_METHOD* table() {
+    static BIO_METHOD* const all = [] {
+      auto* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
+      if (made == nullptr) throw std::runtime_error("OpenSSL has no memory");
+      BIO_meth_set_write(made, write);
+      BIO_meth_set_read(made, read);
+      BIO_meth_set_ctrl(made, control);
+      return made;
+    }();
+    return all;
+  }
+};
+
+tls_stream::tls_stream(SSL_CTX& context, int fd, side s) : fd_(fd), ssl_(SSL_new(&context), SSL_free) {
+  auto* calls = BIO_new(socket_calls::table());
+  if (!ssl_ || calls == nullptr) {
+    BIO_free(calls);
+    throw std::runtime_error("OpenSSL has no memory for a connection");
+  }
+  SSL_set_read_ahead(ssl_.get(), 1);  // a record is read by one system call, and so are several
+  BIO_set_data(calls, this);
+  BIO_set_init(calls, 1);
+  SSL_set_bio(ssl_.get(), calls, calls);
+  s == side::dials ? SSL_set_connect_state(ssl_.get()) : SSL_set_accept_state(ssl_.get());
+}
+
+/// As if both ends had said goodbye: else OpenSSL would take the session for a broken one, which nobody can take up again.
+tls_stream::~tls_stream() { SSL_set_shutdown(ssl_.get(), SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN); }
+
+void tls_stream::resume(const ticket& last) {
+  if (last) SSL_set_session(ssl_.get(), last.get());
+}
+
+tls_stream::ticket tls_stream::session() const {
+  ticket last(SSL_get1_session(ssl_.get()), SSL_SESSION_free);
+  return last && SSL_SESSION_is_resumable(last.get()) == 1 ? last : nullptr;
+}
+
+tls_stream::progress tls_stream::shake_hands() {
+  ERR_clear_error();
+  const int result = SSL_do_handshake(ssl_.get());
+  if (result == 1) return progress::done;
+  switch (SSL_get_error(ssl_.get(), result)) {
+    case SSL_ERROR_WANT_READ:
+      return progress::wants_read;
+    case SSL_ERROR_WANT_WRITE:
+      return progress::wants_write;
+    default:
+      trouble_ = why_no_handshake(ssl_.get());
+      return progress::failed;
+  }
+}
+
+std::int64_t tls_stream::failed(int result) {
+  switch (SSL_get_error(ssl_.get(), result)) {
+    case SSL_ERROR_WANT_READ:
+    case SSL_ERROR_WANT_WRITE:
+      errno = last_error_ != 0 ? last_error_ : EAGAIN;
+      return -1;
+    case SSL_ERROR_ZERO_RETURN:
+      return 0;
+    default:
+      // The end that dials hears only here what the other one thinks of its certificate.
+      trouble_ = why_no_handshake(ssl_.get());
+      errno = EPROTO;
+      return -1;
+  }
+}
+
+std::int64_t tls_stream::read(char* to, std::size_t size) {
+  std::size_t total = 0;
+  has_more_ = false;
+  while (total < size) {
+    std::size_t got = 0;
+    forget_complaints();
+    spares_socket_ = total != 0 && size - total < read_ahead_bytes;
+    const int result = SSL_read_ex(ssl_.get(), to + total, size - total, &got);
+    spares_socket_ = false;
+    if (result != 1) {
+      if (total == 0) return failed(result);
+      has_more_ = SSL_get_error(ssl_.get(), result) != SSL_ERROR_WANT_READ;  // how it ended, the next call says
+      break;
+    }
+    total += got;
+    has_more_ = SSL_has_pending(ssl_.get()) == 1;
+    if (!has_more_) break;
+  }
+  return static_cast<std::int64_t>(total);
+}
+
+/// One record. If it does not go at once, OpenSSL wants the same bytes again, with others behind them or not: so they are gathered in the
+/// same way each time.
+std::int64_t tls_stream::write(const iovec* parts, std::size_t count) {
+  thread_local std::array<char, record_bytes> gathered;
+  const auto* data = static_cast<const char*>(parts[0].iov_base);
+  auto size = parts[0].iov_len;
+  if (size < record_bytes && count > 1) {
+    size = 0;
+    for (std::size_t i = 0; i < count && size < record_bytes; ++i) {
+      const auto piece = std::min(parts[i].iov_len, record_bytes - size);
+      std::memcpy(gathered.data() + size, parts[i].iov_base, piece);
+      size += piece;
+    }
+    data = gathered.data();
+  }
+  std::size_t written = 0;
+  forget_complaints();
+  const int result = SSL_write_ex(ssl_.get(), data, size, &written);
+  if (result == 1) return static_cast<std::int64_t>(written);
+  const auto n = failed(result);
+  if (n == 0) errno = EPIPE;
+  if (errno != EPROTO) return -1;
+  // The other end has hung up, and perhaps has said why: what it thinks of a certificate comes behind the handshake.
+  char ignored = 0;
+  std::size_t got = 0;
+  ERR_clear_error();
+  if (SSL_read_ex(ssl_.get(), &ignored, 1, &got) != 1 && ERR_peek_last_error() != 0)
+    trouble_ = why_no_handshake(ssl_.get());
+  errno = EPROTO;
+  return -1;
+}
+
+void tls_stream::say_goodbye() {
+  if (!trouble_.empty()) return;  // OpenSSL forbids it after a failure
+  SSL_shutdown(ssl_.get());
+  forget_complaints();
+}
+
+bool tls_stream::is_for(const std::string& host) const {
+  auto* certificate = SSL_get0_peer_certificate(ssl_.get());
+  if (certificate == nullptr) return false;
+  return X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
+         X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1;
+}
+
+std::string tls_stream::names_of_other_end() const {
+  const auto* certificate = SSL_get0_peer_certificate(ssl_.get());
+  if (certificate == nullptr) return "nobody";
+  const std::unique_ptr<GENERAL_NAMES, void (*)(GENERAL_NAMES*)> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
+      GENERAL_NAMES_free);
+  std::string text;
+  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const auto* name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type != GEN_DNS && name->type != GEN_IPADD) continue;
+    text += text.empty() ? "" : ", ";
+    text += name->type == GEN_DNS ? harmless(*name->d.dNSName) : address_text(*name->d.iPAddress);
+  }
+  return text.empty() ? "no name" : text;
+}
+
+}  // namespace troupe::io

@@ -1,0 +1,81 @@
+/// TLS in front of the first Hello. Nodes that speak it and nodes that do not share the port of peers: the first byte tells them apart.
+
+#include <spdlog/fmt/fmt.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "actors/peer/peer_links.hpp"
+
+namespace troupe::peer {
+
+namespace {
+
+/// Of a handshake. No frame of ours begins so: it begins with its size, which is a multiple of 8.
+constexpr char first_byte_of_tls = 22;
+
+}  // namespace
+
+bool peer_links::is_readable(link& l) {
+  if (l.state != link::phase::accepted || l.secured || l.first_is_known) return true;
+  char first = 0;
+  const auto n = ::recv(l.fd.get(), &first, 1, MSG_PEEK);
+  if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return false;
+  if (n <= 0) return true;  // how it ended, whoever reads says
+  const bool tls = first == first_byte_of_tls;
+  if (tls && options_.certificates) return secure(l), false;
+  if (tls) return drop(l, "it speaks TLS, and this node does not: it has no link-certificate"), false;
+  if (options_.certificates && options_.tls_required)
+    return drop(l, "it does not speak TLS, and we ask for it (link-certificate)"), false;
+  l.first_is_known = true;
+  return true;
+}
+
+bool peer_links::begins_with_tls(const link& l) {
+  auto* p = find(l.peer);
+  const bool open = p != nullptr && std::exchange(p->dial_open, false);
+  return !open && options_.certificates;
+}
+
+void peer_links::secure(link& l) {
+  using side = io::tls_stream::side;
+  loop_.unwatch(l.fd.get());
+  handshakes_->begin(l.number, std::move(l.fd), l.state == link::phase::connecting ? side::dials : side::accepts);
+}
+
+void peer_links::on_shaken(tls::shaken& s) {
+  const auto found = std::find_if(links_.begin(), links_.end(), [&](auto& l) { return l->number == s.number; });
+  if (found == links_.end()) return;  // it took too long
+  auto& l = **found;
+  const bool dialled = l.state == link::phase::connecting;
+  if (!s.secured) {
+    auto* p = find(l.peer);
+    const bool may_be_open = dialled && p != nullptr && !s.was_answered && !options_.tls_required;
+    if (may_be_open) p->dial_open = true;
+    return drop(l, may_be_open ? "it does not speak TLS yet: the next try is without" : s.error);
+  }
+  l.fd = std::move(s.fd);
+  l.secured = std::move(s.secured);
+  loop_.watch(l.fd.get(), l.events = EPOLLIN, &l);
+  if (dialled) say_hello(l);
+  receive(l);  // of what has come already, no event tells
+}
+
+/// The authority may have signed certificates of others, too, such as clients.
+std::string peer_links::wrong_with_certificate(const link& l, node_id from) const {
+  if (!l.secured) return {};
+  const auto who =
+      std::find_if(options_.members.begin(), options_.members.end(), [&](auto& m) { return m.id == from; });
+  if (who == options_.members.end()) {  // no list says whose certificate it has to have
+    if (!options_.secret.empty() && options_.secret_required) return {};
+    return fmt::format(
+        "node {} is no member; make it an observer first, by `troupe member add {} HOST:PORT --observer`", from, from);
+  }
+  if (l.secured->is_for(who->host)) return {};
+  return fmt::format("node {} is {} in members, and its certificate is for {} (link-certificate)", from, who->host,
+                     l.secured->names_of_other_end());
+}
+
+}  // namespace troupe::peer

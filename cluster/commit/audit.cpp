@@ -1,0 +1,152 @@
+/// What the audit trail is told of requests: writes when they are answered, sign-ins, and what is refused for want of permission.
+
+#include <array>
+
+#include "cluster/commit/audited.hpp"
+#include "cluster/commit/call.hpp"
+#include "cluster/commit/operation.hpp"
+#include "cluster/commit/operation_table.hpp"
+#include "cluster/commit/processor.hpp"
+
+namespace troupe::commit {
+
+namespace {
+
+/// By the flags of a create.
+constexpr std::array<std::string_view, 7> znode_types{
+    "persistent", "ephemeral",           "persistent_sequential",         "ephemeral_sequential",
+    "container",  "persistent_with_ttl", "persistent_sequential_with_ttl"};
+
+std::string_view name_of(zk::op op) {
+  switch (op) {
+    case zk::op::create:
+    case zk::op::create2:
+    case zk::op::create_container:
+    case zk::op::create_ttl:
+      return "create";
+    case zk::op::del:
+    case zk::op::delete_container:
+      return "delete";
+    case zk::op::set_data:
+      return "setData";
+    case zk::op::set_acl:
+      return "setAcl";
+    case zk::op::multi:
+      return "multiOperation";
+    case zk::op::reconfig:
+      return "reconfig";
+    case zk::op::hand_over:
+      return "lead";
+    case zk::op::exists:
+      return "exists";
+    case zk::op::get_data:
+      return "getData";
+    case zk::op::get_acl:
+      return "getAcl";
+    case zk::op::get_children:
+    case zk::op::get_children2:
+      return "getChildren";
+    case zk::op::get_all_children_number:
+      return "getAllChildrenNumber";
+    case zk::op::add_watch:
+      return "addWatch";
+    case zk::op::call:
+      return "call";
+    default:
+      return "request";
+  }
+}
+
+bool begins_with_path(zk::op op) {
+  const auto name = name_of(op);
+  return name != "request" && name != "multiOperation" && name != "call" && name != "reconfig" && name != "lead";
+}
+
+audited told(const operation& o, std::string_view path) {
+  audited one{.operation = name_of(o.op), .path = std::string(path)};
+  if (one.operation == "create" && o.flags >= 0 && static_cast<std::size_t>(o.flags) < znode_types.size())
+    one.znode_type = znode_types[static_cast<std::size_t>(o.flags)];
+  if (o.op == zk::op::set_acl) one.acl = o.open_acl ? zk::acl_list{{zk::perm::all, {"world", "anyone"}}} : o.acl;
+  return one;
+}
+
+/// Of a create the one that was given: a sequential one has a number behind it. `at`: how far the changes of the transaction were
+/// looked through for the parts before it.
+std::string_view path_of(const operation& o, const std::vector<tree::applied_change>& applied, std::size_t& at) {
+  if (name_of(o.op) != "create") return o.path;
+  while (at < applied.size()) {
+    const auto& one = applied[at++];
+    if (one.what == tree::applied_change::kind::created && one.path.starts_with(o.path)) return one.path;
+  }
+  return o.path;
+}
+
+/// A multi that failed is answered with the results of its parts.
+zk::err first_error(std::string_view results) {
+  jute::reader r(results);
+  while (r.ok()) {
+    r.i32();
+    const bool done = r.boolean();
+    const auto error = static_cast<zk::err>(r.i32());
+    if (done) break;
+    if (error != zk::err::ok) return error;
+    r.i32();
+  }
+  return zk::err::runtime_inconsistency;
+}
+
+}  // namespace
+
+void commit_processor::impl::note(const connection& c, const waiting& w, zk::err error, std::string_view answer,
+                                  effects& fx) {
+  const auto add = [&](audited one) {
+    one.session = c.session;
+    one.who = w.creds;
+    one.error = error;
+    fx.audit.push_back(std::move(one));
+  };
+  if (w.op == zk::op::call || calls(w.op, w.request))
+    return add({.operation = "call", .path = std::string(call_root) + std::string(decode_call(w.op, w.request).name)});
+  if (w.op == zk::op::multi) {
+    std::vector<operation> parts;
+    if (error == zk::err::ok && !answer.empty()) error = first_error(answer);
+    if (error != zk::err::ok || !decode_multi(w.request, parts)) return add({.operation = name_of(w.op)});
+    std::size_t at = 0;
+    for (const auto& o : parts)
+      if (o.op != zk::op::check) add(told(o, path_of(o, applied, at)));
+    return;
+  }
+  if (w.op == zk::op::reconfig || w.op == zk::op::hand_over) return add({.operation = name_of(w.op)});
+  if (about(w.op).by != service::change) return;
+  operation o;
+  jute::reader body(w.request);
+  if (!decode(w.op, body, o)) return add({.operation = name_of(w.op)});
+  std::size_t at = 0;
+  add(told(o, error == zk::err::ok ? path_of(o, applied, at) : o.path));
+}
+
+void commit_processor::impl::note_refusal(const connection& c, const credentials_pointer& who, zk::op op,
+                                          std::string_view body, zk::err error, effects& fx) {
+  audited one{.operation = name_of(op), .session = c.session, .who = who, .error = error};
+  if (begins_with_path(op)) one.path = jute::reader(body).ustring();
+  fx.audit.push_back(std::move(one));
+}
+
+void commit_processor::impl::note_sign_in(const connection& c, std::string_view scheme, bool good, effects& fx) {
+  if (!cfg.audits) return;
+  fx.audit.push_back({.operation = "addAuth",
+                      .session = c.session,
+                      .who = c.creds,
+                      .scheme = std::string(scheme),
+                      .error = good ? zk::err::ok : zk::err::auth_failed});
+}
+
+/// On every node, as ZooKeeper does it: nobody asked for these.
+void commit_processor::impl::note_ephemerals(session_id session, effects& fx) {
+  for (const auto& one : applied)
+    if (one.what == tree::applied_change::kind::deleted)
+      fx.audit.push_back(
+          {.operation = "ephemeralZNodeDeleteOnSessionClose", .session = session, .path = std::string(one.path)});
+}
+
+}  // namespace troupe::commit

@@ -1,0 +1,45 @@
+#pragma once
+/// Of a batch of requests or transactions, the znodes of the next few are fetched from memory together. It is a hint: a path that
+/// is guessed wrongly costs time, and changes no result.
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <vector>
+
+#include "cluster/tree/database.hpp"
+#include "schema/flat_message.hpp"
+#include "schema/jute.hpp"
+
+namespace troupe::commit {
+
+/// Most requests begin with it, behind their header.
+inline std::string_view likely_path(std::string_view request, std::size_t header_bytes) {
+  constexpr std::size_t length_bytes = 4;
+  if (request.size() < header_bytes + length_bytes) return {};
+  const auto length = static_cast<std::uint32_t>(jute::reader(request.substr(header_bytes)).i32());
+  const auto rest = request.substr(header_bytes + length_bytes);
+  return length <= rest.size() ? rest.substr(0, length) : std::string_view();
+}
+
+/// Of its first change.
+inline std::string_view likely_path(const shared_bytes& transaction) {
+  if (!transaction.aligned()) return {};  // it would be a view into a copy
+  wire::flat_message message(transaction);
+  const auto changes = message.get<wire::Transaction>().getChanges();
+  return changes.size() == 0 ? std::string_view() : wire::view(changes[0].getPath());
+}
+
+/// To be called before the work on each item of the batch.
+template <class Item, class PathOf>
+void look_ahead(const tree::database& db, const std::vector<Item>& batch, const Item& next, PathOf path_of) {
+  constexpr auto step = tree::database::prefetched_at_once;
+  const auto at = static_cast<std::size_t>(&next - batch.data());
+  const auto count = std::min(step, batch.size() - at);
+  if (at % step != 0 || count < 2) return;
+  std::array<std::string_view, step> paths;
+  for (std::size_t i = 0; i < count; ++i) paths[i] = path_of(batch[at + i]);
+  db.prefetch_paths({paths.data(), count});
+}
+
+}  // namespace troupe::commit

@@ -1,0 +1,96 @@
+/// Changes of the ensemble itself: who belongs to it, and who leads.
+
+#include <algorithm>
+
+#include "cluster/commit/preparation.hpp"
+#include "cluster/members/member_change.hpp"
+#include "cluster/members/member_lines.hpp"
+#include "cluster/members/members_record.hpp"
+
+namespace troupe::commit {
+
+using members::config_path;
+using zk::err;
+
+/// Whoever may write /zookeeper/config, as in ZooKeeper: at first only the super user.
+err preparation::check_operator(const request_view& r, level_t needed) {
+  if (auto e = check_session(r); e != err::ok) return e;
+  if (pending_.level() < needed) {
+    level_missing_ = std::max(level_missing_, needed);
+    return err::unimplemented;
+  }
+  return tree::allowed(pending_.look(config_path).acl, zk::perm::write, r.creds) ? err::ok : err::no_auth;
+}
+
+void preparation::refuse(const request_view& r, err e, const std::string& why, std::vector<prepared>& out) {
+  refusal_ = "refused a change of the ensemble: " + why;
+  answer(r, e, out);
+}
+
+void preparation::reconfigure(const request_view& r, std::int64_t now_ms, std::vector<prepared>& out) {
+  jute::reader body(r.body);
+  members::change_request wanted;
+  wanted.joining = body.ustring();
+  wanted.leaving = body.ustring();
+  wanted.members = body.ustring();
+  const auto version = body.i64();
+  if (!body.ok()) return answer(r, err::marshalling_error, out);
+  if (auto e = check_operator(r, level_since("Change.op: reconfig")); e != err::ok) return answer(r, e, out);
+  const auto& now = ensemble.members;
+  const auto lacks_address = [](const zab::member& m) { return m.address.port == 0; };
+  if (std::any_of(now.members.begin(), now.members.end(), lacks_address))
+    return refuse(r, err::unimplemented,
+                  "this node is alone and has no address for others: list it in `members`, and start it again", out);
+  if (ensemble.changing || !now.former.empty())
+    return refuse(r, err::reconfig_in_progress, "another one is under way", out);
+  if (version != -1 && version != now.version)
+    return refuse(r, err::bad_version, "it is made for another version of the list than that of now", out);
+  auto next = members::checked(now, members::changed(now, wanted), ensemble.in_step);
+  if (next.error != err::ok) return refuse(r, next.error, next.why, out);
+
+  for (auto& m : next.members)
+    if (auto said = ensemble.clients.find(m.id); m.clients.port == 0 && said != ensemble.clients.end())
+      m.clients = said->second;
+  // The first change applies before the next one is prepared, so this grows.
+  const zab::membership after{std::move(next.members), {}, std::max<std::int64_t>(pending_.applied_zxid(), 1)};
+  const auto text = members::to_text(after);
+  const auto node = pending_.look(config_path);
+  txn_.changes.push_back(
+      {change_draft::kind::set_data, zk::op::reconfig, config_path, text, {}, 0, tree::next_version(node.version)});
+  const auto end = txn_.build(r.session, now_ms, r.origin, r.id);
+  txn_.clear();
+  pending_.begin();
+  txn_.changes.push_back({change_draft::kind::check, zk::op::reconfig, config_path, {}, {}, 0, 0});
+  txn_.result = members::begin_members(now, end);
+  propose({}, now_ms, false, out);
+  ensemble.changing = true;
+}
+
+void preparation::end_member_change(const shared_bytes& transaction, std::vector<prepared>& out) {
+  ensemble.changing = true;
+  pending_.begin();
+  auto& node = pending_.touch(config_path);
+  node.version = tree::next_version(node.version);
+  pending_.commit(transaction);
+  out.emplace_back().txn = transaction;
+}
+
+void preparation::hand_over(const request_view& r, std::vector<prepared>& out) {
+  jute::reader body(r.body);
+  const auto to = body.i32();
+  if (!body.ok()) return answer(r, err::marshalling_error, out);
+  if (auto e = check_operator(r, level_since("Zab.successor")); e != err::ok) return answer(r, e, out);
+  if (to == ensemble.self) return answer(r, err::ok, out);
+  const auto id = static_cast<node_id>(to);
+  if (to < 1 || to > 255 || !ensemble.members.votes(id))
+    return refuse(r, err::bad_arguments, "node " + std::to_string(to) + " has no vote, and can't lead", out);
+  if (std::find(ensemble.in_step.begin(), ensemble.in_step.end(), id) == ensemble.in_step.end())
+    return refuse(r, err::new_config_no_quorum, "node " + std::to_string(to) + " is not in step, and can't lead now",
+                  out);
+  auto& p = out.emplace_back();
+  p.origin = r.origin;
+  p.reply.id = r.id;
+  p.hand_over_to = id;
+}
+
+}  // namespace troupe::commit

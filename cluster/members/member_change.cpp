@@ -1,0 +1,112 @@
+#include "cluster/members/member_change.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+
+#include "cluster/members/member_lines.hpp"
+
+namespace troupe::members {
+
+namespace {
+
+using zab::member;
+
+/// As ZooKeeper, which calls one alone standalone.
+constexpr std::size_t fewest_voters = 2;
+
+change refused(zk::err error, std::string why) { return {{}, error, std::move(why)}; }
+change bad(std::string why) { return refused(zk::err::bad_arguments, std::move(why)); }
+
+std::vector<member> staying(const zab::membership& now) {
+  std::vector<member> out;
+  for (auto& m : now.members)
+    if (!m.leaving) out.push_back(m);
+  return out;
+}
+
+/// Empty: good.
+std::string leave(std::vector<member>& list, std::string_view ids) {
+  while (!ids.empty()) {
+    const auto end = std::min(ids.find(','), ids.size());
+    const auto text = ids.substr(0, end);
+    ids.remove_prefix(std::min(end + 1, ids.size()));
+    node_id id = 0;
+    const auto [rest, failed] = std::from_chars(text.data(), text.data() + text.size(), id);
+    if (failed != std::errc{} || rest != text.data() + text.size())
+      return "'" + std::string(text) + "' is no id: list those who leave as 4,5";
+    if (std::erase_if(list, [&](auto& m) { return m.id == id; }) == 0)
+      return "node " + std::to_string(id) + " is no member";
+  }
+  return {};
+}
+
+std::string join(std::vector<member>& list, const std::string& lines) {
+  auto joining = parse_lines(lines);
+  if (!joining.error.empty()) return joining.error;
+  for (auto& one : joining.members) {
+    auto known = std::find_if(list.begin(), list.end(), [&](auto& m) { return m.id == one.id; });
+    if (known == list.end()) {
+      list.push_back(one);
+      continue;
+    }
+    if (one.clients.port == 0) one.clients = known->clients;
+    one.weight = known->weight;
+    *known = one;
+  }
+  return {};
+}
+
+std::string repeats_address(const std::vector<member>& list) {
+  std::set<std::string> seen;
+  for (auto& m : list)
+    if (!seen.insert(m.address.text()).second)
+      return "two nodes have the address " + m.address.text() + ": each listens at its own";
+  return {};
+}
+
+}  // namespace
+
+change changed(const zab::membership& now, const change_request& wanted) {
+  change out;
+  if (!wanted.members.empty()) {
+    if (!wanted.joining.empty() || !wanted.leaving.empty())
+      return bad("either all members are listed, or those who join and leave");
+    auto all = parse_lines(wanted.members);
+    if (!all.error.empty()) return bad(all.error);
+    out.members = std::move(all.members);
+  } else {
+    if (wanted.joining.empty() && wanted.leaving.empty()) return bad("it names nobody who joins or leaves");
+    out.members = staying(now);
+    const auto has_group = [](auto& m) { return m.group != 0; };
+    if (std::any_of(out.members.begin(), out.members.end(), has_group))
+      return bad("the members have groups: list all of them, with their groups");
+    if (auto wrong = leave(out.members, wanted.leaving); !wrong.empty()) return bad(wrong);
+    if (auto wrong = join(out.members, wanted.joining); !wrong.empty()) return bad(wrong);
+  }
+  if (auto wrong = repeats_address(out.members); !wrong.empty()) return bad(wrong);
+  std::sort(out.members.begin(), out.members.end(), [](auto& a, auto& b) { return a.id < b.id; });
+  if (zab::membership{out.members}.voters() < fewest_voters)
+    return bad("fewer than " + std::to_string(fewest_voters) + " nodes would be left that vote");
+  return out;
+}
+
+change checked(const zab::membership& now, change next, const std::vector<node_id>& in_step) {
+  if (next.error != zk::err::ok) return next;
+  const auto is_in_step = [&](node_id id) { return std::find(in_step.begin(), in_step.end(), id) != in_step.end(); };
+  const zab::membership after{next.members};
+  std::string late;
+  for (auto& m : next.members)
+    if (after.votes(m.id) && !now.votes(m.id) && !is_in_step(m.id))
+      late += (late.empty() ? "node " : ", node ") + std::to_string(m.id);
+  if (!late.empty())
+    return refused(zk::err::new_config_no_quorum,
+                   late + " is to vote, but is not in step: start it, and wait until it serves");
+  if (!after.quorum(in_step))
+    return refused(
+        zk::err::new_config_no_quorum,
+        "those who would vote from then on and are in step now are no majority: bring back who is missing first");
+  return next;
+}
+
+}  // namespace troupe::members

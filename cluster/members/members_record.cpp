@@ -1,0 +1,73 @@
+#include "cluster/members/members_record.hpp"
+
+#include <cstring>
+#include <stdexcept>
+
+#include "cluster/members/member_lines.hpp"
+#include "schema/flat_message.hpp"
+#include "schema/records.capnp.h"
+#include "schema/zookeeper.hpp"
+
+namespace troupe::members {
+
+namespace {
+
+/// One segment that fills the payload: tests have payloads of other kinds.
+bool is_message(const shared_bytes& payload) {
+  if (payload.size() < 16 || payload.size() % 8 != 0) return false;
+  std::uint32_t head[2];
+  std::memcpy(head, payload.data(), sizeof head);
+  return head[0] == 0 && head[1] == payload.size() / 8 - 1;
+}
+
+/// Such transactions change the znode of the configuration, so that its path stands in them. To look for it takes a fraction of what
+/// reading a message does, unless it is a long one.
+bool may_name_members(std::string_view payload) {
+  constexpr std::size_t long_payload = 512;
+  return payload.size() > long_payload ||
+         ::memmem(payload.data(), payload.size(), config_path.data(), config_path.size()) != nullptr;
+}
+
+zab::membership list_in(zxid_t zxid, std::string_view text) {
+  auto list = parse_lines(text);
+  if (!list.error.empty())
+    throw std::runtime_error("transaction " + std::to_string(zxid) +
+                             " says who belongs to the ensemble, but can't be understood: " + list.error);
+  return {std::move(list.members), {}, list.version};
+}
+
+}  // namespace
+
+std::optional<members_record> read_members(const log_record& record) {
+  if (!is_message(record.payload) || !may_name_members(record.payload.view())) return std::nullopt;
+  wire::flat_message message(record.payload);
+  const auto txn = message.get<wire::Transaction>();
+  const auto changes = txn.getChanges();
+  if (changes.size() != 1) return std::nullopt;
+  const auto change = changes[0];
+  if (change.getOp() != static_cast<std::int32_t>(zk::op::reconfig)) return std::nullopt;
+  if (change.isSetData()) return members_record{list_in(record.zxid, wire::view(change.getSetData().getData()))};
+
+  const auto bytes = shared_bytes::copy_of(wire::view(txn.getResult()));
+  wire::flat_message inner(bytes);
+  const auto begin = inner.get<wire::BeginMembers>();
+  members_record out;
+  out.end = shared_bytes::copy_of(wire::view(begin.getEnd()));
+  const auto next = read_members({record.zxid, out.end});
+  if (!next || !next->end.empty())
+    throw std::runtime_error("transaction " + std::to_string(record.zxid) +
+                             " begins a change of the ensemble's members that has no end");
+  out.members = zab::between(list_in(record.zxid, wire::view(begin.getFormer())), next->members.members);
+  return out;
+}
+
+std::string begin_members(const zab::membership& former, const shared_bytes& end) {
+  capnp::MallocMessageBuilder message;
+  auto out = message.initRoot<wire::BeginMembers>();
+  const auto text = to_text(former);
+  wire::set_text(out.initFormer(static_cast<unsigned>(text.size())), text);
+  out.setEnd(wire::as_data(end.view()));
+  return std::string(wire::flatten(message).view());
+}
+
+}  // namespace troupe::members

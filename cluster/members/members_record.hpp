@@ -1,0 +1,29 @@
+#pragma once
+/// The transactions that say who belongs to the ensemble (schema/records.capnp), written and read. What follows from them is in
+/// cluster/zab/member_history.hpp.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cluster/log_record.hpp"
+#include "cluster/zab/membership.hpp"
+
+namespace troupe::members {
+
+/// Where clients read who belongs.
+inline constexpr std::string_view config_path = "/zookeeper/config";
+
+struct members_record {
+  zab::membership members;
+  shared_bytes end{};  ///< begins a change: the transaction that ends it. Empty: this is one
+};
+
+/// Nothing for all other transactions, which is found out by a look at some words. Throws std::runtime_error for one whose list
+/// can't be read.
+std::optional<members_record> read_members(const log_record&);
+
+/// What a transaction that begins a change says, for its result.
+std::string begin_members(const zab::membership& former, const shared_bytes& end);
+
+}  // namespace troupe::members

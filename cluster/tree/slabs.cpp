@@ -1,0 +1,178 @@
+#include "cluster/tree/slabs.hpp"
+
+#include <malloc.h>
+#include <sys/mman.h>
+
+#include <cstdlib>
+#include <new>
+#include <utility>
+
+namespace troupe::tree {
+
+namespace {
+
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+constexpr bool all_by_malloc = true;
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
+constexpr bool all_by_malloc = true;
+#else
+constexpr bool all_by_malloc = false;
+#endif
+#else
+constexpr bool all_by_malloc = false;
+#endif
+
+bool is_small(std::size_t size) { return !all_by_malloc && size <= slabs::largest; }
+
+}  // namespace
+
+struct slabs::slab {
+  slab *next, *former;  ///< of the same size, with a free slot
+  void* free;           ///< given back; each leads to the next
+  std::uint32_t slot_bytes;
+  std::uint32_t taken;
+  std::uint32_t untouched;  ///< where the slots begin that were never taken
+
+  bool full() const { return !free && untouched + slot_bytes > slab_bytes; }
+};
+
+slabs::slab* slabs::slab_of(const void* p) {
+  const auto at = reinterpret_cast<std::uintptr_t>(p);
+  return reinterpret_cast<slab*>(at & ~(chunk_bytes - 1)) + at % chunk_bytes / slab_bytes;
+}
+
+char* slabs::begin_of(const slab* s) {
+  const auto at = reinterpret_cast<std::uintptr_t>(s);
+  return reinterpret_cast<char*>(at & ~(chunk_bytes - 1)) + at % chunk_bytes / sizeof(slab) * slab_bytes;
+}
+
+std::uint32_t slabs::reserved_in(const slab* s) {
+  constexpr auto page = 4096;
+  const bool first = reinterpret_cast<std::uintptr_t>(s) % chunk_bytes == 0;
+  return first ? (chunk_bytes / slab_bytes * sizeof(slab) + page - 1) / page * page : 0;
+}
+
+void* slabs::take(std::size_t size) {
+  if (!is_small(size)) {
+    void* p = std::malloc(size);
+    if (!p) throw std::bad_alloc{};
+    return p;
+  }
+  const auto slot = (size + step - 1) / step;
+  auto* s = open_[slot];
+  if (!s) {
+    s = fresh_slab();
+    *s = {nullptr, nullptr, nullptr, static_cast<std::uint32_t>(slot * step), 0, reserved_in(s)};
+    link(s);
+  }
+  void* p = s->free;
+  if (p) {
+    s->free = *static_cast<void**>(p);
+  } else {
+    p = begin_of(s) + s->untouched;
+    s->untouched += s->slot_bytes;
+  }
+  ++s->taken;
+  if (s->full()) unlink(s);
+  return p;
+}
+
+void slabs::give(void* p, std::size_t size) {
+  if (!is_small(size)) return std::free(p);
+  auto* s = slab_of(p);
+  const bool was_full = s->full();
+  *static_cast<void**>(p) = s->free;
+  s->free = p;
+  if (was_full) link(s);
+  if (--s->taken == 0) retire(s);
+}
+
+bool slabs::fits(const void* p, std::size_t size, std::size_t wanted) {
+  if (is_small(size) != is_small(wanted)) return false;
+  const auto room = is_small(size) ? slab_of(p)->slot_bytes : malloc_usable_size(const_cast<void*>(p));
+  return wanted <= room && room <= wanted + wanted / 4 + 64;
+}
+
+void slabs::end(void* p, std::size_t size) {
+  if (!is_small(size)) std::free(p);
+}
+
+void slabs::link(slab* s) {
+  auto& first = open_[s->slot_bytes / step];
+  s->former = nullptr;
+  s->next = first;
+  if (first) first->former = s;
+  first = s;
+}
+
+void slabs::unlink(slab* s) {
+  (s->former ? s->former->next : open_[s->slot_bytes / step]) = s->next;
+  if (s->next) s->next->former = s->former;
+}
+
+void slabs::retire(slab* s) {
+  unlink(s);
+  if (spare_.size() < most_spare) return spare_.push_back(s);
+  auto* begin = begin_of(s);
+  // Else the kernel would put the huge page together again, with what was given back.
+  ::madvise(begin, slab_bytes, MADV_NOHUGEPAGE);
+  ::madvise(begin + reserved_in(s), slab_bytes - reserved_in(s), MADV_DONTNEED);
+  returned_.push_back(s);
+}
+
+slabs::slab* slabs::fresh_slab() {
+  for (auto* unused : {&spare_, &returned_}) {
+    if (unused->empty()) continue;
+    auto* s = unused->back();
+    unused->pop_back();
+    return s;
+  }
+  if (chunks_.empty() || chunks_.back().used == chunk_bytes / slab_bytes) add_chunk();
+  auto& c = chunks_.back();
+  return reinterpret_cast<slab*>(c.begin) + c.used++;
+}
+
+void slabs::add_chunk() {
+  chunks_.reserve(chunks_.size() + 1);
+  void* p =
+      ::mmap(nullptr, 2 * chunk_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  if (p == MAP_FAILED) throw std::bad_alloc{};
+  // Aligned to its size: what is around it goes back.
+  const auto before = chunk_bytes - reinterpret_cast<std::uintptr_t>(p) % chunk_bytes;
+  auto* begin = static_cast<char*>(p) + before;
+  ::munmap(p, before);
+  if (before != chunk_bytes) ::munmap(begin + chunk_bytes, chunk_bytes - before);
+  if (huge_) ::madvise(begin, chunk_bytes, MADV_HUGEPAGE);
+  huge_ = true;  // a small tree touches little of its first chunk
+  chunks_.push_back({begin, 0});
+}
+
+void slabs::adopt(slabs& other) {
+  for (auto* first : other.open_)
+    for (auto* s = first; s;) {
+      auto* next = s->next;
+      link(s);
+      s = next;
+    }
+  other.open_ = {};
+  for (auto& c : other.chunks_) {
+    for (; c.used < chunk_bytes / slab_bytes; ++c.used) returned_.push_back(reinterpret_cast<slab*>(c.begin) + c.used);
+    chunks_.insert(chunks_.begin(), c);  // the last one is the one that is being used
+  }
+  other.chunks_.clear();
+  for (auto [from, to] : {std::pair{&other.spare_, &spare_}, std::pair{&other.returned_, &returned_}}) {
+    to->insert(to->end(), from->begin(), from->end());
+    from->clear();
+  }
+}
+
+void slabs::clear() {
+  for (const auto& c : chunks_) ::munmap(c.begin, chunk_bytes);
+  chunks_.clear();
+  spare_.clear();
+  returned_.clear();
+  open_ = {};
+}
+
+}  // namespace troupe::tree

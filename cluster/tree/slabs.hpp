@@ -1,0 +1,67 @@
+#pragma once
+/// Memory for a great many small things of few sizes: the znodes of a database.
+///
+/// A slab is 64 KiB of slots of one size, a multiple of 8; nothing stands beside a slot. Slabs lie in chunks that the
+/// system gives, in huge pages once there are several. What a chunk's slabs have free stands together at its beginning: at
+/// the beginning of each slab it would be in one place of the processor's caches for all. A slab whose last slot is given
+/// back can serve any size; what is free of many goes back to the system. All that is left ends with the object.
+///
+/// What is larger than `largest` is malloc's. With a sanitizer everything is, so that it sees each of them.
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace troupe::tree {
+
+class slabs {
+ public:
+  static constexpr std::size_t largest = 2048;
+
+  /// `for_many`: huge pages from the beginning.
+  explicit slabs(bool for_many = false) : huge_(for_many) {}
+  ~slabs() { clear(); }
+  slabs(const slabs&) = delete;
+  slabs& operator=(const slabs&) = delete;
+
+  /// As aligned as a pointer. Throws std::bad_alloc.
+  void* take(std::size_t size);
+  /// `size`: any for which `fits` holds.
+  void give(void*, std::size_t size);
+  /// Whether something that was taken for `size` bytes, or fitted since, can hold `wanted`, and not much more.
+  static bool fits(const void*, std::size_t size, std::size_t wanted);
+  /// Only for what malloc gave: the rest ends with the object.
+  static void end(void*, std::size_t size);
+
+  /// What was taken from `other` is as if it were taken from here. `other` is empty then.
+  void adopt(slabs& other);
+  /// Small things are gone, without a look at them.
+  void clear();
+
+ private:
+  struct slab;
+  struct chunk {
+    char* begin;
+    std::size_t used;  ///< slabs
+  };
+  static constexpr std::size_t step = 8, slab_bytes = std::size_t{64} << 10, chunk_bytes = std::size_t{16} << 20,
+                               most_spare = 16;
+
+  static slab* slab_of(const void*);
+  static char* begin_of(const slab*);
+  static std::uint32_t reserved_in(const slab*);  ///< at its beginning
+  slab* fresh_slab();
+  void add_chunk();
+  void link(slab*);
+  void unlink(slab*);
+  void retire(slab*);
+
+  bool huge_;
+  std::array<slab*, largest / step + 1> open_{};  ///< by size: those with a free slot
+  std::vector<chunk> chunks_;
+  std::vector<slab*> spare_;     ///< slabs without a size
+  std::vector<slab*> returned_;  ///< the same, but the system has their pages
+};
+
+}  // namespace troupe::tree

@@ -1,0 +1,117 @@
+#include "cluster/tree/state_changes.hpp"
+
+#include <capnp/message.h>
+
+#include <algorithm>
+#include <cstring>
+#include <iterator>
+#include <string>
+
+#include "schema/flat_message.hpp"
+#include "schema/records.capnp.h"
+
+namespace troupe::tree {
+
+namespace {
+
+constexpr std::size_t block_bytes = std::size_t{1} << 20;
+
+struct copied {
+  znode_fields fields;
+  std::size_t name_size, data_size;
+};
+
+/// Makes rows one after another in the same memory.
+class row_maker {
+ public:
+  std::string row_of(const znode_fields& z, std::string_view name, std::string_view data) {
+    const auto words = (name.size() + data.size()) / sizeof(capnp::word) + words_around;
+    if (scratch_.size() < words) scratch_.resize(words);
+    // It wants zeros, and leaves them behind.
+    capnp::MallocMessageBuilder message(kj::arrayPtr(reinterpret_cast<capnp::word*>(scratch_.data()), scratch_.size()));
+    auto row = message.initRoot<wire::StateNode>();
+    row.setParent(z.parent);
+    // Not setName: Text::Reader wants a zero behind the name.
+    name.copy(row.initName(static_cast<unsigned>(name.size())).begin(), name.size());
+    if (!z.null_data) row.setData(wire::as_data(data));
+    row.setAcl(z.acl);
+    row.setCzxid(z.czxid);
+    row.setMzxid(z.mzxid);
+    row.setPzxid(z.pzxid);
+    row.setCtimeMs(z.ctime_ms);
+    row.setMtimeMs(z.mtime_ms);
+    row.setVersion(z.version);
+    row.setCreates(z.creates);
+    row.setAversion(z.aversion);
+    row.setEphemeralOwner(z.owner);
+    return flat(message);
+  }
+
+ private:
+  static constexpr std::size_t words_around = 40;
+
+  static std::string flat(capnp::MessageBuilder& message) {
+    const auto segment = message.getSegmentsForOutput()[0].asBytes();  // there is room for all in the first
+    const std::uint32_t table[2] = {0, static_cast<std::uint32_t>(segment.size() / sizeof(capnp::word))};
+    std::string out;
+    out.reserve(sizeof table + segment.size());
+    out.append(reinterpret_cast<const char*>(table), sizeof table);
+    out.append(reinterpret_cast<const char*>(segment.begin()), segment.size());
+    return out;
+  }
+
+  std::vector<std::uint64_t> scratch_;
+};
+
+}  // namespace
+
+void state_changes::add(state_entry row) {
+  others_.entries.push_back(std::move(row));
+  if (nodes_ == 0 && removed_.empty()) nodes_at_ = others_.entries.size();
+}
+
+void state_changes::add(const znode_fields& fields, std::string_view name, std::string_view data) {
+  const copied head{fields, name.size(), data.size()};
+  const auto bytes = sizeof head + name.size() + data.size();
+  if (blocks_.empty() || blocks_.back().size - blocks_.back().used < bytes) {
+    const auto size = std::max(block_bytes, bytes);
+    blocks_.push_back({std::make_unique_for_overwrite<char[]>(size), size});
+  }
+  auto& block = blocks_.back();
+  auto* at = block.bytes.get() + block.used;
+  std::memcpy(at, &head, sizeof head);
+  at += sizeof head;
+  if (!name.empty()) std::memcpy(at, name.data(), name.size());
+  if (!data.empty()) std::memcpy(at + name.size(), data.data(), data.size());
+  block.used += bytes;
+  ++nodes_;
+}
+
+state_delta state_changes::take_rows() {
+  state_delta out{others_.zxid, {}};
+  auto& rows = out.entries;
+  rows.reserve(others_.entries.size() + removed_.size() + nodes_);
+  const auto nodes_at = others_.entries.begin() + static_cast<std::ptrdiff_t>(nodes_at_);
+  std::move(others_.entries.begin(), nodes_at, std::back_inserter(rows));
+
+  for (const auto serial : removed_) rows.push_back({table::nodes, serial, {}});
+  row_maker maker;
+  for (auto& block : blocks_) {
+    for (const auto* at = block.bytes.get(); at != block.bytes.get() + block.used;) {
+      copied head;
+      std::memcpy(&head, at, sizeof head);
+      const std::string_view name(at + sizeof head, head.name_size), data(name.data() + name.size(), head.data_size);
+      rows.push_back({table::nodes, head.fields.serial, maker.row_of(head.fields, name, data)});
+      at = data.data() + data.size();
+    }
+    block.bytes = nullptr;
+  }
+  std::sort(rows.begin() + static_cast<std::ptrdiff_t>(nodes_at_), rows.end(),
+            [](const auto& a, const auto& b) { return a.key < b.key; });
+
+  std::move(nodes_at, others_.entries.end(), std::back_inserter(rows));
+  *this = state_changes(out.zxid);
+  return out;
+}
+
+}  // namespace troupe::tree

@@ -1,0 +1,94 @@
+#include "cluster/zab/member_history.hpp"
+
+#include <utility>
+
+#include "cluster/zab/assertion.hpp"
+
+namespace troupe::zab {
+
+member_history::member_history(membership configured, const std::vector<kept_members>& found)
+    : configured_(std::move(configured)) {
+  for (auto& one : found) {
+    auto says = members::read_members(one.record);
+    assert_that(says.has_value(), "what is kept of the members names them", {{"zxid", one.record.zxid}});
+    entries_.push_back({one, std::move(*says)});
+  }
+  decide();
+}
+
+void member_history::decide() {
+  now_ = entries_.empty() ? configured_ : entries_.back().says.members;
+  if (entries_.empty() || entries_.back().kept.committed) return;
+  const auto& before = entries_.size() == 1 ? configured_ : entries_[entries_.size() - 2].says.members;
+  for (auto& m : before.members)
+    if (before.votes(m.id) && !now_.votes(m.id)) now_.may_still_lead.push_back(m.id);
+}
+
+bool member_history::appended(const log_records& records) {
+  bool any = false;
+  for (auto& record : records) {
+    if (!entries_.empty() && record.zxid <= entries_.back().kept.record.zxid) continue;  // learned before
+    auto says = members::read_members(record);
+    if (!says) continue;
+    // The log keeps the payload in a buffer with many others.
+    entries_.push_back({{{record.zxid, shared_bytes::copy_of(record.payload.view())}, false}, std::move(*says)});
+    any = true;
+  }
+  if (any) decide();
+  return any;
+}
+
+bool member_history::truncated(zxid_t last) {
+  const auto gone = std::erase_if(entries_, [&](auto& e) { return !e.kept.committed && e.kept.record.zxid > last; });
+  if (gone != 0) decide();
+  return gone != 0;
+}
+
+bool member_history::learned(const log_record& record) {
+  for (auto& e : entries_)
+    if (e.kept.record.zxid >= record.zxid && e.kept.committed) return false;
+  auto says = members::read_members(record);
+  assert_that(says.has_value(), "a leader's checkpoint comes with a record that names members",
+              {{"zxid", record.zxid}});
+  entries_.clear();
+  entries_.push_back({{record, true}, std::move(*says)});
+  decide();
+  return true;
+}
+
+bool member_history::committed(zxid_t up_to) {
+  if (entries_.empty() || entries_.back().kept.committed) return false;
+  std::size_t last = 0;
+  for (std::size_t i = 0; i < entries_.size(); ++i) {
+    if (entries_[i].kept.record.zxid > up_to) break;
+    entries_[i].kept.committed = true;
+    last = i;
+  }
+  if (last > 0) entries_.erase(entries_.begin(), entries_.begin() + static_cast<std::ptrdiff_t>(last));
+  if (now_.may_still_lead.empty() || !entries_.back().kept.committed) return false;
+  decide();
+  return true;
+}
+
+std::vector<kept_members> member_history::kept() const {
+  std::vector<kept_members> out;
+  out.reserve(entries_.size());
+  for (auto& e : entries_) out.push_back(e.kept);
+  return out;
+}
+
+const log_record* member_history::last_committed() const {
+  if (entries_.empty() || !entries_.front().kept.committed) return nullptr;
+  return &entries_.front().kept.record;
+}
+
+const shared_bytes* member_history::open_end() const {
+  if (entries_.empty() || !entries_.back().kept.committed || entries_.back().says.end.empty()) return nullptr;
+  return &entries_.back().says.end;
+}
+
+bool member_history::settled() const {
+  return entries_.empty() || (entries_.back().kept.committed && entries_.back().says.end.empty());
+}
+
+}  // namespace troupe::zab

@@ -1,0 +1,57 @@
+#pragma once
+/// Who belongs to the ensemble, as this node's log says it. The last record that names members decides, from the moment on
+/// in which it is appended, committed or not. That is what makes a change safe (joint consensus; Ongaro, *Consensus: Bridging Theory
+/// and Practice*, 4.3):
+///
+///   beginMembers   from here on every quorum is one of the old and of the new list
+///   setMembers     proposed once that is committed: from here on the new list alone
+///
+/// Whoever could decide by the old list alone has to be elected by a node that has beginMembers, and has not got it: it has
+/// the older history, and gives up.
+
+#include <optional>
+#include <vector>
+
+#include "cluster/log_record.hpp"
+#include "cluster/members/members_record.hpp"
+#include "cluster/zab/effects.hpp"
+#include "cluster/zab/membership.hpp"
+
+namespace troupe::zab {
+
+class member_history {
+ public:
+  /// `configured`: who belongs as long as no record says it.
+  member_history(membership configured, const std::vector<kept_members>& found);
+
+  const membership& now() const { return now_; }
+
+  // ---- each returns whether that has changed
+  bool appended(const log_records&);
+  bool truncated(zxid_t last);
+  /// A leader's checkpoint comes, and what was said before it. That may be newer than the checkpoint: its record comes again, with the log.
+  bool learned(const log_record&);
+  bool committed(zxid_t);
+
+  /// For the disk.
+  std::vector<kept_members> kept() const;
+  /// The last record that is committed, for those who get a checkpoint; null: there is none.
+  const log_record* last_committed() const;
+  /// A change has begun, for good: the transaction that ends it. Null: none has, or its end is in the log.
+  const shared_bytes* open_end() const;
+  /// No change is under way.
+  bool settled() const;
+
+ private:
+  struct entry {
+    kept_members kept;
+    members::members_record says;
+  };
+  void decide();
+
+  membership configured_;
+  std::vector<entry> entries_;  ///< the last committed one, and those behind it
+  membership now_;
+};
+
+}  // namespace troupe::zab

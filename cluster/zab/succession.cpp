@@ -1,0 +1,91 @@
+/// How a leader hands the lead over, and what a change of members means to it.
+
+#include <utility>
+
+#include "cluster/zab/leader.hpp"
+
+namespace troupe::zab {
+
+namespace {
+
+/// For an heir that has nearly everything this is long; without one the others elect somebody.
+constexpr std::int64_t most_handing_over_ms = 1'000;
+
+}  // namespace
+
+// ---- handing over
+
+/// Nothing is proposed any more, and as soon as the heir has everything, all vote for it. What was asked meanwhile goes to it, as
+/// after every end of a leader.
+bool leader::hand_over(node_id to, effects& fx) {
+  if (heir_ != 0) return true;
+  const learner_progress* best = nullptr;
+  if (phase_ == phase::serving)
+    for (auto& [id, learner] : learners_) {
+      if (!learner.up_to_date || !self_.ensemble().votes(id) || (to != 0 && id != to)) continue;
+      if (!best || learner.acked > best->acked) best = &learner;
+    }
+  if (!best) return false;
+  heir_ = best->id;
+  fx.log.push_back("handing the lead over to node " + std::to_string(heir_));
+  return true;
+}
+
+void leader::finish_handing_over(effects& fx) {
+  if (heir_ == 0 || self_.ended) return;
+  const auto* heir = find(heir_);
+  if (!heir) return self_.end("node " + std::to_string(heir_) + ", which was to take over the lead, is gone");
+  const auto last = self_.log.last();
+  if (heir->acked != last || self_.log.committed() != last) return;
+  const successor named{heir_, last};
+  for (auto& [id, learner] : learners_)
+    if (learner.up_to_date) self_.send(id, epoch_, named, fx);
+  self_.heir = named;
+  self_.end("node " + std::to_string(heir_) + " takes over the lead");
+}
+
+void leader::give_up_handing_over(std::int64_t now_ms) {
+  if (heir_ == 0) return;
+  if (handing_until_ms_ == 0) handing_until_ms_ = now_ms + most_handing_over_ms;
+  if (now_ms <= handing_until_ms_) return;
+  self_.end("node " + std::to_string(heir_) + " did not take over the lead in time");
+}
+
+// ---- members
+
+void leader::on_members() {
+  for (auto& [id, learner] : learners_) {
+    learner.voter = self_.ensemble().votes(id);
+    // As in discovery, which let it pass as long as it had no vote.
+    if (learner.voter && learner.accepted_epoch > epoch_)
+      self_.end("node " + std::to_string(id) + ", which votes now, has promised a later epoch than ours");
+  }
+}
+
+/// A change that has begun for good is ended, by whoever leads then.
+void leader::conclude_member_change(effects& fx) {
+  if (phase_ != phase::serving || self_.ended) return;
+  if (const auto* end = self_.members.open_end()) {
+    const auto begun = self_.members.last_committed()->zxid;
+    if (std::exchange(ended_change_, begun) != begun) fx.local.push_back(end_member_change{*end});
+    return;
+  }
+  // We were part of no quorum for what came last, and are none that others would elect.
+  if (self_.members.settled() && !self_.votes() && !hand_over(0, fx)) self_.end("this node does not vote any more");
+}
+
+void leader::tell_who_is_in_step(effects& fx) {
+  if (phase_ != phase::serving || self_.ended) return;
+  std::bitset<256> now;
+  now.set(self_.id());
+  for (auto& [id, learner] : learners_)
+    if (learner.up_to_date) now.set(id);
+  if (now == told_in_step_) return;
+  told_in_step_ = now;
+  in_step list;
+  for (std::size_t id = 0; id < now.size(); ++id)
+    if (now.test(id)) list.nodes.push_back(static_cast<node_id>(id));
+  fx.local.push_back(std::move(list));
+}
+
+}  // namespace troupe::zab

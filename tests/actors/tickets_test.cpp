@@ -1,0 +1,183 @@
+/// Who may take up a session of TLS, and where. Two ends speak by a socketpair; files are certificates that end in seconds.
+
+#include <doctest/doctest.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <sys/socket.h>
+
+#include <chrono>
+#include <cstdio>
+#include <ctime>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "actors/io/descriptor.hpp"
+#include "actors/io/tls_client.hpp"
+#include "actors/io/tls_stream.hpp"
+#include "actors/tls/certificates.hpp"
+#include "actors/tls/distinguished_name.hpp"
+
+using namespace troupe;
+using io::tls_stream;
+using tls::demand;
+
+namespace {
+
+constexpr long long_s = 3600;
+
+struct authority {
+  std::shared_ptr<EVP_PKEY> key;
+  std::shared_ptr<X509> own;
+};
+
+class files {
+ public:
+  files() {
+    std::string name = (std::filesystem::temp_directory_path() / "tickets-XXXXXX").string();
+    REQUIRE(::mkdtemp(name.data()) != nullptr);
+    folder_ = name;
+  }
+  ~files() { std::filesystem::remove_all(folder_); }
+  files(const files&) = delete;
+  files& operator=(const files&) = delete;
+
+  std::filesystem::path of(const std::string& name) const { return folder_ / (name + ".pem"); }
+
+  /// A certificate with its key. `by`: none, it is an authority.
+  authority make(const std::string& name, long valid_s, const authority* by = nullptr) const {
+    authority made{{EVP_EC_gen("P-256"), EVP_PKEY_free}, {X509_new(), X509_free}};
+    auto* own = made.own.get();
+    X509_set_version(own, X509_VERSION_3);
+    ASN1_INTEGER_set(X509_get_serialNumber(own), ++last_serial_);
+    X509_gmtime_adj(X509_getm_notBefore(own), -long_s);
+    X509_gmtime_adj(X509_getm_notAfter(own), valid_s);
+    X509_set_pubkey(own, made.key.get());
+    const auto* text = reinterpret_cast<const unsigned char*>(name.c_str());
+    X509_NAME_add_entry_by_txt(X509_get_subject_name(own), "CN", MBSTRING_UTF8, text, -1, -1, 0);
+    X509_set_issuer_name(own, X509_get_subject_name(by != nullptr ? by->own.get() : own));
+    const std::unique_ptr<X509_EXTENSION, decltype(&X509_EXTENSION_free)> kind(
+        X509V3_EXT_conf_nid(nullptr, nullptr, NID_basic_constraints, by != nullptr ? "CA:FALSE" : "critical,CA:TRUE"),
+        X509_EXTENSION_free);
+    X509_add_ext(own, kind.get(), -1);
+    REQUIRE(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0);
+    const std::unique_ptr<std::FILE, decltype(&std::fclose)> out(std::fopen(of(name).c_str(), "w"), std::fclose);
+    REQUIRE(PEM_write_X509(out.get(), own) == 1);
+    REQUIRE(PEM_write_PrivateKey(out.get(), made.key.get(), nullptr, nullptr, 0, nullptr, nullptr) == 1);
+    return made;
+  }
+
+ private:
+  std::filesystem::path folder_;
+  mutable long last_serial_ = 0;
+};
+
+struct outcome {
+  bool is_in = false;
+  bool took_up = false;
+  std::string who;  ///< as the server knows the client
+  tls_stream::ticket ticket{};
+};
+
+outcome connect(SSL_CTX& server, SSL_CTX& client, const tls_stream::ticket& with = {}) {
+  int pair[2];
+  REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair) == 0);
+  const io::descriptor outer(pair[0]), inner(pair[1]);
+  tls_stream dials(client, outer.get(), tls_stream::side::dials);
+  tls_stream accepts(server, inner.get(), tls_stream::side::accepts);
+  dials.resume(with);
+  using progress = tls_stream::progress;
+  for (auto here = progress::wants_read, there = here; there != progress::done;) {
+    if (here != progress::done) here = dials.shake_hands();
+    there = accepts.shake_hands();
+    if (here == progress::failed || there == progress::failed) return {};
+  }
+  char ignored = 0;
+  CHECK(dials.read(&ignored, 1) == -1);  // but the ticket has come
+  const auto* shown = SSL_get0_peer_certificate(accepts.ssl());
+  return {true, SSL_session_reused(accepts.ssl()) == 1,
+          shown != nullptr ? tls::distinguished_name(*X509_get_subject_name(shown)) : "", dials.session()};
+}
+
+struct ensemble {
+  files all;
+  authority ours = all.make("ours", long_s);
+  authority foreign = all.make("foreign", long_s);
+
+  ensemble() {
+    all.make("node", long_s, &ours);
+    all.make("app", long_s, &ours);
+  }
+
+  std::shared_ptr<SSL_CTX> node(const std::string& secret, demand d = demand::need,
+                                const std::string& trusts = "ours") const {
+    return tls::load({all.of("node"), all.of("node"), all.of(trusts), d, secret}).context;
+  }
+  std::shared_ptr<SSL_CTX> client(const std::string& name = "app") const {
+    return io::tls_client_context(all.of("ours"), name.empty() ? "" : all.of(name).string(), "");
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a session is taken up at each node with the same secret, by whom it was begun") {
+  const ensemble e;
+  const auto client = e.client();
+  const auto first = connect(*e.node("secret"), *client);
+  CHECK(first.is_in);
+  CHECK_FALSE(first.took_up);
+  const auto elsewhere = connect(*e.node("secret"), *client, first.ticket);
+  CHECK(elsewhere.took_up);
+  CHECK(elsewhere.who == "CN=app");
+  const auto stranger = connect(*e.node("another"), *client, first.ticket);
+  CHECK(stranger.is_in);
+  CHECK_FALSE(stranger.took_up);
+}
+
+TEST_CASE("without a secret a session is taken up at its own node, after new certificates too") {
+  const ensemble e;
+  const auto client = e.client();
+  const auto first = connect(*e.node(""), *client);
+  CHECK(connect(*e.node(""), *client, first.ticket).took_up);
+}
+
+TEST_CASE("what TLS 1.2 puts into tickets is not sealed with the secret of all nodes") {
+  const ensemble e;
+  const auto client = e.client();
+  SSL_CTX_set_max_proto_version(client.get(), TLS1_2_VERSION);
+  const auto first = connect(*e.node("secret"), *client);
+  CHECK(connect(*e.node("another"), *client, first.ticket).took_up);  // of the same process
+}
+
+TEST_CASE("a ticket is no way round other authorities or another demand") {
+  const ensemble e;
+  const auto client = e.client();
+  const auto ticket = connect(*e.node("secret"), *client).ticket;
+  CHECK_FALSE(connect(*e.node("secret", demand::need, "foreign"), *client, ticket).is_in);
+  const auto without = connect(*e.node("secret", demand::none), *e.client(""), {});
+  CHECK(without.is_in);
+  CHECK_FALSE(connect(*e.node("secret"), *e.client(""), without.ticket).is_in);
+}
+
+TEST_CASE("a ticket ends with the certificate, however often it was renewed") {
+  const ensemble e;
+  const auto node = e.node("secret");
+  std::shared_ptr<SSL_CTX> client;
+  std::time_t end = 0;
+  outcome last;
+  for (long valid_s = 2; !last.is_in; valid_s *= 2) {  // on a busy machine it may end before the first handshake does
+    REQUIRE(valid_s < 100);
+    end = std::time(nullptr) + valid_s;
+    e.all.make("short", valid_s, &e.ours);
+    client = e.client("short");
+    last = connect(*node, *client);
+  }
+  while (std::time(nullptr) <= end) {
+    if (auto next = connect(*node, *client, last.ticket); next.is_in) last = std::move(next);
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  CHECK_FALSE(connect(*node, *client, last.ticket).is_in);
+}

@@ -1,0 +1,267 @@
+"""What `./dev bench` measures. Each point is a function that is back with rows: name -> (unit, what each side has run).
+
+A run is a dictionary: `value` in the row's unit, and what is known of `p50`, `p99` (us), `cpu` (seconds of all servers for 100,000
+operations), `mb` (resident, all servers) and `others` (the part of the machine that neither servers nor clients used). The sides are Troupe and ZooKeeper, Troupe alone, or for growth the whole size and its
+tenth."""
+import concurrent.futures
+import os
+import pathlib
+import time
+
+import servers
+
+LOADS = {
+    "get-32x1": "--mix get=100 --clients 32 --depth 1",
+    "get-32x32": "--mix get=100 --clients 32 --depth 32",
+    "set-1x1": "--mix set=100 --clients 1 --depth 1",
+    "set-32x1": "--mix set=100 --clients 32 --depth 1",
+    "set-32x32": "--mix set=100 --clients 32 --depth 32",
+    "mixed-32x32": "--mix get=90,set=10 --clients 32 --depth 32",
+    "create-1k-32x32": "--mix create=100 --clients 32 --depth 32 --size 1024 --keys 100",
+}
+WARM_UP = "--mix get=40,set=40,create=20 --clients 32 --depth 32"
+MANY = ("--clients", 8, "--depth", 128)
+
+
+def run_of(report, value="ops_s", times="all", memory="server_rss_mb"):
+    """A report of zkload as a run."""
+    latency = report.get(times, {})
+    return {"value": report[value], "p50": latency.get("p50_us"), "p99": latency.get("p99_us"),
+            "cpu": report.get("server_cpu_s_per_100k"), "mb": report.get(memory),
+            "others": report.get("other_cpu_s", 0) / max(report["seconds"] * os.cpu_count(), 1e-3)}
+
+
+def load(machine, how, name):
+    """In turn, so that both meet the same moods of the machine."""
+    leaves_much = name.startswith("create")
+    ensembles = machine.all(fresh=leaves_much)
+    if not machine.warm:  # Java compiles what has run for a while; until then it takes several times the CPU
+        for ensemble in ensembles[1:]:
+            servers.zkload(ensemble, *WARM_UP.split(), "--seconds", how.seconds * 4, "--warmup", 0)
+        machine.warm = True
+    sides = [[] for _ in ensembles]
+    for _ in range(how.runs):
+        for side, ensemble in zip(sides, ensembles):
+            report = servers.zkload(ensemble, *LOADS[name].split(), "--seconds", how.seconds, "--warmup", how.seconds * 0.4)
+            side.append(run_of(report))
+    if leaves_much:
+        machine.stop()
+    return {name: ("ops/s", sides)}
+
+
+def last_path(count):
+    """Of the znodes that `zkload --fill` makes."""
+    directory, leaf = divmod(count - 1, 1000)
+    return "/zkload/a%d/b%03d/n%03d" % (directory // 1000, directory % 1000, leaf)
+
+
+def restart(ensemble, path):
+    ensemble.kill_all()
+    return {"value": servers.seconds_to_first_read(ensemble, path), "mb": ensemble.resident_mb()}
+
+
+def fill(machine, how):
+    count = how.size(1_000_000)
+    fills, restarts = [], []
+    for ensemble in machine.all(fresh=True):
+        fills.append([run_of(servers.zkload(ensemble, "--fill", count, *MANY))])
+        # At once: later the other one would still be collecting garbage and writing snapshots.
+        restarts.append([restart(ensemble, last_path(count))])
+    machine.stop()
+    size = " %s" % format(count, ",")
+    return {"fill" + size: ("ops/s", fills), "restart" + size: ("s", restarts)}
+
+
+def echo_limit(_, how):
+    with servers.EchoLimit() as limit:
+        words = (*LOADS["get-32x32"].split(), "--seconds", how.seconds, "--warmup", how.seconds * 0.1, "--no-check-data")
+        runs = [run_of(servers.zkload(limit, *words)) for _ in range(how.runs)]
+    return {"echo-limit": ("ops/s", [runs])}
+
+
+def fsync_limit(machine, how):
+    """That of 8 records at a time in a file that has its size, as a node's journal has it."""
+    runs = []
+    for _ in range(how.runs):
+        lines = servers.run("fsync_limit", machine.scratch, how.seconds * 0.1)
+        best = next(line for line in lines if line["file"] == "zeroed" and line["batch"] == 8)
+        runs.append({"value": best["syncs_s"], "p50": best["p50_us"], "p99": best["p99_us"]})
+    return {"fsync-limit": ("syncs/s", [runs])}
+
+
+def open_sessions(ensemble, count, *words):
+    report = servers.zkload(ensemble, "--sessions", count, "--seconds", 1, *words)
+    if report["stay"] != count:
+        raise servers.Failure("%d of %d sessions stayed" % (report["stay"], count))
+    return {**run_of(report, "open_s", "connect"), "cpu": report["open_server_cpu_s"] * 1e5 / count}
+
+
+def watch(ensemble, count, rounds):
+    """A hundred watches a session at first, a thousand when there are many."""
+    clients = max(1, count // (1000 if count > 100_000 else 100))
+    report = servers.zkload(ensemble, "--watch-fanout", count, "--clients", clients, "--rounds", rounds)
+    return run_of(report, "median_ms", memory="armed_rss_mb")
+
+
+def sessions(machine, how):
+    count = how.size(10_000)
+    runs = [open_sessions(machine.troupe(), count) for _ in range(how.runs)]
+    return {"sessions %s" % format(count, ","): ("s", [runs])}
+
+
+def churn(machine, how):
+    reports = [servers.zkload(machine.troupe(), "--ephemeral-churn", "--seconds", how.seconds) for _ in range(how.runs)]
+    return {"churn": ("sessions/s", [[run_of(r, times="create") for r in reports]])}
+
+
+def watches(machine, how):
+    count = how.size(10_000)
+    runs = [watch(machine.troupe(), count, rounds=5) for _ in range(how.runs)]
+    return {"watches %s" % format(count, ","): ("ms", [runs])}
+
+
+def failover(machine, how):
+    """The leader is killed while 12 sessions write, and comes back after them: what they wrote is read from every node."""
+    if how.nodes < 3:
+        raise servers.Failure("an ensemble that goes on without its leader has three nodes")
+    runs = []
+    for _ in range(how.runs):
+        ensemble = machine.troupe()
+        leader = ensemble.wait_for_all()
+        with concurrent.futures.ThreadPoolExecutor() as beside:
+            writes = beside.submit(servers.run, "zkload", "--failover", "--clients", 12, "--seconds", 3, "--gap-ms", 1, ensemble.connect)
+            time.sleep(1.5)
+            ensemble.kill(leader)
+            time.sleep(2)
+            ensemble.start_node(leader)
+        runs.append({"value": writes.result()[0]["longest_gap_ms"]})
+        ensemble.wait_for_all()
+    return {"failover": ("ms", [runs])}
+
+
+def backup(machine, how):
+    """Steady writes beside a million znodes: while a base backup is taken, and while only the log is kept."""
+    ensemble = machine.troupe(fresh=True)
+    servers.zkload(ensemble, "--fill", how.size(1_000_000), *MANY)
+    store = pathlib.Path(ensemble.directory, "backups")
+    store.mkdir()
+
+    def unfinished():
+        return list(pathlib.Path(ensemble.directory).glob("node-*/data/spool/*.unfinished"))
+
+    def has_turn(node):
+        return "zk_backup_here\t1" in servers.harness.four_letter_word(ensemble.address(node), "mntr")
+
+    def back_up(every):
+        ensemble.down()
+        for left in unfinished():
+            left.unlink(missing_ok=True)
+        for node in ensemble.nodes:
+            ensemble.configure(node, {"backup": '{to = "%s", every = %s, keep = 100}' % (store, every)})
+        ensemble.up()
+        # The turn is free only when the session of its last holder has expired.
+        servers.harness.wait_until(lambda: any(map(has_turn, ensemble.nodes)) or unfinished(), "a node keeps the backups")
+
+    def write(rate):
+        report = servers.zkload(ensemble, "--mix", "set=100", "--keys", 100, "--rate", rate, "--depth", 32,
+                                "--seconds", how.seconds * 2, "--warmup", 2)
+        return {**run_of(report), "value": report["all"]["p99_us"]}
+
+    ensemble.tool("backup", "now", "--to=%s" % store, "--data=" + ensemble.path(1, "data"))
+    back_up("24h")
+    servers.harness.wait_until((store / "proof.json").exists, "the first trial", 600)
+    rows = {rate: ([], []) for rate in (400, 10_000)}
+    for _ in range(how.runs):
+        for rate, (during, without) in rows.items():
+            for side, every in (without, "24h"), (during, "1s"):
+                back_up(every)
+                if side is during:
+                    servers.harness.wait_until(unfinished, "a base backup is under way")
+                side.append(write(rate))
+    machine.stop()
+    return {"backup: %s writes/s" % format(rate, ","): ("us", sides) for rate, sides in rows.items()}
+
+
+def grown(machine, how, size, measure, settings=None):
+    """`measure(ensemble, count)` is back with {name: (unit, run)}; of the whole and of a tenth, each in a fresh ensemble."""
+    whole = how.size(size)
+    rows = {}
+    for count in (whole, max(1, whole // 10)):
+        for name, (unit, run) in measure(machine.troupe(fresh=True, settings=settings), count).items():
+            rows.setdefault("%s %s" % (name, format(whole, ",")), (unit, []))[1].append([run])
+    machine.stop()
+    return rows
+
+
+def grow_znodes(machine, how):
+    def measure(ensemble, count):
+        report = servers.zkload(ensemble, "--fill", count, *MANY)
+        return {"grow-znodes: create": ("s", run_of(report, "seconds")), "grow-znodes: restart": ("s", restart(ensemble, last_path(count)))}
+    return grown(machine, how, 10_000_000, measure)
+
+
+def grow_directory(machine, how):
+    def measure(ensemble, count):
+        report = servers.zkload(ensemble, "--directory", count, *MANY, "--rounds", 3, "--take")
+        return {"grow-directory: create": ("s", run_of(report, "create_s", "create", "full_rss_mb")),
+                "grow-directory: list": ("ms", {"value": report["list_ms"]}),
+                "grow-directory: take": ("s", run_of(report, "take_s", "take")),
+                "grow-directory: delete": ("s", run_of(report, "delete_s", "delete"))}
+    return grown(machine, how, 1_000_000, measure)
+
+
+def grow_sessions(machine, how):
+    def measure(ensemble, count):
+        return {"grow-sessions": ("s", open_sessions(ensemble, count, "--hang-up", "--timeout", 40_000))}
+    return grown(machine, how, 100_000, measure)
+
+
+def grow_watches(machine, how):
+    return grown(machine, how, 1_000_000, lambda ensemble, count: {"grow-watches": ("ms", watch(ensemble, count, rounds=3))})
+
+
+def grow_ephemerals(machine, how):
+    def measure(ensemble, count):
+        report = servers.zkload(ensemble, "--ephemerals", count, "--depth", 1024)
+        return {"grow-ephemerals: create": ("s", run_of(report, "create_s", "create", "full_rss_mb")),
+                "grow-ephemerals: close": ("ms", {"value": report["close_ms"]})}
+    return grown(machine, how, 150_000, measure)  # nearly all that one session may have: docs/clients.md
+
+
+def grow_log(machine, how):
+    """The size is in MB, and all of it is kept."""
+    def measure(ensemble, megabytes):
+        reports = []
+        while sum(report["ops"] for report in reports) < megabytes * 10:
+            reports.append(servers.zkload(ensemble, "--mix", "set=100", "--size", 100_000, "--keys", 10, "--seconds", 1, "--warmup", 0))
+        seconds_each = sum(report["seconds"] for report in reports) / sum(report["ops"] for report in reports)
+        return {"grow-log: write": ("s", {**run_of(reports[-1]), "value": seconds_each * megabytes * 10}),
+                "grow-log: restart": ("s", restart(ensemble, "/zkload"))}
+    return grown(machine, how, 10_000, measure, {"log-retain": 1_000_000, "log-retain-bytes": '"16GiB"'})
+
+
+def grow_subscribers(machine, how):
+    """Each has missed 50,000 transactions."""
+    missed = 50_000
+
+    def measure(ensemble, count):
+        servers.zkload(ensemble, "--fill", missed, *MANY)
+        ensemble.tool("cli", "--server=" + ensemble.connect, "create", "/zkload/last")
+        since, last = map(ensemble.created_at, ("/zkload", "/zkload/last"))
+        report = servers.run("catch_up_bench", ensemble.actor_ports(), "/zkload", count, since, last)[0]
+        if report["told"] < missed * count:
+            raise servers.Failure("%d changes of %d were told" % (report["told"], missed * count))
+        return {"grow-subscribers": ("s", {"value": report["seconds"], "mb": ensemble.resident_mb()})}
+    return grown(machine, how, 64, measure)
+
+
+# By the table that their rows stand in.
+GROUPS = {
+    "zookeeper": {**{name: (lambda machine, how, name=name: load(machine, how, name)) for name in LOADS}, "fill": fill},
+    "alone": {"echo-limit": echo_limit, "fsync-limit": fsync_limit, "sessions": sessions, "churn": churn, "watches": watches,
+              "failover": failover},
+    "backups": {"backup": backup},
+    "growth": {"grow-znodes": grow_znodes, "grow-directory": grow_directory, "grow-sessions": grow_sessions,
+               "grow-watches": grow_watches, "grow-ephemerals": grow_ephemerals, "grow-log": grow_log,
+               "grow-subscribers": grow_subscribers},
+}

@@ -1,0 +1,195 @@
+"""What is measured: ensembles of Troupe and of Apache ZooKeeper on loopback that are used alike, and the programs that load them.
+
+Everything runs in a scratch folder of its own below build/. At the end, however it comes, the processes end and the folder goes."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(SOURCE / "tests/ensemble"))
+os.environ.setdefault("TROUPE", str(SOURCE / "build/troupe"))  # which harness.py looks for
+
+import harness  # noqa: E402
+import zookeeper_server  # noqa: E402
+
+PROGRAMS = pathlib.Path(os.environ.get("BENCH_PROGRAMS", SOURCE / "build/release/tests/bench"))
+JARS = ("zookeeper", "slf4j-simple", "netty-codec", "netty-resolver", "netty-transport-native-unix-common")
+HEAP = "-Xmx4g"  # with ZooKeeper's own default, 1 GB, a million znodes are mostly garbage collection
+
+
+class Failure(Exception):
+    """Something could not be measured."""
+
+
+class Servers:
+    """What both have in common. `start_node(i)` does not wait until the node serves."""
+
+    def pids(self):
+        return [self.pid(i) for i in self.nodes]
+
+    def resident_mb(self):
+        pages = sum(int(pathlib.Path("/proc/%d/statm" % pid).read_text().split()[1]) for pid in self.pids())
+        return pages * os.sysconf("SC_PAGESIZE") / 1e6
+
+    def kill_all(self):
+        pids = self.pids()
+        for pid in pids:
+            os.kill(pid, signal.SIGKILL)
+        harness.wait_until(lambda: not any(map(harness.alive, pids)), "%s is dead" % self.name)
+
+    def start_all(self):
+        for i in self.nodes:
+            self.start_node(i)
+
+
+class Troupe(Servers, harness.Ensemble):
+    name = "Troupe"
+
+    def start_node(self, i):
+        self.restart(i)
+
+    def actor_ports(self):
+        return ",".join("127.0.0.1:" + self.setting(i, "actor-port") for i in self.nodes)
+
+    def created_at(self, path):
+        """The zxid."""
+        said = self.tool("cli", "--server=" + self.connect, "stat", path)
+        return int(re.search(r"cZxid = (\w+)", said).group(1), 16)
+
+
+class ZooKeeper(Servers, harness.External):
+    name = "ZooKeeper"
+
+    def __init__(self, size):
+        if not zookeeper_server.installed:
+            raise Failure("ZooKeeper is not installed: Debian's packages zookeeper and default-jre-headless")
+        self.directory = tempfile.mkdtemp(prefix="zookeeper-")
+        self._guard = harness.start_guard(self.directory)
+        self._children = {}
+        base = harness.free_ports(size)
+        super().__init__(",".join("127.0.0.1:%d" % (base + i) for i in range(size)))
+        peers = "".join("server.%d=127.0.0.1:%d:%d\n" % (i, base + 500 + i, base + 1000 + i) for i in self.nodes)
+        try:
+            for i in self.nodes:
+                self._configure(i, peers if size > 1 else "")
+            self.start_all()
+            harness.wait_until(lambda: all(map(harness.mode_of, self.addresses)), "every ZooKeeper serves")
+        except BaseException:
+            self.close()
+            raise
+
+    def _configure(self, i, peers):
+        folder = pathlib.Path(self.directory, "node-%d" % i)
+        (folder / "data").mkdir(parents=True)
+        (folder / "data/myid").write_text("%d\n" % i)
+        (folder / "zoo.cfg").write_text(
+            "tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=%s/data\nclientPort=%d\nclientPortAddress=127.0.0.1\n"
+            "maxClientCnxns=0\nadmin.enableServer=false\n4lw.commands.whitelist=*\n%s" % (folder, self.address(i)[1], peers))
+
+    def pid(self, i):
+        return self._children[i].pid
+
+    def start_node(self, i):
+        folder = os.path.join(self.directory, "node-%d" % i)
+        jars = ":".join("%s/%s.jar" % (zookeeper_server.JARS, name) for name in JARS)
+        with open(folder + "/log", "ab") as log:
+            self._children[i] = subprocess.Popen(
+                ["java", HEAP, "-Djava.net.preferIPv4Stack=true", "-cp", jars,
+                 "org.apache.zookeeper.server.quorum.QuorumPeerMain", folder + "/zoo.cfg"],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def close(self, failed=False):
+        harness.end_processes_of(self.directory)
+        for child in self._children.values():
+            child.wait()
+        os.close(self._guard)
+        shutil.rmtree(self.directory, ignore_errors=True)
+
+
+class Machine:
+    """The scratch folder, and the ensembles that run in it. They are started when somebody asks for them."""
+
+    def __init__(self, nodes, with_zookeeper):
+        self.kinds = [Troupe, ZooKeeper] if with_zookeeper else [Troupe]
+        self.nodes = nodes
+        self._running = []
+
+    def __enter__(self):
+        build = SOURCE / "build"
+        build.mkdir(exist_ok=True)
+        self.scratch = tempfile.mkdtemp(prefix="bench-", dir=build)
+        tempfile.tempdir = self.scratch  # where ensembles put theirs
+        return self
+
+    def __exit__(self, *_):
+        self.stop()
+        tempfile.tempdir = None
+        shutil.rmtree(self.scratch, ignore_errors=True)
+
+    def stop(self):
+        self.warm = False
+        while self._running:
+            self._running.pop().close()
+
+    def all(self, fresh=False):
+        """Troupe first."""
+        if fresh or len(self._running) != len(self.kinds):
+            self.stop()
+            for kind in self.kinds:
+                self._running.append(kind(self.nodes))
+        return self._running
+
+    def troupe(self, fresh=False, settings=None):
+        """While Troupe alone is measured, nothing else runs. `settings` are for a fresh one."""
+        if fresh or len(self._running) != 1:
+            self.stop()
+            self._running.append(Troupe(self.nodes, settings))
+        return self._running[0]
+
+
+def run(program, *words):
+    """What a program of this folder prints, line by line."""
+    done = subprocess.run([PROGRAMS / program, *map(str, words)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE, text=True)
+    if done.returncode != 0:
+        said = "\n".join(done.stderr.strip().splitlines()[:5])
+        raise Failure("%s %s: exit code %d\n%s" % (program, " ".join(map(str, words)), done.returncode, said))
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def zkload(servers, *words):
+    """The report of a load on an ensemble."""
+    pids = ",".join(map(str, servers.pids()))
+    return run("zkload", *words, "--pids", pids, servers.connect)[0]
+
+
+class EchoLimit:
+    """echo_limit as an ensemble of one."""
+
+    def __enter__(self):
+        port = harness.free_ports(1)
+        self.connect = "127.0.0.1:%d" % port
+        self._child = subprocess.Popen([PROGRAMS / "echo_limit", str(port)], stdin=subprocess.DEVNULL)
+        return self
+
+    def __exit__(self, *_):
+        self._child.kill()
+        self._child.wait()
+
+    def pids(self):
+        return [self._child.pid]
+
+
+def seconds_to_first_read(servers, path):
+    """From the start of all nodes. The short session timeout is for a server that accepts a connection and never answers."""
+    began = time.monotonic()
+    servers.start_all()
+    zkload(servers, "--wait-read", path, "--seconds", 300, "--timeout", 4000)
+    return time.monotonic() - began

@@ -1,0 +1,97 @@
+/// Changes of the ensemble itself: who may ask for them, what is refused, and what everybody sees.
+
+#include "cluster/members/members_record.hpp"
+
+#include "cluster/members/member_lines.hpp"
+#include "harness.hpp"
+
+using namespace troupe;
+using namespace troupe::test;
+
+namespace {
+
+commit::settings with_operator() {
+  commit::settings s;
+  s.operator_token = "token";
+  return s;
+}
+
+struct changing {
+  changing() : e(3, with_operator()), c(e) {
+    c.connect();
+    const auto list = members::parse_lines("server.1=a:1:1,server.2=b:1:1,server.3=c:1:1");
+    for (node_id n : {1, 2, 3}) e.at(n).on_members({list.members});
+    e.at(1).on_in_step({1, 2, 3});
+  }
+  err sign_in(std::string_view token) {
+    c.send(op::auth, body().i32(0).str("operator").str(token), zk::xid_auth);
+    return c.take()->error();
+  }
+  err reconfigure(std::string_view joining, std::string_view leaving, std::int64_t version = -1) {
+    return c.call(op::reconfig, body().str(joining).str(leaving).str("").i64(version)).error();
+  }
+  std::string members_at(node_id n) {
+    client reader(e, n);
+    reader.connect();
+    const auto answer = reader.call(op::get_data, body().str(members::config_path).flag(false));
+    return std::string(jute::reader(answer.rest()).buffer());
+  }
+
+  ensemble e;
+  client c;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(changing, "before the first change everybody reads what the configurations say") {
+  CHECK(members_at(2) ==
+        "server.1=a:1:1:participant\nserver.2=b:1:1:participant\nserver.3=c:1:1:participant\nversion=0");
+}
+
+TEST_CASE_FIXTURE(
+    changing,
+    "only an operator changes members, once every node knows how, and the reason of a refusal is in the log") {
+  e.allow_level(known_level);
+  e.commit();
+  CHECK(reconfigure("", "3") == err::no_auth);
+  CHECK(sign_in("token") == err::ok);
+  CHECK(reconfigure("", "9") == err::bad_arguments);
+  CHECK(e.warnings.back().find("node 9 is no member") != std::string::npos);
+  CHECK(reconfigure("", "3", 77) == err::bad_version);
+  CHECK(reconfigure("server.4=d:1:1", "") == err::new_config_no_quorum);
+  client d(e);
+  d.connect();
+  d.send(op::auth, body().i32(0).str("operator").str("nonsense"), zk::xid_auth);
+  CHECK(d.take()->error() == err::auth_failed);
+}
+
+TEST_CASE_FIXTURE(changing, "an ensemble with older nodes refuses to change its members") {
+  CHECK(sign_in("token") == err::ok);
+  CHECK(reconfigure("", "3") == err::unimplemented);
+}
+
+TEST_CASE_FIXTURE(changing, "a change takes two transactions, and is answered with the new list") {
+  e.allow_level(known_level);
+  e.commit();
+  CHECK(sign_in("token") == err::ok);
+  const auto xid = c.send(op::reconfig, body().str("").str("3").str("").i64(-1));
+  e.commit();
+  CHECK_FALSE(c.take());
+  const auto begun = members::read_members(e.records.back());
+  REQUIRE(begun);
+  CHECK(begun->members.former.size() == 3);
+  client other(e);
+  other.connect();
+  other.send(op::auth, body().i32(0).str("operator").str("token"), zk::xid_auth);
+  other.take();
+  CHECK(other.call(op::reconfig, body().str("").str("2").str("").i64(-1)).error() == err::reconfig_in_progress);
+
+  e.end_member_change(begun->end);
+  e.commit();
+  const auto answer = c.take();
+  REQUIRE(answer);
+  CHECK(answer->xid() == xid);
+  const auto text = std::string(jute::reader(answer->rest()).buffer());
+  CHECK(members::parse_lines(text).members.size() == 2);
+  CHECK(members_at(2) == text);
+}

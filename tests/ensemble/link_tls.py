@@ -1,0 +1,72 @@
+"""An ensemble whose links are open gets TLS, one node after the other, while clients write; then nobody without a good certificate is linked."""
+
+import harness
+from workload import Workload, check_trees_are_equal
+
+
+class LinkTls(harness.EnsembleTest):
+    processes = True
+
+    def certificates(self, folder, *names):
+        self.ensemble.tool("certs", "--dir=" + self.ensemble.directory + "/" + folder, *names)
+
+    def restart_with(self, node, settings):
+        self.ensemble.configure(node, settings)
+        self.ensemble.kill(node)
+        self.ensemble.restart(node)
+
+    def restart_each(self, settings, work):
+        for node in self.ensemble.nodes:
+            self.restart_with(node, settings)
+            self.ensemble.wait_for_all()
+            work.wait_for_progress()
+
+    def log_of(self, node):
+        with open(self.ensemble.path(node, "log"), errors="replace") as log:
+            return log.read()
+
+    def wait_for_refusal(self, why):
+        harness.wait_until(lambda: any(why in self.log_of(n) for n in self.ensemble.nodes), "a node says: " + why)
+
+    def test_an_open_ensemble_is_secured_node_by_node_under_writes(self):
+        self.certificates("certs", "127.0.0.1", "app")
+        self.certificates("foreign", "127.0.0.1")
+        client = self.client()
+        session = client.client_id[0]
+        ours = {"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../certs/ca.pem"'}
+        with Workload(self.ensemble, self.client(), self.place(client)) as work:
+            work.wait_for_progress()
+            self.restart_each({**ours, "link-tls-required": "false"}, work)
+            self.restart_each({"link-tls-required": "true"}, work)
+        work.check_writers()
+        work.check(check_trees_are_equal(self))
+        self.assertEqual(client.client_id[0], session)
+        last_links = [line for line in self.log_of(3).splitlines() if line.endswith((" is up", " is up, with TLS"))][-2:]
+        self.assertTrue(all(line.endswith("with TLS") for line in last_links), last_links)
+
+        stranger = self.ensemble.followers()[0]
+        for settings, why in (
+                ({"link-certificate": '"../certs/app.pem"'}, "and its certificate is for app (link-certificate)"),
+                ({"link-certificate": '"../foreign/127.0.0.1.pem"'}, "its certificate is not accepted: "),
+                ({"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../foreign/ca.pem"'},
+                 "it does not accept our certificate: ")):
+            self.restart_with(stranger, settings)
+            self.wait_for_refusal(why)
+            self.assertEqual(self.ensemble.mode(stranger), "")
+        self.restart_with(stranger, ours)
+        self.ensemble.wait_for_all()
+
+        name = self.ensemble.path(stranger, "node.conf")
+        with open(name) as f:
+            lines = f.readlines()
+        with open(name, "w") as f:
+            f.writelines(line for line in lines if not line.startswith(("link-certificate", "link-authorities")))
+        self.restart_with(stranger, {})
+        self.wait_for_refusal("it does not speak TLS, and we ask for it (link-certificate)" if stranger == 3 else
+                              "it speaks TLS, and this node does not: it has no link-certificate")
+        self.assertEqual(self.ensemble.mode(stranger), "")
+        client.sync("/")
+
+
+if __name__ == "__main__":
+    harness.main()

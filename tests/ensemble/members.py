@@ -1,0 +1,211 @@
+"""An ensemble changes while it serves: three nodes become five, move, and are three again, under constant writes, its leaders
+included, by `troupe member` and by a ZooKeeper client's reconfig."""
+
+import base64
+import hashlib
+import os
+import re
+import shutil
+import subprocess
+import unittest
+
+import harness
+from kazoo.exceptions import BadArgumentsError, BadVersionError, NewConfigNoQuorumError, NoAuthError
+from workload import Workload
+
+PASSWORD = "super:secret"
+HASH = "super:" + base64.b64encode(hashlib.sha1(PASSWORD.encode()).digest()).decode()
+
+
+class Changing(harness.Ensemble):
+    """Of three nodes at first, with ports and addresses for five."""
+
+    def _up(self, settings):
+        self.base_port = harness.free_ports(5)
+        self.up("--set=super-digest=\"%s\"" % HASH)
+        return ",".join("127.0.0.1:%d" % (self.base_port + i) for i in range(5))
+
+    def peer_port(self, node):
+        return self.base_port + 500 + node - 1
+
+    def make(self, node, members):
+        """Its configuration, as a person writes it after those of the others; it has no data."""
+        with open(self.path(1, "node.conf")) as f:
+            text = f.read()
+        shutil.rmtree(os.path.dirname(self.path(node, "node.conf")), ignore_errors=True)
+        os.makedirs(os.path.dirname(self.path(node, "node.conf")))
+        lines = "".join("  {id = %d, address = \"127.0.0.1:%d\"},\n" % (n, self.peer_port(n)) for n in {*members, node})
+        text = re.sub(r"(?s)members = \[.*?\n\]", "members = [\n%s]" % lines, text)
+        for key, port in (("client-port", 0), ("actor-port", 1000), ("http-port", 1500)):
+            text = re.sub(r"(?m)^%s = .*$" % key, "%s = %d" % (key, self.base_port + port + node - 1), text)
+        text = re.sub(r"(?m)^peer-address = .*\n", "", text)  # node 1 may have moved
+        with open(self.path(node, "node.conf"), "w") as f:
+            f.write(re.sub(r"(?m)^id = .*$", "id = %d" % node, text))
+
+    def member(self, *words, check=True):
+        return self.tool("member", *words, "--config-file=" + self.path(self.serving(), "node.conf"), check=check)
+
+    def serving(self):
+        return harness.wait_until(lambda: next((n for n in self.nodes if self.runs(n) and self.mode(n)), 0), "a node serves")
+
+    def stop(self, node):
+        os.kill(self.pid(node), 15)
+        harness.wait_until(lambda: not self.runs(node), "node %d has ended" % node)
+
+
+@harness.needs_processes
+class Members(unittest.TestCase):
+    def setUp(self):
+        self.ensemble = Changing(3)
+        self.failed = True
+        self.addCleanup(lambda: self.ensemble.close(self.failed))
+
+    client = harness.EnsembleTest.client
+    place = harness.EnsembleTest.place
+
+    def ids(self):
+        said = self.ensemble.member("list")
+        return sorted(int(line.split()[0]) for line in said.strip().splitlines())
+
+    def wait_for_leader_among(self, nodes):
+        return harness.wait_until(lambda: next((n for n in nodes if self.ensemble.mode(n) == "leader"), 0), "one of them leads")
+
+    def add_by_tool(self, node):
+        e = self.ensemble
+        e.make(node, self.ids())
+        e.restart(node)
+        e.member("add", str(node), "127.0.0.1:%d" % e.peer_port(node))
+        harness.wait_until(lambda: e.mode(node) in ("follower", "leader"), "node %d has a vote" % node)
+
+    def test_three_become_five_and_others_and_three_again_under_writes(self):
+        e = self.ensemble
+        client = self.client()
+        with Workload(e, client, self.place(client)) as work:
+            work.wait_for_progress()
+            for node in (4, 5):
+                self.add_by_tool(node)
+                work.wait_for_progress()
+            self.assertEqual(self.ids(), [1, 2, 3, 4, 5])
+
+            gone = []
+            for leader in (3, 2):  # leaders go, and nobody notices
+                e.tool("lead", "--node=%d" % leader, "--dir=" + e.directory)
+                self.assertEqual(e.mode(leader), "leader")
+                e.member("remove", str(leader))
+                gone.append(leader)
+                self.wait_for_leader_among(set(e.nodes) - set(gone))
+                work.wait_for_progress()
+                e.stop(leader)
+                work.wait_for_progress()
+            left = self.ids()
+            self.assertEqual(left, sorted(set(e.nodes) - set(gone)))
+
+            # Another address for one of them, as if it went to another machine.
+            mover = left[0]
+            new_port = harness.free_ports(1)
+            e.stop(mover)
+            e.member("address", str(mover), "127.0.0.1:%d" % new_port)
+            e.configure(mover, {"peer-address": "\"127.0.0.1:%d\"" % new_port})
+            e.restart(mover)
+            harness.wait_until(lambda: e.mode(mover), "node %d serves at its new address" % mover)
+            work.wait_for_progress()
+
+            # The two that are gone come back without their data, and two others go, by a client of ZooKeeper's.
+            zk = self.client(node=left[1])
+            for node in gone:
+                e.make(node, left)
+                e.restart(node)
+                harness.wait_until(lambda: e.mode(node), "node %d follows" % node)
+            with self.assertRaises(NoAuthError):
+                zk.reconfig(joining=None, leaving=str(mover), new_members=None)
+            zk.add_auth("digest", PASSWORD)
+            lines = ",".join("server.%d=127.0.0.1:%d:%d:participant;%d" %
+                             (n, e.peer_port(n), e.peer_port(n), e.base_port + n - 1) for n in gone)
+            text = zk.reconfig(joining=lines, leaving=None, new_members=None)[0].decode()
+            self.assertEqual(len(re.findall(r"(?m)^server\.\d+=.*:participant;", text)), 5, text)
+            work.wait_for_progress()
+            version = int(re.search(r"(?m)^version=([0-9a-f]+)$", text).group(1), 16)
+            with self.assertRaises(BadVersionError):
+                zk.reconfig(joining=None, leaving=str(mover), new_members=None, from_config=version - 1)
+            with self.assertRaises(BadArgumentsError):
+                zk.reconfig(joining=None, leaving="77", new_members=None)
+            with self.assertRaises(NewConfigNoQuorumError):
+                zk.reconfig(joining="server.9=127.0.0.1:1:1:participant;1", leaving=None, new_members=None)
+            seen = []
+            zk.get("/zookeeper/config", watch=seen.append)
+            zk.reconfig(joining=None, leaving="%d,%d" % (mover, left[2]), new_members=None, from_config=version)
+            harness.wait_until(lambda: seen, "whoever watches the configuration is told")
+            self.assertEqual(self.ids(), sorted([*gone, left[1]]))
+            work.wait_for_progress()
+            for node in (mover, left[2]):
+                e.stop(node)
+            work.wait_for_progress()
+        work.report("three nodes became five, others and three again")
+        work.check_writers()
+
+        # All start again with what they know, whatever their files say.
+        for node in self.ids():
+            e.stop(node)
+        stay = sorted([*gone, left[1]])
+        for node in stay:
+            e.restart(node)
+        self.wait_for_leader_among(stay)
+        harness.wait_until(lambda: all(e.mode(n) for n in stay), "all serve")
+        trees = [harness.tree_through(self.client(node=n)) for n in stay]
+        self.assertTrue(trees[0] == trees[1] == trees[2])
+        work.check(trees[0])
+        self.failed = False
+
+    def test_leaders_hand_over(self):
+        e = self.ensemble
+        client = self.client()
+        with Workload(e, client, self.place(client)) as work:
+            work.wait_for_progress()
+            for node in (1, 2, 3):
+                e.tool("lead", "--node=%d" % node, "--dir=" + e.directory)
+                self.assertEqual(e.mode(node), "leader")
+                work.wait_for_progress()
+            e.stop(3)
+            self.wait_for_leader_among((1, 2))
+            work.wait_for_progress()
+            e.restart(3)
+            harness.wait_until(lambda: e.mode(3), "node 3 is back")
+        work.report("the lead went round")
+        work.check_writers()
+        self.failed = False
+
+    def test_what_is_refused(self):
+        e = self.ensemble
+        harness.wait_until(lambda: all(e.mode(n) for n in (1, 2, 3)), "all serve")
+        said = e.member("list")
+        for words, why in ((("add", "1", "127.0.0.1:1"), "is a member"), (("remove", "7"), "no member"),
+                           (("add", "4", "nowhere"), "is no address"), (("promote", "1"), "has a vote already"),
+                           (("add", "4", "127.0.0.1:%d" % e.peer_port(2)), "two nodes have the address"),
+                           (("add", "4", "127.0.0.1:%d" % e.peer_port(4), "--wait=1"), "nothing was changed")):
+            self.assertIn(why, e.member(*words, check=False), words)
+        e.stop(3)
+        self.wait_for_leader_among((1, 2))
+        self.assertIn("nothing was changed", e.member("remove", "2", check=False))
+        self.assertEqual(e.member("list"), said)
+        self.failed = False
+
+    def test_two_of_three_new_machines_are_enough(self):
+        e = self.ensemble
+        e.down()
+        for node in (1, 2, 3):  # machines that were never started
+            shutil.rmtree(e.path(node, "data"))
+        for node in (1, 2):
+            with open(e.path(node, "log"), "ab") as log:
+                subprocess.Popen([harness.EXECUTABLE, "node", "--new", "--config-file=" + e.path(node, "node.conf")],
+                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.wait_for_leader_among((1, 2))
+        client = self.client()
+        client.create("/early", b"")
+        e.restart(3)
+        harness.wait_until(lambda: e.mode(3), "the third comes later")
+        self.assertTrue(self.client(node=3).exists("/early"))
+        self.failed = False
+
+
+if __name__ == "__main__":
+    harness.main()

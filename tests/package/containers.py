@@ -1,0 +1,97 @@
+"""The container file and the example for Kubernetes say what a node takes, and their probes tell what they should."""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+import unittest
+
+import yaml
+
+from building import SOURCE, run
+import harness
+
+TROUPE = os.environ["TROUPE"]
+CONTAINER = (SOURCE / "packaging" / "container" / "Containerfile").read_text()
+
+
+def manifest():
+    with open(SOURCE / "packaging" / "kubernetes" / "troupe.yaml") as file:
+        return {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(file)}
+
+
+def values(printed):
+    """What `troupe node --print-config` says."""
+    return dict(re.findall(r"(?m)^([\w-]+) = (.*)$", printed))
+
+
+class Containers(unittest.TestCase):
+    def setUp(self):
+        directory = tempfile.TemporaryDirectory(prefix="containers-")
+        self.addCleanup(directory.cleanup)
+        self.configuration = pathlib.Path(directory.name) / "node.conf"
+        self.objects = manifest()
+        self.set = self.objects["StatefulSet", "troupe"]["spec"]
+        self.pod = self.set["template"]["spec"]
+        self.container, = self.pod["containers"]
+
+    def test_the_image_listens_for_clients_outside(self):
+        lines = re.search(r"printf '%s\\n' ((?:'[^']*' ?)+)> /etc/troupe/node.conf", CONTAINER)[1]
+        self.configuration.write_text("\n".join(re.findall(r"'([^']*)'", lines)) + "\n")
+        entry = json.loads(re.search(r"^ENTRYPOINT (.*)$", CONTAINER, re.M)[1])
+        self.assertEqual(entry, ["/usr/bin/troupe", "node", "--config-file=/etc/troupe/node.conf"])
+        holds = values(run(TROUPE, "node", "--config-file=%s" % self.configuration, "--print-config"))
+        self.assertEqual(holds["client-address"], '"0.0.0.0"')
+        self.assertEqual(holds["data-dir"], '"%s"' % re.search(r"^VOLUME (.*)$", CONTAINER, re.M)[1])
+        self.assertIn(holds["client-port"], re.search(r"^EXPOSE (.*)$", CONTAINER, re.M)[1].split())
+
+    def test_each_pod_is_a_member_at_its_own_name_and_port(self):
+        self.configuration.write_text(self.objects["ConfigMap", "troupe"]["data"]["node.conf"])
+        command = self.container["args"][0].replace("/etc/troupe/node.conf", str(self.configuration))
+        ports = {port["name"]: port["containerPort"] for port in self.container["ports"]}
+        service = self.objects["Service", self.set["serviceName"]]["spec"]
+        self.assertEqual(service["clusterIP"], "None")
+        self.assertEqual([port["port"] for port in service["ports"]], [ports["peer"]])
+        for i in range(self.set["replicas"]):
+            environment = dict(os.environ, HOSTNAME="troupe-%d" % i, PATH="%s:%s" % (pathlib.Path(TROUPE).parent, os.environ["PATH"]))
+            printed = run(*self.container["command"], command + " --print-config", env=environment)
+            holds = values(printed)
+            self.assertEqual((holds["id"], holds["client-port"]), (str(i + 1), str(ports["client"])))
+            self.assertIn('{id = %d, address = "troupe-%d.%s:%d"' % (i + 1, i, self.set["serviceName"], ports["peer"]), printed)
+        self.assertNotIn("id = %d," % (self.set["replicas"] + 1), printed)
+
+    def test_what_a_pod_mounts_is_there(self):
+        volumes = {volume["name"]: volume for volume in self.pod["volumes"] + [c["metadata"] for c in self.set["volumeClaimTemplates"]]}
+        mounts = {mount["mountPath"]: volumes[mount["name"]] for mount in self.container["volumeMounts"]}
+        holds = self.objects["ConfigMap", "troupe"]["data"]["node.conf"]
+        for key in "data-dir", "link-secret":
+            file = re.search(r'(?m)^%s = "(.*)"$' % key, holds)[1]
+            self.assertIn(os.path.dirname(file), mounts)
+        self.assertEqual(mounts["/etc/troupe"]["configMap"]["name"], "troupe")
+        user = re.search(r"^USER (\d+):(\d+)$", CONTAINER, re.M)
+        context = self.pod["securityContext"]
+        self.assertEqual((context["runAsUser"], context["runAsGroup"], context["fsGroup"]), (int(user[1]), int(user[2]), int(user[2])))
+
+    def test_a_node_without_a_quorum_is_alive_and_not_ready(self):
+        alive, ready = (self.container[probe]["exec"]["command"] for probe in ("livenessProbe", "readinessProbe"))
+        healthy = json.loads(re.search(r"^HEALTHCHECK .*\\\n +CMD (.*)$", CONTAINER, re.M)[1])
+        ensemble = harness.Ensemble(2)
+        self.addCleanup(ensemble.close)
+        port = str(ensemble.address(1)[1])
+
+        def succeeds(command):
+            return subprocess.run([word.replace("2181", port) for word in command], stderr=subprocess.DEVNULL, timeout=60).returncode == 0
+
+        ensemble.wait_for_all()
+        self.assertEqual([succeeds(command) for command in (alive, ready, healthy)], [True, True, True])
+        ensemble.kill(2)
+        harness.wait_until(lambda: not ensemble.mode(1), "node 1 has no quorum")
+        self.assertEqual([succeeds(command) for command in (alive, ready, healthy)], [True, False, False])
+        ensemble.kill(1)
+        self.assertEqual([succeeds(command) for command in (alive, ready, healthy)], [False, False, False])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,53 @@
+"""Three nodes of an earlier release (TROUPE_FORMER), which speak to each other in the open, become nodes of this one with TLS, one by one,
+while clients write. ./dev upgrade runs it.
+"""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "ensemble"))
+import harness  # noqa: E402
+from workload import Workload, check_trees_are_equal  # noqa: E402
+
+FORMER = os.environ.get("TROUPE_FORMER", "")
+TODAY = harness.EXECUTABLE
+
+
+@unittest.skipUnless(FORMER, "TROUPE_FORMER does not name the executable of an earlier release")
+class Securing(harness.EnsembleTest):
+    processes = True
+
+    @classmethod
+    def setUpClass(cls):
+        harness.EXECUTABLE = FORMER
+        super().setUpClass()
+        harness.EXECUTABLE = TODAY
+
+    def restart_each(self, settings, work):
+        for node in self.ensemble.nodes:
+            self.ensemble.configure(node, settings)
+            self.ensemble.kill(node)
+            self.ensemble.restart(node)
+            self.ensemble.wait_for_all()
+            work.wait_for_progress()
+
+    def test_an_open_ensemble_becomes_a_secured_one_node_by_node(self):
+        self.ensemble.tool("certs", "--dir=" + self.ensemble.directory + "/certs", "127.0.0.1")
+        client = self.client()
+        session = client.client_id[0]
+        with Workload(self.ensemble, self.client(), self.place(client)) as work:
+            work.wait_for_progress()
+            self.restart_each({"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../certs/ca.pem"',
+                               "link-tls-required": "false"}, work)
+            self.restart_each({"link-tls-required": "true"}, work)
+        work.check_writers()
+        work.check(check_trees_are_equal(self))
+        self.assertEqual(client.client_id[0], session)
+        with open(self.ensemble.path(3, "log"), errors="replace") as log:
+            links = [line for line in log.read().splitlines() if "link with node" in line and " is up" in line][-2:]
+        self.assertTrue(all(line.endswith(", with TLS") for line in links), links)
+
+
+if __name__ == "__main__":
+    harness.main()
