@@ -24,7 +24,7 @@ class Audit(support.TestCase):
             node = subprocess.Popen([support.TROUPE, "node", f"--config-file={conf}"], stdin=subprocess.DEVNULL, stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
-        self.wait_for(self.log, "node 1 leads")
+        self.wait_for(self.log, "node 1 leads epoch")
         return node
 
     def wait_for(self, file, words):

@@ -78,7 +78,7 @@ tls-certificate = "{certificate}"
             node = subprocess.Popen([support.TROUPE, "node", f"--config-file={conf}"], stdin=subprocess.DEVNULL, stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
-        self.wait_for_line("node 1 leads")
+        self.wait_for_line("node 1 leads epoch")
         return node
 
     def wait_for_line(self, words, file=None):
@@ -363,7 +363,7 @@ ssl.trustStore.password=
             node = subprocess.Popen([support.TROUPE, "node", f"--zoo-cfg={zoo_cfg}"], stdin=subprocess.DEVNULL, stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
-        self.wait_for_line("node 1 leads")
+        self.wait_for_line("node 1 leads epoch")
         client = self.client(self.ours.sign("client"))
         client.start(60)
         self.assertEqual(client.create("/a"), "/a")

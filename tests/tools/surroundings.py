@@ -104,7 +104,7 @@ class AllAddresses(NodeTest):
             fcntl.ioctl(s, 0x8914, struct.pack("16sh14x", b"lo", up_and_running))  # SIOCSIFFLAGS
         port = int(os.environ["PORT"])
         node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-address = "0.0.0.0"\nclient-port = {port}\n')
-        self.wait_for_line(node, "node 1 leads")
+        self.wait_for_line(node, "node 1 leads epoch")
         for address in ("127.0.0.1", "::1"):
             with socket.create_connection((address, port), timeout=10) as s:
                 s.sendall(b"ruok")
