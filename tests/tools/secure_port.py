@@ -247,22 +247,24 @@ tls-certificate = "{certificate}"
     @unittest.skipUnless(c_client(), "needs a C client of ZooKeeper that was built with TLS: ZOOKEEPER_C_CLIENT")
     def test_the_c_client_is_served_with_and_without_a_certificate_over_a_reload(self):
         zookeeper = c_client()
+        zookeeper.zoo_set_debug_level(1)  # errors only
         zookeeper.zookeeper_init_ssl.restype = ctypes.c_void_p
         watcher = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_int, ctypes.c_int, ctypes.c_char_p, ctypes.c_void_p)
         key = self.ours.sign("client")
         files = f"{self.ours.file},{key},{key},none"  # it cannot do without, but shows it only to a node that asks
+        silent = watcher(lambda *_: None)
         for demand in 'tls-authorities = "authority.pem"', "":
-            with self.subTest(demand=demand):
-                node = self.start(demand)
-                silent = watcher(lambda *_: None)
-                client = ctypes.c_void_p(zookeeper.zookeeper_init_ssl(f"127.0.0.1:{self.port}".encode(), files.encode(), silent, 10_000,
-                                                                      None, None, 0))
-                self.assertEqual(zookeeper.zoo_exists(client, b"/zookeeper", 0, ctypes.create_string_buffer(256)), 0)
+            node = self.start(demand)
+            client = ctypes.c_void_p(zookeeper.zookeeper_init_ssl(f"127.0.0.1:{self.port}".encode(), files.encode(), silent, 30_000,
+                                                                  None, None, 0))
+            try:
+                self.assertEqual(zookeeper.zoo_exists(client, b"/zookeeper", 0, ctypes.create_string_buffer(256)), 0, demand)
                 self.renew()
-                self.assertEqual(zookeeper.zoo_exists(client, b"/zookeeper", 0, ctypes.create_string_buffer(256)), 0)
-                self.assertEqual(zookeeper.zookeeper_close(client), 0)
-                node.kill()
-                node.wait()
+                self.assertEqual(zookeeper.zoo_exists(client, b"/zookeeper", 0, ctypes.create_string_buffer(256)), 0, demand)
+            finally:
+                zookeeper.zookeeper_close(client)  # else its threads would call a watcher that is gone
+            node.kill()
+            node.wait()
 
     def test_a_client_takes_up_its_tls_session_at_each_node_with_the_secret(self):
         (self.dir / "secret").write_text("known to all nodes")
@@ -303,6 +305,7 @@ tls-certificate = "{certificate}"
         self.start(f'tls-authorities = "authority.pem"\nhttp-port = {self.plain + 2}\nhttp-tls = true\n')
         with self.assertRaises(OSError):
             self.connect().recv(1)  # without a certificate
+        self.wait_for_line("secure client port: refused")  # and has counted it
         page = f"https://127.0.0.1:{self.plain + 2}"
         context = ssl.create_default_context(cafile=self.ours.file)
         before = ssl.get_server_certificate(("127.0.0.1", self.plain + 2))
@@ -370,4 +373,5 @@ ssl.trustStore.password=
         self.assertIsNone(re.search("is ignored", self.log.read_text()))
 
 
-unittest.main()
+# Those of kazoo and of sockets would bury a failure.
+unittest.main(warnings="ignore")
