@@ -80,6 +80,21 @@ void journal::take_records(std::string_view from, log_records& to) const {
 
 std::string journal::place() const { return name_.string() + ", byte " + std::to_string(position_); }
 
+std::optional<log_records> journal::read_upto(zxid_t last) const {
+  log_records out;
+  std::size_t at = 0;
+  for (auto sequence = sequence_ + 1; out.empty() || out.back().zxid < last; ++sequence) {
+    const auto header = file_->read_at(header_bytes, at);
+    if (header.size() < header_bytes || number_at<std::uint64_t>(header, 16) != sequence) return {};
+    const auto bytes = file_->read_at(std::min(header_bytes + number_at<std::uint32_t>(header, 4), size_ - at), at);
+    const auto next = block_at(bytes, 0);
+    if (next.sequence != sequence) return {};
+    take_records(next.records, out);
+    at += aligned(bytes.size());
+  }
+  return out;
+}
+
 log_records journal::recover() {
   log_records out;
   auto bytes = file_->read_at(size_, 0);

@@ -31,6 +31,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <span>
 
 #include "persistence/medium.hpp"
@@ -56,6 +57,9 @@ class journal {
 
   /// The records that LMDB does not have, oldest first. Throws storage_error if a block rotted. Once, after opening.
   log_records recover();
+  /// The same up to the block that has `last`, without a look at the rest of the file. Nothing if the blocks end before it:
+  /// only `recover` can tell why.
+  std::optional<log_records> read_upto(zxid_t last) const;
   /// Where the first block that is not whole would stand: for messages.
   std::string place() const;
 

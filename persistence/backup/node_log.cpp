@@ -14,11 +14,13 @@ constexpr int most_tries = 100;
 
 /// What the node keeps in front of LMDB. Nothing if it has gone to LMDB meanwhile: then that is to be read again.
 std::optional<log_records> read_journal(const std::filesystem::path& file, persistence::medium& on,
-                                        persistence::lmdb_log& log) {
+                                        persistence::lmdb_log& log, zxid_t upto) {
   const auto mark = log.journal();
   if (mark.id == 0) return log_records{};
   try {
-    auto records = persistence::journal(file, mark, on).recover();
+    persistence::journal blocks(file, mark, on);
+    auto records = blocks.read_upto(upto);
+    if (!records) records = blocks.recover();
     log.refresh();
     if (log.journal() == mark) return records;
   } catch (const storage_error&) {
@@ -56,8 +58,8 @@ bool node_log::read(zxid_t after, zxid_t upto, const std::function<bool(const lo
       if (!log_.walk(after, take)) return false;
       found = true;
     }
-    if (!wanted) return true;
-    const auto newest = read_journal(journal_, *on_, log_);
+    if (!wanted || (found && after >= upto)) return true;
+    const auto newest = read_journal(journal_, *on_, log_, upto);
     if (!newest) continue;
     for (const auto& r : *newest)
       if (found || r.zxid == after) take(r);

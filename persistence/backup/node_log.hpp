@@ -21,10 +21,10 @@ struct node_files {
 class node_log {
  public:
   explicit node_log(const node_files&);
-  /// Hands over every record behind `after` up to `upto`, verified, oldest first, until `f` returns false. False, before the
-  /// first one: `after` is not in the log. It was trimmed, or is of another history.
   /// The node copies another one's state: what it has applied and what is in its log don't belong together until it is done.
   bool is_replaced() const { return log_.unfinished_install() != 0; }
+  /// Hands over every record behind `after` up to `upto`, verified, oldest first, until `f` returns false. False, before the
+  /// first one: `after` is not in the log. It was trimmed, or is of another history.
   bool read(zxid_t after, zxid_t upto, const std::function<bool(const log_record&)>& f);
   epoch_t epoch() const { return log_.state().accepted_epoch; }
 

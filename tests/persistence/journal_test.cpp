@@ -356,3 +356,22 @@ TEST_CASE("what waits counts at once: end, install marker, trim") {
   CHECK(log.read(make_zxid(1, 7), 1000).records.size() == 2);
   CHECK_THROWS_AS(log.trim(make_zxid(1, 10)), std::logic_error);
 }
+
+TEST_CASE("a reader beside the node gets the journal's blocks as far as it asks, and none that is damaged or old") {
+  scratch dir;
+  const auto file = dir.path / "journal";
+  auto written = journal::create(file, 3 * journal::alignment);
+  const journal reader(file, written.mark());
+  for (zxid_t zxid = 1; zxid <= 3; ++zxid)
+    written.write(log_records{{zxid, shared_bytes::copy_of("payload")}}, journal::alignment);
+  CHECK(reader.read_upto(2).value().size() == 2);
+  CHECK(reader.read_upto(3).value().back().payload.view() == "payload");
+  CHECK_FALSE(reader.read_upto(4).has_value());
+  CHECK_FALSE(journal(file, written.mark()).read_upto(1).has_value());
+
+  auto bytes = slurp(file);
+  bytes[bytes.find("payload", journal::alignment)] = 'x';
+  std::ofstream(file, std::ios::binary) << bytes;
+  CHECK(reader.read_upto(1).has_value());
+  CHECK_FALSE(reader.read_upto(3).has_value());
+}
