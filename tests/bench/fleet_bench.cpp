@@ -1,10 +1,11 @@
 /// Many ZooKeeper sessions from one thread, with TLS or without: how soon all are served, what reads cost the nodes, and how soon the
 /// sessions of a node that dies are served elsewhere.
 ///
-///     fleet_bench CLIENTS DEPTH [resume] [kill] [together] [x25519] PID:PORT...
+///     fleet_bench CLIENTS DEPTH [resume] [kill] [together] [x25519] [filled] PID:PORT...
 ///
 /// DEPTH: reads that each has under way; 0: none. PID:PORT: nodes on this machine. resume: who comes back takes up his session of TLS.
 /// kill: the first node, at the end. together: all begin there. x25519: the key exchange that clients offer; nodes must allow it.
+/// filled: reads are of the znodes of `zkload --fill 10000`, at random; else all of one that is empty.
 /// With TROUPE_TLS_AUTHORITIES in the environment, and TROUPE_TLS_CERTIFICATE, clients speak TLS.
 /// Exit status 1: a session was lost.
 
@@ -60,7 +61,7 @@ struct settings {
   std::size_t clients, depth;
   bool resumes, kills;
   std::vector<node> nodes;
-  bool together = false, offers_x25519 = false;
+  bool together = false, offers_x25519 = false, filled = false;
 };
 
 double now_s() { return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count(); }
@@ -74,6 +75,15 @@ double cpu_s_of(const std::vector<node>& nodes) {
     if (words.size() > 14) ticks += std::stod(words[13]) + std::stod(words[14]);
   }
   return ticks / static_cast<double>(::sysconf(_SC_CLK_TCK));
+}
+
+std::vector<std::string> paths_to_read(const settings& s) {
+  if (!s.filled) return {"/zookeeper"};
+  const auto three_digits = [](std::size_t n) { return std::to_string(1000 + n).substr(1); };
+  std::vector<std::string> paths(10'000);
+  for (std::size_t i = 0; i < paths.size(); ++i)
+    paths[i] = "/zkload/a0/b" + three_digits(i / 1000) + "/n" + three_digits(i % 1000);
+  return paths;
 }
 
 struct client {
@@ -218,7 +228,8 @@ class fleet {
   void ask(client& c) {
     writer w(c.out);
     const auto at = w.begin_frame();
-    w.i32(1), w.i32(static_cast<std::int32_t>(troupe::zk::op::get_data)), w.ustring("/zookeeper"), w.boolean(false);
+    w.i32(1), w.i32(static_cast<std::int32_t>(troupe::zk::op::get_data)), w.ustring(paths_[random_() % paths_.size()]),
+        w.boolean(false);
     w.end_frame(at);
   }
 
@@ -273,6 +284,7 @@ class fleet {
   }
 
   const settings settings_;
+  const std::vector<std::string> paths_ = paths_to_read(settings_);
   const troupe::io::descriptor epoll_{::epoll_create1(EPOLL_CLOEXEC)};
   std::shared_ptr<SSL_CTX> tls_;
   std::vector<client> clients_;
@@ -287,10 +299,10 @@ class fleet {
 
 settings read_arguments(const std::vector<std::string>& given) {
   if (given.size() < 3)
-    throw std::invalid_argument("fleet_bench CLIENTS DEPTH [resume] [kill] [together] [x25519] PID:PORT...");
+    throw std::invalid_argument("fleet_bench CLIENTS DEPTH [resume] [kill] [together] [x25519] [filled] PID:PORT...");
   const auto has = [&](const char* word) { return std::find(given.begin(), given.end(), word) != given.end(); };
   settings s{std::stoul(given[0]), std::stoul(given[1]), has("resume"), has("kill"), {},
-             has("together"),      has("x25519")};
+             has("together"),      has("x25519"),        has("filled")};
   for (const auto& one : given)
     if (const auto colon = one.find(':'); colon != std::string::npos)
       s.nodes.push_back({std::stoi(one), static_cast<std::uint16_t>(std::stoi(one.substr(colon + 1)))});
