@@ -57,6 +57,8 @@ inline constexpr level_row level_table[] = {
     {"Zab.successor", 3},
     {"Successor.node", 3},
     {"Successor.lastZxid", 3},
+    {"Change.leavesOrphans", 3},
+    {"StateSession.ended", 3},
 };
 
 /// For the log of a node that can't take part any more.

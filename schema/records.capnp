@@ -42,6 +42,7 @@ struct Change {
     raiseLevel @10 :UInt16;  # the ensemble's level from here on, higher than before: the point of no return
   }
   aclBefore @9 :Data;      # delete, setData: the znode's ACL before it, as in Create: who may be told (subscriptions)
+  leavesOrphans @11 :Bool; # closeSession: it has too many ephemerals for one transaction, and later ones delete them
 }
 
 struct BeginMembers {
@@ -93,6 +94,7 @@ struct StateNode {
 struct StateSession {
   # Key: the session id.
   timeoutMs @0 :Int32;
+  ended @1 :Bool;          # and still has orphans; the row goes with the last of them
 }
 
 struct StateMeta {

@@ -126,6 +126,7 @@ struct node_config {
   std::vector<std::string> four_letter_words{"*"};  ///< four-letter-words [["*"]]: those answered; "*": all we have
 
   // ---- who may do what
+  std::size_t max_ephemeral_bytes = std::size_t{16} << 20;  ///< max-ephemeral-bytes ["16MiB"]: of one session
   bool enforces_quotas = false;  ///< enforce-quota [false]: refuse what goes past the hard limits of a quota
   std::string super_digest;      ///< super-digest: "super:HASH", whose password may do everything. [nobody's]
   /// enforce-auth-schemes [[]]: a client must have authenticated by one of them before it asks for anything else.

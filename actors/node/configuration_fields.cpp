@@ -526,6 +526,8 @@ std::vector<configuration_field> make_own_fields() {
       whole_number("max-identities", &c::max_identities, 1, 10'000, "that a connection may add by auth"),
       duration("slow-request", &c::slow_request_ms, 1, day_ms, "one that takes longer is named in the log"),
       {"four-letter-words", "that are answered; [\"*\"]: all", read_words, print_words},
+      size("max-ephemeral-bytes", &c::max_ephemeral_bytes, std::size_t{1} << 10, std::size_t{1} << 40,
+           "of one session's ephemeral znodes: path, ACL and 64 bytes for each"),
       flag("enforce-quota", &c::enforces_quotas, "refuse what goes past the hard limits of a quota"),
       text("super-digest", "of the user who may do everything, \"super:HASH\"; none: nobody may", read_super_digest,
            [](const c& from) { return from.super_digest; }),

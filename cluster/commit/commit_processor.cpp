@@ -35,7 +35,7 @@ commit_processor::impl::impl(settings s, std::unique_ptr<tree::database> databas
     : cfg(s),
       db(std::move(database)),
       types(std::move(known_types)),
-      preparing(s.max_request, types, s.enforces_quotas),
+      preparing(s.max_request, types, s.enforces_quotas, s.max_ephemeral_bytes),
       pending(static_cast<std::uint64_t>(boot_ms) << request_id_shift),
       next_session(session::first_session_id(s.self, boot_ms)),
       now_ms(boot_ms),
@@ -119,7 +119,10 @@ void commit_processor::on_end_of_member_change(const shared_bytes& transaction, 
 void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   auto& p = *impl_;
   p.pass_time(now_ms, fx);
-  if (p.current == role::leading) p.preparing.sweep(now_ms, fx.proposals);
+  if (p.current == role::leading) {
+    p.preparing.sweep(now_ms, fx.proposals);
+    p.preparing.delete_orphans(now_ms, fx.proposals);
+  }
   // On a quiet ensemble every node is at the same zxid now.
   const auto zxid = p.db->zxid();
   if (std::exchange(p.summed, zxid) != zxid) fx.tree_sums.push_back({zxid, p.db->sum()});
@@ -141,6 +144,7 @@ void commit_processor::on_committed(const log_records& records, effects& fx) {
     impl_->apply(r, fx);
   }
   impl_->prepare_kept(fx);
+  if (impl_->current == role::leading) impl_->preparing.delete_orphans(impl_->now_ms, fx.proposals);
 }
 
 void commit_processor::on_replies(std::vector<reply_only> list, effects& fx) {

@@ -37,8 +37,9 @@ struct settings {
   std::int32_t max_request = zk::max_frame;  ///< bytes; a transaction above it is refused before it is proposed
   /// That one connection may add by auth: each is checked against every ACL entry, and goes with each request to the leader.
   std::size_t max_identities = 64;
-  bool enforces_quotas = false;  ///< their hard limits: else they only warn
-  std::string super_digest{};    ///< "super:HASH": whose password may do everything. Empty: nobody's
+  std::size_t max_ephemeral_bytes = std::size_t{16} << 20;  ///< of one session, by overlay::ephemeral_cost
+  bool enforces_quotas = false;                             ///< their hard limits: else they only warn
+  std::string super_digest{};  ///< "super:HASH": whose password may do everything. Empty: nobody's
   std::vector<std::string>
       enforced_schemes{};         ///< a client must have an identity of one before anything else. Empty: none
   sasl_users users{};             ///< of SASL DIGEST-MD5. Empty: none is offered

@@ -64,10 +64,29 @@ std::vector<std::string> overlay::due(std::int64_t now_ms, std::size_t most) con
 }
 
 std::size_t overlay::ephemeral_bytes(session_id id) {
-  auto [it, first] = ephemeral_bytes_.try_emplace(id, 0);
-  if (first)
-    for (auto& path : ephemerals_of(id)) it->second += ephemeral_cost(path, look(path).acl);
-  return it->second;
+  if (const auto known = ephemeral_bytes_.find(id); known != ephemeral_bytes_.end()) return known->second;
+  if (!session_alive(id)) return 0;
+  // Nothing of them is pending: it would have been counted.
+  auto& bytes = ephemeral_bytes_[id];
+  db_->for_each_ephemeral(id, [&](const tree::znode& z) {
+    bytes += ephemeral_cost(db_->path_of(z), db_->acl_of(z));
+    return true;
+  });
+  return bytes;
+}
+
+std::vector<std::string> overlay::orphans_of(session_id id, std::size_t most_bytes) const {
+  std::vector<std::string> paths;
+  std::size_t bytes = 0;
+  db_->for_each_ephemeral(id, [&](const tree::znode& z) {
+    auto path = db_->path_of(z);
+    const auto soon = look(path);
+    if (soon.ephemeral_owner != id) return true;  // a client has deleted it, and perhaps made another
+    bytes += ephemeral_cost(path, soon.acl);
+    paths.push_back(std::move(path));
+    return bytes < most_bytes;
+  });
+  return paths;
 }
 
 std::size_t overlay::ephemeral_cost(std::string_view path, const tree::acl_ref& acl) {
@@ -75,6 +94,7 @@ std::size_t overlay::ephemeral_cost(std::string_view path, const tree::acl_ref& 
 }
 
 void overlay::count_ephemeral(session_id id, std::int64_t bytes) {
+  if (!session_alive(id)) return;  // of an orphan
   ephemeral_bytes(id);  // before the first change, which may be rolled back: what the count begins with may not
   ephemeral_bytes_[id] += static_cast<std::size_t>(bytes);
   counted_.emplace_back(id, bytes);

@@ -25,6 +25,12 @@ namespace troupe::commit {
 
 class transaction_builder;
 
+/// Ephemerals that go in the transaction that ends their session, by the bytes that their deletes take
+/// (overlay::ephemeral_cost): it cannot be refused and must fit a frame between nodes (in ZooKeeper it may not,
+/// ZOOKEEPER-4306). One more is refused with QUOTAEXCEEDED, unless the configuration allows more: those become orphans.
+/// So much may also be of ACLs in a transaction, beyond the bound on its size.
+inline constexpr std::size_t max_session_ephemeral_bytes = std::size_t{16} << 20;
+
 struct node_state {
   bool exists = false;
   std::int32_t version = 0, creates = 0, aversion = 0;
@@ -59,6 +65,9 @@ class overlay {
   bool session_alive(session_id) const;
   /// Paths of the ephemerals that the session will have once all is applied, sorted.
   std::vector<std::string> ephemerals_of(session_id) const;
+  session_id session_with_orphans() const { return db_->session_with_orphans(); }
+  /// Some of those that will still be there once all is applied, by their ephemeral_cost.
+  std::vector<std::string> orphans_of(session_id, std::size_t most_bytes) const;
 
   /// Containers and znodes with a time to live that are to go, and of which nothing is pending.
   std::vector<std::string> due(std::int64_t now_ms, std::size_t most) const;
@@ -66,6 +75,7 @@ class overlay {
   /// What the deletes of its ephemerals will take in the transaction that ends the session. Bytes, rounded up.
   std::size_t ephemeral_bytes(session_id);
   static std::size_t ephemeral_cost(std::string_view path, const tree::acl_ref&);
+  std::size_t max_ephemeral_bytes = max_session_ephemeral_bytes;  ///< of a session: the configuration's
 
   bool enforces_quotas = false;  ///< the configuration's; without it the next two are not asked
   /// False: that would go past a hard limit of a quota above the znode. What is pending counts.

@@ -25,6 +25,7 @@ std::string encode(const session_request& r) {
 void preparation::start(const tree::database& db) {
   ensemble.changing = false;
   ensemble.in_step.clear();
+  before_next_orphans_ = 0;
   pending_.reset(&db);
   txn_.clear(), owners_.clear();
 }
@@ -129,10 +130,27 @@ void preparation::session(const request_view& r, std::int64_t now_ms, std::vecto
 
 void preparation::close(const request_view& r, std::int64_t now_ms, std::vector<prepared>& out) {
   pending_.begin();
-  for (auto& path : pending_.ephemerals_of(r.session)) drop(std::move(path), zk::op::close_session);
+  const bool too_many = pending_.level() >= level_since("Change.leavesOrphans") &&
+                        pending_.ephemeral_bytes(r.session) > max_session_ephemeral_bytes;
+  if (!too_many)
+    for (auto& path : pending_.ephemerals_of(r.session)) drop(std::move(path), zk::op::close_session);
   pending_.close_session(r.session);
   txn_.changes.push_back({change_draft::kind::close_session, zk::op::close_session, {}, {}, {}, r.session, 0});
+  txn_.changes.back().leaves_orphans = too_many;
   propose(r, now_ms, false, out);
+}
+
+void preparation::delete_orphans(std::int64_t now_ms, std::vector<prepared>& out) {
+  request_view r;
+  r.session = pending_.session_with_orphans();
+  if (r.session == 0 || before_next_orphans_ != 0 || pending_.session_alive(r.session)) return;
+  auto paths = pending_.orphans_of(r.session, max_sweep_bytes);
+  if (paths.empty()) return;
+  txn_.clear();
+  pending_.begin();
+  for (auto& path : paths) drop(std::move(path), zk::op::close_session);
+  propose(r, now_ms, false, out);
+  before_next_orphans_ = pending_.pending();
 }
 
 void preparation::drop(std::string path, zk::op why) {

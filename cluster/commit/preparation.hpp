@@ -24,7 +24,7 @@ namespace troupe::commit {
 /// What a transaction may add to the request that caused it: Cap'n Proto's framing, sequence numbers, the ACL entries
 /// that `auth` expands to. A transaction of more than max_request and this is refused with MARSHALLINGERROR before it
 /// is proposed, since what could not be read again would stop every node (ZOOKEEPER-3496). Ends of sessions are exempt:
-/// they cannot be refused, and what they delete was bounded when it was created (max_session_ephemeral_bytes).
+/// they cannot be refused, and what they delete is bounded otherwise (max_session_ephemeral_bytes).
 inline constexpr std::size_t transaction_allowance_bytes = 256 * 1024;
 /// And for each of its changes: a create has 72 bytes of Cap'n Proto's structs, up to 22 of padding and 10 digits, less
 /// the 21 of its header and lengths in a multi. The others have less.
@@ -67,9 +67,10 @@ class preparation {
  public:
   /// `types`: of one's own; null: none.
   explicit preparation(std::int32_t max_request_bytes, std::shared_ptr<const extension::request_types> types = {},
-                       bool enforces_quotas = false)
+                       bool enforces_quotas = false, std::size_t max_ephemeral_bytes = max_session_ephemeral_bytes)
       : max_request_bytes_(max_request_bytes), types_(std::move(types)), txn_(max_transaction_bytes()) {
     pending_.enforces_quotas = enforces_quotas;
+    pending_.max_ephemeral_bytes = max_ephemeral_bytes;
   }
 
   /// Starts to lead over a database that holds everything committed so far; forgets all that was pending.
@@ -87,12 +88,18 @@ class preparation {
   void expire(session_id, std::int64_t now_ms, std::vector<prepared>& out);
   /// Deletes containers and znodes with a time to live whose time has come, unless it did so a moment ago.
   void sweep(std::int64_t now_ms, std::vector<prepared>& out);
+  /// Deletes some ephemerals that have outlived their session. One such transaction is pending at a time, so that
+  /// other writes go between them.
+  void delete_orphans(std::int64_t now_ms, std::vector<prepared>& out);
   /// Every member knows this level: the ensemble gets it, unless it has it.
   void raise(level_t, std::int64_t now_ms, std::vector<prepared>& out);
   /// The level that a request needed which was refused for it since the last call; 0: none.
   level_t take_level_missing() { return std::exchange(level_missing_, level_t{0}); }
   /// The oldest pending transaction is applied.
-  void applied() { pending_.applied(); }
+  void applied() {
+    pending_.applied();
+    if (before_next_orphans_ != 0) --before_next_orphans_;
+  }
   /// A closeSession is applied.
   void forget_owner(session_id s) { owners_.erase(s); }
 
@@ -137,6 +144,7 @@ class preparation {
   level_t level_missing_ = 0;
   std::string refusal_;
   std::int64_t last_sweep_ms_ = 0;
+  std::uint64_t before_next_orphans_ = 0;  ///< transactions that are to be applied
   overlay pending_;
   transaction_builder txn_;
   operation operation_;

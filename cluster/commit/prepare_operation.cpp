@@ -72,7 +72,9 @@ std::string sequential_path(std::string_view prefix, std::int32_t number) {
 }
 
 bool fits_session(session_id s, std::size_t more, overlay& pending) {
-  return pending.ephemeral_bytes(s) + more <= max_session_ephemeral_bytes;
+  const auto bytes = pending.ephemeral_bytes(s) + more;
+  const bool can_end = bytes <= max_session_ephemeral_bytes || pending.level() >= level_since("Change.leavesOrphans");
+  return can_end && bytes <= pending.max_ephemeral_bytes;
 }
 
 /// What create asks first (validatePathForCreate): a parent is looked for before the path has to be a valid one.

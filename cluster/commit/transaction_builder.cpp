@@ -57,6 +57,7 @@ void fill(wire::Change::Builder c, const change_draft& d) {
     }
     case kind::close_session:
       c.setCloseSession(d.session);
+      c.setLeavesOrphans(d.leaves_orphans);
       break;
     case kind::raise_level:
       c.setRaiseLevel(static_cast<level_t>(d.number));
@@ -72,6 +73,7 @@ level_t level_of(const change_draft& d) {
   if (d.what == change_draft::kind::create && d.session == container_owner)
     return level_since("Create.ephemeralOwner: container");
   if (d.what == change_draft::kind::create && is_ttl_owner(d.session)) return level_since("Create.ephemeralOwner: ttl");
+  if (d.leaves_orphans) return level_since("Change.leavesOrphans");
   return first_level;
 }
 

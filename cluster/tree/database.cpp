@@ -227,10 +227,11 @@ const database::session_info* database::find_session(session_id id) const {
 }
 
 void database::for_each_session(const std::function<void(session_id, const session_info&)>& f) const {
-  for (auto& [id, s] : impl_->sessions) f(id, s.info);
+  for (auto& [id, s] : impl_->sessions)
+    if (s.open) f(id, s.info);
 }
 
-std::size_t database::session_count() const { return impl_->sessions.size(); }
+std::size_t database::session_count() const { return impl_->sessions.size() - impl_->ended.size(); }
 
 std::vector<std::string> database::ephemerals_of(session_id id) const {
   std::vector<std::string> paths;
@@ -241,6 +242,17 @@ std::vector<std::string> database::ephemerals_of(session_id id) const {
   std::sort(paths.begin(), paths.end());
   return paths;
 }
+
+void database::for_each_ephemeral(session_id id, const std::function<bool(const znode&)>& f) const {
+  const auto at = impl_->sessions.find(id);
+  if (at == impl_->sessions.end()) return;
+  const auto& all = at->second.ephemerals;
+  // From the end, where one that goes moves no other.
+  for (auto z = all.rbegin(); z != all.rend(); ++z)
+    if (!f(**z)) return;
+}
+
+session_id database::session_with_orphans() const { return impl_->ended.empty() ? 0 : *impl_->ended.begin(); }
 
 bool database::goes_by_itself(const znode& z) const { return z.has(znode::expires); }
 

@@ -101,6 +101,10 @@ class database {
   std::size_t session_count() const;
   /// Paths of the ephemerals of a session, sorted.
   std::vector<std::string> ephemerals_of(session_id) const;
+  /// In no order, until the function returns false.
+  void for_each_ephemeral(session_id, const std::function<bool(const znode&)>&) const;
+  /// One that has ended with more ephemerals than a transaction deletes, some of which are still there; 0: none.
+  session_id session_with_orphans() const;
 
   /// A container, or a znode with a time to live.
   bool goes_by_itself(const znode&) const;

@@ -55,7 +55,7 @@ void database::impl::create(std::string_view path, zxid_t zxid, std::int64_t tim
   const auto goes_by_itself = expires(r.getEphemeralOwner());
   if (const auto id = r.getEphemeralOwner(); id != 0 && !goes_by_itself) {
     const auto at = sessions.find(id);
-    if (at == sessions.end()) throw diverged("its session " + hex(id) + " does not exist");
+    if (at == sessions.end() || !at->second.open) throw diverged("its session " + hex(id) + " does not exist");
     owner = &at->second;
   }
   const auto data = r.hasData() ? view(r.getData()) : std::string_view{};
@@ -116,6 +116,7 @@ void database::impl::remove(std::string_view path, zxid_t zxid, applied_change& 
     last->set_owner(owner);
     list.pop_back();
     --ephemeral_count;
+    if (list.empty() && !owner.session->open) forget_session(owner.session->id);
   }
   acls.release(z->acl());
   --node_count;
@@ -165,6 +166,7 @@ void database::impl::open_session(wire::OpenSession::Reader r, applied_change& o
   const auto id = r.getSession();
   if (id == 0) throw diverged("a session with id 0");
   auto& s = sessions[id];
+  if (ended.erase(id) != 0) s.open = true;
   if (!s.open) {
     s.id = id;
     s.open = true;
@@ -179,16 +181,25 @@ void database::impl::open_session(wire::OpenSession::Reader r, applied_change& o
   out.timeout_ms = s.info.timeout_ms;
 }
 
-void database::impl::close_session(session_id id, applied_change& out) {
+void database::impl::close_session(session_id id, bool leaves_orphans, applied_change& out) {
   const auto at = sessions.find(id);
-  if (at == sessions.end()) throw diverged("closes session " + hex(id) + ", which does not exist");
-  if (!at->second.ephemerals.empty())
+  if (at == sessions.end() || !at->second.open) throw diverged("closes session " + hex(id) + ", which does not exist");
+  if (!at->second.ephemerals.empty() && !leaves_orphans)
     throw diverged("closes session " + hex(id) + ", which still has " + path_of(*at->second.ephemerals.front()));
 
   out.what = applied_change::kind::session_closed;
   out.session = id;
   out.timeout_ms = at->second.info.timeout_ms;
 
+  if (at->second.ephemerals.empty()) return forget_session(id);
+  at->second.open = false;
+  ended.insert(id);
+  changed_sessions.insert(id);
+}
+
+void database::impl::forget_session(session_id id) {
+  const auto at = sessions.find(id);
+  ended.erase(id);
   if (at->second.saved)
     changed_sessions.insert(id);
   else
@@ -229,7 +240,7 @@ void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<app
           impl_->open_session(change.getOpenSession(), done);
           break;
         case wire::Change::CLOSE_SESSION:
-          impl_->close_session(change.getCloseSession(), done);
+          impl_->close_session(change.getCloseSession(), change.getLeavesOrphans(), done);
           break;
         case wire::Change::RAISE_LEVEL:
           impl_->raise_level(change.getRaiseLevel());

@@ -22,9 +22,11 @@ std::string flat(capnp::MessageBuilder& message) {
   return {reinterpret_cast<const char*>(all.begin()), all.size()};
 }
 
-std::string flat_session(const database::session_info& info) {
+std::string flat_session(const session_record& s) {
   capnp::MallocMessageBuilder message(16);
-  message.initRoot<wire::StateSession>().setTimeoutMs(info.timeout_ms);
+  auto row = message.initRoot<wire::StateSession>();
+  row.setTimeoutMs(s.info.timeout_ms);
+  row.setEnded(!s.open);
   return flat(message);
 }
 
@@ -99,7 +101,7 @@ state_changes database::take_changes() {
     const auto at = d.sessions.find(id);
     const bool exists = at != d.sessions.end();
     if (exists) at->second.saved = true;
-    out.add({table::sessions, static_cast<std::uint64_t>(id), exists ? flat_session(at->second.info) : std::string{}});
+    out.add({table::sessions, static_cast<std::uint64_t>(id), exists ? flat_session(at->second) : std::string{}});
   }
   d.changed_sessions.clear();
   return out;

@@ -28,7 +28,7 @@ struct session_record {
   session_id id = 0;
   database::session_info info;
   std::vector<znode*> ephemerals;  ///< in no order; each knows its slot
-  bool open = false;               ///< false: only known as the owner of a loaded znode, until it is loaded itself
+  bool open = false;               ///< false: ended, or the owner of a loaded znode until it is loaded itself
   bool saved = false;              ///< stands in the last checkpoint
 };
 
@@ -44,6 +44,7 @@ struct database::impl {
   path_index index;
   acl_table acls;
   std::unordered_map<session_id, session_record> sessions;
+  std::set<session_id> ended;  ///< those of them that are kept only for their orphans
   std::size_t node_count = 0, ephemeral_count = 0, data_size = 0;
   level_t level = first_level;
   std::uint64_t sum = 0;  ///< of sum_of each znode
@@ -105,7 +106,8 @@ struct database::impl {
   void set_data(std::string_view path, zxid_t, std::int64_t time_ms, wire::SetData::Reader, applied_change&);
   void set_acl(std::string_view path, wire::SetAcl::Reader, applied_change&);
   void open_session(wire::OpenSession::Reader, applied_change&);
-  void close_session(session_id, applied_change&);
+  void close_session(session_id, bool leaves_orphans, applied_change&);
+  void forget_session(session_id);
   void raise_level(level_t);
 
   // ---- database_checkpoint.cpp

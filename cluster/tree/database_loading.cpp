@@ -125,9 +125,11 @@ void database::impl::index_loaded() {
 
 void database::impl::load_session(session_id id, wire::StateSession::Reader r) {
   auto& s = sessions[id];
-  if (id == 0 || s.open) throw std::runtime_error("session 0, or one that comes twice");
+  if (id == 0 || s.saved) throw std::runtime_error("session 0, or one that comes twice");
   s.id = id;
-  s.open = s.saved = true;
+  s.saved = true;
+  s.open = !r.getEnded();
+  if (!s.open) ended.insert(id);
   s.info.timeout_ms = r.getTimeoutMs();
 }
 
@@ -197,9 +199,12 @@ void database::loaded(zxid_t zxid) {
   if (const auto id = d.acls.loaded(); id != 0)
     throw std::runtime_error("checkpoint: a znode has ACL " + std::to_string(id) + ", which is missing");
   for (auto& [id, s] : d.sessions)
-    if (!s.open)
+    if (!s.saved)
       throw std::runtime_error("checkpoint: " + d.path_of(*s.ephemerals.front()) + " belongs to session " +
                                std::to_string(id) + ", which is missing");
+  for (const auto id : d.ended)
+    if (d.sessions.at(id).ephemerals.empty())
+      throw std::runtime_error("checkpoint: the orphans of session " + std::to_string(id) + " are missing");
   for (const auto* z : d.unsummed) d.sum += d.sum_of(*z);
   d.next_serial = std::max(d.loaded_next_serial, d.by_serial.back()->serial + 1);
   d.saved_serial = d.next_serial;

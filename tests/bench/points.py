@@ -225,7 +225,7 @@ def grow_ephemerals(machine, how):
         report = servers.zkload(ensemble, "--ephemerals", count, "--depth", 1024)
         return {"grow-ephemerals: create": ("s", run_of(report, "create_s", "create", "full_rss_mb")),
                 "grow-ephemerals: close": ("ms", {"value": report["close_ms"]})}
-    return grown(machine, how, 150_000, measure)  # nearly all that one session may have: docs/clients.md
+    return grown(machine, how, 1_000_000, measure, {"max-ephemeral-bytes": '"256MiB"'})
 
 
 def grow_log(machine, how):

@@ -7,6 +7,8 @@
 namespace zkload {
 namespace {
 
+constexpr std::uint64_t orphans_patience_ns = 60'000'000'000;
+
 class owner : public session_loop {
  public:
   using session_loop::session_loop;
@@ -64,10 +66,14 @@ int run_ephemerals(options o) {
   double full_mb = servers_memory_mb(o);
   w.close_now();
   w.run_until([&] { return w.closed; }, 600, "closing their session");
+  const std::uint64_t closed_at = now_ns();
   std::int64_t left = count_children(o);
+  // Those of a very large session go behind it.
+  while (left != 0 && now_ns() - closed_at < orphans_patience_ns) left = count_children(o);
+  const std::uint64_t gone_after = w.closed_after + now_ns() - closed_at;
   if (left != 0) violation(format("%lld ephemeral nodes outlived their session", static_cast<long long>(left)));
   report r(o, m, o.n);
-  r.number("create_s", create_s, 3).number("close_ms", double(w.closed_after) / 1e6, 3);
+  r.number("create_s", create_s, 3).number("close_ms", double(gone_after) / 1e6, 3);
   if (!o.pids.empty()) r.number("full_rss_mb", full_mb);
   return r.times("create", w.creates).done();
 }
