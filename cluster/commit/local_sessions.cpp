@@ -72,7 +72,8 @@ void commit_processor::impl::end_local_session(connection& c, std::int32_t xid, 
 }
 
 void commit_processor::impl::pass_time(std::int64_t wall_ms, effects& fx) {
-  const auto passed_ms = wall_ms - std::exchange(now_ms, wall_ms);
+  now_ms = wall_ms;
+  const auto passed_ms = wall_ms - std::exchange(ticked_ms, wall_ms);
   uptime_ms += std::clamp<std::int64_t>(passed_ms, 0, longest_tick_ms);
   if (passed_ms > late_tick_ms) stood_still_ms = uptime_ms;
   if (between_leaders && uptime_ms - since_ms >= cfg.patience_without_leader_ms) give_up_waiting(fx);

@@ -163,6 +163,7 @@ struct commit_processor::impl {
   std::uint64_t last_subscription = 0;                         ///< serial
   std::uint64_t step = 0;                                      ///< number of this one, of those that may answer reads
   std::int64_t now_ms = 0;                                     ///< of the last step that had a clock
+  std::int64_t ticked_ms = now_ms;                             ///< of the last tick
   service_record past;
   std::uint64_t nonces = 0;  ///< that were given out
   /// Data of /zookeeper/config as long as nobody has changed who belongs to the ensemble. Empty: they are in the tree.

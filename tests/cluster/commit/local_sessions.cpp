@@ -179,6 +179,24 @@ TEST_CASE("a local session lives as long as its client is heard of, also between
   CHECK(e.at(1).local_sessions() == 0);
 }
 
+TEST_CASE("a silent local session ends also at a node that others keep busy") {
+  ensemble e(1, with_local_sessions(false));
+  e.allow_level(known_level);
+  e.commit();
+  client silent(e);
+  client busy(e);
+  REQUIRE(connect(silent, false));
+  REQUIRE(connect(busy, false));
+  for (int i = 0; i < 130; ++i) {
+    e.now_ms += 99;
+    e.at(1).take_touched();
+    busy.send(op::ping, "", zk::xid_ping);
+    e.tick(1);
+  }
+  CHECK(silent.ended());
+  CHECK_FALSE(busy.ended());
+}
+
 TEST_CASE("before every node knows local sessions there are none") {
   ensemble e(1, with_local_sessions(true));
   client c(e);
