@@ -2,11 +2,13 @@
 /// ZooKeeper's client records ("jute"): big-endian, no tags, no alignment. Readers are bounds-checked views into the
 /// frame; writers append to a buffer of the caller's.
 
+#include <array>
 #include <bit>
 #include <cstdint>
 #include <cstring>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 namespace troupe::jute {
@@ -82,6 +84,18 @@ class writer {
   void i64(std::int64_t v) {
     auto n = big(static_cast<std::uint64_t>(v));
     out_.append(reinterpret_cast<const char*>(&n), 8);
+  }
+  /// Several of 32 or 64 bits, each as wide as its type, at the cost of one.
+  template <class... Number>
+  void numbers(Number... each) {
+    std::array<char, (sizeof(Number) + ...)> bytes;
+    auto* at = bytes.data();
+    const auto put = [&at](auto n) {
+      std::memcpy(at, &n, sizeof n);
+      at += sizeof n;
+    };
+    (put(big(static_cast<std::make_unsigned_t<Number>>(each))), ...);
+    out_.append(bytes.data(), bytes.size());
   }
   void buffer(std::string_view s) {
     i32(static_cast<std::int32_t>(s.size()));

@@ -107,8 +107,8 @@ struct stat {
 };
 
 inline void write(jute::writer& w, const stat& s) {
-  w.i64(s.czxid), w.i64(s.mzxid), w.i64(s.ctime), w.i64(s.mtime), w.i32(s.version), w.i32(s.cversion);
-  w.i32(s.aversion), w.i64(s.ephemeral_owner), w.i32(s.data_length), w.i32(s.num_children), w.i64(s.pzxid);
+  w.numbers(s.czxid, s.mzxid, s.ctime, s.mtime, s.version, s.cversion, s.aversion, s.ephemeral_owner, s.data_length,
+            s.num_children, s.pzxid);
 }
 
 struct id {

@@ -10,7 +10,7 @@
 namespace troupe::commit {
 
 inline void write_reply_header(jute::writer& w, std::int32_t xid, zxid_t zxid, zk::err e) {
-  w.i32(xid), w.i64(zxid), w.i32(static_cast<std::int32_t>(e));
+  w.numbers(xid, zxid, static_cast<std::int32_t>(e));
 }
 
 inline constexpr std::size_t error_in_frame = 4 + 4 + 8;  ///< behind length, xid, zxid

@@ -24,8 +24,7 @@ bool is_message(const shared_bytes& payload) {
 /// reading a message does, unless it is a long one.
 bool may_name_members(std::string_view payload) {
   constexpr std::size_t long_payload = 512;
-  return payload.size() > long_payload ||
-         ::memmem(payload.data(), payload.size(), config_path.data(), config_path.size()) != nullptr;
+  return payload.size() > long_payload || payload.find(config_path) != std::string_view::npos;
 }
 
 zab::membership list_in(zxid_t zxid, std::string_view text) {
