@@ -7,17 +7,11 @@
 
 namespace troupe::persistence {
 
-namespace {
-
-/// So much waits for the disk at most. A large file that was written at once would hold up a node's own syncs beside it.
-constexpr std::size_t flushed_at_once = std::size_t{1} << 20;
-
-}  // namespace
-
-new_file::new_file(std::filesystem::path name)
+new_file::new_file(std::filesystem::path name, std::size_t flushed_at_once)
     : name_(std::move(name)),
       temporary_(name_.string() + ".unfinished"),
-      fd_(open_file(temporary_, O_RDWR | O_CREAT | O_TRUNC)) {}
+      fd_(open_file(temporary_, O_RDWR | O_CREAT | O_TRUNC)),
+      flushed_at_once_(flushed_at_once) {}
 
 new_file::~new_file() {
   std::error_code ignored;
@@ -27,7 +21,7 @@ new_file::~new_file() {
 void new_file::write(std::string_view bytes) {
   write_at(fd_, temporary_, bytes, size_);
   size_ += bytes.size();
-  if (size_ - on_disk_ < flushed_at_once) return;
+  if (size_ - on_disk_ < flushed_at_once_) return;
   // An error is told once, so not by the sync at the end any more.
   const unsigned all = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
   if (::sync_file_range(fd_.get(), static_cast<off_t>(on_disk_), static_cast<off_t>(size_ - on_disk_), all) != 0)

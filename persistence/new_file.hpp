@@ -11,7 +11,10 @@ namespace troupe::persistence {
 /// Until `finish` it is NAME.unfinished, which goes with this object.
 class new_file {
  public:
-  explicit new_file(std::filesystem::path name);
+  static constexpr std::size_t large_flushes = std::size_t{1} << 20, small_flushes = std::size_t{64} << 10;
+
+  /// So much waits for the disk at most: a node's own syncs stand behind it.
+  explicit new_file(std::filesystem::path name, std::size_t flushed_at_once = large_flushes);
   ~new_file();
   new_file(const new_file&) = delete;
   new_file& operator=(const new_file&) = delete;
@@ -23,6 +26,7 @@ class new_file {
  private:
   std::filesystem::path name_, temporary_;
   unique_fd fd_;
+  std::size_t flushed_at_once_;
   std::size_t size_ = 0, on_disk_ = 0;
   bool named_ = false;
 };

@@ -84,12 +84,12 @@ class node_words {
   std::thread thread_;
 };
 
-/// Works a hundredth of the time, so that 99 of 100 requests meet a disk and a processor that are free; hurried, an eighth.
+/// Works a twentieth of the time, so that nearly all requests meet a disk and a processor that are free; hurried, a sixth.
 class pace {
  public:
   void rest(bool hurried) {
     const auto worked = clock::now() - since_;
-    std::this_thread::sleep_for(std::min((hurried ? 7 : 99) * worked, clock::duration(longest_rest)));
+    std::this_thread::sleep_for(std::min((hurried ? 5 : 19) * worked, clock::duration(longest_rest)));
     since_ = clock::now();
   }
 

@@ -37,7 +37,7 @@ struct container_writer::compressor {
       const auto left = ZSTD_compressStream2(stream.get(), &to, &in, directive);
       check(left, "cannot compress");
       if (to.pos != 0) out({piece.data(), to.pos});
-      done = directive == ZSTD_e_end ? left == 0 : in.pos == in.size;
+      done = directive == ZSTD_e_continue ? in.pos == in.size : left == 0;
     }
   }
 
@@ -63,6 +63,8 @@ void container_writer::add(part what, std::string_view bytes) {
   compressor_->take({header, sizeof header}, ZSTD_e_continue);
   compressor_->take(bytes, ZSTD_e_continue);
 }
+
+void container_writer::flush() { compressor_->take({}, ZSTD_e_flush); }
 
 void container_writer::finish() {
   add(part::end, {});

@@ -27,6 +27,8 @@ class container_writer {
   explicit container_writer(std::function<void(std::string_view)> out);
   ~container_writer();
   void add(part, std::string_view bytes);
+  /// Compresses what was added now, instead of much of it at once later.
+  void flush();
   void finish();
 
  private:

@@ -9,7 +9,9 @@
 namespace troupe::backup {
 
 keeper::keeper(store& s, node_files node, keeper_settings settings, keeper_surroundings around)
-    : store_(s), node_(std::move(node)), settings_(settings), surroundings_(std::move(around)) {}
+    : store_(s), node_(std::move(node)), settings_(settings), surroundings_(std::move(around)) {
+  node_.gently = true;
+}
 
 void keeper::work(zxid_t committed) {
   const bool known = std::exchange(begun_, false);  // a failure leaves it so

@@ -16,6 +16,7 @@ struct node_files {
       : data(std::move(directory)), on(&m) {}
   std::filesystem::path data;
   persistence::medium* on;
+  bool gently = false;  ///< by one thread, in steps that are shorter than a write takes
 };
 
 class node_log {

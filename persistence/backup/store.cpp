@@ -115,10 +115,10 @@ secret read_secret(const fs::path& key_file) {
 /// A file that is made in the target's scratch, and goes unless it is put.
 class store::making {
  public:
-  explicit making(store& of)
+  explicit making(store& of, std::size_t flushed_at_once = persistence::new_file::large_flushes)
       : store_(of),
         name_(unique_name(of.target_->scratch())),
-        file_(std::make_unique<persistence::new_file>(name_)),
+        file_(std::make_unique<persistence::new_file>(name_, flushed_at_once)),
         sealed_(of.secret_ ? std::make_unique<sealer>(*of.secret_, [this](std::string_view b) { write(b); }) : nullptr),
         parts_([this](std::string_view b) { sealed_ ? sealed_->write(b) : write(b); }) {}
   ~making() {
@@ -191,7 +191,7 @@ contents store::list() {
 
 manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told) {
   remove_unfinished();
-  making file(*this);
+  making file(*this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
   auto m = read_node(node, committed, now_ms, file.parts(), told);
   file.finish();
   m.bytes = file.bytes();

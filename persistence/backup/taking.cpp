@@ -17,11 +17,12 @@ using persistence::storage_error;
 
 namespace {
 
-/// One block of zstd, and a millisecond of work: after each, whoever takes the backup may rest.
-constexpr std::size_t part_bytes = std::size_t{128} << 10;
 constexpr std::size_t map_size = std::size_t{1} << 36;
 /// A checkpoint of so many bytes is worth a thread that reads it, while this one compresses.
 constexpr std::size_t read_apart_from = std::size_t{8} << 20;
+
+/// After each part, whoever takes the backup may rest. A large one is a millisecond of work, and a whole block of zstd.
+std::size_t part_bytes(const node_files& node) { return node.gently ? 16 << 10 : 128 << 10; }
 
 std::int64_t time_of(const log_record& r) {
   wire::flat_message message(r.payload);
@@ -35,7 +36,8 @@ struct rows_part {
 };
 
 /// Every row, in parts.
-persistence::state_sum read_rows(persistence::lmdb_state& state, const std::function<void(rows_part)>& give) {
+persistence::state_sum read_rows(persistence::lmdb_state& state, std::size_t bytes_each,
+                                 const std::function<void(rows_part)>& give) {
   std::vector<persistence::stored_entry> entries;
   persistence::state_sum sum;
   std::size_t bytes = 0;
@@ -49,7 +51,7 @@ persistence::state_sum read_rows(persistence::lmdb_state& state, const std::func
     entries.push_back(row);
     sum.add(row.where, row.key, row.stored);
     bytes += row.stored.size() + 24;
-    if (bytes >= part_bytes) flush();
+    if (bytes >= bytes_each) flush();
   };
   state.for_each_row(take, flush);
   return sum;
@@ -63,7 +65,7 @@ std::vector<std::string> read_log(const node_files& node, zxid_t checkpoint, zxi
   std::optional<log_record> newest;
   const bool there = log.read(checkpoint, committed, [&](const log_record& r) {
     if (m.checkpoint_ms == 0) m.checkpoint_ms = time_of(r);  // it was reached by then
-    if (parts.empty() || parts.back().size() >= part_bytes) parts.emplace_back();
+    if (parts.empty() || parts.back().size() >= part_bytes(node)) parts.emplace_back();
     append_record(parts.back(), r);
     m.last = r.zxid;
     ++m.records;
@@ -86,13 +88,15 @@ void copy_data(const node_files& node, zxid_t committed, container_writer& to, m
   std::uint64_t done = 0;
   const auto add = [&](part what, std::string_view bytes) {
     to.add(what, bytes);
+    if (node.gently) to.flush();
     done += bytes.size();
     told(std::min(done, expected), expected);
   };
   std::optional<std::vector<std::string>> log;
   persistence::state_sum sum;
   persistence::hand_over<rows_part>(
-      expected >= read_apart_from, [&](const auto& give) { sum = read_rows(state, give); },
+      !node.gently && expected >= read_apart_from,
+      [&](const auto& give) { sum = read_rows(state, part_bytes(node), give); },
       [&](const rows_part& next) {
         if (!log) log = read_log(node, next.checkpoint, committed, m);
         add(part::rows, next.rows.view());
