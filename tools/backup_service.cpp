@@ -125,7 +125,8 @@ class worker {
       failures_ = 0;
       warn_of_age();
     } catch (const std::exception& e) {
-      if (!node_.ended()) fail(e.what());
+      if (turn_.anothers()) tell("info another node has taken over");
+      if (!must_stop()) fail(e.what());
     }
     turn_.busy(false);
     publish();
@@ -147,7 +148,7 @@ class worker {
     if (keeper_) return;
     const auto scratch = options_.data / "spool";
     std::filesystem::create_directories(scratch);
-    store_.emplace(open_store(options_.place.config, scratch, [this] { return node_.ended(); }));
+    store_.emplace(open_store(options_.place.config, scratch, [this] { return must_stop(); }));
     const auto& c = options_.place.config;
     backup::keeper_settings settings;
     settings.when = policy_;
@@ -161,8 +162,11 @@ class worker {
     keeper_.emplace(*store_, options_.data, settings, std::move(around));
   }
 
+  /// Not for a moment without a connection: minutes of work would be lost by each election.
+  bool must_stop() const { return node_.ended() || turn_.anothers(); }
+
   void go_on() const {
-    if (node_.ended()) throw persistence::storage_error("the node ends");
+    if (must_stop()) throw persistence::storage_error("the node ends, or another has taken over");
   }
 
   /// What is put is made on the node's disk first, which a slow store must not fill.

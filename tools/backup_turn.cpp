@@ -1,6 +1,7 @@
 #include "tools/backup_turn.hpp"
 
 #include <chrono>
+#include <random>
 #include <stdexcept>
 
 namespace troupe::tools {
@@ -51,13 +52,11 @@ std::string backup_turn::problem() const {
 
 void backup_turn::run() {
   std::unique_ptr<client> connection;
-  unsigned sessions = 0;
   while (!stopping_) {
     try {
       if (!connection) {
         connection = std::make_unique<client>(server_, std::vector<std::string>{});
-        // An entry of our last session is not ours any more: it will go.
-        token_ = name_ + " " + std::to_string(++sessions) + "\n";
+        token_ = name_ + " " + std::to_string(std::random_device{}()) + "\n";
       }
       look(*connection);
       const std::lock_guard hold(mutex_);
@@ -87,6 +86,10 @@ void backup_turn::look(client& at) {
       });
   at.wait();
   ours_ = !found.empty() && found.starts_with(token_);
+  anothers_ = !found.empty() && !found.starts_with(name_ + " ");
+  // The entry of this node's last session would go in the middle of our work.
+  const bool left_behind = !found.empty() && !ours_ && !anothers_;
+  if (left_behind) give_back(at);
   const auto now = monotonic_ms();
   if (!found.empty()) free_since_ms_ = 0;
   if (found.empty() && free_since_ms_ == 0) free_since_ms_ = now;
@@ -109,7 +112,7 @@ void backup_turn::look(client& at) {
           w.i32(-1);
         },
         [](zk::err e, jute::reader&) { require(e, "written"); });
-  if (found.empty() && (!leading_ || now - free_since_ms_ >= leader_waits_ms))
+  if (left_behind || (found.empty() && (!leading_ || now - free_since_ms_ >= leader_waits_ms)))
     at.send(
         zk::op::create,
         [&](jute::writer& w) {

@@ -24,6 +24,7 @@ class backup_turn {
   backup_turn& operator=(const backup_turn&) = delete;
 
   bool ours() const { return ours_; }
+  bool anothers() const { return anothers_; }
   void leading(bool yes) { leading_ = yes; }
   /// While somebody works the turn is not given back.
   void busy(bool yes) { busy_ = yes; }
@@ -40,7 +41,7 @@ class backup_turn {
   void give_back(client&);
 
   std::string server_, name_, token_;
-  std::atomic<bool> stopping_{false}, ours_{false}, leading_{false}, busy_{false};
+  std::atomic<bool> stopping_{false}, ours_{false}, anothers_{false}, leading_{false}, busy_{false};
   mutable std::mutex mutex_;  ///< of these
   std::string news_, to_publish_, problem_;
   bool unpublished_ = false;

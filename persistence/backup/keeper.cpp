@@ -61,6 +61,7 @@ zxid_t keeper::end_of_log(const contents& all, const manifest& newest) {
     store_.open(pieces.back()).read(read_through, no_progress);
     return pieces.back().last;
   } catch (const persistence::storage_error& e) {
+    surroundings_.go_on();  // a read that was broken off says nothing of the piece
     surroundings_.tell(std::string("warn ") + e.what() + "; it is written again");
     store_.remove(pieces.back());
     return pieces.back().after;

@@ -170,4 +170,24 @@ class ByCommands(Ensemble):
         self.assertEqual(self.client().get("/a")[0], b"3")
 
 
+class Turn(Ensemble):
+    backup = ('{{put = "touch {dir}/begun; while test -e {dir}/begun; do sleep 0.1; done", get = "false", list = "true", '
+              'remove = "true"}}')
+
+    def test_a_node_stops_its_work_when_another_has_the_turn_and_renews_a_turn_of_its_last_life(self):
+        client, turn = self.client(), "/zookeeper/backup"
+        self.wait_until("an upload", (self.dir / "begun").exists)
+
+        def leave_entry(data):
+            both = client.transaction()
+            both.delete(turn)
+            both.create(turn, data, ephemeral=True)
+            return both.commit() == [True, turn]
+
+        self.wait_until("an entry of another node", lambda: leave_entry(b"node 9 1\n"))
+        self.wait_until("the end of the upload", lambda: "another node has taken over" in self.logs())
+        self.assertTrue(leave_entry(b"node 1 1\n"))
+        self.wait_until("a new entry", lambda: (entry := client.exists(turn)) and entry.ephemeralOwner != client.client_id[0])
+
+
 unittest.main()
