@@ -6,6 +6,7 @@ tenth."""
 import concurrent.futures
 import os
 import pathlib
+import signal
 import time
 
 import servers
@@ -140,44 +141,37 @@ def failover(machine, how):
 
 
 def backup(machine, how):
-    """Steady writes beside a million znodes: while a base backup is taken, and while only the log is kept."""
+    """Steady writes beside a million znodes, for as long as a base backup takes. The machine's moods are shorter than that, so the
+    backup's process works and is stopped in turn."""
     ensemble = machine.troupe(fresh=True)
     servers.zkload(ensemble, "--fill", how.size(1_000_000), *MANY)
     store = pathlib.Path(ensemble.directory, "backups")
     store.mkdir()
+    ensemble.tool("backup", "now", "--to=%s" % store, "--data=" + ensemble.path(1, "data"))
+    ensemble.down()
+    for node in ensemble.nodes:
+        ensemble.configure(node, {"backup": '{to = "%s", every = 1s, keep = 100}' % store})
+    ensemble.up()
 
     def unfinished():
-        return list(pathlib.Path(ensemble.directory).glob("node-*/data/spool/*.unfinished"))
-
-    def has_turn(node):
-        return "zk_backup_here\t1" in servers.harness.four_letter_word(ensemble.address(node), "mntr")
-
-    def back_up(every):
-        ensemble.down()
-        for left in unfinished():
-            left.unlink(missing_ok=True)
-        for node in ensemble.nodes:
-            ensemble.configure(node, {"backup": '{to = "%s", every = %s, keep = 100}' % (store, every)})
-        ensemble.up()
-        # The turn is free only when the session of its last holder has expired.
-        servers.harness.wait_until(lambda: any(map(has_turn, ensemble.nodes)) or unfinished(), "a node keeps the backups")
+        return next(pathlib.Path(ensemble.directory).glob("node-*/data/spool/new-*.unfinished"), None)
 
     def write(rate):
         report = servers.zkload(ensemble, "--mix", "set=100", "--keys", 100, "--rate", rate, "--depth", 32,
-                                "--seconds", how.seconds * 2, "--warmup", 2)
+                                "--seconds", how.seconds * 0.4, "--warmup", 0.3)
         return {**run_of(report), "value": report["all"]["p99_us"]}
 
-    ensemble.tool("backup", "now", "--to=%s" % store, "--data=" + ensemble.path(1, "data"))
-    back_up("24h")
-    servers.harness.wait_until((store / "proof.json").exists, "the first trial", 600)
+    worker = int(servers.harness.wait_until(unfinished, "a base backup is under way").name.split("-")[1])
     rows = {rate: ([], []) for rate in (400, 10_000)}
-    for _ in range(how.runs):
-        for rate, (during, without) in rows.items():
-            for side, every in (without, "24h"), (during, "1s"):
-                back_up(every)
-                if side is during:
-                    servers.harness.wait_until(unfinished, "a base backup is under way")
-                side.append(write(rate))
+    for rate, (during, without) in rows.items():
+        before = set(store.glob("*.backup"))
+        while set(store.glob("*.backup")) == before or len(during) < 8 * how.runs:
+            during.append(write(rate))
+            os.kill(worker, signal.SIGSTOP)
+            try:
+                without.append(write(rate))
+            finally:
+                os.kill(worker, signal.SIGCONT)
     machine.stop()
     return {"backup: %s writes/s" % format(rate, ","): ("us", sides) for rate, sides in rows.items()}
 

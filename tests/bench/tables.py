@@ -85,6 +85,15 @@ def _place(text, group):
     return found
 
 
+def table(head, rows):
+    return "\n".join([line(head), "|" + "---|" * len(head), *map(line, rows)]) + "\n"
+
+
+def replaced(text, group, new_table):
+    place = _place(text, group)
+    return text[:place.start(2)] + new_table + text[place.end(2):]
+
+
 def read(text, group):
     """name -> cells"""
     lines = _place(text, group).group(2).strip().splitlines()
@@ -103,7 +112,6 @@ def read(text, group):
 
 def written(text, group, rows, order):
     """The text with these rows in their table. Those of points that were not measured stay; `order` has the names of points."""
-    place = _place(text, group)
     try:
         kept = read(text, group)
     except Unreadable:
@@ -115,6 +123,4 @@ def written(text, group, rows, order):
         point = re.split("[ :]", name)[0]
         return order.index(point) if point in order else len(order)
 
-    head = header(group)
-    lines = [line(head), "|" + "---|" * len(head), *(line(cells[name]) for name in sorted(cells, key=position))]
-    return text[:place.start(2)] + "\n".join(lines) + "\n" + text[place.end(2):]
+    return replaced(text, group, table(header(group), [cells[name] for name in sorted(cells, key=position)]))
