@@ -46,9 +46,8 @@ void commit_processor::impl::apply(const log_record& record, effects& fx) {
   }
   publish(record, before, fx);
   auto own = txn.getOriginNode() == cfg.self ? pending.peek(txn.getRequestId()) : pending_requests::entry{};
-  if (cfg.audits)
-    for (auto& a : applied)
-      if (a.what == tree::applied_change::kind::session_closed) note_ephemerals(a.session, fx);
+  if (cfg.audits && !applied.empty() && applied.front().op == static_cast<std::int32_t>(zk::op::close_session))
+    note_ephemerals(txn.getSession(), fx);
   leave_to_other_node(txn.getSession(), txn.getOriginNode(), fx);
   for (auto& a : applied) {  // whoever is connected on a session that ended, but did not ask for it, is cut off
     if (a.what != tree::applied_change::kind::session_closed) continue;

@@ -102,6 +102,18 @@ class Audit(support.TestCase):
         (denied,) = [line for line in lines if line["operation"] == "getData"]
         self.assertEqual((denied["znode"], denied["result"], denied["code"]), ("/a", "failure", -102))
 
+    def test_ephemerals_that_go_behind_their_large_session_are_told_too(self):
+        self.start('audit = "audit.log"\nmax-ephemeral-bytes = "32MiB"')
+        self.wait_for(self.log, "the ensemble is at level")
+        client = self.client()
+        wide = [make_digest_acl("x" * 500_000, "secret", all=True)]
+        for i in range(40):
+            client.create(f"/{i}", acl=wide, ephemeral=True)
+        client.stop()
+        for i in range(40):
+            self.wait_for(self.trail, f"operation=ephemeralZNodeDeleteOnSessionClose\tznode=/{i}\t")
+        self.assertEqual(self.client().get_children("/"), ["zookeeper"])
+
     def test_a_file_that_was_moved_away_is_made_anew(self):
         self.trail = self.dir / "a" / "folder" / "audit.log"
         self.start('audit = "a/folder/audit.log"')
