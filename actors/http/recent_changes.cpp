@@ -1,12 +1,12 @@
 #include "actors/http/recent_changes.hpp"
 
 #include <algorithm>
-#include <caf/scoped_actor.hpp>
 #include <chrono>
 #include <deque>
 
 #include "actors/extension/feed.hpp"
 #include "actors/http/own_client.hpp"
+#include "actors/io/scoped_actor.hpp"
 #include "actors/messages.hpp"
 
 namespace troupe::http {
@@ -42,7 +42,7 @@ recent_changes changes_of(const std::string& path, const caf::actor& log_writer,
   std::deque<feed::transaction> found;
   const zxid_t upto = stats.zxid;
   out.since = beginning(stats);
-  caf::scoped_actor self(log_writer.home_system());
+  io::scoped_actor self(log_writer.home_system());
   for (auto after = out.since; after < upto;) {
     watch::past_records answer;
     self->send(log_writer, box(msg::read_past_records{{0, 0, after, upto}, piece_bytes}));

@@ -1,5 +1,5 @@
 #pragma once
-/// What stands in for an actor outside of all actors, in tests: CAF's own, but under ThreadSanitizer it says aloud what happens
+/// What stands in for an actor outside of all actors: CAF's own, but under ThreadSanitizer it says aloud what happens
 /// before what, as event_based_actor.hpp does.
 
 #include <caf/scoped_actor.hpp>

@@ -32,6 +32,15 @@ EXTERNAL = os.environ.get("TROUPE_CONNECT", "")
 PATIENCE_S = 40
 
 
+def environment_of_client(more):
+    """Under ./dev tsan the nodes are looked at, not a program of the library: its actors are plain ones of CAF, whose library is not
+    instrumented, so that every answer would pass for a race."""
+    environment = dict(os.environ, **more)
+    if "TSAN_OPTIONS" in environment:
+        environment["TSAN_OPTIONS"] += " report_bugs=0"
+    return environment
+
+
 def wait_until(condition, what, deadline_s=PATIENCE_S, pause_s=0.02):
     """Polls until `condition()` is true and returns its value; fails with `what` at the deadline."""
     end = time.monotonic() + deadline_s

@@ -18,7 +18,7 @@ class TlsPorts(harness.EnsembleTest):
             return log.read()
 
     def run_clients(self, port):
-        environment = {**os.environ, "TROUPE_PORT": str(port), "TROUPE_FILES": self.ensemble.directory + "/certs"}
+        environment = harness.environment_of_client({"TROUPE_PORT": str(port), "TROUPE_FILES": self.ensemble.directory + "/certs"})
         done = subprocess.run([PROGRAM], env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               universal_newlines=True, timeout=300)
         self.assertEqual(done.returncode, 0, done.stdout)
