@@ -5,8 +5,9 @@ import shutil
 import tempfile
 
 import harness
+from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError, NotReadOnlyCallError
-from kazoo.protocol.states import KazooState, KeeperState
+from kazoo.protocol.states import KeeperState
 from kazoo.security import make_acl
 
 JAAS = """\
@@ -51,8 +52,14 @@ class Access(harness.EnsembleTest):
         root = self.login("root", "1")
         root.sync(path)
         self.assertEqual(root.get(path)[0], b"x")
-        stranger = self.login("ann", "wrong")  # connected at first: it tells who it is after that
-        harness.wait_until(lambda: stranger.state == KazooState.LOST, "a wrong password is refused")
+        # It is connected only until it has told who it is: `start` could miss that moment.
+        stranger = KazooClient(self.ensemble.connect, sasl_options={"mechanism": "DIGEST-MD5", "username": "ann", "password": "wrong"})
+        self.addCleanup(stranger.close)
+        self.addCleanup(stranger.stop)
+        states = []
+        stranger.add_listener(lambda _: states.append(stranger.client_state))
+        stranger.start_async()
+        harness.wait_until(lambda: KeeperState.AUTH_FAILED in states, "a wrong password is refused")
 
     def test_a_node_without_a_quorum_serves_readers(self):
         writer = self.client()
