@@ -75,7 +75,7 @@ class SmallestForm(unittest.TestCase):
             env=dict(os.environ, BENCH_PROGRAMS=PROGRAMS), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         for name in ("get-32x1 ", "fill 500 ", "restart 500 ", "churn ", "watches 5 ", "grow-directory: list 500 ",
-                     "grow-directory: take 500 ", "grow-ephemerals: close 75 ", "grow-sessions 50 "):
+                     "grow-directory: take 500 ", "grow-ephemerals: close 500 ", "grow-sessions 50 "):
             self.assertIn("\n" + name, done.stdout)
 
 
