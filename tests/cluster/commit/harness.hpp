@@ -117,6 +117,7 @@ class ensemble {
       nodes[n] = std::make_unique<commit::commit_processor>(cfg, std::make_unique<tree::database>(), boot_ms + n,
                                                             types ? types(n) : nullptr);
       commit::effects fx;
+      nodes[n]->on_tick(now_ms, fx);  // each has booted at a time of its own: from here on they share a clock
       nodes[n]->on_role(n == leader ? commit::role::leading : commit::role::following, fx);
     }
   }
