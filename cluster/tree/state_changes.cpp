@@ -14,7 +14,9 @@ namespace troupe::tree {
 
 namespace {
 
-constexpr std::size_t block_bytes = std::size_t{1} << 20;
+// Blocks grow, since most checkpoints have few changes.
+constexpr std::size_t first_block_bytes = std::size_t{1} << 10;
+constexpr std::size_t largest_block_bytes = std::size_t{1} << 20;
 
 struct copied {
   znode_fields fields;
@@ -74,7 +76,8 @@ void state_changes::add(const znode_fields& fields, std::string_view name, std::
   const copied head{fields, name.size(), data.size()};
   const auto bytes = sizeof head + name.size() + data.size();
   if (blocks_.empty() || blocks_.back().size - blocks_.back().used < bytes) {
-    const auto size = std::max(block_bytes, bytes);
+    const auto next = blocks_.empty() ? first_block_bytes : std::min(8 * blocks_.back().size, largest_block_bytes);
+    const auto size = std::max(next, bytes);
     blocks_.push_back({std::make_unique_for_overwrite<char[]>(size), size});
   }
   auto& block = blocks_.back();

@@ -36,9 +36,13 @@ inline std::string entry_value(input& in, tree::table where) {
         n.setData(data(in.string())), n.setAcl(in.u8()), n.setAversion(in.u8()), n.setVersion(in.i32());
       break;
     }
-    case tree::table::sessions:
-      m.initRoot<wire::StateSession>().setTimeoutMs(in.u8());
+    case tree::table::sessions: {
+      auto session = m.initRoot<wire::StateSession>();
+      const auto packed = in.u8();
+      session.setTimeoutMs(packed);
+      session.setEnded(packed >= 0xe0);
       break;
+    }
     case tree::table::acls: {
       auto raw = in.u8();
       std::string acl;

@@ -62,6 +62,9 @@ inline void check_same(const tree::database& a, const tree::database& b) {
   FUZZ_CHECK(a.data_size() == b.data_size());
   FUZZ_CHECK(a.ephemeral_count() == b.ephemeral_count());
   FUZZ_CHECK(a.session_count() == b.session_count());
+  FUZZ_CHECK(a.session_with_orphans() == b.session_with_orphans());
+  FUZZ_CHECK(a.level() == b.level());
+  FUZZ_CHECK(a.sum() == b.sum());
 }
 
 }  // namespace troupe::fuzz

@@ -1,6 +1,6 @@
 /// Records of the log (records.capnp Transaction), applied to a database as the commit processor does it. A record that
-/// does not fit must be refused by an exception, which stops the node; one that is taken must leave a tree that is whole
-/// and that a checkpoint can hold.
+/// does not fit, or that raises the level beyond this release's, must be refused by an exception, which stops the node;
+/// one that is taken must leave a tree that is whole and that a checkpoint can hold.
 ///
 /// The input: one byte of modes, then records: as they stand in a log, or as packed changes that are built into one.
 
@@ -8,6 +8,7 @@
 
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/transaction_builder.hpp"
+#include "schema/expiring.hpp"
 #include "tests/fuzz/tables.hpp"
 #include "tests/fuzz/without_stacks.hpp"
 
@@ -22,18 +23,26 @@ std::string_view read_path(fuzz::input& in) {
   return n < 0x80 ? some[n % std::size(some)] : in.bytes(n & 15u);
 }
 
+session_id read_owner(std::uint8_t first, fuzz::input& in) {
+  if (first == 0xff) return in.i64();
+  if (first >= 0xe0) return container_owner;
+  if (first >= 0xc0) return ttl_owner(first);
+  return first & 3;
+}
+
 shared_bytes build(fuzz::input& in, commit::transaction_builder& builder) {
   builder.clear();
   for (auto n = in.u8() & 3; n >= 0; --n) {
     commit::change_draft d;
     auto packed = in.u8();
-    d.what = static_cast<commit::change_draft::kind>(packed % 7);
+    d.what = static_cast<commit::change_draft::kind>(packed & 7);
     d.op = packed & 8 ? zk::op::create : zk::op::set_data;
     d.path = read_path(in);
     if (packed & 16) d.data = in.string();
     if (packed & 32) d.acl = packed & 64 ? tree::canonical({{1, {"ip", "::1"}}}) : std::string(in.string());
     auto s = in.u8();
-    d.session = s == 0xff ? in.i64() : s & 3;
+    d.session = read_owner(s, in);
+    d.leaves_orphans = packed & 64;
     d.number = packed & 128 ? in.i32() : s >> 2;
     builder.changes.push_back(std::move(d));
   }
@@ -60,7 +69,11 @@ void fuzz_one(std::string_view bytes) {
     } catch (const std::logic_error& e) {
       FUZZ_CHECK(std::string_view(e.what()).find("diverged") != std::string_view::npos, e.what());
       return;
+    } catch (const std::runtime_error& e) {
+      FUZZ_CHECK(node.database().level() > known_level, e.what());
+      return;
     }
+    FUZZ_CHECK(node.database().level() <= known_level);
     if (modes & 2) stored.take(node.database());
   }
   stored.take(node.database());

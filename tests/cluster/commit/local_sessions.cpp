@@ -97,7 +97,7 @@ TEST_CASE("without a leader a client keeps a session that we know, and is sent o
 TEST_CASE("readers are sent away when there is a leader again, and not served at all unless it is configured") {
   ensemble e(1, with_readers());
   e.role(1, commit::role::looking);
-  pass(e, search_ms + tick_ms);  // it began within a tick
+  pass(e, search_ms);
   client reader(e);
   REQUIRE(connect(reader, true));
   e.role(1, commit::role::leading);
