@@ -10,14 +10,6 @@ from workload import Workload, check_trees_are_equal
 class LinkSecret(harness.EnsembleTest):
     processes = True
 
-    def restart_each(self, settings, work):
-        for node in self.ensemble.nodes:
-            self.ensemble.configure(node, settings)
-            self.ensemble.kill(node)
-            self.ensemble.restart(node)
-            self.ensemble.wait_for_all()
-            work.wait_for_progress()
-
     def log_of(self, node):
         with open(self.ensemble.path(node, "log"), errors="replace") as log:
             return log.read()
@@ -36,8 +28,8 @@ class LinkSecret(harness.EnsembleTest):
         session = client.client_id[0]
         with Workload(self.ensemble, self.client(), self.place(client)) as work:
             work.wait_for_progress()
-            self.restart_each({"link-secret": '"../link-secret"', "link-secret-required": "false"}, work)
-            self.restart_each({"link-secret-required": "true"}, work)
+            work.restart_each({"link-secret": '"../link-secret"', "link-secret-required": "false"})
+            work.restart_each({"link-secret-required": "true"})
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)

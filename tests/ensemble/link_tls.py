@@ -15,12 +15,6 @@ class LinkTls(harness.EnsembleTest):
         self.ensemble.kill(node)
         self.ensemble.restart(node)
 
-    def restart_each(self, settings, work):
-        for node in self.ensemble.nodes:
-            self.restart_with(node, settings)
-            self.ensemble.wait_for_all()
-            work.wait_for_progress()
-
     def log_of(self, node):
         with open(self.ensemble.path(node, "log"), errors="replace") as log:
             return log.read()
@@ -36,8 +30,8 @@ class LinkTls(harness.EnsembleTest):
         ours = {"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../certs/ca.pem"'}
         with Workload(self.ensemble, self.client(), self.place(client)) as work:
             work.wait_for_progress()
-            self.restart_each({**ours, "link-tls-required": "false"}, work)
-            self.restart_each({"link-tls-required": "true"}, work)
+            work.restart_each({**ours, "link-tls-required": "false"})
+            work.restart_each({"link-tls-required": "true"})
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)

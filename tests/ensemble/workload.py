@@ -143,6 +143,15 @@ class Workload:
             return all(len(w.acknowledged_at) >= g for w, g in zip(self.writers, goal))
         harness.wait_until(there, "every writer is acknowledged again")
 
+    def restart_each(self, settings):
+        """One node after the other gets these settings, and writes go on after each."""
+        for node in self.ensemble.nodes:
+            self.ensemble.configure(node, settings)
+            self.ensemble.kill(node)
+            self.ensemble.restart(node)
+            self.ensemble.wait_for_all()
+            self.wait_for_progress()
+
     def check_writers(self):
         problems = [p for w in self.writers for p in w.problems]
         if problems:

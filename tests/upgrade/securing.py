@@ -24,23 +24,15 @@ class Securing(harness.EnsembleTest):
         super().setUpClass()
         harness.EXECUTABLE = TODAY
 
-    def restart_each(self, settings, work):
-        for node in self.ensemble.nodes:
-            self.ensemble.configure(node, settings)
-            self.ensemble.kill(node)
-            self.ensemble.restart(node)
-            self.ensemble.wait_for_all()
-            work.wait_for_progress()
-
     def test_an_open_ensemble_becomes_a_secured_one_node_by_node(self):
         self.ensemble.tool("certs", "--dir=" + self.ensemble.directory + "/certs", "127.0.0.1")
         client = self.client()
         session = client.client_id[0]
         with Workload(self.ensemble, self.client(), self.place(client)) as work:
             work.wait_for_progress()
-            self.restart_each({"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../certs/ca.pem"',
-                               "link-tls-required": "false"}, work)
-            self.restart_each({"link-tls-required": "true"}, work)
+            work.restart_each({"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../certs/ca.pem"',
+                               "link-tls-required": "false"})
+            work.restart_each({"link-tls-required": "true"})
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)
