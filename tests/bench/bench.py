@@ -1,6 +1,6 @@
 """`./dev bench [OPTIONS] [POINT...]`: measures Troupe, and Apache ZooKeeper in turn with it, and compares with the tables of README.md.
 
-It needs build/troupe (or what TROUPE names), zkload, echo_limit, fsync_limit and catch_up_bench, which ./dev builds."""
+It needs build/troupe (or what TROUPE names), zkload, echo_limit, fsync_limit, catch_up_bench and fleet_bench, which ./dev builds."""
 import argparse
 import pathlib
 import signal

@@ -1,11 +1,12 @@
 /// Many ZooKeeper sessions from one thread, with TLS or without: how soon all are served, what reads cost the nodes, and how soon the
 /// sessions of a node that dies are served elsewhere.
 ///
-///     fleet_bench CLIENTS DEPTH [resume] [kill] [together] [x25519] [filled] PID:PORT...
+///     fleet_bench CLIENTS DEPTH [resume] [kill] [together] [x25519] [paced] PID:PORT...
 ///
 /// DEPTH: reads that each has under way; 0: none. PID:PORT: nodes on this machine. resume: who comes back takes up his session of TLS.
 /// kill: the first node, at the end. together: all begin there. x25519: the key exchange that clients offer; nodes must allow it.
-/// filled: reads are of the znodes of `zkload --fill 10000`, at random; else all of one that is empty.
+/// paced: clients take turns to send DEPTH reads, half a million a second in all; else each asks again as soon as it is answered.
+/// Reads are of the znodes of `zkload --fill 10000`, at random. It prints a line of JSON for each thing that it has measured.
 /// With TROUPE_TLS_AUTHORITIES in the environment, and TROUPE_TLS_CERTIFICATE, clients speak TLS.
 /// Exit status 1: a session was lost.
 
@@ -50,7 +51,8 @@ using troupe::jute::writer;
 constexpr std::int32_t session_ms = 40'000;
 constexpr std::size_t handshakes_at_first = 100;  ///< at once; after a death nobody is so patient
 constexpr std::size_t buffer_size = 64 << 10;
-constexpr double read_s = 4;
+constexpr double read_s = 2;
+constexpr double paced_reads_per_s = 500'000;
 
 struct node {
   int pid;
@@ -61,7 +63,7 @@ struct settings {
   std::size_t clients, depth;
   bool resumes, kills;
   std::vector<node> nodes;
-  bool together = false, offers_x25519 = false, filled = false;
+  bool together = false, offers_x25519 = false, paced = false;
 };
 
 double now_s() { return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count(); }
@@ -77,8 +79,7 @@ double cpu_s_of(const std::vector<node>& nodes) {
   return ticks / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
-std::vector<std::string> paths_to_read(const settings& s) {
-  if (!s.filled) return {"/zookeeper"};
+std::vector<std::string> paths_to_read() {
   const auto three_digits = [](std::size_t n) { return std::to_string(1000 + n).substr(1); };
   std::vector<std::string> paths(10'000);
   for (std::size_t i = 0; i < paths.size(); ++i)
@@ -115,13 +116,12 @@ class fleet {
   }
 
   void read_for(double seconds) {
+    if (settings_.paced) return read_in_turns(seconds);
     depth_ = settings_.depth;
-    for (auto& c : clients_) {
-      for (std::size_t i = 0; i < depth_; ++i) ask(c);
-      flush(c);
-    }
+    for (auto& c : clients_) fill_pipeline(c);
     run_until([end = now_s() + seconds] { return now_s() >= end; });
     depth_ = 0;
+    run_until([this] { return reads == asked_; });
   }
 
   void read_once() {
@@ -143,8 +143,25 @@ class fleet {
   std::size_t reads = 0, came_back = 0, lost = 0, resumed = 0;
 
  private:
+  void fill_pipeline(client& c) {
+    for (std::size_t i = 0; i < settings_.depth; ++i) ask(c);
+    flush(c);
+  }
+
+  void read_in_turns(double seconds) {
+    const auto between_s = static_cast<double>(settings_.depth) / paced_reads_per_s;
+    const auto turns = static_cast<std::size_t>(seconds / between_s);
+    auto due_s = now_s();
+    for (std::size_t turn = 0; turn < turns; ++turn) {
+      fill_pipeline(clients_[turn % clients_.size()]);
+      due_s += between_s;
+      run_until([&] { return now_s() >= due_s; }, 0);
+    }
+    run_until([this] { return reads == asked_; });
+  }
+
   template <class Done>
-  void run_until(Done done) {
+  void run_until(Done done, int wait_ms = 10) {
     std::array<epoll_event, 256> events{};
     while (!done()) {
       for (auto n = waiting_.size(); n > 0 && dialling_ < at_once_; --n) {
@@ -152,7 +169,7 @@ class fleet {
         waiting_.pop_front();
         dial(*c);
       }
-      const int n = ::epoll_wait(epoll_.get(), events.data(), events.size(), 10);
+      const int n = ::epoll_wait(epoll_.get(), events.data(), events.size(), wait_ms);
       for (int i = 0; i < n; ++i) on_ready(*static_cast<client*>(events[static_cast<std::size_t>(i)].data.ptr));
       keep_sessions();
     }
@@ -185,6 +202,7 @@ class fleet {
 
   void lose(client& c) {
     const bool served = std::exchange(c.state, client::phase::connects) == client::phase::serves;
+    if (served && settings_.depth != 0 && reads != asked_) throw std::runtime_error("a connection broke under reads");
     --(served ? serving_ : dialling_);
     if (served && c.secured && settings_.resumes) c.ticket = c.secured->session();
     c.secured = nullptr;
@@ -226,6 +244,7 @@ class fleet {
   }
 
   void ask(client& c) {
+    ++asked_;
     writer w(c.out);
     const auto at = w.begin_frame();
     w.i32(1), w.i32(static_cast<std::int32_t>(troupe::zk::op::get_data)), w.ustring(paths_[random_() % paths_.size()]),
@@ -284,7 +303,7 @@ class fleet {
   }
 
   const settings settings_;
-  const std::vector<std::string> paths_ = paths_to_read(settings_);
+  const std::vector<std::string> paths_ = paths_to_read();
   const troupe::io::descriptor epoll_{::epoll_create1(EPOLL_CLOEXEC)};
   std::shared_ptr<SSL_CTX> tls_;
   std::vector<client> clients_;
@@ -292,17 +311,17 @@ class fleet {
   std::string buffer_ = std::string(buffer_size, '\0');
   std::deque<client*> waiting_;
   std::size_t serving_ = 0, dialling_ = 0, at_once_ = handshakes_at_first, depth_ = 0;
-  std::size_t pinged_ = 0;
+  std::size_t pinged_ = 0, asked_ = 0;
   double pinged_s_ = now_s();
   std::minstd_rand random_;
 };
 
 settings read_arguments(const std::vector<std::string>& given) {
   if (given.size() < 3)
-    throw std::invalid_argument("fleet_bench CLIENTS DEPTH [resume] [kill] [together] [x25519] [filled] PID:PORT...");
+    throw std::invalid_argument("fleet_bench CLIENTS DEPTH [resume] [kill] [together] [x25519] [paced] PID:PORT...");
   const auto has = [&](const char* word) { return std::find(given.begin(), given.end(), word) != given.end(); };
   settings s{std::stoul(given[0]), std::stoul(given[1]), has("resume"), has("kill"), {},
-             has("together"),      has("x25519"),        has("filled")};
+             has("together"),      has("x25519"),        has("paced")};
   for (const auto& one : given)
     if (const auto colon = one.find(':'); colon != std::string::npos)
       s.nodes.push_back({std::stoi(one), static_cast<std::uint16_t>(std::stoi(one.substr(colon + 1)))});
@@ -310,13 +329,13 @@ settings read_arguments(const std::vector<std::string>& given) {
 }
 
 void read(fleet& all, const settings& s) {
-  all.read_for(1);
+  all.read_for(read_s / 4);
   const auto before = all.reads;
   const auto before_s = cpu_s_of(s.nodes);
   all.read_for(read_s);
   const auto reads = static_cast<double>(all.reads - before);
-  std::printf("%.0f reads/s, each %.2f us of the nodes' CPU\n", reads / read_s,
-              1e6 * (cpu_s_of(s.nodes) - before_s) / reads);
+  const auto cpu_us = 1e6 * (cpu_s_of(s.nodes) - before_s) / reads;
+  std::printf("{\"reads_s\": %.0f, \"cpu_us\": %.3f}\n", reads / read_s, cpu_us);
 }
 
 /// Beside it one client of the last node reads now and then: the others' return should not hold him up.
@@ -334,11 +353,11 @@ void kill_first(fleet& all, const settings& s) {
   const auto begun_s = now_s();
   ::kill(s.nodes.front().pid, SIGKILL);
   const auto moved = all.leave_first();
-  std::printf("%zu sessions moved in %.2f s, %zu of them with their session of TLS; %zu were lost\n", moved,
-              now_s() - begun_s, all.resumed, all.lost);
+  const auto back_s = now_s() - begun_s;
   is_over = true;
   reading.join();
-  std::printf("the longest read of a client that stayed took %.0f ms\n", 1e3 * longest_s);
+  std::printf("{\"moved\": %zu, \"back_s\": %.2f, \"resumed\": %zu, \"lost\": %zu, \"longest_read_ms\": %.1f}\n", moved,
+              back_s, all.resumed, all.lost, 1e3 * longest_s);
 }
 
 }  // namespace
@@ -347,7 +366,7 @@ int main(int count, char** arguments) try {
   const auto s = read_arguments({arguments + 1, arguments + count});
   const auto begun_s = now_s();
   fleet all(s);
-  std::printf("%zu sessions opened in %.2f s\n", s.clients, now_s() - begun_s);
+  std::printf("{\"sessions\": %zu, \"open_s\": %.2f}\n", s.clients, now_s() - begun_s);
   if (s.depth != 0) read(all, s);
   if (s.kills) kill_first(all, s);
   return all.lost == 0 ? 0 : 1;

@@ -10,6 +10,7 @@ import signal
 import time
 
 import servers
+import tls_points
 
 LOADS = {
     "get-32x1": "--mix get=100 --clients 32 --depth 1",
@@ -254,6 +255,7 @@ GROUPS = {
     "zookeeper": {**{name: (lambda machine, how, name=name: load(machine, how, name)) for name in LOADS}, "fill": fill},
     "alone": {"echo-limit": echo_limit, "fsync-limit": fsync_limit, "sessions": sessions, "churn": churn, "watches": watches,
               "failover": failover},
+    "tls": {"tls-reads": tls_points.reads, "tls-return": tls_points.come_back},
     "backups": {"backup": backup},
     "growth": {"grow-znodes": grow_znodes, "grow-directory": grow_directory, "grow-sessions": grow_sessions,
                "grow-watches": grow_watches, "grow-ephemerals": grow_ephemerals, "grow-log": grow_log,

@@ -154,10 +154,10 @@ class Machine:
         return self._running[0]
 
 
-def run(program, *words):
+def run(program, *words, environment=()):
     """What a program of this folder prints, line by line."""
     done = subprocess.run([PROGRAMS / program, *map(str, words)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.PIPE, text=True)
+                          stderr=subprocess.PIPE, text=True, env={**os.environ, **dict(environment)})
     if done.returncode != 0:
         said = "\n".join(done.stderr.strip().splitlines()[:5])
         raise Failure("%s %s: exit code %d\n%s" % (program, " ".join(map(str, words)), done.returncode, said))

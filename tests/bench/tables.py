@@ -5,7 +5,8 @@ import statistics
 NOISE = 0.15
 BUSY = 0.2  # of the machine; the kernel's work for its network is a tenth or more
 MEASURES = ["p50 us", "p99 us", "server CPU s / 100 k", "resident MB"]
-SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": ["during", "without"], "growth": ["whole", "a tenth"]}
+SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": ["during", "without"], "growth": ["whole", "a tenth"],
+         "tls": ["with TLS", "without"]}
 
 
 class Unreadable(Exception):
