@@ -51,7 +51,7 @@ def arguments():
 
 def aligned(cells):
     """As wide as the cells of a table with so many columns."""
-    widths = (27, 10, 11, 11, 8, 15, 15, 20, 11) if len(cells) > 8 else (27, 10, 11, 15, 15, 20, 11)
+    widths = (27, 10, 11, 15, 15, 20, 11) if len(cells) == len(tables.header("alone")) else (27, 10, 11, 11, 8, 15, 15, 20, 11)
     return "  ".join(cell.strip("*").ljust(width) for cell, width in zip(cells, widths)).rstrip()
 
 

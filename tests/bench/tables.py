@@ -72,7 +72,9 @@ class Row:
 
 def header(group):
     sides = SIDES[group]
-    return ["point", "unit", *sides, *(["ratio"] if len(sides) > 1 else []), *MEASURES]
+    ratio = ["ratio"] if len(sides) > 1 else []
+    measures = [] if group == "tls" else MEASURES
+    return ["point", "unit", *sides, *ratio, *measures]
 
 
 def line(cells):
@@ -118,7 +120,7 @@ def written(text, group, rows, order):
     except Unreadable:
         kept = {}
     cells = {without_size(name): row for name, row in kept.items()}
-    cells.update((without_size(row.name), row.cells()) for row in rows)
+    cells.update((without_size(row.name), row.cells()[:len(header(group))]) for row in rows)
 
     def position(name):
         point = re.split("[ :]", name)[0]
