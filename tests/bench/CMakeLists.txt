@@ -23,6 +23,8 @@ if(TARGET troupe_client)
   target_link_libraries(catch_up_bench PRIVATE troupe_client troupe_warnings)
   add_executable(fleet_bench EXCLUDE_FROM_ALL fleet_bench.cpp)
   target_link_libraries(fleet_bench PRIVATE troupe_client troupe_warnings)
+  # With glibc's allocator its 10,000 handshakes take a sixth longer, and the nodes wait for them.
+  target_link_libraries(fleet_bench PRIVATE ${jemalloc_LDFLAGS})
 endif()
 
 # What `./dev bench` runs; they need nothing but libc. tests/tools/bench.py keeps the load generator working.

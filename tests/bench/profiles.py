@@ -12,7 +12,8 @@ import points
 import servers
 import tables
 
-LOADS = {**{name: words for name, words in points.LOADS.items() if not name.startswith("get")}, "churn": "--ephemeral-churn"}
+LOADS = {**{name: words for name, words in points.LOADS.items() if not name.startswith("get")}, "churn": "--ephemeral-churn",
+         "sessions": "--sessions 100000 --hang-up --timeout 40000"}
 # The first that fits one of the kernel's frames.
 KERNEL = {"new pages": ("post_alloc_hook", "page_fault"), "disk": ("sys_fdatasync", "sys_pwrite", "sys_writev", "ext4_", "blk_"),
           "network": ("sys_send", "sys_recv", "sys_accept", "sys_connect", "sock_close")}
