@@ -316,9 +316,12 @@ class EnsembleTest(unittest.TestCase):
         cls.ensemble.close(cls.failed)
 
     def run(self, result=None):
-        before = len(result.failures) + len(result.errors)
+        failures = len(result.failures)
+        errors = len(result.errors)
         super().run(result)
-        if len(result.failures) + len(result.errors) > before:
+        # unittest tells the reason last, behind the nodes' logs, where an excerpt of the output does not reach.
+        for test, reason in result.failures[failures:] + result.errors[errors:]:
+            print("\n---- %s\n%s" % (test, reason), flush=True)
             type(self).failed = True
 
     def client(self, node=None, timeout=10.0, **options):

@@ -47,6 +47,13 @@ class Healing(harness.EnsembleTest):
         for node in self.ensemble.nodes:
             wait_until(lambda n=node: self.has_written_down(n, value), "node %d has written it down" % node)
 
+    def kill_all_after_commit(self):
+        """LMDB's pages are in the file before their commit, and until then the journal's copy counts. The pages of a later
+        write show that the commit before it is done."""
+        self.write("later")
+        for node in self.ensemble.nodes:
+            self.ensemble.kill(node)
+
     def check_values(self, node):
         reader = self.client(node)
         reader.sync(self.home)
@@ -78,21 +85,21 @@ class Healing(harness.EnsembleTest):
     def test_nodes_with_different_damage_mend_each_other(self):
         for node in self.ensemble.nodes:
             self.write("for-%d" % node)
-        for node in self.ensemble.nodes:
-            self.ensemble.kill(node)
+        self.kill_all_after_commit()
+        logged = {node: len(self.log_of(node)) for node in self.ensemble.nodes}
         for node in self.ensemble.nodes:
             self.assertGreater(flip(self.database(node), self.values["for-%d" % node]), 0)
         for node in self.ensemble.nodes:
             self.ensemble.restart(node)
         self.ensemble.wait_for_all()
         for node in self.ensemble.nodes:
+            wait_until(lambda n=node: "the log is whole again" in self.log_of(n)[logged[n]:], "node %d has mended its log" % node)
             self.check_values(node)
 
     def test_what_is_left_of_two_damaged_nodes_begins_a_new_ensemble(self):
         for node in (1, 2):
             self.write("for-%d" % node)
-        for node in self.ensemble.nodes:
-            self.ensemble.kill(node)
+        self.kill_all_after_commit()
         copies = []
         for node in (1, 2):
             copies.append(os.path.join(self.ensemble.directory, "copy-%d" % node))
