@@ -5,10 +5,9 @@ operations), `mb` (resident, all servers) and `others` (the part of the machine 
 tenth."""
 import concurrent.futures
 import os
-import pathlib
-import signal
 import time
 
+import backup_points
 import servers
 import tls_points
 
@@ -57,21 +56,28 @@ def last_path(count):
     return "/zkload/a%d/b%03d/n%03d" % (directory // 1000, directory % 1000, leaf)
 
 
-def restart(ensemble, path):
+def restart(ensemble, path, cold=False):
     ensemble.kill_all()
+    if cold:
+        ensemble.drop_cached_files()
     return {"value": servers.seconds_to_first_read(ensemble, path), "mb": ensemble.resident_mb()}
 
 
 def fill(machine, how):
     count = how.size(1_000_000)
-    fills, restarts = [], []
+    fills, restarts, cold_restarts = [], [], []
     for ensemble in machine.all(fresh=True):
         fills.append([run_of(servers.zkload(ensemble, "--fill", count, *MANY))])
         # At once: later the other one would still be collecting garbage and writing snapshots.
-        restarts.append([restart(ensemble, last_path(count))])
+        restarts.append([])
+        cold_restarts.append([])
+        for _ in range(how.runs):
+            restarts[-1].append(restart(ensemble, last_path(count)))
+            cold_restarts[-1].append(restart(ensemble, last_path(count), cold=True))
+        ensemble.kill_all()
     machine.stop()
     size = " %s" % format(count, ",")
-    return {"fill" + size: ("ops/s", fills), "restart" + size: ("s", restarts)}
+    return {"fill" + size: ("ops/s", fills), "restart" + size: ("s", restarts), "restart: cold" + size: ("s", cold_restarts)}
 
 
 def echo_limit(_, how):
@@ -139,43 +145,6 @@ def failover(machine, how):
         runs.append({"value": writes.result()[0]["longest_gap_ms"]})
         ensemble.wait_for_all()
     return {"failover": ("ms", [runs])}
-
-
-def backup(machine, how):
-    """Steady writes beside a million znodes, for as long as a base backup takes. The machine's moods are shorter than that, so the
-    backup's process works and is stopped in turn."""
-    ensemble = machine.troupe(fresh=True)
-    servers.zkload(ensemble, "--fill", how.size(1_000_000), *MANY)
-    store = pathlib.Path(ensemble.directory, "backups")
-    store.mkdir()
-    ensemble.tool("backup", "now", "--to=%s" % store, "--data=" + ensemble.path(1, "data"))
-    ensemble.tool("backup", "verify", "--to=%s" % store)  # so that no trial is due
-    ensemble.down()
-    for node in ensemble.nodes:
-        ensemble.configure(node, {"backup": '{to = "%s", every = 1s, keep = 100}' % store})
-    ensemble.up()
-
-    def unfinished():
-        return next(pathlib.Path(ensemble.directory).glob("node-*/data/spool/new-*.unfinished"), None)
-
-    def write(rate):
-        report = servers.zkload(ensemble, "--mix", "set=100", "--keys", 100, "--rate", rate, "--depth", 32,
-                                "--seconds", how.seconds * 0.4, "--warmup", 0.3)
-        return {**run_of(report), "value": report["all"]["p99_us"]}
-
-    worker = int(servers.harness.wait_until(unfinished, "a base backup is under way").name.split("-")[1])
-    rows = {rate: ([], []) for rate in (400, 10_000)}
-    for rate, (during, without) in rows.items():
-        before = set(store.glob("*.backup"))
-        while set(store.glob("*.backup")) == before or len(during) < 8 * how.runs:
-            during.append(write(rate))
-            os.kill(worker, signal.SIGSTOP)
-            try:
-                without.append(write(rate))
-            finally:
-                os.kill(worker, signal.SIGCONT)
-    machine.stop()
-    return {"backup: %s writes/s" % format(rate, ","): ("us", sides) for rate, sides in rows.items()}
 
 
 def grown(machine, how, size, measure, settings=None):
@@ -257,7 +226,7 @@ GROUPS = {
     "alone": {"echo-limit": echo_limit, "fsync-limit": fsync_limit, "sessions": sessions, "churn": churn, "watches": watches,
               "failover": failover},
     "tls": {"tls-reads": tls_points.reads, "tls-return": tls_points.come_back},
-    "backups": {"backup": backup},
+    "backups": {"backup": backup_points.backup},
     "growth": {"grow-znodes": grow_znodes, "grow-directory": grow_directory, "grow-sessions": grow_sessions,
                "grow-watches": grow_watches, "grow-ephemerals": grow_ephemerals, "grow-log": grow_log,
                "grow-subscribers": grow_subscribers},

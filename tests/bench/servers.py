@@ -44,6 +44,15 @@ class Servers:
             os.kill(pid, signal.SIGKILL)
         harness.wait_until(lambda: not any(map(harness.alive, pids)), "%s is dead" % self.name)
 
+    def drop_cached_files(self):
+        """As after a start of the machine, but for the programs."""
+        for name in pathlib.Path(self.directory).rglob("*"):
+            if not name.is_file():
+                continue
+            with open(name, "rb") as file:
+                os.fsync(file.fileno())
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
     def start_all(self):
         for i in self.nodes:
             self.start_node(i)

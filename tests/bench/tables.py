@@ -73,7 +73,7 @@ class Row:
 def header(group):
     sides = SIDES[group]
     ratio = ["ratio"] if len(sides) > 1 else []
-    measures = [] if group == "tls" else MEASURES
+    measures = {"tls": [], "backups": MEASURES[:1]}.get(group, MEASURES)
     return ["point", "unit", *sides, *ratio, *measures]
 
 

@@ -9,6 +9,7 @@ import support
 PROGRAMS = sys.argv.pop()
 sys.path.insert(0, str(support.SOURCE / "tests/bench"))
 
+import backup_points  # noqa: E402
 import tables  # noqa: E402
 
 README = """# Title
@@ -66,6 +67,19 @@ class Tables(unittest.TestCase):
                 tables.read(text, "zookeeper")
 
 
+class Turns(unittest.TestCase):
+    def test_requests_count_for_the_turn_in_which_they_began(self):
+        turns = [(100, True), (200, False), (300, False), (400, True), (500, True), (600, False)]
+        latencies = [150, 9000, 199, 7000, 200, 1000, 350, 2000, 450, 8000, 550, 5000]
+        self.assertEqual(backup_points.pairs_of(turns, latencies), [([7, 9], [1]), ([8], [2])])
+
+    def test_the_p99_is_that_of_all_turns_together(self):
+        quiet = list(range(1, 101))
+        slow = [2 * one for one in quiet]
+        self.assertEqual(backup_points.percentile([quiet, slow], 0.99), 196)
+        self.assertEqual(backup_points.interval_of_ratio([(slow, quiet)] * 5), (2, 2))
+
+
 class SmallestForm(unittest.TestCase):
     def test_one_node_without_zookeeper(self):
         done = subprocess.run(
@@ -74,8 +88,8 @@ class SmallestForm(unittest.TestCase):
              "grow-sessions"],
             env=dict(os.environ, BENCH_PROGRAMS=PROGRAMS), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        for name in ("get-32x1 ", "fill 500 ", "restart 500 ", "churn ", "watches 5 ", "grow-directory: list 500 ",
-                     "grow-directory: take 500 ", "grow-ephemerals: close 500 ", "grow-sessions 50 "):
+        for name in ("get-32x1 ", "fill 500 ", "restart 500 ", "restart: cold 500 ", "churn ", "watches 5 ",
+                     "grow-directory: list 500 ", "grow-directory: take 500 ", "grow-ephemerals: close 500 ", "grow-sessions 50 "):
             self.assertIn("\n" + name, done.stdout)
 
 

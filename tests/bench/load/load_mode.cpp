@@ -1,6 +1,8 @@
 /// Mode load: sessions that keep --depth requests under way each, or together begin --rate requests a second.
 
 #include <cstdlib>
+#include <fstream>
+#include <span>
 
 #include "maker.hpp"
 #include "modes.hpp"
@@ -77,11 +79,13 @@ class load_generator : public session_loop {
 
   histogram all;
   std::array<histogram, kinds> by_kind;
+  std::vector<std::array<std::uint64_t, 2>> latencies;  ///< for --latencies
   meter measured;
 
   void run() {
     for (unsigned i = 0; i < opt.clients; ++i) add(i);
     run_until([&] { return ready_ == opt.clients; }, 120, "opening the sessions");
+    if (!opt.latencies.empty()) latencies.reserve(std::size_t(double(opt.rate) * (opt.seconds + 1)));
     due_ = now = now_ns();
     warm_ = now + to_ns(opt.warmup);
     end_ = warm_ + to_ns(opt.seconds);
@@ -119,6 +123,7 @@ class load_generator : public session_loop {
     if (now >= warm_ && now < end_) {
       by_kind[request.kind].add(now - request.began);
       all.add(now - request.began);
+      if (!opt.latencies.empty()) latencies.push_back({request.began, now - request.began});
     }
     if (expect_ok(request, error, kind_names[request.kind])) check(s, request, body);
     fill(s);
@@ -240,6 +245,12 @@ int run_load(options o) {
   layout paths = make_layout(o);
   load_generator l(o, paths);
   l.run();
+  if (!o.latencies.empty()) {
+    std::ofstream file(o.latencies, std::ios::binary);
+    const auto bytes = std::as_bytes(std::span(l.latencies));
+    file.write(reinterpret_cast<const char*>(bytes.data()), std::streamsize(bytes.size()));
+    if (!file.flush()) die("can't write " + o.latencies);
+  }
   report r(o, l.measured, l.all.count());
   r.number("keys", double(o.keys)).number("rate", double(o.rate)).times("all", l.all);
   for (unsigned k = 0; k < kinds; ++k) {

@@ -30,6 +30,7 @@ options (defaults):
   --rate OPS (0: closed loop)  --timeout MS (30000)  --dial N handshakes at once (32)
   --rounds N (10)  --gap-ms MS (100)  --base PATH (/zkload)  --pids P,P: servers to charge CPU and RSS to
   --seed N (1)  --no-check-data: don't look into the values
+  --latencies FILE: of a load, for each request two u64: when it began (CLOCK_MONOTONIC), and how long it took, in ns
 The JSON line goes to stdout, a human line to stderr. Exit status 1: violations, 2: could not run.
 )";
 
@@ -154,6 +155,8 @@ class parser {
       result_.mix = parse_mix(value());
     } else if (name_ == "base") {
       result_.base = value();
+    } else if (name_ == "latencies") {
+      result_.latencies = value();
     } else if (name_ == "verify") {
       result_.verify = true;
     } else if (name_ == "take") {
