@@ -146,8 +146,8 @@ std::string_view lmdb_state::verified(tree::table t, std::uint64_t key, std::str
   return *bytes;
 }
 
-std::unique_ptr<tree::database> lmdb_state::load() {
-  return guarded([&] { return load_unguarded(); });
+std::unique_ptr<tree::database> lmdb_state::load(const progress& of_rows) {
+  return guarded([&] { return load_unguarded(of_rows); });
 }
 
 zxid_t lmdb_state::for_each_row(const std::function<void(const stored_entry&)>& f,

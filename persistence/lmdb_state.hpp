@@ -16,6 +16,7 @@
 #include "cluster/tree/slabs.hpp"
 #include "persistence/checkpoint_record.hpp"
 #include "persistence/medium.hpp"
+#include "persistence/progress.hpp"
 #include "persistence/state_chunk.hpp"
 #include "persistence/state_store.hpp"
 
@@ -30,7 +31,9 @@ class lmdb_state : public state_store {
   zxid_t zxid() const override;
   bool installed() const { return installed_; }  ///< the checkpoint came by install_chunk and was not written since
   void write(const tree::state_delta&) override;
-  std::unique_ptr<tree::database> load() override;
+  std::unique_ptr<tree::database> load() override { return load(no_progress); }
+  std::unique_ptr<tree::database> load(const progress& of_rows);
+  std::uint64_t rows() const { return sum_ ? sum_->count : 0; }  ///< 0 if it does not say
   zab::snap_chunk read_chunk(std::uint32_t index, std::size_t max_bytes) override;
   /// A chunk that is out of order or damaged abandons the install and throws storage_error, but leaves this usable: it
   /// is the giver's fault. Starting again with chunk 0 is allowed at any time.
@@ -69,9 +72,9 @@ class lmdb_state : public state_store {
   // lmdb_state_loading.cpp
   struct serials;
   struct znodes_read;
-  std::unique_ptr<tree::database> load_unguarded();
+  std::unique_ptr<tree::database> load_unguarded(const progress&);
   void load_table(tree::database&, tree::table, state_sum&);
-  void load_znodes(tree::database&, state_sum&);
+  void load_znodes(tree::database&, state_sum&, const progress&);
   znodes_read read_znodes(const serials&, std::shared_ptr<tree::slabs>, std::vector<serials>& rest);
   std::string_view verified(tree::table, std::uint64_t key, std::string_view stored) const;
   void forget_places();

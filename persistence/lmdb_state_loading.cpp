@@ -46,9 +46,9 @@ lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shar
   znodes_read out{tree::made_znodes(std::move(memory)), {}};
   const auto txn = env_->begin(table_txn::mode::read);
   const auto c = txn->cursor(index_of(nodes));
-  std::size_t rows = 0;
+  std::size_t taken = 0;
   for (bool any = c->at_or_after(wanted.first); any && c->key() <= wanted.last; any = c->next()) {
-    if (++rows > range_rows) {  // serials are not spread evenly: others may help with the rest
+    if (++taken > range_rows) {  // serials are not spread evenly: others may help with the rest
       const auto middle = c->key() + (wanted.last - c->key()) / 2;
       rest.push_back({c->key(), middle});
       if (middle < wanted.last) rest.push_back({middle + 1, wanted.last});
@@ -61,7 +61,7 @@ lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shar
   return out;
 }
 
-void lmdb_state::load_znodes(tree::database& into, state_sum& found) {
+void lmdb_state::load_znodes(tree::database& into, state_sum& found, const progress& told) {
   serials all{};
   {
     const auto txn = env_->begin(table_txn::mode::read);
@@ -97,10 +97,11 @@ void lmdb_state::load_znodes(tree::database& into, state_sum& found) {
     found.count += next.sum.count;
     found.hash += next.sum.hash;
     into.load(std::move(next.made));
+    told(found.count, rows());
   });
 }
 
-std::unique_ptr<tree::database> lmdb_state::load_unguarded() {
+std::unique_ptr<tree::database> lmdb_state::load_unguarded(const progress& told) {
   auto out = std::make_unique<tree::database>();
   if (zxid_ == 0) return out;
   read_ahead(*env_, true);
@@ -110,7 +111,7 @@ std::unique_ptr<tree::database> lmdb_state::load_unguarded() {
   try {
     for (auto t : table_order)
       if (t == tree::table::nodes)
-        load_znodes(*out, found);
+        load_znodes(*out, found, told);
       else
         load_table(*out, t, found);
     require_sum(found);

@@ -92,15 +92,18 @@ void stopped_directory::for_each_record(zxid_t after, const std::function<bool(c
     if (r.zxid > after && !f(r)) return;
 }
 
-std::unique_ptr<tree::database> stopped_directory::tree_at(zxid_t zxid) {
+std::unique_ptr<tree::database> stopped_directory::tree_at(zxid_t zxid, const progress& told) {
   if (zxid < checkpoint() || zxid > last_)
     throw storage_error(directory_.string() + ": the tree can be seen as of " + zxid_text(checkpoint()) + " to " +
                         zxid_text(last_) + ", not of " + zxid_text(zxid));
-  auto tree = state_.load();
+  const auto all = state_.rows() + records_between(checkpoint(), zxid);
+  auto tree = state_.load([&](std::uint64_t rows, std::uint64_t) { told(rows, all); });
+  auto done = state_.rows();
   std::vector<tree::applied_change> changes;
   for_each_record(checkpoint(), [&](const log_record& r) {
     if (r.zxid > zxid) return false;
     apply_record(*tree, r, changes);
+    told(std::min(++done, all), all);
     return true;
   });
   return tree;

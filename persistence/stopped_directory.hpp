@@ -29,7 +29,7 @@ class stopped_directory {
   /// Every transaction behind `after`, oldest first, until `f` returns false.
   void for_each_record(zxid_t after, const std::function<bool(const log_record&)>& f);
   /// The tree as it was right after `zxid`, which is between the checkpoint and the end of the log.
-  std::unique_ptr<tree::database> tree_at(zxid_t);
+  std::unique_ptr<tree::database> tree_at(zxid_t, const progress& = no_progress);
 
  private:
   std::filesystem::path directory_;
@@ -44,6 +44,11 @@ class stopped_directory {
 
 /// Shared with other readers, against a node. Nothing is written. Refuses, naming the pid, if a node has the directory.
 std::shared_ptr<void> lock_for_reading(const std::filesystem::path& directory);
+
+/// How many records stand behind `after` up to `last`; those of earlier epochs than the last are not known, and left out.
+inline std::uint64_t records_between(zxid_t after, zxid_t last) {
+  return epoch_of(after) == epoch_of(last) ? static_cast<std::uint64_t>(last - after) : counter_of(last);
+}
 
 /// Applies one record of a log to the tree.
 void apply_record(tree::database&, const log_record&, std::vector<tree::applied_change>&);

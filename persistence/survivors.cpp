@@ -45,7 +45,7 @@ std::optional<shared_bytes> survivors::opened::find(zxid_t zxid) const {
   return found.empty() ? std::nullopt : std::optional(found.front().payload);
 }
 
-survivors::survivors(const std::vector<std::filesystem::path>& directories) {
+survivors::survivors(const std::vector<std::filesystem::path>& directories, const progress& told) {
   for (const auto& directory : directories) {
     if (!check_directory(directory)) fail_file(directory, "open", ENOENT);
     std::error_code ignored;
@@ -66,7 +66,7 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories) {
     attempt([&] { about.owner = describe_owner(directory); });
     attempt([&] {
       auto state = std::make_unique<lmdb_state>(directory / "state", readers_map_size, read_only_medium());
-      state->load();
+      state->load(part_of(told, list_.size() - 1, directories.size()));
       about.has_checkpoint = true;
       about.checkpoint = state->zxid();
       from.state = std::move(state);
@@ -113,7 +113,7 @@ const survivor& survivors::newest() const {
   return *found;
 }
 
-survivors::result survivors::rebuild(state_store& into) const {
+survivors::result survivors::rebuild(state_store& into, const progress& told) const {
   const auto& best = newest();
   const auto& from = *opened_[static_cast<std::size_t>(&best - list_.data())];
   // Checkpoints hold only what was committed, which is in every later history: that of another node does as well.
@@ -130,17 +130,22 @@ survivors::result survivors::rebuild(state_store& into) const {
   result out;
   if (base != &from)
     out.notes.push_back("the checkpoint of " + best.directory.string() + " is damaged: taken from another directory");
+  const auto copied = part_of(told, 0, 2);
+  const auto applied = part_of(told, 1, 2);
   if (base->state->zxid() != 0)
     for (std::uint32_t index = 0, last = 0; last == 0; ++index) {
       const auto chunk = base->state->read_chunk(index, piece_bytes);
       last = chunk.last ? 1 : 0;
       into.install_chunk(chunk);
+      copied((index + 1) * piece_bytes, base->state->size_bytes());
     }
   out.tree = into.load();
 
   std::vector<tree::applied_change> changes;
   std::size_t mended = 0;
+  std::uint64_t records = 0;
   auto apply = [&](zxid_t zxid, std::optional<shared_bytes> payload) {
+    applied(++records, records_between(base->state->zxid(), best.last));
     if (out.lost_from != 0) return;
     for (auto other = opened_.begin(); !payload && other != opened_.end(); ++other)
       if (payload = (*other)->find(zxid); payload) ++mended;

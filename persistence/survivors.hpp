@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/tree/database.hpp"
+#include "persistence/progress.hpp"
 #include "persistence/state_store.hpp"
 #include "schema/ids.hpp"
 
@@ -25,8 +26,8 @@ struct survivor {
 
 class survivors {
  public:
-  /// Throws storage_error if one of them is no data directory, or is in use.
-  explicit survivors(const std::vector<std::filesystem::path>&);
+  /// Throws storage_error if one of them is no data directory, or is in use. `progress` does not throw.
+  explicit survivors(const std::vector<std::filesystem::path>&, const progress& = no_progress);
   ~survivors();
   survivors(const survivors&) = delete;
   survivors& operator=(const survivors&) = delete;
@@ -42,7 +43,7 @@ class survivors {
   };
   /// The tree at the end of the newest log: its damaged records, and a damaged checkpoint, are taken from the others. Writes
   /// it to `into`, which is empty. Throws storage_error if there is no checkpoint to begin with.
-  result rebuild(state_store& into) const;
+  result rebuild(state_store& into, const progress& = no_progress) const;
 
  private:
   struct opened;

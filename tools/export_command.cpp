@@ -34,7 +34,7 @@ void write_text(const fs::path& name, const std::string& text) {
 }
 
 std::unique_ptr<tree::database> newest_tree(persistence::stopped_directory& from) {
-  return while_showing("reading the data", [&] { return from.tree_at(from.last()); });
+  return while_reading("reading the data", [&](const auto& told) { return from.tree_at(from.last(), told); });
 }
 
 void warn_of_ttls(const tree::database& db) {

@@ -61,7 +61,8 @@ backup::contents backups_in(const fs::path& place, backup::store& from) {
 std::unique_ptr<tree::database> kept_history::tree_at(std::optional<zxid_t> zxid) const {
   if (holds_node(place)) {
     persistence::stopped_directory directory(place);
-    return while_showing("reading the data", [&] { return directory.tree_at(zxid.value_or(directory.last())); });
+    return while_reading("reading the data",
+                         [&](const auto& told) { return directory.tree_at(zxid.value_or(directory.last()), told); });
   }
   auto from = store_at(*this);
   const auto all = backups_in(place, from);

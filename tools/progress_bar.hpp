@@ -76,6 +76,13 @@ auto with_progress(std::string what, const Work& work) {
   return work(std::ref(bar));
 }
 
+/// What `work` returns, which only reads, and is given a function to tell how far it is.
+template <class Work>
+auto while_reading(std::string what, const Work& work) {
+  progress_line line(std::move(what));
+  return work([&line](std::uint64_t done, std::uint64_t of) { line.tell(done, of); });
+}
+
 /// What `work` returns, which only reads and cannot tell how far it is.
 template <class Work>
 auto while_showing(std::string what, const Work& work) {

@@ -53,12 +53,13 @@ void print_loss(const persistence::survivors& all) {
 }
 
 int recover(const recover_options& o) {
-  const auto all = while_showing("reading the data", [&] { return persistence::survivors(o.data); });
+  const auto all =
+      while_reading("reading the data", [&](const auto& told) { return persistence::survivors(o.data, told); });
   for (const auto& s : all.list()) print(s);
   print_loss(all);
   if (o.into.empty()) {
     persistence::memory_state scratch;
-    print(while_showing("rebuilding", [&] { return all.rebuild(scratch); }), "They hold");
+    print(while_reading("rebuilding", [&](const auto& told) { return all.rebuild(scratch, told); }), "They hold");
     std::cout << "Nothing was changed. --into=DATA-DIR makes it the beginning of a new ensemble.\n";
     return std::cout.flush() ? 0 : 1;
   }
@@ -69,7 +70,7 @@ int recover(const recover_options& o) {
     persistence::survivors::result made;
     with_progress("rebuilding", [&](const auto& told) {
       persistence::found_directory(directory, epoch + epochs_to_spare, [&](persistence::state_store& to) {
-        made = all.rebuild(to);
+        made = all.rebuild(to, told);
         told(0, 0);  // the last moment at which it can be interrupted
       });
     });
