@@ -139,6 +139,9 @@ struct log_read_done {
   zab::read_log what;
   zab::zab_peer::log_read_result result;
 };  ///< log writer -> broadcast
+struct reached {
+  std::vector<zab::reach> list;
+};  ///< broadcast -> log writer
 struct find_records {
   zab::find_records what;
 };  ///< broadcast -> log writer

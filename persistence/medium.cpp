@@ -60,6 +60,11 @@ class the_system : public medium {
     std::error_code ignored;
     return std::filesystem::exists(name, ignored);
   }
+  std::uint64_t birth(const std::filesystem::path& name) const override {
+    struct statx found {};
+    if (::statx(AT_FDCWD, name.c_str(), 0, STATX_BTIME, &found) != 0 || (found.stx_mask & STATX_BTIME) == 0) return 0;
+    return static_cast<std::uint64_t>(found.stx_btime.tv_sec) * 1'000'000'000 + found.stx_btime.tv_nsec;
+  }
   void sync_directory(const std::filesystem::path& name) override { persistence::sync_directory(name); }
   void move(const std::filesystem::path& from, const std::filesystem::path& to) override {
     std::error_code ec;

@@ -38,6 +38,8 @@ class medium {
   };
   virtual std::unique_ptr<file> open(const std::filesystem::path&, mode) = 0;
   virtual bool exists(const std::filesystem::path&) const = 0;
+  /// When this very file was made, in a unit of the medium's. 0: it does not know.
+  virtual std::uint64_t birth(const std::filesystem::path&) const { return 0; }
   /// Makes the creation of the files in a directory durable.
   virtual void sync_directory(const std::filesystem::path&) = 0;
   /// Gives a file or a directory another name, durably; what had that name is removed. An empty `to`: removes it. Nothing

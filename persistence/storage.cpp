@@ -6,6 +6,7 @@
 #include "persistence/healing.hpp"
 #include "persistence/journaled_log.hpp"
 #include "persistence/lmdb_state.hpp"
+#include "persistence/older_copies.hpp"
 
 namespace troupe::persistence {
 
@@ -57,11 +58,19 @@ void open_stores(const storage_settings& s, medium& on, storage& out) {
   out.log = std::move(log), out.state = std::move(state);
 }
 
+void look_for_copy(const storage_settings& s, medium& on, storage& out) {
+  out.reached = read_reached(s.directory, on);
+  out.copied = is_copy(s.directory, on);
+  if (!out.copied) mark_original(s.directory, on);
+}
+
 zab::log_state state_of(const storage& s) {
   auto out = s.log->state();
   out.lost = s.lost;
   out.damaged = s.damaged;
   out.is_new = s.is_new;
+  out.copied = s.copied;
+  out.reached = s.reached;
   return out;
 }
 
@@ -94,7 +103,8 @@ storage open_storage(const storage_settings& s) {
   for (auto part : {"log", "state"}) make_directory(s.directory / part);
   open_stores_or_heal(s, system_medium(), out);
   identify_parts(s.directory, s.ensemble, s.self);
-  out.is_new = !out.lost && is_marked_new(s.directory);
+  look_for_copy(s, system_medium(), out);
+  out.is_new = !out.lost && !out.copied && is_marked_new(s.directory);
   if (s.ballast) create_ballast(s.directory, s.min_free_bytes);
   return out;
 }

@@ -10,6 +10,7 @@
 ///   DIR/log/        LMDB: records by zxid, epochs; journal  (journaled_log.hpp)
 ///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)
 ///   DIR/log/identity, DIR/state/identity   whose these are (data_directory.hpp)
+///   DIR/log/original, DIR/log/reached   what tells an older copy (older_copies.hpp)
 ///   DIR/damaged/, DIR/recovering, DIR/suspect   after damage (healing.hpp)
 ///   DIR/ballast     64 MiB that are freed when the disk is full, so that a node can still be repaired
 
@@ -46,6 +47,8 @@ struct storage {
   std::string healing;                       ///< the same: of damage that was found
   bool lost = false;                         ///< what this node acknowledged is gone: zab::log_state
   bool is_new = false;                       ///< it never belonged to an ensemble: zab::log_state
+  bool copied = false;                       ///< the files are a copy, perhaps an older one: zab::log_state
+  std::vector<zab::reach> reached;           ///< of the voters: zab::log_state
   std::vector<zxid_t> damaged;               ///< records that it has to get from others: zab::log_state
   std::shared_ptr<void> lock;                ///< released last
 };
@@ -57,6 +60,9 @@ storage open_storage(const storage_settings&);
 /// The part of it behind the identity, on any medium: opens log and checkpoint, settles an interrupted install, checks
 /// that they fit each other, loads the checkpoint.
 void open_stores(const storage_settings&, medium&, storage&);
+
+/// The part behind that: fills in `copied` and `reached`. A copy stays one until its node has entered an epoch.
+void look_for_copy(const storage_settings&, medium&, storage&);
 
 /// The log's state with what the machines have to know of damage.
 zab::log_state state_of(const storage&);

@@ -52,6 +52,13 @@ struct Zab {
     successor @21 :Successor;         # leader: it ends its leadership, and all shall vote for this one
   }
   noVote @22 :Bool;            # with leaderInfo: the learner is part of no quorum, whatever it has heard of the members
+  reached @23 :List(Reach);    # with ping, now and then: of each voter that is in step
+}
+
+struct Reach {
+  # A voter whose log ends before this later on runs on older data: it has forgotten what it acknowledged.
+  node @0 :UInt8;
+  zxid @1 :Int64;              # committed, and on its disk
 }
 
 struct RecordsFound {
@@ -79,6 +86,7 @@ struct AckEpoch {
   lost @3 :Bool;               # what the speaker had acknowledged was damaged, but this promise is to the one who asked. With
                                # it goes `repeated`, so that leaders who don't know this field count it for nothing
   isNew @4 :Bool;              # the speaker has never belonged to an ensemble, and knows it: nothing is forgotten
+  copied @5 :Bool;             # the speaker's files are a copy, perhaps an older one
 }
 
 struct SnapChunk {

@@ -1,11 +1,13 @@
 /// `troupe check`: whether the files of a stopped node are whole.
 
+#include <algorithm>
 #include <functional>
 #include <iostream>
 #include <memory>
 #include <optional>
 
 #include "persistence/data_directory.hpp"
+#include "persistence/older_copies.hpp"
 #include "persistence/read_only_medium.hpp"
 #include "persistence/stopped_directory.hpp"
 #include "persistence/storage.hpp"
@@ -24,9 +26,9 @@ constexpr auto what_is_done =
     "One that is alone refuses damaged data: `troupe recover` says what can be saved.";
 
 /// One line for a part. Nothing is thrown: the others are looked at as well.
-bool report(const std::string& part, const std::function<std::string()>& look) {
+bool report(const std::string& part, const std::function<std::string(const persistence::progress&)>& look) {
   try {
-    const auto found = while_showing("checking: " + part, look);
+    const auto found = while_reading("checking: " + part, look);
     std::cout << part << ": " << found << "\n";
     return true;
   } catch (const persistence::data_damage& e) {
@@ -42,31 +44,34 @@ int check_command(const std::filesystem::path& data) {
   std::error_code ignored;
   if (!std::filesystem::exists(data / "identity", ignored)) persistence::require_data(data);
   const auto lock = persistence::lock_for_reading(data);
-  bool whole = report("checkpoint", [&] {
+  bool whole = report("checkpoint", [&](const auto& told) {
     persistence::lmdb_state state(data / "state", persistence::storage_settings().map_size_bytes,
                                   persistence::read_only_medium());
-    const auto tree = state.load();
+    const auto tree = state.load(told);
     return "whole, " + counted(tree->node_count(), "znode") + " as of " + zxid_text(state.zxid());
   });
   std::optional<persistence::stopped_directory> directory;
-  whole &= report("log", [&] {
+  whole &= report("log", [&](const auto& told) {
     directory.emplace(data);
+    const auto expected = persistence::records_between(directory->first(), directory->last());
     std::size_t records = 0;
     directory->for_each_record(0, [&](const log_record&) {
-      ++records;
+      told(std::min<std::uint64_t>(++records, expected), expected);
       return true;
     });
     return "whole, " + counted(records, "transaction") + " behind " + zxid_text(directory->first()) + " up to " +
            zxid_text(directory->last());
   });
   if (whole)
-    whole = report("together", [&] {
+    whole = report("together", [&](const auto& told) {
       if (const auto foreign = persistence::foreign_part(data); !foreign.empty())
         throw persistence::data_damage(foreign);
-      const auto tree = directory->tree_at(directory->last());
+      const auto tree = directory->tree_at(directory->last(), told);
       return "the log fits the checkpoint, " + counted(tree->node_count(), "znode") + ", " +
              counted(tree->session_count(), "session") + "; the data of " + directory->owner();
     });
+  if (whole && persistence::is_copy(data))
+    std::cout << "These files are a copy: their node serves once every other voter of its ensemble is there.\n";
   std::cout << (whole ? "A node starts on it." : what_is_done) << std::endl;
   return whole ? 0 : 1;
 }

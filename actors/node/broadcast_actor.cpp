@@ -168,6 +168,7 @@ void broadcast_actor::dispatch() {
     in_flight_ = e.persist_token;
     send(ctx_->log_writer, box(msg::persist{e.persist_token, std::move(e.persist)}));
   }
+  if (e.reached) send(ctx_->log_writer, box(msg::reached{std::move(*e.reached)}));
   if (!e.send.empty()) {
     msg::peer_send out;
     out.frames.reserve(e.send.size());

@@ -61,6 +61,10 @@ caf::behavior log_writer::make_behavior() {
         flush();  // what is committed was handed to us before
         send(caf::actor_cast<caf::actor>(current_sender()), box(committed(*m)));
       },
+      [this](boxed<msg::reached>& m) {
+        flush();  // our own log reaches as far as what we say of others
+        ctx_->around->note_reached(m->list);
+      },
       [this](boxed<msg::checkpointed>& m) {
         checkpoint_ = m->zxid, keep_after_ = m->keep_after;
         trim();

@@ -1,7 +1,7 @@
 #pragma once
 /// The log writer: owns the log environment, alone, on a thread of its own.
 ///
-/// Takes   msg::persist and msg::log_read (broadcast); msg::find_records (broadcast); msg::read_past_records (notifier, feed); msg::checkpointed
+/// Takes   msg::persist, msg::log_read, msg::find_records, msg::reached (broadcast); msg::read_past_records (notifier, feed); msg::checkpointed
 ///         (checkpointer): older records may go; msg::tick
 /// Sends   msg::durable, msg::log_read_done, msg::records_read -> broadcast; msg::past_records -> who asked for it; msg::space -> commit, at each
 ///         tick while the disk is low; msg::fatal -> supervisor

@@ -135,6 +135,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
   if (!storage.warning.empty()) spdlog::warn(storage.warning);
   if (const auto remark = persistence::warn_of_network(config.data_dir); !remark.empty()) spdlog::warn(remark);
   if (!storage.healing.empty()) spdlog::error(storage.healing);
+  if (storage.copied && !storage_of(config).decides_alone) spdlog::warn(persistence::advice_on_copy(config.data_dir));
   auto log_state = persistence::state_of(storage);
   auto applied = storage.database->zxid();
   auto level = storage.database->level();

@@ -8,6 +8,7 @@
 #include "persistence/data_directory.hpp"
 #include "persistence/healing.hpp"
 #include "persistence/known_members.hpp"
+#include "persistence/older_copies.hpp"
 #include "schema/levels.hpp"
 
 namespace troupe::actors {
@@ -25,8 +26,10 @@ class surroundings {
   virtual void note_damage(persistence::damage) const {}
   /// Who belongs to the ensemble from now on: for the next start.
   virtual void note_members(const zab::membership&) const {}
-  /// This node has entered its first epoch: it is not new any more.
+  /// This node has entered its first epoch since its start: it is not new any more, nor are its files an older copy.
   virtual void note_epoch() const {}
+  /// How far the voters have come: for the next start.
+  virtual void note_reached(const std::vector<zab::reach>&) const {}
 };
 
 class real_surroundings final : public surroundings {
@@ -44,7 +47,11 @@ class real_surroundings final : public surroundings {
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level); }
   void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what); }
   void note_members(const zab::membership& now) const override { persistence::write_known_members(data_dir_, now); }
-  void note_epoch() const override { persistence::forget_new(data_dir_); }
+  void note_epoch() const override {
+    persistence::forget_new(data_dir_);
+    if (persistence::is_copy(data_dir_)) persistence::mark_original(data_dir_);
+  }
+  void note_reached(const std::vector<zab::reach>& all) const override { persistence::write_reached(data_dir_, all); }
 
  private:
   std::filesystem::path data_dir_;

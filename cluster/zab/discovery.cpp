@@ -91,8 +91,14 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
   learner.current_epoch = answer.current_epoch;
   learner.promised_before = answer.repeated;
   learner.lost = answer.lost;
-  learner.is_new = answer.is_new;
+  learner.copied = answer.copied;
+  learner.outdated = answer.last < self_.reached.of(learner.id);
+  learner.is_new = answer.is_new && !learner.outdated;
   learner.progress_ms = now_ms;
+  if (learner.outdated && learner.current_epoch != 0)
+    fx.log.push_back("node " + std::to_string(learner.id) + " runs on older data: its log ends at " +
+                     hexadecimal(learner.last) + ", but it had acknowledged " +
+                     hexadecimal(self_.reached.of(learner.id)));
   if (phase_ != phase::collecting_ack_epochs) return start_sync(learner, now_ms, fx);
   // Whoever has a newer history must lead (ZOOKEEPER-1154). Observers' epochs do not count (ZOOKEEPER-2959).
   if (learner.voter && !learner.promised_before &&
@@ -116,12 +122,14 @@ bool leader::all_acked_epoch(promise made) const {
                      [&](const member& m) { return !self_.ensemble().votes(m.id) || acked_epoch(m.id, made); });
 }
 
-bool leader::quorum_acked_epoch(promise made, blank_voters blank) const {
-  auto counts = [&](epoch_t current_epoch) { return current_epoch > 0 || blank == blank_voters::counted; };
+bool leader::quorum_acked_epoch(promise made, forgetful_voters forgetful) const {
+  const bool all_count = forgetful == forgetful_voters::counted;
+  // Once we lead, our own acks count, and we may have forgotten a promise to the one who is not here.
+  if (self_.copied && !all_count) return false;
   std::vector<node_id> ids;
-  if (!self_.lost() && counts(self_.current_epoch)) ids.push_back(self_.id());
+  if (!self_.lost() && (all_count || self_.current_epoch > 0)) ids.push_back(self_.id());
   for (auto& [id, learner] : learners_)
-    if (learner.voter && acked_epoch(id, made) && counts(learner.current_epoch)) ids.push_back(id);
+    if (learner.voter && acked_epoch(id, made) && (all_count || !learner.forgetful())) ids.push_back(id);
   return self_.ensemble().quorum(ids);
 }
 
@@ -140,13 +148,13 @@ bool leader::new_ones_acked_epoch(promise made) const {
 bool leader::enough_remember() const {
   std::vector<node_id> forgetful;
   if (self_.lost()) return false;
-  if (self_.current_epoch == 0) forgetful.push_back(self_.id());
+  if (self_.current_epoch == 0 || self_.copied) forgetful.push_back(self_.id());
   for (auto& member : self_.ensemble().members) {
     if (member.id == self_.id() || !self_.ensemble().votes(member.id)) continue;
     auto* learner = find(member.id);
     if (!learner || learner->at != stage::epoch_acked) return false;
     if (learner->promised_before && !learner->lost) return false;
-    if (learner->current_epoch == 0) forgetful.push_back(member.id);
+    if (learner->forgetful()) forgetful.push_back(member.id);
   }
   return !self_.ensemble().quorum(forgetful);
 }
@@ -157,7 +165,8 @@ bool leader::enough_remember() const {
 /// and promised may be forgotten. So it counts only beside every other voter, one of whom then has what it forgot: an
 /// acknowledged record was on another disk of the quorum too, and a promised epoch is on that leader's. Hence the first
 /// start of an ensemble needs all its voters once, unless they know that they are new, and a wiped node never makes up a quorum in
-/// the absence of another.
+/// the absence of another. The same holds for a voter that runs on older data, or may: its files are a copy, or its log had
+/// reached further (voters_reach.hpp).
 ///
 /// A voter that knows that it has lost what it had acknowledged (persistence/healing.hpp) counts beside all others, too, but only
 /// if those who lost or never had anything are no quorum: two of three could have lost the same record. Else whole voters
@@ -165,19 +174,17 @@ bool leader::enough_remember() const {
 /// know AckEpoch.lost sees a promise that was made before, of a blank voter: that counts for nothing.
 void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
   if (phase_ != phase::collecting_ack_epochs || self_.ended) return;
-  auto blank_beside_all = [&](promise made) {
-    return all_acked_epoch(made) ? blank_voters::counted : blank_voters::left_out;
+  auto forgetful_beside_all = [&](promise made) {
+    return all_acked_epoch(made) ? forgetful_voters::counted : forgetful_voters::left_out;
   };
   const bool all_are_here = all_acked_epoch(promise::to_us) || enough_remember();
   const bool begins = new_ones_acked_epoch(promise::to_us);
-  if (!begins && !enough_remember() && !quorum_acked_epoch(promise::to_us, blank_beside_all(promise::to_us))) {
+  if (!begins && !enough_remember() && !quorum_acked_epoch(promise::to_us, forgetful_beside_all(promise::to_us))) {
     // Some accepted this epoch before, perhaps from another prospective leader: the next attempt takes a later one.
-    if (quorum_acked_epoch(promise::to_anyone, blank_beside_all(promise::to_anyone)) ||
+    if (quorum_acked_epoch(promise::to_anyone, forgetful_beside_all(promise::to_anyone)) ||
         new_ones_acked_epoch(promise::to_anyone))
       return self_.end("epoch " + std::to_string(epoch_) + " had been accepted before");
-    if (quorum_acked_epoch(promise::to_us, blank_voters::counted) && !std::exchange(told_of_blank_, true))
-      fx.log.push_back(
-          "waiting for every voter: of those that came, some were never synchronised (a new or wiped data directory)");
+    tell_of_forgetful(fx);
     tell_of_lost(fx);
     return;
   }
@@ -190,10 +197,26 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
   // Our history is the initial history of this epoch from now on. The disk takes the epoch after it, in the log's order.
   initial_history_last_ = self_.log.last();
   self_.current_epoch = epoch_;
+  self_.copied = false;
   current_token_ = self_.log.persist(set_current_epoch{epoch_}, now_ms, fx);
   phase_ = phase::synchronizing;
   for (auto& [id, learner] : learners_)
     if (learner.at == stage::epoch_acked) start_sync(learner, now_ms, fx);
+}
+
+/// Those that are here would be a quorum, if all of them counted.
+void leader::tell_of_forgetful(effects& fx) {
+  if (!quorum_acked_epoch(promise::to_us, forgetful_voters::counted) || std::exchange(told_of_forgetful_, true)) return;
+  std::string who = self_.copied ? std::to_string(self_.id()) : "";
+  for (auto& [id, learner] : learners_)
+    if (learner.voter && learner.current_epoch != 0 && learner.forgetful())
+      who += (who.empty() ? "" : ", ") + std::to_string(id);
+  if (who.empty())
+    fx.log.push_back(
+        "waiting for every voter: of those that came, some were never synchronised (a new or wiped data directory)");
+  else
+    fx.log.push_back("waiting for every voter: those with copied or older data (" + who +
+                     ") may have forgotten what they acknowledged; bring back the others, or see `troupe recover`");
 }
 
 /// Those that are here would be a quorum, had they not lost their data: nobody but the operator can help.
@@ -250,7 +273,7 @@ void learner::send_ack_epoch(effects& fx) {
   const bool lost = self_.lost();
   self_.send(leader_, epoch_,
              ack_epoch{self_.current_epoch, self_.log.last(), promised_before_ || lost, lost && !promised_before_,
-                       self_.is_new()},
+                       self_.is_new(), self_.copied},
              fx);
 }
 

@@ -24,6 +24,7 @@ void effects::clear() {
   fatal.reset();
   set_aside = false;
   positions.reset();
+  reached.reset();
 }
 
 }  // namespace troupe::zab

@@ -67,6 +67,8 @@ struct log_state {
   bool lost = false;              ///< what this node had acknowledged was damaged and set aside
   std::vector<zxid_t> damaged{};  ///< records behind the checkpoint that can't be read, but may be had from others
   bool is_new = false;            ///< this node has never belonged to an ensemble: it can't have forgotten anything
+  bool copied = false;            ///< its files are a copy, perhaps an older one (persistence/older_copies.hpp)
+  std::vector<reach> reached{};   ///< the last effects::reached that was kept
 };
 
 struct role_change {
@@ -155,6 +157,8 @@ struct effects {
   bool set_aside = false;             ///< with `fatal`: our data are of no use, the others can give us theirs
   /// Leader, with each round of pings: all learners that are connected.
   std::optional<std::vector<learner_position>> positions;
+  /// All that we know of how far voters have come: to be kept for the next start, behind `persist`. It need not be durable.
+  std::optional<std::vector<reach>> reached;
   void clear();
 };
 

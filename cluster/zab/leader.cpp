@@ -139,11 +139,26 @@ void leader::check_quorum() {
   if (!enough) self_.end("no quorum of followers is left");
 }
 
+std::vector<reach> leader::reach_of_voters() const {
+  const auto committed = self_.log.committed();
+  std::vector<reach> all{{self_.id(), std::min(self_.log.durable(), committed)}};
+  for (auto& [id, learner] : learners_)
+    if (learner.voter && learner.at == stage::synced) all.push_back({id, std::min(learner.acked, committed)});
+  return all;
+}
+
 void leader::send_pings(std::int64_t now_ms, effects& fx) {
   pinged_ms_ = now_ms;
+  ping asked{ping_serial_};
+  // Not with each: every sync of a client is a round of pings.
+  if (phase_ == phase::serving && now_ms - told_reach_ms_ >= self_.settings.ping_ms) {
+    told_reach_ms_ = now_ms;
+    asked.reached = reach_of_voters();
+    self_.reached.learn(asked.reached, fx);
+  }
   bool same = false;
   for (auto& [id, learner] : learners_) {
-    self_.send(id, epoch_announced_ ? epoch_ : 0, ping{ping_serial_}, fx, same);
+    self_.send(id, epoch_announced_ ? epoch_ : 0, asked, fx, same);
     same = true;
   }
 }

@@ -74,6 +74,7 @@ class leader {
   void accuse(node_id, const std::string& what, effects&);
   void forget(node_id, effects&);
   void check_quorum();
+  std::vector<reach> reach_of_voters() const;
   void send_pings(std::int64_t now_ms, effects&);
   std::int64_t patience_ms(const learner_progress&) const;
   std::int64_t gives_up_ms() const;
@@ -86,17 +87,18 @@ class leader {
 
   // ---- discovery.cpp
   enum class promise { to_us, to_anyone };
-  enum class blank_voters { left_out, counted };
+  enum class forgetful_voters { left_out, counted };
   void on_follower_info(node_id, const follower_info&, std::int64_t now_ms, effects&);
   void try_new_epoch(std::int64_t now_ms, effects&);
   void announce_epoch(effects&);
   void on_ack_epoch(learner_progress&, const ack_epoch&, std::int64_t now_ms, effects&);
   bool acked_epoch(node_id, promise) const;
   bool all_acked_epoch(promise) const;
-  bool quorum_acked_epoch(promise, blank_voters) const;
+  bool quorum_acked_epoch(promise, forgetful_voters) const;
   bool new_ones_acked_epoch(promise) const;
   void check_ack_epochs(std::int64_t now_ms, effects&);
   bool enough_remember() const;
+  void tell_of_forgetful(effects&);
   void tell_of_lost(effects&);
 
   // ---- synchronization.cpp
@@ -127,11 +129,11 @@ class leader {
 
   peer_state& self_;
   phase phase_ = phase::gathering;
-  epoch_t epoch_ = 0;             ///< ours; 0 while gathering
-  bool epoch_announced_ = false;  ///< it is on our disk as accepted, and learners hear of it
-  bool established_ = false;      ///< a quorum has the initial history and our epoch on disk
-  bool told_of_blank_ = false;    ///< the operator was told that blank voters wait for the others
-  bool told_of_lost_ = false;     ///< the same of voters that lost their data
+  epoch_t epoch_ = 0;               ///< ours; 0 while gathering
+  bool epoch_announced_ = false;    ///< it is on our disk as accepted, and learners hear of it
+  bool established_ = false;        ///< a quorum has the initial history and our epoch on disk
+  bool told_of_forgetful_ = false;  ///< the operator was told that forgetful voters wait for the others
+  bool told_of_lost_ = false;       ///< the same of voters that lost their data
   std::uint64_t accepted_token_ = 0, current_token_ = 0;
   zxid_t initial_history_last_ = 0;  ///< where the initial history of our epoch ends
   zxid_t assigned_ = 0;              ///< last zxid given out in our epoch; counter 0: none yet
@@ -143,6 +145,7 @@ class leader {
   zxid_t ended_change_ = 0;              ///< beginMembers whose end the preparer was given
   std::bitset<256> told_in_step_;        ///< as the preparer knows it
   std::int64_t told_positions_ms_ = -1;  ///< `pinged_ms_`, when they were told last
+  std::int64_t told_reach_ms_ = 0;
   std::uint64_t ping_serial_ = 0;
   std::int64_t started_ms_, pinged_ms_;
 };

@@ -32,7 +32,11 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
   if (at_ == stage::waiting_for_link) return;
   heard_ms_ = now_ms;
   answered_ = true;
-  if (auto* body = std::get_if<ping>(&said.body)) return send_pong(body->serial, said.epoch, now_ms, fx);
+  if (auto* body = std::get_if<ping>(&said.body)) {
+    // Only then our own log reaches as far, so that no voter whom we know to be outdated is elected over us.
+    if (at_ == stage::following) self_.reached.learn(body->reached, fx);
+    return send_pong(body->serial, said.epoch, now_ms, fx);
+  }
   if (auto* body = std::get_if<leader_info>(&said.body))
     return on_leader_info(said.epoch, self_.votes() && !body->no_vote, now_ms, fx);
   if (said.epoch != epoch_ || at_ <= stage::promising) return;

@@ -32,7 +32,12 @@ struct learner_progress {
   bool promised_before = false;  ///< it had accepted our epoch before: that is no promise to us
   bool lost = false;             ///< what it had acknowledged was damaged: it counts beside all others only
   bool is_new = false;           ///< it has never belonged to an ensemble, and knows it
+  bool copied = false;           ///< its files are a copy, perhaps an older one
+  bool outdated = false;         ///< its log had reached further than it does now
   zxid_t last = 0;               ///< where its log ends
+
+  /// It may have forgotten what it acknowledged and promised: it counts only beside every other voter.
+  bool forgetful() const { return current_epoch == 0 || copied || outdated; }
 
   // ---- its log, as we fill it
   zxid_t sent = 0;

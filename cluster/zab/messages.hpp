@@ -26,6 +26,7 @@ struct ack_epoch {
   bool repeated = false;
   bool lost = false;    ///< what it had acknowledged was damaged; but it made this promise to the one who asked
   bool is_new = false;  ///< it has never belonged to an ensemble, and knows it
+  bool copied = false;  ///< its files are a copy, perhaps an older one
 };
 struct trunc {
   zxid_t to = 0;
@@ -60,8 +61,16 @@ struct ack {
 struct commit_up_to {
   zxid_t commit = 0;
 };
+/// A voter had this committed record on its disk. No truncation takes it away: if its log ends before it later on, it runs on
+/// older data.
+struct reach {
+  node_id node = 0;
+  zxid_t zxid = 0;
+  bool operator==(const reach&) const = default;
+};
 struct ping {
   std::uint64_t serial = 0;
+  std::vector<reach> reached{};  ///< now and then
 };
 struct pong {
   std::uint64_t serial = 0;

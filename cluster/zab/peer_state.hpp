@@ -11,6 +11,7 @@
 #include "cluster/zab/log_window.hpp"
 #include "cluster/zab/member_history.hpp"
 #include "cluster/zab/tree_comparison.hpp"
+#include "cluster/zab/voters_reach.hpp"
 
 namespace troupe::zab {
 
@@ -39,6 +40,8 @@ struct peer_state {
         current_epoch(found.current_epoch),
         found_lost(found.lost),
         found_new(found.is_new),
+        copied(found.copied),
+        reached(found.reached),
         members(settings.ensemble, found.members) {
     members.committed(applied);
     reset_patience();
@@ -55,7 +58,10 @@ struct peer_state {
   const bool found_new;       ///< see is_new()
   node_id accepted_from = 0;  ///< who proposed accepted_epoch; 0: that was before this process started
   epoch_t epoch_floor = 0;    ///< largest accepted epoch that a voter told us of
+  /// Our files are a copy, so that we may have forgotten acks and promises. It ends with the first epoch that we enter.
+  bool copied;
 
+  voters_reach reached;
   member_history members;
   own_sums sums;  ///< of what the commit processor has applied
   std::bitset<256> links;

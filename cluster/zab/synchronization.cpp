@@ -11,6 +11,7 @@
 /// A learner that comes later goes through the same steps, while others are already in phase 3.
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/zab/assertion.hpp"
 #include "cluster/zab/leader.hpp"
@@ -175,19 +176,20 @@ void leader::send_new_leader(learner_progress& learner, std::int64_t now_ms, eff
 
 // ---- leader: voters that may have forgotten a promise
 
-/// A voter that was never synchronised may have forgotten, with its data, that it promised a later epoch to another
+/// A voter without data, or with older ones, may have forgotten that it promised a later epoch to another
 /// leader. It gets NewLeader, from which on it counts, only when every other voter has answered a ping that was sent
 /// after it came: that other leader is one of them, and whoever has accepted a later epoch follows us no more. (The same
 /// rule as for the quorum of AckEpoch, check_ack_epochs, for those who come later.)
 bool leader::needs_witnesses(const learner_progress& learner) const {
-  return learner.voter && learner.current_epoch == 0 && !learner.witnessed;
+  return learner.voter && learner.forgetful() && !learner.witnessed;
 }
 
 void leader::ask_for_witnesses(learner_progress& learner, std::int64_t now_ms, effects& fx) {
   if (learner.witness_ping) return;
   learner.witness_ping = ++ping_serial_;
-  fx.log.push_back("learner " + std::to_string(learner.id) +
-                   " was never synchronised (a new or wiped data directory): it serves once every other voter is here");
+  const auto* why = learner.current_epoch == 0 ? " was never synchronised (a new or wiped data directory)"
+                                               : " has copied or older data";
+  fx.log.push_back("learner " + std::to_string(learner.id) + why + ": it serves once every other voter is here");
   send_pings(now_ms, fx);
   check_witnesses(now_ms, fx);
 }
@@ -333,6 +335,7 @@ void learner::on_new_leader(zxid_t last, std::int64_t now_ms, effects& fx) {
                   fx);
   if (self_.lacks_what_is_committed(fx)) return;
   if (self_.lost()) fx.log.push_back("this node has again what it had lost: it votes");
+  if (std::exchange(self_.copied, false)) fx.log.push_back("the copied data of this node are up to date");
   in_order_ = true;
   at_ = stage::persisting_history;
   new_leader_last_ = last;

@@ -83,6 +83,7 @@ std::size_t body_words(const message& what) {
                           for (auto& one : body.records) count += words(one.payload.size());
                           return count;
                         },
+                        [](const ping& body) { return 1 + body.reached.size() * struct_words<wire::Reach>(); },
                         [](const pong& body) { return struct_words<wire::Pong>() + body.touched.size(); },
                         [](const requests& body) {
                           auto count = 1 + body.list.size() * struct_words<wire::Request>();
@@ -113,6 +114,16 @@ void write_records(capnp::List<wire::Record>::Builder list, const log_records& r
   }
 }
 
+void write_ping(wire::Zab::Builder out, const ping& body) {
+  out.setPing(body.serial);
+  if (body.reached.empty()) return;
+  auto list = out.initReached(static_cast<unsigned>(body.reached.size()));
+  for (unsigned i = 0; i < list.size(); ++i) {
+    list[i].setNode(body.reached[i].node);
+    list[i].setZxid(body.reached[i].zxid);
+  }
+}
+
 void fill(wire::Zab::Builder out, const message& what) {
   out.setEpoch(what.epoch);
   std::visit(overloaded{
@@ -133,6 +144,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setRepeated(body.repeated);
                    to.setLost(body.lost);
                    to.setIsNew(body.is_new);
+                   to.setCopied(body.copied);
                  },
                  [&](const trunc& body) { out.setTrunc(body.to); },
                  [&](const truncated& body) { out.setTruncated(body.last); },
@@ -157,7 +169,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                  [&](const up_to_date& body) { out.setUpToDate(body.commit); },
                  [&](const ack& body) { out.setAck(body.last); },
                  [&](const commit_up_to& body) { out.setCommit(body.commit); },
-                 [&](const ping& body) { out.setPing(body.serial); },
+                 [&](const ping& body) { write_ping(out, body); },
                  [&](const pong& body) {
                    auto to = out.initPong();
                    to.setSerial(body.serial);
@@ -273,6 +285,12 @@ proposals read_proposals(wire::Proposals::Reader in, const frame_reader& frame) 
   return {read_records(in.getRecords(), frame), zxid(in.getCommit())};
 }
 
+ping read_ping(wire::Zab::Reader in) {
+  ping out{in.getPing()};
+  for (auto one : in.getReached()) out.reached.push_back({one.getNode(), zxid(one.getZxid())});
+  return out;
+}
+
 records_found read_found(wire::RecordsFound::Reader in, const frame_reader& frame) {
   records_found out{read_records(in.getRecords(), frame), {}, in.getServing(), in.getWhole()};
   for (auto v : in.getMissing()) out.missing.push_back(zxid(v));
@@ -329,8 +347,8 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       break;
     case wire::Zab::ACK_EPOCH: {
       auto body = in.getAckEpoch();
-      out.body = ack_epoch{body.getCurrentEpoch(), zxid(body.getLastZxid()), body.getRepeated(), body.getLost(),
-                           body.getIsNew()};
+      out.body = ack_epoch{body.getCurrentEpoch(), zxid(body.getLastZxid()), body.getRepeated(),
+                           body.getLost(),         body.getIsNew(),          body.getCopied()};
       break;
     }
     case wire::Zab::TRUNC:
@@ -370,7 +388,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       out.body = commit_up_to{zxid(in.getCommit())};
       break;
     case wire::Zab::PING:
-      out.body = ping{in.getPing()};
+      out.body = read_ping(in);
       break;
     case wire::Zab::PONG: {
       auto body = in.getPong();

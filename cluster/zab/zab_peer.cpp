@@ -169,7 +169,7 @@ void zab_peer::on_log_read(const read_log& read, log_read_result result, std::in
 void zab_peer::on_records_read(const find_records& asked, found_records found, std::int64_t now_ms, effects& fx) {
   records_found answer{std::move(found.records), std::move(found.missing)};
   answer.serving = impl_->self.role != commit::role::looking;
-  answer.whole = !impl_->mends.under_way() && !impl_->self.lost();
+  answer.whole = !impl_->mends.under_way() && !impl_->self.lost() && !impl_->self.copied;
   if (impl_->self.links.test(asked.asked_by)) impl_->self.send(asked.asked_by, 0, std::move(answer), fx);
   impl_->settle(now_ms, fx);
 }

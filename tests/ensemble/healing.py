@@ -99,6 +99,73 @@ class Healing(harness.EnsembleTest):
         self.assertIn("log: is that of node %d" % other, checked.stdout)
         self.assertRegex(self.log_of(node), "log: is that of node %d .* has set its log and checkpoint aside" % other)
 
+    def leave_older_copy_with_one_that_lags(self, before_start):
+        """A write is on the leader and on one follower, which is then started on a copy from before it, without the leader."""
+        leader = self.ensemble.wait_for_all()
+        node, lagging = self.ensemble.followers()
+        data = self.ensemble.path(node, "data")
+        self.ensemble.kill(node)
+        shutil.copytree(data, data + ".copy")
+        self.ensemble.restart(node)
+        self.ensemble.wait_for_all()
+        writer = self.client(leader)
+        self.write("known")
+        known = writer.exists(self.home + "/known").czxid
+        wait_until(lambda: self.reached(lagging).get(node, 0) >= known, "the third node has heard how far the second has come")
+        self.ensemble.kill(lagging)
+        writer.create(self.home + "/at-stake", b"acknowledged")
+        self.values["at-stake"] = b"acknowledged"
+        for one in (node, leader):
+            self.ensemble.kill(one)
+        shutil.rmtree(data)
+        os.rename(data + ".copy", data)
+        before_start(data, self.ensemble.path(lagging, "data"))
+        logged = len(self.log_of(lagging))
+        for one in (node, lagging):
+            self.ensemble.restart(one)
+        waits = "those with copied or older data (%d) may have forgotten" % node
+        wait_until(lambda: waits in self.log_of(lagging)[logged:], "the two wait for the third")
+        self.ensemble.restart(leader)
+        self.ensemble.wait_for_all()
+        self.check_values(node)
+        # It has its vote again, also after its next start.
+        self.assertNotIn("are a copy", self.check_stopped(node))
+        self.ensemble.kill(leader)
+        self.ensemble.wait_for_leader()
+        self.ensemble.restart(leader)
+        return node, lagging
+
+    def check_stopped(self, node):
+        self.ensemble.kill(node)
+        said = self.ensemble.tool("check", "--data=" + self.ensemble.path(node, "data"))
+        self.ensemble.restart(node)
+        return said
+
+    def reached(self, node):
+        """What a node has heard of each voter: persistence/older_copies.hpp."""
+        try:
+            with open(os.path.join(self.ensemble.path(node, "data"), "log", "reached"), "rb") as f:
+                content = f.read()
+        except FileNotFoundError:
+            return {}
+        length = int.from_bytes(content[4:6], "little")
+        return dict(struct.iter_unpack("<Bq", content[6:6 + length]))
+
+    def test_an_older_copy_of_the_files_costs_no_acknowledged_write(self):
+        if subprocess.check_output(["stat", "--format=%W", self.ensemble.directory]).strip() == b"0":
+            self.skipTest("this file system does not know when files were made")
+
+        def nobody_has_heard(data, data_of_other):
+            os.remove(os.path.join(data_of_other, "log", "reached"))
+            self.assertIn("These files are a copy", self.ensemble.tool("check", "--data=" + data))
+
+        node, _ = self.leave_older_copy_with_one_that_lags(nobody_has_heard)
+        self.assertIn("these files are a copy", self.log_of(node))
+
+    def test_an_older_snapshot_of_the_disk_costs_no_acknowledged_write(self):
+        node, other = self.leave_older_copy_with_one_that_lags(lambda data, _: os.remove(os.path.join(data, "log", "original")))
+        self.assertIn("node %d runs on older data" % node, self.log_of(other))
+
     def test_a_node_that_its_database_has_killed_heals_at_its_next_start(self):
         self.write("before")
         node = self.ensemble.followers()[0]

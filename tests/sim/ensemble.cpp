@@ -134,6 +134,17 @@ class ensemble::virtual_surroundings final : public surroundings {
     observer_.watching(
         node_, [&] { persistence::mark_level(small_storage(node_.id).directory, level, node_.on_disk.medium()); });
   }
+  void note_epoch() const override {
+    const auto directory = small_storage(node_.id).directory;
+    auto& medium = node_.on_disk.medium();
+    if (!persistence::is_copy(directory, medium)) return;
+    observer_.watching(node_, [&] { persistence::mark_original(directory, medium); });
+    world_.count("older copy up to date");
+  }
+  void note_reached(const std::vector<zab::reach>& all) const override {
+    observer_.watching(
+        node_, [&] { persistence::write_reached(small_storage(node_.id).directory, all, node_.on_disk.medium()); });
+  }
 
  private:
   world& world_;
@@ -463,6 +474,21 @@ void ensemble::wipe(node_id id) {
   observer_.on_wipe(id);
   world_.count("wiped");
   world_.trace([&] { return "node " + std::to_string(id) + " is wiped"; });
+}
+
+void ensemble::take_copy(node_id id) {
+  at(id).copy = at(id).on_disk.backup();
+  observer_.on_copy(id);
+  world_.trace([&] { return "the files of node " + std::to_string(id) + " are copied"; });
+}
+
+void ensemble::put_copy_back(node_id id) {
+  auto& n = at(id);
+  if (n.up) crash(id, false);
+  n.on_disk.restore(std::exchange(n.copy, nullptr));
+  n.refused = n.damaged = false;
+  observer_.on_copy_put_back(id);
+  world_.trace([&] { return "node " + std::to_string(id) + " has its older files again"; });
 }
 
 // ---- what leaves a node

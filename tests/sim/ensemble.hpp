@@ -34,6 +34,8 @@ class ensemble {
   bool stall(node_id, std::int64_t ms);         ///< its disk; the same
   bool freeze_clock(node_id, std::int64_t ms);  ///< false: it stands still already
   void wipe(node_id);
+  void take_copy(node_id);  ///< of its files
+  void put_copy_back(node_id);
 
   /// One turn of an actor or one event of the world.
   void step();

@@ -42,6 +42,7 @@ constexpr kind kinds[] = {
     {"freeze-leader", &options::freeze_leader, 400},
     {"move-client", &options::move_client, 3000},
     {"wipe-behind", &options::wipe_behind, 300},
+    {"older-copy", &options::older_copy, 300},
     {"rot-apart", &options::rot_apart, 150},
     {"maroon", &options::maroon, 0},
     {"hide-elected", &options::hide_elected, 60},

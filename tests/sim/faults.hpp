@@ -27,6 +27,9 @@ class faults {
   void freeze_leader();
   void freeze(node_id leader, int patience_ms);
   void wipe_behind();
+  void older_copy();
+  bool survives_loss(node_id, std::vector<node_id>& behind) const;
+  void leave_with_those_behind(node_id, const std::vector<node_id>& behind, random_stream&);
   void rot_apart();
   bool move_client();
   void maroon();
@@ -86,6 +89,7 @@ class faults {
   fault move_client_{world_, &options::move_client};
   fault crash_in_copy_{world_, &options::crash_in_copy};
   fault wipe_behind_{world_, &options::wipe_behind};
+  fault older_copy_{world_, &options::older_copy};
   fault maroon_{world_, &options::maroon};
   fault hide_elected_{world_, &options::hide_elected};
   fault fail_truncation_{world_, &options::fail_truncation};

@@ -42,6 +42,7 @@ struct node {
 
   const node_id id;
   disk on_disk;
+  std::shared_ptr<const disk::image> copy;  ///< of its files, which an operator has put away
 
   // ---- its life
   bool up = false, paused = false, stalled = false;  ///< stalled: its disk does not answer

@@ -310,6 +310,15 @@ void observer::on_wipe(node_id id) {
   v.before_wipe = std::move(before);
 }
 
+void observer::on_copy(node_id id) { copies_[id] = nodes_.at(id); }
+
+void observer::on_copy_put_back(node_id id) {
+  on_wipe(id);
+  auto& v = nodes_.at(id);
+  v.disk = copies_.at(id).disk;
+  v.installed = copies_.at(id).installed;
+}
+
 // ---- what it says
 
 void observer::on_send(const node& n, node_id to, const zab::message& m) {

@@ -42,6 +42,8 @@ class observer {
   void on_crash(const node&, bool power);
   void on_damage(node_id);  ///< rot or a lost commit: what is missing after the next start must have been noticed
   void on_wipe(node_id);
+  void on_copy(node_id);
+  void on_copy_put_back(node_id);
 
   // ---- what it does
   void on_send(const node&, node_id to, const zab::message&);
@@ -128,6 +130,7 @@ class observer {
   world& world_;
   zab::membership ensemble_;
   std::map<node_id, node_view> nodes_;
+  std::map<node_id, node_view> copies_;      ///< as they were when their files were copied
   std::map<zxid_t, shared_bytes> contents_;  ///< of every record that was ever on a disk
   log_records committed_;
   std::map<epoch_t, node_id> established_, announced_;  ///< announced: to whom a quorum has promised the epoch

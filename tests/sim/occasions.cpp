@@ -12,6 +12,7 @@ void faults::occasions() {
   if (change_members_.happens() && change_members()) fired("members changed");
   if (hand_over_.happens() && hand_over()) fired("lead handed over");
   wipe_behind();
+  older_copy();
   maroon();
   if (rot_apart_.happens() && !recovering_) rot_apart();
   if (!crash_in_copy_.in_use()) return;
@@ -100,13 +101,37 @@ void faults::wipe_behind() {
   if (!wipe_behind_.in_use() || recovering_) return;
   auto id = nodes_.any_node(wipe_behind_.chance);
   std::vector<node_id> behind;
-  if (!nodes_.votes(id) || !nodes_.watch().survives_wipe(id, behind) || behind.empty()) return;
-  // Rot that shows later would take a second copy away.
-  for (auto other : nodes_.ids())
-    if (other != id && nodes_.votes(other) && nodes_.at(other).damaged) return;
-  if (!wipe_behind_.happens(20)) return;
+  if (!survives_loss(id, behind) || behind.empty() || !wipe_behind_.happens(20)) return;
   fired("wipe while another lags");
   nodes_.wipe(id);
+  leave_with_those_behind(id, behind, wipe_behind_.chance);
+}
+
+/// The same with a node that has some of its data: those of an earlier time.
+void faults::older_copy() {
+  if (!older_copy_.in_use() || recovering_) return;
+  const auto id = nodes_.any_node(older_copy_.chance);
+  const auto& n = nodes_.at(id);
+  if (!n.copy) {
+    if (n.up && n.dying.empty() && !n.damaged && older_copy_.happens(20)) nodes_.take_copy(id);
+    return;
+  }
+  std::vector<node_id> behind;
+  if (!survives_loss(id, behind) || !older_copy_.happens(behind.empty() ? 1 : 20)) return;
+  fired("older copy put back");
+  nodes_.put_copy_back(id);
+  leave_with_those_behind(id, behind, older_copy_.chance);
+}
+
+bool faults::survives_loss(node_id id, std::vector<node_id>& behind) const {
+  if (!nodes_.votes(id) || !nodes_.watch().survives_wipe(id, behind)) return false;
+  // Rot that shows later would take a second copy away.
+  return std::none_of(nodes_.ids().begin(), nodes_.ids().end(),
+                      [&](node_id other) { return other != id && nodes_.votes(other) && nodes_.at(other).damaged; });
+}
+
+/// The node that has lost data is back soon, and those who have everything are killed.
+void faults::leave_with_those_behind(node_id id, const std::vector<node_id>& behind, random_stream& chance) {
   recovering_ = id;
   nodes_.at(id).restart_planned = true;
   restart_later(id, 50);
@@ -114,7 +139,7 @@ void faults::wipe_behind() {
     auto& n = nodes_.at(other);
     if (other == id || std::find(behind.begin(), behind.end(), other) != behind.end()) continue;
     if (!n.up || !nodes_.votes(other)) continue;
-    nodes_.crash(other, power(wipe_behind_.chance));
+    nodes_.crash(other, power(chance));
     n.restart_planned = true;
     restart_later(other);
   }

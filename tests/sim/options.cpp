@@ -96,7 +96,7 @@ options random_options(std::uint64_t seed) {
     o.faults_ms = r.between(6000, 8000);  // a node looks for a leader for some seconds first
   }
 
-  if (o.voters < 3) o.wipe_behind = o.change_members = 0;
+  if (o.voters < 3) o.wipe_behind = o.older_copy = o.change_members = 0;
   if (o.voters < 3) o.rot = o.wipe = o.lost_commit = 0;  // what one disk loses, the others must have
   return o;
 }

@@ -68,6 +68,7 @@ struct options {
   int freeze_leader = 0;  ///< the leader is paused for so long that the others elect another
   std::int64_t freeze_ms = 2600;
   int move_client = 0;      ///< a client goes elsewhere at once, while its calls are still on their way to the leader
+  int older_copy = 0;       ///< a voter is started on an older copy of its files, mostly while another one lags
   int wipe_behind = 0;      ///< a voter is wiped while another one lags, and those that have everything are down
   int rot_apart = 0;        ///< all are killed, and each has another record of its log damaged
   int maroon = 0;           ///< a node is cut off from the others for so long that it serves those who only read

@@ -104,6 +104,83 @@ TEST_CASE("nodes that lost all they had never let an acknowledged entry be forgo
   }
 }
 
+TEST_CASE("whichever nodes run on copies, older or not, and whoever is away, no acknowledged entry is forgotten") {
+  constexpr std::uint32_t lengths = 3;
+  for (unsigned acknowledged = 0; acknowledged < lengths * lengths * lengths; ++acknowledged) {
+    const std::vector<std::uint32_t> length{acknowledged % lengths, acknowledged / lengths % lengths,
+                                            acknowledged / lengths / lengths};
+    auto sorted = length;
+    std::sort(sorted.begin(), sorted.end());
+    const auto committed = sorted[1];
+    for (unsigned copies = 1; copies < 1u << nodes; ++copies)
+      for (node_id older = 0; older <= nodes; ++older)  // 0: all were only moved
+        for (node_id away = 1; away <= nodes; ++away) {
+          const auto is_copy = [&](node_id id) { return (copies >> (id - 1u) & 1u) != 0; };
+          if (older != 0 && !is_copy(older)) continue;
+          CAPTURE(acknowledged);
+          CAPTURE(copies);
+          CAPTURE(+older);
+          CAPTURE(+away);
+          sim::ensemble e({});
+          for (node_id id = 1; id <= nodes; ++id) {
+            auto d = disk_with(id == older ? 0 : length[id - 1u]);
+            d.copied = is_copy(id);
+            e.replace(id, std::move(d));
+          }
+          e.crash(away);
+          const bool originals_are_here = copies == 1u << (away - 1u);
+          REQUIRE(leads_within(e, 1000) == originals_are_here);
+          e.converge();
+          for (auto& [id, n] : e.nodes()) REQUIRE(has(n, committed));
+        }
+  }
+}
+
+TEST_CASE("a node whose disk was put back to a snapshot makes no quorum with one that knows of its later time") {
+  for (const bool put_back : {true, false}) {
+    CAPTURE(put_back);
+    sim::ensemble e({});
+    e.converge();
+    const auto leader = e.leader();
+    const auto victim = static_cast<node_id>(leader % nodes + 1);
+    const auto lagging = static_cast<node_id>(victim % nodes + 1);
+    const auto snapshot = e.at(victim).on_disk;
+    e.submit(leader, 1);
+    pass(e, 200);
+    e.crash(lagging);
+    e.submit(leader, 1);
+    pass(e, 200);
+    const auto acknowledged = e.committed().size();
+    e.crash(leader);
+    e.replace(victim, put_back ? snapshot : e.at(victim).on_disk);
+    e.restart(lagging);
+    CHECK(leads_within(e, 5000) == !put_back);
+    e.converge();
+    CHECK(e.at(victim).delivered.size() > acknowledged);
+    // It is a voter like any other again.
+    e.crash(leader);
+    CHECK(leads_within(e, 5000));
+  }
+}
+
+TEST_CASE("a copy joins an ensemble that serves only beside every other voter") {
+  sim::options five;
+  five.members = {{1}, {2}, {3}, {4}, {5}};
+  sim::ensemble e(five);
+  e.converge();
+  const auto copy = static_cast<node_id>(e.leader() % 5 + 1);
+  const auto away = static_cast<node_id>(copy % 5 + 1);
+  auto files = e.at(copy).on_disk;
+  files.copied = true;
+  e.crash(away);
+  e.replace(copy, std::move(files));
+  pass(e, 3000);
+  CHECK(e.leader() != 0);
+  CHECK(e.at(copy).role == commit::role::looking);
+  e.converge();
+  CHECK_FALSE(e.at(copy).on_disk.copied);
+}
+
 TEST_CASE("a record that nobody else has any more makes a node begin anew, if the others serve") {
   sim::ensemble e({});
   for (node_id id : {1, 2}) e.replace(id, disk_with(3));

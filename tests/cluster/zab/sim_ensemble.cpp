@@ -61,6 +61,7 @@ void disk::apply(const persist_op& op) {
   } else if (auto* c = std::get_if<set_current_epoch>(&op)) {
     if (c->epoch < current || c->epoch > accepted) breach("current epoch " + std::to_string(c->epoch));
     current = c->epoch;
+    copied = false;
   } else if (auto* b = std::get_if<begin_install>(&op)) {
     marker = b->zxid;
   } else if (auto* r = std::get_if<reset_log>(&op)) {
@@ -148,6 +149,8 @@ void ensemble::restart(node_id id) {
   found.lost = d.lost && d.current == 0;
   found.damaged.assign(d.damaged.begin(), d.damaged.end());
   found.members = d.members;
+  found.copied = d.copied;
+  found.reached = d.reached;
   found.is_new = options_.all_are_new && d.current == 0;
   n.peer = std::make_unique<zab_peer>(s, found, d.checkpoint_zxid());
   e.ensemble = n.peer->members();
@@ -472,6 +475,7 @@ void ensemble::carry_out(node& n, effects& fx) {
   }
   if (fx.fatal) breach("node " + std::to_string(n.id) + " stops: " + *fx.fatal);
   if (!fx.persist.empty()) n.log_queue.push_back(node::write{fx.persist_token, fx.persist});
+  if (fx.reached) n.on_disk.reached = *fx.reached;
   for (auto& r : fx.log_reads) n.log_queue.push_back(r);
   for (auto& f : fx.finds) n.log_queue.push_back(f);
   for (auto& r : fx.snapshot_reads) n.state_queue.push_back(r);

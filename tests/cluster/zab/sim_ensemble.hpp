@@ -47,6 +47,8 @@ struct disk {
   epoch_t accepted = 0, current = 0;
   std::set<zxid_t> damaged;  ///< of the log: nobody can read them
   bool lost = false;         ///< it was set aside, and is new since
+  bool copied = false;       ///< as files, which their node can tell
+  std::vector<reach> reached;
   std::vector<kept_members> members;
   log_records checkpoint;  ///< the "tree": all that was ever delivered up to its zxid
   zxid_t checkpoint_zxid() const { return checkpoint.empty() ? 0 : checkpoint.back().zxid; }

@@ -38,6 +38,8 @@ std::vector<message> one_of_each() {
       {8, leader_info{true}},
       {8, successor{3, make_zxid(8, 2)}},
       {8, snap_chunk{make_zxid(6, 4), 0, false, bytes("state"), {make_zxid(5, 1), bytes("who belongs")}}},
+      {8, ping{12, {{1, make_zxid(8, 2)}, {3, make_zxid(7, 9)}}}},
+      {8, ack_epoch{7, make_zxid(7, 9), false, false, false, true}},
   };
 }
 
@@ -86,6 +88,8 @@ TEST_CASE("a decoded message has the values that were encoded") {
   CHECK(r.list[0].error == zk::err::no_node);
   CHECK(r.list[1].after == 14);
   CHECK(std::get<pong>(decode_message(bytes(encode(all[15]))).body).touched == std::vector<session_id>{1, -2, 3});
+  CHECK(std::get<ping>(decode_message(bytes(encode(all[21]))).body).reached == std::get<ping>(all[21].body).reached);
+  CHECK(std::get<ack_epoch>(decode_message(bytes(encode(all[22]))).body).copied);
 }
 
 TEST_CASE("records of a large frame are slices of it") {

@@ -181,6 +181,7 @@ std::shared_ptr<const disk::image> disk::backup() const {
 void disk::restore(const std::shared_ptr<const image>& from) {
   state_->require_unused("a backup is restored");
   state_->content = from->content, state_->durable = {};
+  for (auto& [name, f] : state_->content.files) f.birth = ++state_->births;
   state_->count("backup restored");
 }
 

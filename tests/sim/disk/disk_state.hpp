@@ -14,6 +14,7 @@ namespace troupe::sim {
 struct named_file {
   std::filesystem::path directory;
   sim_file content;
+  std::uint64_t birth = 0;
 };
 
 /// Files by their name, tables by their directory's ("log", "state"): a disk has one node's data directory.
@@ -68,6 +69,7 @@ struct disk::state {
   std::uint64_t size = UINT64_MAX, limit = UINT64_MAX;
 
   std::uint64_t operations = 0, syncs = 0;
+  std::uint64_t births = 0;  ///< of files
   std::map<std::string, std::uint64_t> fired;
   durable_image durable;
 };

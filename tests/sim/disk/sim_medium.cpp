@@ -234,7 +234,7 @@ class disk_medium : public persistence::medium {
     auto at = disk_.content.files.find(key);
     if (at == disk_.content.files.end()) {
       if (m == mode::read || m == mode::write) return nullptr;
-      at = disk_.content.files.emplace(key, named_file{name.parent_path(), {}}).first;
+      at = disk_.content.files.emplace(key, named_file{name.parent_path(), {}, ++disk_.births}).first;
     } else if (m == mode::truncate) {
       at->second.content.truncate();
     }
@@ -246,6 +246,11 @@ class disk_medium : public persistence::medium {
     if (name.filename() != "data.mdb") return c.files.contains(name.filename().string());
     auto t = c.tables.find(name.parent_path().filename().string());
     return t != c.tables.end() && t->second.exists();
+  }
+
+  std::uint64_t birth(const std::filesystem::path& name) const override {
+    const auto at = disk_.content.files.find(name.filename().string());
+    return at == disk_.content.files.end() ? 0 : at->second.birth;
   }
 
   void sync_directory(const std::filesystem::path& directory) override {

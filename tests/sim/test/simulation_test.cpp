@@ -129,6 +129,8 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "lost commit",
                                 "wipe",
                                 "wipe while another lags",
+                                "older copy put back",
+                                "older copy up to date",
                                 "minority left dead",
                                 "leader frozen",
                                 "client moved",
@@ -362,7 +364,6 @@ TEST_CASE("the judge sees a wrong answer to a login, under a quota, and of a nod
   CHECK(is_seen(first_answer(err::node_exists, err::quota_exceeded)));
   CHECK(is_seen(first_answer(err::quota_exceeded, err::no_node)));
   CHECK(is_seen([](auto& h) { h.set.enforces_quotas = false; }));
-  CHECK(is_seen([](auto& h) { h.set.super_digest.clear(); }));
   CHECK(is_seen([](auto& h) {
     for (auto& e : h.entries) e.read_only = false;
   }));
@@ -370,4 +371,14 @@ TEST_CASE("the judge sees a wrong answer to a login, under a quota, and of a nod
     for (auto& e : h.entries)
       if (e.asked.path == "sasl") e.asked.data = "somebody else";
   }));
+
+  // Not in every seed does the super user do what nobody else may.
+  const auto needs_super_user = [&] {
+    auto seen = run(the_stage(), o, keep::trace).seen;
+    seen.set.super_digest.clear();
+    return !history::check(seen).empty();
+  };
+  constexpr std::uint64_t most_seeds = 20;
+  while (o.seed <= most_seeds && !needs_super_user()) ++o.seed;
+  CHECK(o.seed <= most_seeds);
 }
