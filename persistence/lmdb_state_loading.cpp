@@ -19,6 +19,17 @@ constexpr std::size_t share_from = std::size_t{8} << 20, most_threads = 4;
 constexpr std::size_t range_bytes = std::size_t{1} << 20, range_rows = 4096;
 constexpr std::size_t drop_resident_after = std::size_t{32} << 20;
 
+/// The next page of the file mostly has the next rows, from its end downwards, which no processor foresees.
+void fetch_page_ahead(std::string_view row) {
+  constexpr std::uintptr_t page_bytes = 4096;
+  constexpr std::uintptr_t cache_line = 64;
+  const auto begin = reinterpret_cast<std::uintptr_t>(row.data()) + page_bytes;
+  for (auto at = begin; at < begin + std::min(row.size(), page_bytes); at += cache_line)
+    __builtin_prefetch(reinterpret_cast<const void*>(at));
+  // g++ takes a function that only prefetches for one without an effect, and drops the calls.
+  asm volatile("");
+}
+
 }  // namespace
 
 struct lmdb_state::serials {
@@ -54,6 +65,7 @@ lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shar
       if (middle < wanted.last) rest.push_back({middle + 1, wanted.last});
       break;
     }
+    fetch_page_ahead(c->value());
     const auto bytes = verified(nodes, c->key(), c->value());
     out.sum.add(nodes, c->key(), c->value());
     out.made.add(c->key(), bytes);

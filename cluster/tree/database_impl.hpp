@@ -62,7 +62,7 @@ struct database::impl {
   std::uint64_t loaded_next_serial = 0;
   std::size_t expected = 0;
   std::vector<znode*> by_serial;
-  std::vector<std::pair<std::uint64_t, znode*>> unindexed;  ///< by hash: the index's memory is on its way
+  std::vector<std::pair<std::uint64_t, znode*>> unindexed;  ///< with their hashes: they wait for more
   std::vector<const znode*> unsummed;                       ///< their ACLs come later
   std::vector<std::shared_ptr<slabs>> lent;                 ///< other threads may still take from them
   std::map<znode*, children*> unexpected;                   ///< children of those whose rows told of none

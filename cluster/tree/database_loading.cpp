@@ -11,8 +11,8 @@ using wire::view;
 
 namespace {
 
-/// So many znodes wait for the index while its memory is fetched.
-constexpr std::size_t indexed_at_once = 16;
+/// So many znodes go into the index together.
+constexpr std::size_t indexed_at_once = 64;
 
 std::string_view table_name(table t) {
   switch (t) {
@@ -71,7 +71,6 @@ void database::impl::take(const made_znode& made) {
     const auto hash = path_index::hash(last_parent_path);
     hang(z, *last_parent, last_parent_path.size());
     last_parent_path.resize(parent_size);
-    index.prefetch(hash);
     unindexed.emplace_back(hash, z);
   } else {
     root = z;
@@ -114,6 +113,8 @@ void database::impl::find_parent(std::uint64_t serial) {
 }
 
 void database::impl::index_loaded() {
+  // All at once: the processor then looks up their pages side by side.
+  for (const auto& [hash, z] : unindexed) index.prefetch(hash);
   const znode* second = nullptr;
   for (const auto& [hash, z] : unindexed) {
     if (index.has_twin(hash, *z)) second = z;
