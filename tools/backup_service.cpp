@@ -99,6 +99,28 @@ class pace {
   clock::time_point since_ = clock::now();
 };
 
+/// Lets whoever waits for this processor go first: a low priority alone keeps it for a whole time slice. For a quarter of the time at
+/// most, since on a machine that is always busy the log has to be kept all the same.
+class courtesy {
+ public:
+  void give_way() {
+    const auto now = clock::now();
+    if (now - since_ >= period) {
+      since_ = now;
+      waited_ = {};
+    }
+    if (waited_ >= period / 4) return;
+    std::this_thread::yield();
+    waited_ += clock::now() - now;
+  }
+
+ private:
+  using clock = std::chrono::steady_clock;
+  static constexpr auto period = std::chrono::milliseconds(2000);
+  clock::time_point since_ = clock::now();
+  clock::duration waited_{};
+};
+
 void tell(const std::string& line) { std::cout << line << std::endl; }
 
 class worker {
@@ -159,6 +181,7 @@ class worker {
     around.go_on = [this] { go_on(); };
     around.leave_room = [this] { leave_room(); };
     around.rest = [this](bool hurried) { pace_.rest(hurried); };
+    around.give_way = [this] { courtesy_.give_way(); };
     around.committed = [this] { return turn_.ours() ? node_.committed() : 0; };
     around.log_failed = [this](const std::string& why) {
       fail(why);
@@ -223,6 +246,7 @@ class worker {
   std::optional<backup::store> store_;
   std::optional<backup::keeper> keeper_;
   pace pace_;
+  courtesy courtesy_;
   unsigned failures_ = 0;
   std::uint64_t all_failures_ = 0;
   std::int64_t again_ms_ = 0, age_again_ms_ = 0, turn_again_ms_ = wall_ms() + turn_patience_ms;

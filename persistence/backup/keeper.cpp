@@ -11,7 +11,7 @@ namespace troupe::backup {
 keeper::keeper(store& s, node_files node, keeper_settings settings, keeper_surroundings around)
     : store_(s), node_(std::move(node)), settings_(settings), surroundings_(std::move(around)) {
   node_.gently = true;
-  store_.set_interludes({[this] { between_steps(); }, [this] { keep_log_meanwhile(); }});
+  store_.set_interludes({[this] { between_steps(); }, [this] { keep_log_meanwhile(); }, surroundings_.give_way});
 }
 
 keeper::~keeper() { store_.set_interludes({}); }
@@ -194,7 +194,9 @@ void keeper::keep_log() {
     node_log log(node_);
     const bool there = log.read(now_.kept, now_.committed, [&](const log_record& r) {
       records.push_back(r);
+      const auto steps = bytes / gentle_step_bytes;
       bytes += r.payload.size();
+      if (bytes / gentle_step_bytes != steps) surroundings_.give_way();
       return bytes < settings_.piece_bytes;
     });
     if (!there && now_.kept < base_ends_at_) {

@@ -33,6 +33,7 @@ struct keeper_surroundings {
   std::function<void()> go_on = [] {};                   ///< throws persistence::storage_error if the work has to end
   std::function<void()> leave_room = [] {};              ///< the same if the node's disk may take no more
   std::function<void(bool hurried)> rest = [](bool) {};  ///< between the steps of long work
+  std::function<void()> give_way = [] {};                ///< between the steps of keeping the log, which cannot wait
   /// What the node knows of by now, asked during long work. 0: the log has to wait for its end.
   std::function<zxid_t()> committed = [] { return zxid_t{0}; };
   /// The log could not be kept during long work, which goes on.

@@ -10,6 +10,9 @@
 
 namespace troupe::backup {
 
+/// What is read or compressed at a time beside a node that serves: less work than a write is.
+inline constexpr std::size_t gentle_step_bytes = std::size_t{16} << 10;
+
 /// The data directory of a node, and how it is read without a change to it.
 struct node_files {
   // NOLINTNEXTLINE(google-explicit-constructor): a directory is all that most know

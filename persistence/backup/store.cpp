@@ -24,7 +24,6 @@ namespace {
 
 constexpr std::size_t read_at_once = std::size_t{1} << 20;
 constexpr std::size_t read_gently = std::size_t{64} << 10;
-constexpr std::size_t log_part_bytes = std::size_t{1} << 20;
 constexpr std::size_t longest_text = 64 << 10;
 constexpr auto proof_name = "proof.json";
 
@@ -124,7 +123,7 @@ secret read_secret(const fs::path& key_file) {
 /// A file that is made in the target's scratch, and goes unless it is put.
 class store::making {
  public:
-  explicit making(store& of, std::size_t flushed_at_once = persistence::new_file::large_flushes)
+  making(store& of, std::size_t flushed_at_once)
       : store_(of),
         name_(unique_name(of.target_->scratch())),
         file_(std::make_unique<persistence::new_file>(name_, flushed_at_once)),
@@ -138,6 +137,12 @@ class store::making {
   making& operator=(const making&) = delete;
 
   container_writer& parts() { return parts_; }
+  /// Compressed at once, so that no step is longer than another.
+  void add_in_a_step(part what, std::string_view bytes) {
+    parts_.add(what, bytes);
+    parts_.flush();
+    store_.give_way_();
+  }
   void finish() {
     parts_.finish();
     if (sealed_) sealed_->finish();
@@ -172,6 +177,7 @@ store::store(std::unique_ptr<target> t, std::optional<secret> s) : target_(std::
 
 void store::set_interludes(interludes i) {
   between_steps_ = std::move(i.between_steps);
+  give_way_ = std::move(i.give_way);
   target_->meanwhile = std::move(i.while_waiting);
 }
 
@@ -225,12 +231,12 @@ manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_
 }
 
 log_piece store::add_log(zxid_t after, const log_records& records) {
-  making file(*this);
+  making file(*this, persistence::new_file::small_flushes);
   std::string part;
   for (const auto& r : records) {
     append_record(part, r);
-    if (part.size() < log_part_bytes) continue;
-    file.parts().add(part::records, part);
+    if (part.size() < gentle_step_bytes) continue;
+    file.add_in_a_step(part::records, part);
     part.clear();
   }
   if (!part.empty()) file.parts().add(part::records, part);
@@ -241,11 +247,11 @@ log_piece store::add_log(zxid_t after, const log_records& records) {
 }
 
 log_piece store::merge(const std::vector<log_piece>& all) {
-  making file(*this);
+  making file(*this, persistence::new_file::small_flushes);
   for (const auto& piece : all)
     open(piece).read(
         [&](container_reader& parts) {
-          for (auto next = parts.next(); next; next = parts.next()) file.parts().add(next->first, next->second);
+          for (auto next = parts.next(); next; next = parts.next()) file.add_in_a_step(next->first, next->second);
         },
         no_progress);
   file.finish();

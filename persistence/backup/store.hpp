@@ -26,10 +26,11 @@ class damaged_file : public persistence::storage_error {
   using storage_error::storage_error;
 };
 
-/// For a store beside a node that serves. Both may add to the log, and may throw, which ends the work.
+/// For a store beside a node that serves. The first two may add to the log, and may throw, which ends the work.
 struct interludes {
   std::function<void()> between_steps;  ///< of reading, which are shorter than a write takes; empty: all at full speed
   std::function<void()> while_waiting = [] {};  ///< for the target
+  std::function<void()> give_way = [] {};       ///< between the steps of writing the log
 };
 
 struct contents {
@@ -97,6 +98,7 @@ class store {
   std::unique_ptr<target> target_;
   std::optional<secret> secret_;
   std::function<void()> between_steps_;
+  std::function<void()> give_way_ = [] {};
   std::map<std::string, manifest> known_;  ///< they never change
 };
 

@@ -20,7 +20,7 @@ constexpr std::size_t map_size = std::size_t{1} << 36;
 constexpr std::size_t read_apart_from = std::size_t{8} << 20;
 
 /// After each part, whoever takes the backup may rest. A large one is a millisecond of work, and a whole block of zstd.
-std::size_t part_bytes(const node_files& node) { return node.gently ? 16 << 10 : 128 << 10; }
+std::size_t part_bytes(const node_files& node) { return node.gently ? gentle_step_bytes : 128 << 10; }
 
 /// Some rows of the checkpoint as of `checkpoint`.
 struct rows_part {

@@ -168,6 +168,18 @@ TEST_CASE_FIXTURE(kept_node, "a trial rests behind each part of a backup, howeve
   CHECK(rests >= 10);
 }
 
+TEST_CASE_FIXTURE(kept_node, "the log is read and written in steps, and the node goes first between them") {
+  fill_store();
+  constexpr int records = 5;  // each is more than a step
+  for (int i = 0; i < records; ++i) create();
+  int given_way = 0;
+  around.give_way = [&] { ++given_way; };
+  keeper(kept, data.path, settings, around).work(last());
+  const auto all = kept.list();
+  CHECK(verify(kept, all, all.bases.back()).last == last());
+  CHECK(given_way == 2 * records);
+}
+
 TEST_CASE_FIXTURE(kept_node, "a backup that fails its trial is followed by a new one, which is tried") {
   const auto spoilt = kept.take(data.path, last(), now_ms);
   cut_off(spoilt.name + ".backup");
