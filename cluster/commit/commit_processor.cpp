@@ -108,7 +108,8 @@ void commit_processor::on_allowed_level(level_t to, std::int64_t now_ms, effects
 void commit_processor::on_members(const zab::membership& now) {
   auto& self = *impl_;
   self.preparing.ensemble.members = now;
-  const auto in_tree = self.db->data_of(*self.db->find(members::config_path));
+  const auto* config = self.db->find(members::config_path);
+  const auto in_tree = config ? self.db->data_of(*config) : std::string_view();
   const auto has_no_address = [](const zab::member& member) { return member.address.port == 0; };
   const bool says_nothing = std::any_of(now.members.begin(), now.members.end(), has_no_address);
   const bool is_in_tree = now.version != 0 && members::parse_lines(in_tree).version == now.version;
