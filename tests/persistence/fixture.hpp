@@ -10,6 +10,7 @@
 #include <string>
 
 #include "persistence/journaled_log.hpp"
+#include "persistence/storage.hpp"
 
 namespace troupe::persistence {
 
@@ -25,6 +26,16 @@ struct scratch {
     std::filesystem::remove_all(path, ignored);
   }
 };
+
+inline storage_settings small_directory(const std::filesystem::path& directory) {
+  storage_settings s;
+  s.directory = directory;
+  s.map_size_bytes = 1 << 24;
+  s.min_free_bytes = 0;
+  s.journal_bytes = 64 << 10;
+  s.ballast = false;
+  return s;
+}
 
 inline lmdb_log_settings small_log(const std::filesystem::path& directory) {
   return {.directory = directory, .map_size_bytes = std::size_t{1} << 30};

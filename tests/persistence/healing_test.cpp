@@ -10,12 +10,7 @@ namespace fs = std::filesystem;
 namespace {
 
 storage_settings one_of_several(const fs::path& directory) {
-  storage_settings s;
-  s.directory = directory;
-  s.map_size_bytes = 1 << 24;
-  s.min_free_bytes = 0;
-  s.journal_bytes = 64 << 10;
-  s.ballast = false;
+  auto s = small_directory(directory);
   s.decides_alone = false;
   s.heals = true;
   return s;

@@ -12,15 +12,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-storage start_on(const fs::path& directory) {
-  storage_settings s;
-  s.directory = directory;
-  s.map_size_bytes = 1 << 24;
-  s.min_free_bytes = 0;
-  s.journal_bytes = 64 << 10;
-  s.ballast = false;
-  return open_storage(s);
-}
+storage start_on(const fs::path& directory) { return open_storage(small_directory(directory)); }
 
 /// The kernel's clock for files goes in steps of some milliseconds, in which no operator gets anything done.
 void await_next_birth(const fs::path& directory) {

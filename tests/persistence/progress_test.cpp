@@ -44,8 +44,7 @@ shared_bytes empty_transaction() {
 TEST_CASE("whoever reads the files of a stopped node is told how far that has come") {
   const scratch place;
   {
-    auto node =
-        open_storage({.directory = place.path, .journal_bytes = 64 << 10, .min_free_bytes = 0, .ballast = false});
+    auto node = open_storage(small_directory(place.path));
     establish(*node.log, 1);
     log_records some;
     for (std::uint32_t counter = 1; counter <= 4; ++counter)

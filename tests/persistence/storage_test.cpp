@@ -13,16 +13,6 @@ using namespace troupe::persistence;
 
 namespace {
 
-storage_settings settings_for(const std::filesystem::path& directory) {
-  storage_settings s;
-  s.directory = directory;
-  s.map_size_bytes = 1 << 24;
-  s.min_free_bytes = 0;
-  s.journal_bytes = 64 << 10;
-  s.ballast = false;
-  return s;
-}
-
 std::string refused(const storage_settings& s) {
   return refusal([&] { open_storage(s); });
 }
@@ -42,7 +32,7 @@ zab::snap_chunk chunk_of(zxid_t zxid) {
 
 TEST_CASE("a new data directory is created, and what was written is there again") {
   scratch dir;
-  auto s = settings_for(dir.path / "a" / "node1");
+  auto s = small_directory(dir.path / "a" / "node1");
   {
     auto st = open_storage(s);
     CHECK(st.database->zxid() == 0);
@@ -65,7 +55,7 @@ TEST_CASE("a data directory that is written with a slash at its end is as privat
 
 TEST_CASE("a directory of another node or ensemble is refused and left as it was") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   open_storage(s);
   std::filesystem::remove(s.directory / "lock");
   auto other = s;
@@ -81,7 +71,7 @@ TEST_CASE("a directory of another node or ensemble is refused and left as it was
 
 TEST_CASE("data of one of several voters are refused when it could decide without the others") {
   scratch dir;
-  auto s = settings_for(dir.path);
+  auto s = small_directory(dir.path);
   open_storage(s);  // alone
   s.decides_alone = false;
   open_storage(s);  // others came
@@ -94,7 +84,7 @@ TEST_CASE("data of one of several voters are refused when it could decide withou
 
 TEST_CASE("an identity of which one copy rotted still counts, one that rotted twice is refused") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   open_storage(s);
   overwrite(s.directory / "identity", 18, "\xff");
   open_storage(s);
@@ -104,7 +94,7 @@ TEST_CASE("an identity of which one copy rotted still counts, one that rotted tw
 
 TEST_CASE("a file of which a power failure in its first write left only zeros counts as new") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   std::filesystem::create_directories(s.directory / "log");
   for (auto file : {s.directory / "identity", s.directory / "log" / "high-water"})
     std::ofstream(file, std::ios::binary) << std::string(4130, '\0');
@@ -119,7 +109,7 @@ TEST_CASE("a file of which a power failure in its first write left only zeros co
 
 TEST_CASE("a second process is refused with the pid of the first") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   auto first = open_storage(s);
   auto child = ::fork();
   if (child == 0) {
@@ -142,13 +132,13 @@ TEST_CASE("a second process is refused with the pid of the first") {
 TEST_CASE("a path that is no directory is refused") {
   scratch dir;
   std::ofstream(dir.path / "file") << "x";
-  CHECK(has(refused(settings_for(dir.path / "file")), "Not a directory"));
-  CHECK(has(refused(settings_for(dir.path / "file" / "below")), "file"));
+  CHECK(has(refused(small_directory(dir.path / "file")), "Not a directory"));
+  CHECK(has(refused(small_directory(dir.path / "file" / "below")), "file"));
 }
 
 TEST_CASE("a disk with less room than the watermark is refused with both numbers, and nothing is written") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   s.min_free_bytes = std::size_t{1} << 60;
   for (int i = 0; i < 2; ++i) {
     auto text = refused(s);
@@ -162,7 +152,7 @@ TEST_CASE(
     "a disk with less room than the watermark is no reason not to start with data: it is warned of, with both "
     "numbers") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   {
     auto st = open_storage(s);
     CHECK(st.warning.empty());
@@ -179,7 +169,7 @@ TEST_CASE(
 
 TEST_CASE("the ballast is made where there is room, and kept") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   s.ballast = true;
   for (int i = 0; i < 2; ++i) {
     open_storage(s);
@@ -189,7 +179,7 @@ TEST_CASE("the ballast is made where there is room, and kept") {
 
 TEST_CASE("a crash after begin_install and before the checkpoint is in place leaves the former state and log") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   auto chunk = chunk_of(make_zxid(2, 50));
   chunk.last = false;
   {
@@ -206,7 +196,7 @@ TEST_CASE("a crash after begin_install and before the checkpoint is in place lea
 
 TEST_CASE("a crash after the checkpoint is in place and before reset_log is finished at open") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   {
     auto st = open_storage(s);
     establish(*st.log, 3);
@@ -222,7 +212,7 @@ TEST_CASE("a crash after the checkpoint is in place and before reset_log is fini
 
 TEST_CASE("an abandoned install is not taken for finished when a checkpoint of that zxid is written later") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   {
     auto st = open_storage(s);
     establish(*st.log, 1);
@@ -240,7 +230,7 @@ TEST_CASE("an abandoned install is not taken for finished when a checkpoint of t
 TEST_CASE("a checkpoint that does not fit the log is refused") {
   for (auto zxid : {make_zxid(1, 2), make_zxid(1, 10)}) {
     scratch dir;
-    auto s = settings_for(dir.path / "d");
+    auto s = small_directory(dir.path / "d");
     {
       auto st = open_storage(s);
       establish(*st.log, 1);
@@ -258,7 +248,7 @@ TEST_CASE("a checkpoint that does not fit the log is refused") {
 
 TEST_CASE("a learner that crashed between history and epoch may come back") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   {
     auto st = open_storage(s);
     write(*st.log, {zab::set_accepted_epoch{2}});
@@ -269,7 +259,7 @@ TEST_CASE("a learner that crashed between history and epoch may come back") {
 
 TEST_CASE("a log above its accepted epoch is refused") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   {
     auto st = open_storage(s);
     write(*st.log, {zab::set_accepted_epoch{1}});
@@ -280,7 +270,7 @@ TEST_CASE("a log above its accepted epoch is refused") {
 
 TEST_CASE("data that need a newer release are refused, also by the first one, which takes the level for a format") {
   scratch dir;
-  auto s = settings_for(dir.path / "d");
+  auto s = small_directory(dir.path / "d");
   { open_storage(s); }
   mark_level(s.directory, 2);
   CHECK(open_storage(s).database->zxid() == 0);  // still the same node's
