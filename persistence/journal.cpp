@@ -7,6 +7,7 @@
 
 #include "persistence/crc32c.hpp"
 #include "persistence/file_io.hpp"
+#include "persistence/stored_number.hpp"
 
 namespace troupe::persistence {
 
@@ -15,13 +16,6 @@ namespace {
 constexpr std::size_t zeros_at_once = std::size_t{1} << 20;
 
 std::size_t aligned(std::size_t n) { return (n + journal::alignment - 1) / journal::alignment * journal::alignment; }
-
-template <class T>
-T number_at(std::string_view bytes, std::size_t at) {
-  T out;
-  std::memcpy(&out, bytes.data() + at, sizeof out);
-  return out;
-}
 
 template <class T>
 char* put(char* at, T number) {

@@ -1,8 +1,7 @@
 #include "persistence/older_copies.hpp"
 
-#include <cstring>
-
 #include "persistence/crc32c.hpp"
+#include "persistence/stored_number.hpp"
 
 namespace troupe::persistence {
 
@@ -16,18 +15,6 @@ constexpr std::size_t longest_hint = hint_header_bytes + 256 * reach_bytes;
 std::filesystem::path original_of(const std::filesystem::path& directory) { return directory / "log" / "original"; }
 std::filesystem::path reached_of(const std::filesystem::path& directory) { return directory / "log" / "reached"; }
 
-template <class Number>
-std::string stored_form(Number number) {
-  return {reinterpret_cast<const char*>(&number), sizeof number};
-}
-
-template <class Number>
-Number hint_number(std::string_view bytes, std::size_t offset) {
-  Number number{};
-  std::memcpy(&number, bytes.data() + offset, sizeof number);
-  return number;
-}
-
 void write_hint(file& to, const std::string& content) {
   const auto rest = stored_form(static_cast<std::uint16_t>(content.size())) + content;
   to.write_at(stored_form(crc32c(rest)) + rest, 0);
@@ -38,9 +25,9 @@ std::string read_hint(const std::filesystem::path& name, medium& on) {
   const auto from = on.open(name, medium::mode::read);
   const auto bytes = from ? from->read_at(longest_hint, 0) : std::string();
   if (bytes.size() < hint_header_bytes) return {};
-  const auto length = hint_number<std::uint16_t>(bytes, crc_bytes);
+  const auto length = number_at<std::uint16_t>(bytes, crc_bytes);
   const auto rest = std::string_view(bytes).substr(crc_bytes, sizeof length + length);
-  if (crc32c(rest) != hint_number<std::uint32_t>(bytes, 0)) return {};
+  if (crc32c(rest) != number_at<std::uint32_t>(bytes, 0)) return {};
   return std::string(rest.substr(sizeof length));
 }
 
@@ -49,7 +36,7 @@ std::string read_hint(const std::filesystem::path& name, medium& on) {
 bool is_copy(const std::filesystem::path& directory, medium& on) {
   const auto said = read_hint(original_of(directory), on);
   if (said.size() != sizeof(std::uint64_t)) return false;
-  const auto then = hint_number<std::uint64_t>(said, 0);
+  const auto then = number_at<std::uint64_t>(said, 0);
   // A file system that told then, and does not now, is another one.
   return then != 0 && then != on.birth(original_of(directory));
 }
@@ -74,7 +61,7 @@ std::vector<zab::reach> read_reached(const std::filesystem::path& directory, med
   const auto said = read_hint(reached_of(directory), on);
   std::vector<zab::reach> all;
   for (std::size_t at = 0; at + reach_bytes <= said.size(); at += reach_bytes)
-    all.push_back({hint_number<node_id>(said, at), hint_number<zxid_t>(said, at + sizeof(node_id))});
+    all.push_back({number_at<node_id>(said, at), number_at<zxid_t>(said, at + sizeof(node_id))});
   return all;
 }
 

@@ -14,6 +14,7 @@
 #include <sstream>
 
 #include "persistence/backup/keeper.hpp"
+#include "persistence/backup/pacing.hpp"
 #include "persistence/data_directory.hpp"
 #include "tools/backup_turn.hpp"
 #include "tools/data_commands.hpp"
@@ -84,43 +85,6 @@ class node_words {
   std::thread thread_;
 };
 
-/// Works a twentieth of the time, so that nearly all requests meet a disk and a processor that are free; hurried, a sixth.
-class pace {
- public:
-  void rest(bool hurried) {
-    const auto worked = clock::now() - since_;
-    std::this_thread::sleep_for(std::min((hurried ? 5 : 19) * worked, clock::duration(longest_rest)));
-    since_ = clock::now();
-  }
-
- private:
-  using clock = std::chrono::steady_clock;
-  static constexpr auto longest_rest = std::chrono::milliseconds(100);
-  clock::time_point since_ = clock::now();
-};
-
-/// Lets whoever waits for this processor go first: a low priority alone keeps it for a whole time slice. For a quarter of the time at
-/// most, since on a machine that is always busy the log has to be kept all the same.
-class courtesy {
- public:
-  void give_way() {
-    const auto now = clock::now();
-    if (now - since_ >= period) {
-      since_ = now;
-      waited_ = {};
-    }
-    if (waited_ >= period / 4) return;
-    std::this_thread::yield();
-    waited_ += clock::now() - now;
-  }
-
- private:
-  using clock = std::chrono::steady_clock;
-  static constexpr auto period = std::chrono::milliseconds(2000);
-  clock::time_point since_ = clock::now();
-  clock::duration waited_{};
-};
-
 void tell(const std::string& line) { std::cout << line << std::endl; }
 
 class worker {
@@ -180,8 +144,8 @@ class worker {
     backup::keeper_surroundings around{wall_ms, tell};
     around.go_on = [this] { go_on(); };
     around.leave_room = [this] { leave_room(); };
-    around.rest = [this](bool hurried) { pace_.rest(hurried); };
-    around.give_way = [this] { courtesy_.give_way(); };
+    around.rest = [this](bool hurried) { rest(hurried); };
+    around.give_way = [this] { give_way(); };
     around.committed = [this] { return turn_.ours() ? node_.committed() : 0; };
     around.log_failed = [this](const std::string& why) {
       fail(why);
@@ -195,6 +159,18 @@ class worker {
 
   void go_on() const {
     if (must_stop()) throw persistence::storage_error("the node ends, or another has taken over");
+  }
+
+  void rest(bool hurried) {
+    std::this_thread::sleep_for(backup::rest_after(backup::pacing_clock::now() - rested_, hurried));
+    rested_ = backup::pacing_clock::now();
+  }
+
+  void give_way() {
+    const auto before = backup::pacing_clock::now();
+    if (!courtesy_.may_give_way(before)) return;
+    std::this_thread::yield();
+    courtesy_.waited(backup::pacing_clock::now() - before);
   }
 
   /// What is put is made on the node's disk first, which a slow store must not fill.
@@ -245,8 +221,8 @@ class worker {
   backup_turn& turn_;
   std::optional<backup::store> store_;
   std::optional<backup::keeper> keeper_;
-  pace pace_;
-  courtesy courtesy_;
+  backup::pacing_clock::time_point rested_ = backup::pacing_clock::now();
+  backup::courtesy courtesy_;
   unsigned failures_ = 0;
   std::uint64_t all_failures_ = 0;
   std::int64_t again_ms_ = 0, age_again_ms_ = 0, turn_again_ms_ = wall_ms() + turn_patience_ms;

@@ -32,7 +32,7 @@ class voters_reach {
   }
 
  private:
-  std::vector<reach> list_;  ///< the newest word last
+  std::vector<reach> list_;
 };
 
 }  // namespace troupe::zab
