@@ -44,6 +44,13 @@ groups:
         annotations:
           summary: "No backup of {{ $labels.job }} was proven to restore for two days"
           action: "`troupe backup verify` says what is wrong; the log of the node with troupe_backup_here 1 why none is taken."
+      - alert: TroupeBackupLate
+        expr: troupe_backup_late == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest transactions of {{ $labels.job }} are in no backup"
+          action: "The store hangs, is slow, full or gone: try it from {{ $labels.instance }}, whose log says what failed."
       - alert: TroupeTreesDiffer
         expr: increase(troupe_tree_differences[1h]) > 0
         labels: {severity: critical}

@@ -97,7 +97,7 @@ class worker {
         turn_(turn) {}
 
   void work(zxid_t committed) {
-    if (!turn_.ours()) {
+    if (!tell_turn()) {
       if (keeper_) keeper_->forget();
       warn_of_turn();
       return repeat(turn_.news());
@@ -147,6 +147,7 @@ class worker {
     around.rest = [this](bool hurried) { rest(hurried); };
     around.give_way = [this] { give_way(); };
     around.committed = [this] { return turn_.ours() ? node_.committed() : 0; };
+    around.log_kept = [](zxid_t last) { tell("log " + std::to_string(last)); };
     around.log_failed = [this](const std::string& why) {
       fail(why);
       publish();
@@ -203,12 +204,18 @@ class worker {
     news << "base " << now().base_ms << "\nproven " << now().proven_ms << "\nfailures " << all_failures_ << "\n";
     turn_.publish(news.str());
     repeat(news.str());
-    tell("log " + std::to_string(now().kept));
+  }
+
+  /// Before any work, which may hang. Back with whether the turn is ours.
+  bool tell_turn() {
+    const bool ours = turn_.ours();
+    if (ours != told_turn_) tell(ours ? "turn 1" : "turn 0");
+    told_turn_ = ours;
+    return ours;
   }
 
   /// To our node.
-  void repeat(const std::string& published) {
-    const auto news = std::string("turn ") + (turn_.ours() ? "1" : "0") + "\n" + published;
+  void repeat(const std::string& news) {
     if (news == told_) return;
     told_ = news;
     std::istringstream lines(news);
@@ -227,6 +234,7 @@ class worker {
   std::uint64_t all_failures_ = 0;
   std::int64_t again_ms_ = 0, age_again_ms_ = 0, turn_again_ms_ = wall_ms() + turn_patience_ms;
   std::string last_failure_, told_;
+  std::optional<bool> told_turn_;
 };
 
 }  // namespace

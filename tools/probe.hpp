@@ -20,6 +20,7 @@ struct node_report {
   std::string level = "-";                ///< of the ensemble, and what this node's release knows if it is more
   /// Of the newest backup, and since one was last proven to restore; -1: there is none. Nothing: none are taken.
   std::optional<std::int64_t> backup_age_ms, backup_proven_age_ms;
+  std::optional<std::int64_t> backup_late_ms;  ///< the lag of the store, if it is late
 };
 
 /// Nothing unless the node serves: srvr with a Mode line, and conf with its data directory, not that of another node.

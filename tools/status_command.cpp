@@ -26,6 +26,9 @@ void print_backups(const node_report& from) {
   const auto proven_ms = from.backup_proven_age_ms.value_or(-1);
   const auto proven = proven_ms < 0 ? "none proven to restore yet" : "proven to restore " + age_text(proven_ms);
   std::printf("backups: %s, %s\n", taken.c_str(), proven.c_str());
+  if (from.backup_late_ms)
+    std::printf("backups are late: the transactions of the last %" PRId64 " s are not in the store\n",
+                *from.backup_late_ms / 1000);
 }
 
 }  // namespace
@@ -49,7 +52,9 @@ int status_command(const std::filesystem::path& directory) {
       continue;
     }
     add_sessions(n.config, timeout_ms, *report);
-    if (report->backup_age_ms) knows_backups = report;
+    const bool known_to_be_late =
+        knows_backups && knows_backups->backup_late_ms;  // only the node that takes them knows
+    if (report->backup_age_ms && !known_to_be_late) knows_backups = report;
     serving.push_back(n.config.id);
     led = led || report->mode == "leader" || report->mode == "standalone";
     char zxid[32];

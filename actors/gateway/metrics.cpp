@@ -191,6 +191,8 @@ class collector {
     own(kind::gauge, "backup_proven_age", age(backups.proven_ms),
         "Since a backup was last restored on trial; -1: never");
     own(kind::counter, "backup_failures", backups.failures.load(), "Tries that failed; each is tried again");
+    own(kind::gauge, "backup_lag", backups.lag_ms.load(), "How long the oldest transaction has waited for the store");
+    own(kind::gauge, "backup_late", backups.late.load() ? 1 : 0, "1 while that is far more than log-every");
     own(kind::gauge, "backup_here", backups.ours.load() ? 1 : 0, "1 where the backups are taken");
   }
 

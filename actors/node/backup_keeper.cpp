@@ -55,7 +55,7 @@ std::array<int, 2> new_pipe() {
 }  // namespace
 
 backup_keeper::backup_keeper(caf::actor_config& cfg, context_ptr ctx)
-    : io::event_based_actor(cfg), ctx_(std::move(ctx)) {}
+    : io::event_based_actor(cfg), ctx_(std::move(ctx)), lag_(ctx_->config.backup.log_every_ms) {}
 
 backup_keeper::~backup_keeper() { close_pipes(); }
 
@@ -65,6 +65,7 @@ caf::behavior backup_keeper::make_behavior() {
     if (process_ == 0) return;
     listen();
     tell();
+    watch_lag();
   }};
 }
 
@@ -147,6 +148,22 @@ void backup_keeper::take(const std::string& line) {
   if (what == "proven") stats.proven_ms = std::strtoll(rest.c_str(), nullptr, 10);
   if (what == "failures") stats.failures = std::strtoull(rest.c_str(), nullptr, 10);
   if (what == "log") stats.kept = std::strtoll(rest.c_str(), nullptr, 10);
+}
+
+void backup_keeper::watch_lag() {
+  auto& stats = ctx_->stats.backups;
+  auto news = backup_lag::news::none;
+  if (stats.ours)
+    news = lag_.look(ctx_->monotonic_ms(), ctx_->stats.zxid, stats.kept);
+  else
+    lag_.forget();
+  stats.lag_ms = lag_.lag_ms();
+  stats.late = lag_.late();
+  if (news == backup_lag::news::caught_up) spdlog::info("backup: the store has caught up");
+  if (news == backup_lag::news::late)
+    spdlog::warn(fmt::format(
+        "backup: the transactions of the last {} s are not in the store: look whether it answers, and has room",
+        lag_.lag_ms() / 1000));
 }
 
 void backup_keeper::close_pipes() {

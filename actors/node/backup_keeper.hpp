@@ -12,6 +12,7 @@
 #include <sys/types.h>
 
 #include "actors/io/event_based_actor.hpp"
+#include "actors/node/backup_lag.hpp"
 #include "actors/node/context.hpp"
 
 namespace troupe::actors {
@@ -28,6 +29,7 @@ class backup_keeper : public io::event_based_actor {
   void tell();
   void listen();
   void take(const std::string& line);
+  void watch_lag();
   void close_pipes();
 
   context_ptr ctx_;
@@ -35,6 +37,7 @@ class backup_keeper : public io::event_based_actor {
   int to_ = -1, from_ = -1;
   std::string received_;
   std::int64_t start_again_ms_ = 0;
+  backup_lag lag_;
 };
 
 }  // namespace troupe::actors

@@ -48,7 +48,7 @@ void keeper::begin() {
   now_.base_ms = newest.taken_ms;
   now_.base_wanted = newest.key != store_.key_id();
   if (newest.records != 0) newest_in_store_ = {newest.last, newest.last_ms};
-  now_.kept = end_of_log(all, newest);
+  note_kept(end_of_log(all, newest));
 }
 
 /// From where on the log is still to be kept. Not simply from the newest base backup: the log of the one before it goes on.
@@ -140,7 +140,7 @@ void keeper::take_base() {
   const auto ends_at = [this](zxid_t last) {
     base_ends_at_ = last;
     // Else the log goes on where it was, so that the base backup before this one has it, too.
-    if (now_.base_wanted || now_.base_ms == 0) now_.kept = last;
+    if (now_.base_wanted || now_.base_ms == 0) note_kept(last);
     now_.base_wanted = false;
   };
   const auto m = store_.take(node_, begun_at_, begun, step_done, ends_at);
@@ -200,7 +200,7 @@ void keeper::keep_log() {
       return bytes < settings_.piece_bytes;
     });
     if (!there && now_.kept < base_ends_at_) {
-      now_.kept = base_ends_at_;  // the base backup that is being taken closes the gap
+      note_kept(base_ends_at_);  // the base backup that is being taken closes the gap
       continue;
     }
     if (!there) {
@@ -209,13 +209,18 @@ void keeper::keep_log() {
     }
     if (records.empty()) break;  // not on our disk yet
     const auto piece = store_.add_log(now_.kept, records);
-    now_.kept = piece.last;
+    note_kept(piece.last);
     now_.behind_base += records.size();
     // Behind a base backup that was wanted the log begins anew.
     if (!unmerged_.empty() && unmerged_.back().last != piece.after) unmerged_.clear();
     unmerged_.push_back(piece);
   }
   now_.log_ms = surroundings_.now_ms();
+}
+
+void keeper::note_kept(zxid_t last) {
+  now_.kept = last;
+  surroundings_.log_kept(last);
 }
 
 void keeper::merge_log() {

@@ -36,6 +36,8 @@ struct keeper_surroundings {
   std::function<void()> give_way = [] {};                ///< between the steps of keeping the log, which cannot wait
   /// What the node knows of by now, asked during long work. 0: the log has to wait for its end.
   std::function<zxid_t()> committed = [] { return zxid_t{0}; };
+  /// The store has the log up to there; said during long work, too.
+  std::function<void(zxid_t)> log_kept = [](zxid_t) {};
   /// The log could not be kept during long work, which goes on.
   std::function<void(const std::string& why)> log_failed = [](const std::string&) {};
 };
@@ -70,6 +72,7 @@ class keeper {
   void between_steps();
   void keep_log_meanwhile();
   void keep_log();
+  void note_kept(zxid_t);
   void merge_log();
   void prove();
 

@@ -173,6 +173,28 @@ class ByCommands(Ensemble):
         self.assertEqual(self.client().get("/a")[0], b"3")
 
 
+class HangingStore(Ensemble):
+    """From its first file on, so that the process of the backups never comes to the end of any work."""
+    backup = ('{{put = "until test -e {dir}/answers; do sleep 0.1; done; cp %p {store}/%f", get = "cp {store}/%f %p", '
+              'list = "ls {store}", remove = "rm -f {store}/%f", log-every = 200ms}}')
+
+    def test_it_is_warned_of_until_it_has_caught_up(self):
+        client = self.client()
+
+        def status():
+            return self.output_of("status", f"--dir={self.ensemble}")
+
+        def late_under_writes():
+            client.set("/", b"more")
+            return "backups are late" in status()
+
+        self.wait_until("that status says so", late_under_writes)
+        self.wait_until("a warning", lambda: "s are not in the store" in self.logs())
+        (self.dir / "answers").touch()
+        self.wait_until("its end", lambda: "the store has caught up" in self.logs())
+        self.assertNotIn("late", status())
+
+
 class Turn(Ensemble):
     backup = ('{{put = "touch {dir}/begun; while test -e {dir}/begun; do sleep 0.1; done", get = "false", list = "true", '
               'remove = "true"}}')

@@ -110,6 +110,7 @@ function backupsOf(n) {
   return facts([
     ["Newest", n.backup_age < 0 ? "none yet" : `${duration(n.backup_age)} ago`],
     ["Proven to restore", make("span", { class: late && "said bad" }, n.backup_proven_age < 0 ? "never" : `${duration(n.backup_proven_age)} ago`)],
+    ...(n.backup_here ? [["Log waits for the store", make("span", { class: n.backup_late > 0 && "said bad" }, duration(n.backup_lag))]] : []),
     ["Tries that failed", String(n.backup_failures)],
   ]);
 }

@@ -131,6 +131,22 @@ TEST_CASE_FIXTURE(kept_node, "the log is kept during the first base backup") {
   CHECK(verify(kept, all, all.bases[0]).last == last());
 }
 
+TEST_CASE_FIXTURE(kept_node,
+                  "how far the log is kept is told during long work, and by whoever goes on with the store") {
+  std::vector<zxid_t> told;
+  around.log_kept = [&](zxid_t end) { told.push_back(end); };
+  const auto end_of_base = last();
+  keep_writing(5);
+  keeper(kept, data.path, settings, around).work(last());
+  REQUIRE(told.size() > 2);
+  CHECK(told.front() == end_of_base);
+  CHECK(told.back() == last());
+
+  told.clear();
+  keeper(kept, data.path, settings, around).work(last());
+  CHECK(told == std::vector{last()});
+}
+
 TEST_CASE_FIXTURE(kept_node, "the log is kept while a command puts or gets a base backup") {
   // Such a command ends only when a piece of the log has been put since its beginning.
   const std::string wait_for_log =
