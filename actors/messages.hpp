@@ -163,6 +163,9 @@ struct checkpointed {
   zxid_t zxid;
   zxid_t keep_after = std::numeric_limits<zxid_t>::max();  ///< a learner still needs the log after it
 };                                                         ///< checkpointer -> commit, log writer
+struct backed_up {
+  zxid_t last = std::numeric_limits<zxid_t>::max();  ///< the backups still need the log after it
+};                                                   ///< backup keeper -> log writer
 struct snapshot_read {
   zab::read_snapshot what;
 };  ///< broadcast -> checkpointer

@@ -28,10 +28,11 @@ void log_marks::truncated(zxid_t last) {
   while (!marks_.empty() && marks_.back().zxid > last) marks_.pop_back();
 }
 
-zxid_t log_marks::trim(zxid_t checkpoint, bool all) {
+zxid_t log_marks::trim(zxid_t checkpoint, bool all, zxid_t backed_up) {
   zxid_t upto = 0;
   auto behind = [&](const mark& m) {
-    return all || m.records + retained_records_ <= records_ || m.bytes + retained_bytes_ <= bytes_;
+    if (all || m.bytes + retained_bytes_ <= bytes_) return true;
+    return m.records + retained_records_ <= records_ && m.zxid <= backed_up;
   };
   while (!marks_.empty() && behind(marks_.front()) && marks_.front().zxid <= checkpoint) {
     upto = marks_.front().zxid;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <limits>
 
 #include "persistence/log_store.hpp"
 
@@ -27,7 +28,8 @@ class log_marks {
   void cleared() { marks_.clear(); }
 
   /// The record up to which the log may be trimmed now, never past the checkpoint; 0: none. `all`: nothing is retained.
-  zxid_t trim(zxid_t checkpoint, bool all);
+  /// What is behind `backed_up` stays however many records it is, but not beyond the retained bytes.
+  zxid_t trim(zxid_t checkpoint, bool all, zxid_t backed_up = std::numeric_limits<zxid_t>::max());
 
   std::int64_t records() const { return records_; }  ///< appended in this life
   std::int64_t bytes() const { return bytes_; }

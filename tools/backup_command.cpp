@@ -5,6 +5,7 @@
 #include <limits>
 #include <memory>
 
+#include "persistence/backup/plan.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "persistence/backup/taking.hpp"
 #include "persistence/file_io.hpp"
@@ -97,8 +98,10 @@ int prune(const backup_options& o) {
   const auto keep = o.keep != 0 ? o.keep : o.place.config_file.empty() ? 0 : c.keep;
   if (keep == 0) throw usage_error("backup prune: --keep=N is missing: how many of the newest stay");
   const auto younger = o.keep_days != 0 ? o.keep_days * ms_per_day : c.keep_for_ms;
+  const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
+  const auto period_ms = o.keep != 0 ? 0 : when.period_ms();
   auto in = open_store(c);
-  for (const auto& m : in.prune(keep, younger, now_ms())) std::cout << "removed " << m.name << "\n";
+  for (const auto& m : in.prune(keep, younger, now_ms(), period_ms)) std::cout << "removed " << m.name << "\n";
   return 0;
 }
 

@@ -114,10 +114,26 @@ std::optional<fs::path> move_aside(const fs::path& given) {
   return to;
 }
 
+/// A time within a gap of the log gives an earlier tree than was asked for.
+void warn_of_gap(const restore_options& o, const backup::contents& all, const backup::manifest& m, zxid_t restored) {
+  if (o.to_time.empty() || restored != all.end_of(m)) return;
+  const auto next =
+      std::find_if(all.bases.begin(), all.bases.end(), [&](const auto& other) { return other.last > restored; });
+  if (next == all.bases.end() || next->checkpoint <= restored) return;
+  std::cerr << "troupe: the store has no log from " << zxid_text(restored) << " to " << zxid_text(next->checkpoint)
+            << ", so the tree may be older than that time; the next that it has: --to-zxid="
+            << zxid_text(next->checkpoint) << "\n";
+}
+
 std::unique_ptr<backup::replay> tree_of_backup(const restore_options& o, const backup::store& from,
                                                const backup::contents& all, const backup::manifest& m) {
-  progress_bar bar("reading the backup");
-  return backup::restore(from, all, m, moment_of(o), nullptr, std::ref(bar));
+  std::unique_ptr<backup::replay> restored;
+  {
+    progress_bar bar("reading the backup");
+    restored = backup::restore(from, all, m, moment_of(o), nullptr, std::ref(bar));
+  }
+  warn_of_gap(o, all, m, restored->tree().zxid());
+  return restored;
 }
 
 int restore_nodes(const restore_options& o, backup::store& from, const backup::contents& all,
@@ -154,6 +170,7 @@ int restore_nodes(const restore_options& o, backup::store& from, const backup::c
       if (aside) fs::rename(*aside, directory);
       throw;
     }
+    warn_of_gap(o, all, m, zxid);
     std::cout << directory.string() << ": " << counted(znodes, "znode") << " as of " << zxid_text(zxid)
               << ", ready for a node to start on" << (aside ? "; what it had is in " + aside->string() : "") << "\n";
   }

@@ -65,6 +65,7 @@ caf::behavior backup_keeper::make_behavior() {
     if (process_ == 0) return;
     listen();
     tell();
+    hold_log();
     watch_lag();
   }};
 }
@@ -148,6 +149,14 @@ void backup_keeper::take(const std::string& line) {
   if (what == "proven") stats.proven_ms = std::strtoll(rest.c_str(), nullptr, 10);
   if (what == "failures") stats.failures = std::strtoull(rest.c_str(), nullptr, 10);
   if (what == "log") stats.kept = std::strtoll(rest.c_str(), nullptr, 10);
+}
+
+/// A busy node writes more than it retains between two visits of the process.
+void backup_keeper::hold_log() {
+  const auto& stats = ctx_->stats.backups;
+  msg::backed_up news;
+  if (stats.ours && stats.kept != 0) news.last = stats.kept;
+  send(ctx_->log_writer, box(news));
 }
 
 void backup_keeper::watch_lag() {

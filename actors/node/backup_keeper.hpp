@@ -3,7 +3,7 @@
 /// a target that is slow, full or gone costs the node nothing.
 ///
 /// Takes   msg::tick, once a second: tells the process our role and what is committed, and takes what it says
-/// Sends   nothing
+/// Sends   msg::backed_up -> log writer, at each tick
 /// Dies    with the node. The process ends by itself when its standard input does; if it ends before, it is started again.
 ///
 /// Lines to the process: "ROLE ZXID". From it: "info TEXT" and "warn TEXT", for the log; "turn 0|1", "base MS", "proven MS",
@@ -29,6 +29,7 @@ class backup_keeper : public io::event_based_actor {
   void tell();
   void listen();
   void take(const std::string& line);
+  void hold_log();
   void watch_lag();
   void close_pipes();
 

@@ -69,6 +69,7 @@ caf::behavior log_writer::make_behavior() {
         checkpoint_ = m->zxid, keep_after_ = m->keep_after;
         trim();
       },
+      [this](boxed<msg::backed_up>& m) { backed_up_ = m->last; },
       [this](boxed<msg::tick>&) {
         if (waiting_.empty() && log_->trim_pending()) log_->write({});
         if (!log_->trim_pending()) ctx_->stats.log_base = log_->state().base;
@@ -170,7 +171,7 @@ void log_writer::scrub() {
 
 void log_writer::trim() {
   auto bound = space_low_ ? checkpoint_ : std::min(checkpoint_, keep_after_);
-  if (auto upto = marks_.trim(bound, trim_all_)) log_->trim(upto);
+  if (auto upto = marks_.trim(bound, trim_all_, backed_up_)) log_->trim(upto);
 }
 
 }  // namespace troupe::actors

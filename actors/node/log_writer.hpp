@@ -2,7 +2,7 @@
 /// The log writer: owns the log environment, alone, on a thread of its own.
 ///
 /// Takes   msg::persist, msg::log_read, msg::find_records, msg::reached (broadcast); msg::read_past_records (notifier, feed); msg::checkpointed
-///         (checkpointer): older records may go; msg::tick
+///         (checkpointer): older records may go; msg::backed_up (backup keeper); msg::tick
 /// Sends   msg::durable, msg::log_read_done, msg::records_read -> broadcast; msg::past_records -> who asked for it; msg::space -> commit, at each
 ///         tick while the disk is low; msg::fatal -> supervisor
 /// Dies    at the first failed write or sync, and the node with it: after a failed sync neither LMDB nor the kernel can
@@ -46,6 +46,7 @@ class log_writer : public io::event_based_actor {
   std::int64_t checked_at_ = 0;                             ///< bytes that were appended when the space was looked at
   zxid_t checkpoint_;                                       ///< what is older is not needed
   zxid_t keep_after_ = std::numeric_limits<zxid_t>::max();  ///< but by a learner that has a former checkpoint
+  zxid_t backed_up_ = std::numeric_limits<zxid_t>::max();   ///< or by the backups
   persistence::log_marks marks_;
 };
 

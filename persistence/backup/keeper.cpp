@@ -149,7 +149,7 @@ void keeper::take_base() {
   const auto now = surroundings_.now_ms();
   surroundings_.tell("info base backup " + m.name + ", " + std::to_string(m.bytes) + " bytes in " +
                      std::to_string(now - begun) + " ms");
-  for (const auto& old : store_.prune(settings_.keep, settings_.keep_for_ms, now))
+  for (const auto& old : store_.prune(settings_.keep, settings_.keep_for_ms, now, settings_.when.period_ms()))
     surroundings_.tell("info removed the backup " + old.name);
 }
 
@@ -204,6 +204,9 @@ void keeper::keep_log() {
       continue;
     }
     if (!there) {
+      surroundings_.tell(
+          "warn the node has no log behind " + persistence::zxid_text(now_.kept) +
+          " any more, which the store lacks: a base backup is taken. If that repeats, raise log-retain-bytes");
       now_.base_wanted = true;
       return;
     }

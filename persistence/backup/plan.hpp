@@ -12,6 +12,9 @@ struct policy {
   std::uint64_t every_transactions = 0;  ///< 0: only by time
   std::int64_t log_every_ms = 0;
   std::int64_t prove_every_ms = 0;
+
+  /// Between base backups, if only time makes them due; else 0.
+  std::int64_t period_ms() const { return every_transactions == 0 ? every_ms : 0; }
 };
 
 /// Times are since 1970; 0: never.

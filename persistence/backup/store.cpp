@@ -314,11 +314,14 @@ void store::remove_unfinished() const {
   for (const auto& file : old) fs::remove(file, ec);
 }
 
-std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms) {
+std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,
+                                   std::int64_t period_ms) {
   const auto all = list();
   auto old = all.bases;
   old.resize(old.size() - std::min(keep, old.size()));
   std::erase_if(old, [&](const manifest& m) { return now_ms - m.taken_ms < younger_than_ms; });
+  for (const auto& first : firsts_of_periods(all.bases, period_ms, keep))
+    std::erase_if(old, [&](const manifest& m) { return m.name == first; });
   zxid_t needed = all.bases.empty() ? 0 : all.bases.back().last;
   for (const auto& m : all.bases)
     if (std::none_of(old.begin(), old.end(), [&](const auto& o) { return o.name == m.name; }))

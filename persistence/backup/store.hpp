@@ -84,8 +84,10 @@ class store {
   void keep_proof(const proof&);
 
   /// Removes all base backups but the newest `keep` and, beside them, those younger than so long; and the log that only they
-  /// needed. Returns the removed.
-  std::vector<manifest> prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms);
+  /// needed. With a `period_ms`, the first of each of the last `keep` such periods that have any stays, too: backups that are taken
+  /// out of turn must not drive out those of the days before. Returns the removed.
+  std::vector<manifest> prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,
+                              std::int64_t period_ms = 0);
   /// Of the key that new files are encrypted with; empty: none.
   std::string key_id() const { return secret_ ? secret_->id() : ""; }
 

@@ -61,6 +61,16 @@ TEST_CASE("what is retained goes too when all is asked for, of former lives as w
   CHECK(m.trim(at(29), true) == at(29));
 }
 
+TEST_CASE("what is not backed up stays, as far as the bytes and the disk allow") {
+  log_marks m({2, 10 * record_bytes, 1}, memory_log{});
+  append(m, 1, 10);
+  CHECK(m.trim(at(10), false, at(3)) == at(3));
+  append(m, 11, 20);
+  CHECK(m.trim(at(20), false, at(3)) == at(10));
+  CHECK(m.trim(at(20), false, at(15)) == at(15));
+  CHECK(m.trim(at(20), true, at(15)) == at(20));
+}
+
 TEST_CASE("between what may be trimmed are so many records, or a 64th of the bytes") {
   log_marks records_apart({0, 64 * 1000 * record_bytes, 7}, memory_log{});
   append(records_apart, 1, 20);

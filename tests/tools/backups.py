@@ -1,4 +1,5 @@
 """Backups by a policy: three nodes under load, of which one after the other is killed, and a store that is played by commands."""
+import datetime
 import json
 import os
 import random
@@ -16,6 +17,7 @@ import support
 class Ensemble(support.TestCase):
     """Three nodes with a key `backup`."""
     backup = ""
+    settings = ()
 
     def setUp(self):
         super().setUp()
@@ -26,7 +28,8 @@ class Ensemble(support.TestCase):
         self.addCleanup(support.run, "down", f"--dir={self.ensemble}")
         policy = self.backup.format(store=self.store, key=self.key, dir=self.dir)
         code, out, err = support.run("up", f"--dir={self.ensemble}", "--nodes=3", f"--base-port={support.free_base_port(3)}",
-                                     f"--set=backup={policy}", "--set=snapshot-distance=300", "--set=tick=200ms")
+                                     f"--set=backup={policy}", "--set=snapshot-distance=300", "--set=tick=200ms",
+                                     *(f"--set={one}" for one in self.settings))
         self.assertEqual(code, 0, err)
         self.servers = out.split()[-1]
 
@@ -193,6 +196,43 @@ class HangingStore(Ensemble):
         (self.dir / "answers").touch()
         self.wait_until("its end", lambda: "the store has caught up" in self.logs())
         self.assertNotIn("late", status())
+
+
+class BusyNodes(Ensemble):
+    """They write far more than they retain while the store takes nothing."""
+    backup = ('{{put = "while test -e {dir}/hangs; do touch {dir}/hung; sleep 0.1; done; cp %p {store}/%f", '
+              'get = "cp {store}/%f %p", list = "ls {store}", remove = "rm -f {store}/%f", log-every = 200ms}}')
+    settings = ("log-retain=10", 'log-retain-bytes="2MiB"')
+
+    def write_past_the_store(self, client, data):
+        """Back with a transaction from the middle."""
+        place = (f"--to={self.store}",)
+        (self.dir / "hangs").touch()
+        client.set("/", b"the last piece before")
+        self.wait_until("a command that hangs", (self.dir / "hung").exists)
+        written = [client.set("/", data) for _ in range(2000)]
+        (self.dir / "hangs").unlink()
+        self.wait_until("all in the store", lambda: self.kept_up_to(place) >= written[-1].mzxid)
+        (self.dir / "hung").unlink()
+        return written[500]
+
+    def restore_at(self, stat):
+        moment = datetime.datetime.fromtimestamp(stat.mtime // 1000, datetime.timezone.utc)
+        time_of_it = f"{moment:%Y-%m-%dT%H:%M:%S}.{stat.mtime % 1000:03}Z"
+        code, _, err = support.run("restore", f"--from={self.store}", f"--to-time={time_of_it}", f"--into={self.dir}/new", "--dry-run")
+        self.assertEqual(code, 0, err)
+        return err
+
+    def test_the_log_waits_for_the_store_within_its_bytes_and_a_gap_is_told(self):
+        client = self.client()
+        self.wait_until("the first trial", lambda: "was restored for a trial" in self.logs())
+        middle = self.write_past_the_store(client, b"small")
+        self.assertEqual(len(self.bases((f"--to={self.store}",))), 1)
+        self.assertEqual(self.restore_at(middle), "")
+
+        middle = self.write_past_the_store(client, bytes(10_000))
+        self.wait_until("a warning", lambda: "raise log-retain-bytes" in self.logs())
+        self.assertIn("the store has no log from", self.restore_at(middle))
 
 
 class Turn(Ensemble):

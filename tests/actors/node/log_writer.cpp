@@ -217,6 +217,15 @@ TEST_CASE("the log writer trims what the checkpoint has, but for the records tha
   CHECK(f.base_after_checkpoint(make_zxid(1, 10), all_of_epoch_1) == make_zxid(1, 10 - log_retain));
 }
 
+TEST_CASE("the log writer keeps what the backups lack, until another node takes them") {
+  log_writer_fixture f;
+  f.append(1, 1, 10);
+  f.self->send(f.writer, box(msg::backed_up{make_zxid(1, 2)}));
+  REQUIRE(f.base_after_checkpoint(make_zxid(1, 9), all_of_epoch_1) == make_zxid(1, 2));
+  f.self->send(f.writer, box(msg::backed_up{}));
+  CHECK(f.base_after_checkpoint(make_zxid(1, 10), all_of_epoch_1) == make_zxid(1, 10 - log_retain));
+}
+
 TEST_CASE("the log writer never trims up to a record that a truncation removed") {
   log_writer_fixture f;
   f.append(1, 1, 10);

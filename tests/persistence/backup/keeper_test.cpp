@@ -51,6 +51,16 @@ struct kept_node {
     persistence::write(*node.log, {zab::append_records{{{last(), wire::flatten(message)}}}});
   }
 
+  /// The node goes on, and trims what no store has.
+  void lose_log() {
+    create();
+    create();
+    node.state->write(node.database->take_delta());
+    node.log->trim(last());
+    create();
+    while (node.log->trim_pending()) node.log->write({});
+  }
+
   /// From now on there is something new for the log whenever the keeper asks, so many times.
   void keep_writing(std::uint32_t times = 1000) {
     around.committed = [this, end = counter + times] {
@@ -210,6 +220,34 @@ TEST_CASE_FIXTURE(kept_node, "a backup that fails its trial is followed by a new
   }
   REQUIRE(kept.last_proof().has_value());
   CHECK(kept.last_proof()->name != spoilt.name);
+}
+
+TEST_CASE_FIXTURE(kept_node, "base backups that close gaps in the log do not drive out those of the periods before") {
+  settings.keep = 3;
+  settings.when.prove_every_ms = std::numeric_limits<std::int64_t>::max();
+  std::vector<std::string> said;
+  around.tell = [&](const std::string& line) { said.push_back(line); };
+  keeper k(kept, data.path, settings, around);
+  std::vector<zxid_t> taken;
+  for (int period = 0; period < 4; ++period) {
+    now_ms += settings.when.every_ms;
+    create();
+    k.work(last());
+    taken.push_back(last());
+  }
+  REQUIRE(kept.list().bases.size() == 3);
+  for (int gap = 0; gap < 5; ++gap) {
+    now_ms += settings.when.log_every_ms;
+    lose_log();
+    k.work(last());  // finds the gap
+    k.work(last());
+    taken.push_back(last());
+  }
+  std::vector<zxid_t> left;
+  for (const auto& m : kept.list().bases) left.push_back(m.last);
+  CHECK(left == std::vector{taken[1], taken[2], taken[3], taken[6], taken[7], taken[8]});
+  CHECK(std::ranges::count_if(said, [](const auto& line) { return line.starts_with("warn the node has no log"); }) ==
+        5);
 }
 
 TEST_CASE_FIXTURE(kept_node, "a piece of the log that cannot be fetched now stays in the store") {
