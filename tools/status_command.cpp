@@ -52,8 +52,8 @@ int status_command(const std::filesystem::path& directory) {
       continue;
     }
     add_sessions(n.config, timeout_ms, *report);
-    const bool known_to_be_late =
-        knows_backups && knows_backups->backup_late_ms;  // only the node that takes them knows
+    // Only the node that takes the backups knows that they are late.
+    const bool known_to_be_late = knows_backups && knows_backups->backup_late_ms;
     if (report->backup_age_ms && !known_to_be_late) knows_backups = report;
     serving.push_back(n.config.id);
     led = led || report->mode == "leader" || report->mode == "standalone";

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
-#include <map>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
@@ -125,16 +124,6 @@ manifest parse_manifest(std::string_view text) {
   } catch (const nlohmann::json::exception& e) {
     throw std::runtime_error(std::string("it is no manifest of a backup: ") + e.what());
   }
-}
-
-std::vector<std::string> firsts_of_periods(const std::vector<manifest>& bases, std::int64_t period_ms,
-                                           std::size_t count) {
-  if (period_ms == 0) return {};
-  std::map<std::int64_t, std::string> firsts;
-  for (const auto& m : bases) firsts.try_emplace(m.taken_ms / period_ms, m.name);
-  std::vector<std::string> names;
-  for (auto one = firsts.rbegin(); one != firsts.rend() && names.size() < count; ++one) names.push_back(one->second);
-  return names;
 }
 
 std::string to_json(const proof& p) {

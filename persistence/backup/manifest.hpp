@@ -33,10 +33,6 @@ manifest parse_manifest(std::string_view json);
 
 std::string name_of(epoch_t, zxid_t last);
 
-/// The names of the first base backup in each of the last `count` periods that have one. `bases`: the oldest first. None if `period_ms` is 0.
-std::vector<std::string> firsts_of_periods(const std::vector<manifest>& bases, std::int64_t period_ms,
-                                           std::size_t count);
-
 /// When a restoration of the newest backup last came out as it should: proof.json.
 struct proof {
   std::int64_t proven_ms = 0;

@@ -68,6 +68,16 @@ bool describes_backup(std::string_view file) {
   return file.size() == name_length + 5 && file.ends_with(".json") && file[8] == '-';
 }
 
+/// The names of the first base backup in each of the last `count` periods that have one. `bases`: the oldest first.
+std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std::int64_t period_ms, std::size_t count) {
+  if (period_ms == 0) return {};
+  std::map<std::int64_t, std::string> firsts;
+  for (const auto& m : bases) firsts.try_emplace(m.taken_ms / period_ms, m.name);
+  std::set<std::string> names;
+  for (auto one = firsts.rbegin(); one != firsts.rend() && names.size() < count; ++one) names.insert(one->second);
+  return names;
+}
+
 }  // namespace
 
 zxid_t contents::end_of(const manifest& m) const {
@@ -320,8 +330,8 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
   auto old = all.bases;
   old.resize(old.size() - std::min(keep, old.size()));
   std::erase_if(old, [&](const manifest& m) { return now_ms - m.taken_ms < younger_than_ms; });
-  for (const auto& first : firsts_of_periods(all.bases, period_ms, keep))
-    std::erase_if(old, [&](const manifest& m) { return m.name == first; });
+  const auto firsts = firsts_of_periods(all.bases, period_ms, keep);
+  std::erase_if(old, [&](const manifest& m) { return firsts.contains(m.name); });
   zxid_t needed = all.bases.empty() ? 0 : all.bases.back().last;
   for (const auto& m : all.bases)
     if (std::none_of(old.begin(), old.end(), [&](const auto& o) { return o.name == m.name; }))

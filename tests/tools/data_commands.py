@@ -134,6 +134,8 @@ class Running(OneNode):
         self.assertEqual(code, 1)
         self.assertIn("has not the checksum of its manifest", err)
         self.assertFalse((self.dir / "none").exists())
+        policy = self.write(f'[troupe]\nid = 1\ndata-dir = "data"\nbackup = {{to = "{backups}", every = 87600h, keep = 1}}\n', "policy.conf")
+        self.assertEqual(self.output_of("backup", "prune", f"--config-file={policy}"), "", "the first of its period stays")
         self.assertIn(f"removed {names[0]}", self.output_of("backup", "prune", f"--to={backups}", "--keep=1"))
 
     def backed_up(self):
