@@ -1,6 +1,7 @@
 #include "tools/backup_service.hpp"
 #include "persistence/log_store.hpp"
 
+#include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -32,9 +33,26 @@ std::int64_t wall_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
 }
 
+/// Linux lets even a process of low priority finish its time slice, of milliseconds, before a thread of the node that has woken up.
+/// So this one takes the processor from nobody when it wakes, and asks for the shortest slices, which Linux has since 6.12.
+void take_short_slices() {
+  struct {  // sched_attr, which the C library lacks
+    std::uint32_t size = 48;
+    std::uint32_t policy = SCHED_BATCH;
+    std::uint64_t flags = 0;
+    std::int32_t nice = ::getpriority(PRIO_PROCESS, 0);
+    std::uint32_t priority = 0;
+    std::uint64_t runtime_ns = 100'000;
+    std::uint64_t deadline_ns = 0;
+    std::uint64_t period_ns = 0;
+  } wanted;
+  if (::sched_getscheduler(0) != SCHED_IDLE) ::syscall(SYS_sched_setattr, 0, &wanted, 0);
+}
+
 /// The node comes first: at the processor, at the disk, and when memory ends.
 void be_modest() {
   ::setpriority(PRIO_PROCESS, 0, 15);
+  take_short_slices();
   constexpr int whole_process = 1, idle_class = 3 << 13;  // linux/ioprio.h
   ::syscall(SYS_ioprio_set, whole_process, 0, idle_class);
   std::ofstream("/proc/self/oom_score_adj") << 1000;

@@ -175,7 +175,7 @@ void keeper::keep_log_meanwhile() {
   const auto work = std::exchange(long_work_, step::nothing);
   try {
     now_.committed = committed;
-    if (!node_log(node_).is_replaced()) keep_log();
+    keep_log();
     log_failures_ = 0;
   } catch (const persistence::storage_error& e) {
     surroundings_.go_on();
@@ -192,6 +192,7 @@ void keeper::keep_log() {
     log_records records;
     std::size_t bytes = 0;
     node_log log(node_);
+    if (log.is_replaced()) return;
     const bool there = log.read(now_.kept, now_.committed, [&](const log_record& r) {
       records.push_back(r);
       const auto steps = bytes / gentle_step_bytes;
@@ -199,16 +200,14 @@ void keeper::keep_log() {
       if (bytes / gentle_step_bytes != steps) surroundings_.give_way();
       return bytes < settings_.piece_bytes;
     });
-    if (!there && now_.kept < base_ends_at_) {
+    if (!there) {
+      warn_of_gap();
+      if (now_.kept >= base_ends_at_) {
+        now_.base_wanted = true;
+        return;
+      }
       note_kept(base_ends_at_);  // the base backup that is being taken closes the gap
       continue;
-    }
-    if (!there) {
-      surroundings_.tell(
-          "warn the node has no log behind " + persistence::zxid_text(now_.kept) +
-          " any more, which the store lacks: a base backup is taken. If that repeats, raise log-retain-bytes");
-      now_.base_wanted = true;
-      return;
     }
     if (records.empty()) break;  // not on our disk yet
     const auto piece = store_.add_log(now_.kept, records);
@@ -219,6 +218,12 @@ void keeper::keep_log() {
     unmerged_.push_back(piece);
   }
   now_.log_ms = surroundings_.now_ms();
+}
+
+void keeper::warn_of_gap() const {
+  surroundings_.tell(
+      "warn the node has no log behind " + persistence::zxid_text(now_.kept) +
+      " any more, which the store lacks: a base backup is taken. If that repeats, raise log-retain-bytes");
 }
 
 void keeper::note_kept(zxid_t last) {

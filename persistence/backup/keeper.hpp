@@ -72,6 +72,7 @@ class keeper {
   void between_steps();
   void keep_log_meanwhile();
   void keep_log();
+  void warn_of_gap() const;
   void note_kept(zxid_t);
   void merge_log();
   void prove();

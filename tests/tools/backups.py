@@ -146,8 +146,8 @@ class UnderLoad(Ensemble):
 
 
 class ByCommands(Ensemble):
-    backup = ('{{put = "ls -l /proc/$$/fd >> {dir}/open; test ! -e {dir}/gone && cp %p {store}/%f", get = "cp {store}/%f %p", list = "ls {store}", '
-              'remove = "rm -f {store}/%f", every = 1h, log-every = 200ms}}')
+    backup = ('{{put = "ls -l /proc/$$/fd >> {dir}/open; cat /proc/$$/stat >> {dir}/stat; test ! -e {dir}/gone && cp %p {store}/%f", '
+              'get = "cp {store}/%f %p", list = "ls {store}", remove = "rm -f {store}/%f", every = 1h, log-every = 200ms}}')
 
     def test_a_store_that_is_gone_harms_nobody_and_gets_everything_later(self):
         client = self.client()
@@ -163,6 +163,8 @@ class ByCommands(Ensemble):
         self.wait_until("the rest", lambda: self.kept_up_to((config,)) >= last)
 
         self.assertNotIn("data.mdb", (self.dir / "open").read_text(), "a command has the node's database open")
+        policy = int((self.dir / "stat").read_text().split()[40])
+        self.assertIn(policy, (os.SCHED_BATCH, os.SCHED_IDLE), "the work on backups takes the processor from the node")
         self.assertIn('changed /a "3"', self.output_of("log", f"--backup={self.ensemble}/node-1/node.conf"))
 
         into = [f"--into={self.dir}/new/node-{i}/data" for i in (1, 2, 3)]

@@ -185,6 +185,26 @@ TEST_CASE_FIXTURE(kept_node, "a base backup goes on when the log cannot be kept 
   CHECK(kept.list().bases.size() == 1);
 }
 
+TEST_CASE_FIXTURE(kept_node, "a gap that the base backup under way closes is warned of, and brings no other") {
+  fill_store();
+  const auto kept_before = last();
+  create();
+  now_ms += settings.when.every_ms;
+  kept.keep_proof({now_ms, "", 0});
+  std::string told;
+  around.tell = [&](const std::string& line) { told += line + "\n"; };
+  around.rest = [this, base_end = last()](bool) {
+    node.log->trim(base_end);
+    node.log->write({});
+  };
+  keep_writing(1);
+  keeper worker(kept, data.path, settings, around);
+  worker.work(last());
+  CHECK(persistence::has(told, "warn the node has no log behind " + persistence::zxid_text(kept_before)));
+  CHECK_FALSE(worker.now().base_wanted);
+  CHECK(worker.now().kept == last());
+}
+
 TEST_CASE_FIXTURE(kept_node, "a trial rests behind each part of a backup, however small its file is") {
   keeper(kept, data.path, settings, around).work(last());
   int rests = 0;
