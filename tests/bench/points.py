@@ -8,6 +8,7 @@ import os
 import time
 
 import backup_points
+import catch_up_points
 import servers
 import tls_points
 
@@ -227,6 +228,7 @@ GROUPS = {
               "failover": failover},
     "tls": {"tls-reads": tls_points.reads, "tls-return": tls_points.come_back},
     "backups": {"backup": backup_points.backup},
+    "log-reads": {"subscriber": catch_up_points.subscriber, "learner": catch_up_points.learner},
     "growth": {"grow-znodes": grow_znodes, "grow-directory": grow_directory, "grow-sessions": grow_sessions,
                "grow-watches": grow_watches, "grow-ephemerals": grow_ephemerals, "grow-log": grow_log,
                "grow-subscribers": grow_subscribers},

@@ -9,8 +9,8 @@ import support
 PROGRAMS = sys.argv.pop()
 sys.path.insert(0, str(support.SOURCE / "tests/bench"))
 
-import backup_points  # noqa: E402
 import tables  # noqa: E402
+import turns  # noqa: E402
 
 README = """# Title
 <!-- ./dev bench: zookeeper -->
@@ -69,15 +69,15 @@ class Tables(unittest.TestCase):
 
 class Turns(unittest.TestCase):
     def test_requests_count_for_the_turn_in_which_they_began(self):
-        turns = [(100, True), (200, False), (300, False), (400, True), (500, True), (600, False)]
-        latencies = [150, 9000, 199, 7000, 200, 1000, 350, 2000, 450, 8000, 550, 5000]
-        self.assertEqual(backup_points.pairs_of(turns, latencies), [([7, 9], [1]), ([8], [2])])
+        taken = [(100, True), (200, False), (250, None), (300, False), (400, True), (500, True), (600, False)]
+        latencies = [150, 9000, 199, 7000, 200, 1000, 260, 6000, 350, 2000, 450, 8000, 550, 5000]
+        self.assertEqual(turns.pairs_of(taken, latencies), [([7, 9], [1]), ([8], [2])])
 
     def test_the_p99_is_that_of_all_turns_together(self):
         quiet = list(range(1, 101))
         slow = [2 * one for one in quiet]
-        self.assertEqual(backup_points.percentile([quiet, slow], 0.99), 196)
-        self.assertEqual(backup_points.interval_of_ratio([(slow, quiet)] * 5), (2, 2))
+        self.assertEqual(turns.percentile([quiet, slow], 0.99), 196)
+        self.assertEqual(turns.interval_of_ratio([(slow, quiet)] * 5), (2, 2))
 
 
 class SmallestForm(unittest.TestCase):
