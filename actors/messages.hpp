@@ -3,7 +3,9 @@
 /// The tick of the I/O thread, msg::tick, stands there too.
 
 #include <caf/actor.hpp>
+#include <caf/message.hpp>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -138,7 +140,19 @@ struct log_read {
 struct log_read_done {
   zab::read_log what;
   zab::zab_peer::log_read_result result;
-};  ///< log writer -> broadcast
+};  ///< log writer or reader -> broadcast
+struct finish_read {
+  /// Makes the answer of what was read, and of where the log began then.
+  using answering = std::function<caf::message(zab::zab_peer::log_read_result, zxid_t base)>;
+  std::unique_ptr<persistence::log_reading> reading;
+  zxid_t base;
+  caf::actor asker;
+  answering answer;
+};                    ///< log writer -> log reader
+struct read_over {};  ///< back: it is free for the next
+struct log_scrubbed {
+  zxid_t last;  ///< 0: the next time from the beginning
+};              ///< log reader -> log writer
 struct reached {
   std::vector<zab::reach> list;
 };  ///< broadcast -> log writer
@@ -188,7 +202,7 @@ struct read_past_records {
   watch::past_records_wanted what;
   std::size_t max_bytes;                   ///< about
 };                                         ///< notifier, feed -> log writer: committed records
-using past_records = watch::past_records;  ///< log writer -> who asked
+using past_records = watch::past_records;  ///< log writer or reader -> who asked
 struct states_wanted {
   std::vector<watch::state_wanted> list;
 };  ///< notifier -> commit, which answers in its stream

@@ -123,6 +123,10 @@ zab::zab_peer::log_read_result journaled_log::read(zxid_t after, std::size_t max
   });
 }
 
+std::unique_ptr<log_reading> journaled_log::begin_read(zxid_t after, std::size_t max_bytes) {
+  return guarded_([&] { return lmdb_.begin_read(after, max_bytes, waiting_.empty()); });
+}
+
 void journaled_log::read_waiting(zxid_t after, std::size_t max_bytes, zab::zab_peer::log_read_result& out) const {
   const auto later = [](zxid_t zxid, const log_record& r) { return zxid < r.zxid; };
   auto next = std::upper_bound(waiting_.begin(), waiting_.end(), after, later);

@@ -39,6 +39,7 @@ class journaled_log : public log_store {
   zxid_t unfinished_install() const override;
   void write(std::span<const zab::persist_op>) override;
   zab::zab_peer::log_read_result read(zxid_t after, std::size_t max_bytes) override;
+  std::unique_ptr<log_reading> begin_read(zxid_t after, std::size_t max_bytes) override;
   zab::zab_peer::found_records find(std::span<const zxid_t>, std::size_t max_bytes) override;
   std::vector<zxid_t> damaged(zxid_t after) override { return lmdb_.damaged(after); }  ///< at the start
   void trim(zxid_t upto) override;

@@ -101,7 +101,19 @@ void lmdb_env::close() {
   env_ = nullptr;
 }
 
+void lmdb_env::count_readers(int more) {
+  const std::lock_guard hold(readers_mutex_);
+  readers_ += more;
+  if (readers_ == 0) no_readers_.notify_all();
+}
+
+void lmdb_env::wait_for_readers() {
+  std::unique_lock hold(readers_mutex_);
+  no_readers_.wait(hold, [this] { return readers_ == 0; });
+}
+
 void lmdb_env::reopen() {
+  wait_for_readers();
   close();
   ::malloc_trim(0);
   open();
@@ -153,11 +165,12 @@ bool lmdb_env::can_make_room(std::size_t bytes) const {
 }
 
 void lmdb_env::grow() {
+  wait_for_readers();
   drop_resident();
   if (auto rc = mdb_env_set_mapsize(env_, map_size_ * 2)) fail("grow the map", rc);
   map_size_ *= 2;
   find_map();
-  if (read_ahead_) advise(MADV_NORMAL);  // the new map has the advice that it was opened with
+  if (read_ahead_) advise(MADV_NORMAL, map_.size());  // the new map has the advice that it was opened with
 }
 
 /// LMDB tells the address of its map only for fixed maps. But whatever is read lies in it, and the kernel knows its ends.
@@ -171,7 +184,7 @@ void lmdb_env::find_map() {
 
 void lmdb_env::read_ahead(bool on) {
   read_ahead_ = on;
-  advise(on ? MADV_NORMAL : MADV_RANDOM);
+  advise(on ? MADV_NORMAL : MADV_RANDOM, map_.size());  // also where the file will grow
 }
 
 void lmdb_env::prefetch() {
@@ -179,25 +192,27 @@ void lmdb_env::prefetch() {
   if (mdb_env_get_fd(env_, &fd) == 0) ::posix_fadvise(fd, 0, 0, POSIX_FADV_WILLNEED);
 }
 
-void lmdb_env::drop_resident() { advise(MADV_DONTNEED); }
+void lmdb_env::drop_resident() { advise(MADV_DONTNEED, std::min(map_.size(), file_bytes())); }
 
-void lmdb_env::advise(int advice) {
-  if (map_.begin != 0) ::madvise(reinterpret_cast<void*>(map_.begin), std::min(map_.size(), file_bytes()), advice);
+void lmdb_env::advise(int advice, std::size_t bytes) {
+  if (map_.begin != 0) ::madvise(reinterpret_cast<void*>(map_.begin), bytes, advice);
 }
 
 std::unique_ptr<table_txn> lmdb_env::begin(table_txn::mode m) { return std::make_unique<lmdb_txn>(*this, m); }
 
 // ---- transaction
 
-lmdb_txn::lmdb_txn(lmdb_env& env, mode m) : env_(env) {
+lmdb_txn::lmdb_txn(lmdb_env& env, mode m) : env_(env), reads_(m == mode::read) {
   // A backup that was killed as it read would keep all pages from being used again. Without a reader it costs no system call.
   if (m == mode::write) mdb_reader_check(env_.env_, nullptr);
   if (auto rc = mdb_txn_begin(env_.env_, nullptr, m == mode::read ? MDB_RDONLY : 0, &txn_))
     txn_ = nullptr, env_.fail("begin a transaction", rc);
+  if (reads_) env_.count_readers(1);
 }
 
 lmdb_txn::~lmdb_txn() {
   if (txn_) mdb_txn_abort(txn_);
+  if (reads_) env_.count_readers(-1);
 }
 
 std::uintptr_t lmdb_txn::any_address() {

@@ -6,13 +6,15 @@
 /// Never MDB_WRITEMAP (a full disk becomes SIGBUS), MDB_NOSYNC, MDB_NOMETASYNC or MDB_MAPASYNC. The map is read-only,
 /// so a stray pointer of ours cannot write to the file.
 ///
-/// One thread uses an environment, with one write transaction at a time and read transactions that end before the
-/// environment is resized or reopened. Another process is kept out by DIR/lock.
+/// One thread uses an environment, with one write transaction at a time. It may hand read transactions to other threads:
+/// resizing and reopening wait until all have ended. Another process is kept out by DIR/lock.
 
 #include <lmdb.h>
 
+#include <condition_variable>
 #include <cstdint>
 #include <filesystem>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -66,9 +68,11 @@ class lmdb_env : public table_store, public reads_ahead {
   void open();
   void close();
   void find_map();
+  void count_readers(int more);
+  void wait_for_readers();
   std::size_t map_size_for(std::size_t more_bytes) const;
-  /// Tells the kernel how the map is used (madvise).
-  void advise(int advice);
+  /// Tells the kernel how the first bytes of the map are used (madvise).
+  void advise(int advice, std::size_t bytes);
   std::filesystem::path directory_, file_;
   std::vector<const char*> tables_;
   std::vector<MDB_dbi> handles_;
@@ -77,6 +81,9 @@ class lmdb_env : public table_store, public reads_ahead {
   std::size_t map_size_, page_size_ = 0;
   MDB_env* env_ = nullptr;
   address_range map_;  ///< where LMDB has mapped the file
+  std::mutex readers_mutex_;
+  std::condition_variable no_readers_;
+  int readers_ = 0;  ///< read transactions
 };
 
 class lmdb_txn : public table_txn {
@@ -100,6 +107,7 @@ class lmdb_txn : public table_txn {
   friend class lmdb_cursor;
   lmdb_env& env_;
   MDB_txn* txn_ = nullptr;
+  bool reads_;
 };
 
 class lmdb_cursor : public table_cursor {

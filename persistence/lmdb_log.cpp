@@ -5,6 +5,7 @@
 
 #include "persistence/crc32c.hpp"
 #include "persistence/file_io.hpp"
+#include "persistence/log_reading.hpp"
 #include "persistence/log_transaction.hpp"
 #include "persistence/members_row.hpp"
 #include "persistence/read_ahead.hpp"
@@ -13,8 +14,6 @@ namespace troupe::persistence {
 
 namespace {
 
-/// After so much was written or read, the map's resident pages are given back.
-constexpr std::size_t drop_resident_every = std::size_t{8} << 20;
 /// A write of more than this leaves LMDB with page buffers that are worth getting rid of.
 constexpr std::size_t log_reopen_after = std::size_t{32} << 20;
 
@@ -69,8 +68,9 @@ void lmdb_log::recover(table_txn& txn) {
   auto c = txn.cursor(table_records);
   now_.state.last = now_.state.base;
   if (c->last()) {
-    if (c->key() > INT64_MAX) rotten(static_cast<zxid_t>(c->key()), "is damaged (of an epoch that nobody can reach)");
-    if (!settings_.mendable) verified_payload(static_cast<zxid_t>(c->key()), c->value());
+    if (c->key() > INT64_MAX)
+      rotten(*env_, static_cast<zxid_t>(c->key()), "is damaged (of an epoch that nobody can reach)");
+    if (!settings_.mendable) verified_payload(*env_, static_cast<zxid_t>(c->key()), c->value());
     now_.state.last = std::max(now_.state.base, static_cast<zxid_t>(c->key()));
     now_.leftovers = c->first() && static_cast<zxid_t>(c->key()) <= now_.state.base;
   }
@@ -90,8 +90,8 @@ bool lmdb_log::walk(zxid_t from, const std::function<bool(const log_record&)>& f
   for (bool first = found; any; any = c->next(), first = false) {
     const auto zxid = static_cast<zxid_t>(c->key());
     if (!first && !follows(last, zxid))
-      rotten(zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
-    if (!f({zxid, shared_bytes::copy_of(verified_payload(zxid, c->value()))})) break;
+      rotten(*env_, zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
+    if (!f({zxid, shared_bytes::copy_of(verified_payload(*env_, zxid, c->value()))})) break;
     last = zxid;
   }
   return true;
@@ -186,9 +186,8 @@ void lmdb_log::write_unguarded(std::span<const zab::persist_op> ops, const journ
   now_ = next, journal_ = mark;
   trim_to_ = now_.state.base;
   acknowledged(now_.state.last);
-  written_since_drop_ += bytes;
   if (bytes > log_reopen_after) env_->reopen();
-  if (written_since_drop_ > drop_resident_every) env_->drop_resident(), written_since_drop_ = 0;
+  note_touched(*env_, *touched_, bytes);
 }
 
 void lmdb_log::trim(zxid_t upto) {
@@ -219,16 +218,21 @@ zxid_t lmdb_log::last_but(std::size_t records, std::size_t bytes) const {
 }
 
 zab::zab_peer::log_read_result lmdb_log::read(zxid_t after, std::size_t max_bytes) {
-  return guarded_([&] { return read_unguarded(after, max_bytes); });
+  return guarded_([&] {
+    if (after < state().base) return zab::zab_peer::log_read_result{-1, {}, false};
+    return reading(*this, after, max_bytes, true).finish();
+  });
 }
 
-void lmdb_log::rotten(zxid_t zxid, const std::string& what) const {
-  throw data_damage(env_->file().string() + ": record " + zxid_text(zxid) + " " + what);
+std::unique_ptr<log_reading> lmdb_log::begin_read(zxid_t after, std::size_t max_bytes) {
+  return begin_read(after, max_bytes, true);
 }
 
-std::string_view lmdb_log::verified_payload(zxid_t zxid, std::string_view value) const {
-  if (auto what = flaw_of(zxid, value); !what.empty()) rotten(zxid, what);
-  return value.substr(record_header_bytes);
+std::unique_ptr<log_reading> lmdb_log::begin_read(zxid_t after, std::size_t max_bytes, bool ends_here) {
+  return guarded_([&]() -> std::unique_ptr<log_reading> {
+    if (after < state().base || after >= now_.state.last) return nullptr;
+    return std::make_unique<reading>(*this, after, max_bytes, ends_here);
+  });
 }
 
 zab::zab_peer::found_records lmdb_log::find(std::span<const zxid_t> zxids, std::size_t max_bytes) {
@@ -268,7 +272,7 @@ void lmdb_log::visit(zxid_t after,
       // Within an epoch a hole tells what was in it.
       const bool hole = epoch_of(zxid) == epoch_of(last) && zxid - last <= most_missing;
       if (!follows(last, zxid) && !hole)
-        rotten(zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
+        rotten(*env_, zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
       if (hole)
         for (auto missing = last + 1; missing < zxid; ++missing) f(missing, std::nullopt);
       if (flaw_of(zxid, c->value()).empty())
@@ -278,70 +282,9 @@ void lmdb_log::visit(zxid_t after,
       last = zxid;
       if ((since_drop += c->value().size()) > drop_resident_every) env_->drop_resident(), since_drop = 0;
     }
-    if (last < now_.state.last) rotten(now_.state.last, "is missing");
+    if (last < now_.state.last) rotten(*env_, now_.state.last, "is missing");
   }
   env_->drop_resident();
-}
-
-std::string lmdb_log::flaw_of(zxid_t zxid, std::string_view value) {
-  std::uint32_t crc = 0, length = 0;
-  zxid_t own = 0;
-  if (value.size() < record_header_bytes) return "is damaged (too short)";
-  std::memcpy(&crc, value.data(), 4);
-  std::memcpy(&length, value.data() + 4, 4);
-  std::memcpy(&own, value.data() + 8, 8);
-  if (length != value.size() - record_header_bytes || crc != crc32c(value.substr(4)))
-    return "is damaged (wrong checksum)";
-  if (own != zxid) return "is damaged (it is the record of " + zxid_text(own) + ")";
-  return {};
-}
-
-zab::zab_peer::log_read_result lmdb_log::read_unguarded(zxid_t after, std::size_t max_bytes) {
-  zab::zab_peer::log_read_result out;
-  auto s = state();
-  if (after < s.base) return out.position = -1, out;
-  auto txn = env_->begin(table_txn::mode::read);
-  auto c = txn->cursor(table_records);
-  bool any = c->at_or_after(static_cast<std::uint64_t>(after));
-  if (any && static_cast<zxid_t>(c->key()) == after) {
-    out.position = after;
-    any = c->next();
-  } else {
-    // The largest before `after`, which at_or_after has gone past.
-    auto before = txn->cursor(table_records);
-    bool found = any ? before->at_or_after(c->key()) && before->prev() : before->last();
-    out.position = found ? std::max(static_cast<zxid_t>(before->key()), s.base) : s.base;
-    if (after == s.last && out.position != s.last) rotten(s.last, "is missing");
-  }
-
-  // First sizes, so that all payloads share one allocation; the values stay where they are while the transaction lives.
-  std::vector<std::pair<zxid_t, std::string_view>> found;
-  std::size_t bytes = 0, words = 0;
-  auto last = out.position;
-  for (; any && (found.empty() || bytes < max_bytes); any = c->next()) {
-    auto zxid = static_cast<zxid_t>(c->key());
-    if (!follows(last, zxid))
-      rotten(zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
-    auto payload = verified_payload(zxid, c->value());
-    if (!found.empty() && bytes + payload.size() > max_bytes) break;  // peers refuse a frame with two large ones
-    found.emplace_back(zxid, payload);
-    bytes += payload.size() + record_header_bytes;
-    words += (payload.size() + 7) / 8;
-    last = zxid;
-  }
-  out.at_end = !any;
-  if (!any && last != s.last) rotten(s.last, "is missing");
-  auto buffer = std::make_shared_for_overwrite<std::uint64_t[]>(words + 1);
-  auto* at = buffer.get();
-  out.records.reserve(found.size());
-  for (auto& [zxid, payload] : found) {
-    if (!payload.empty()) std::memcpy(at, payload.data(), payload.size());
-    out.records.push_back({zxid, shared_bytes(buffer, reinterpret_cast<const char*>(at), payload.size())});
-    at += (payload.size() + 7) / 8;
-  }
-  written_since_drop_ += bytes;
-  if (written_since_drop_ > drop_resident_every) env_->drop_resident(), written_since_drop_ = 0;
-  return out;
 }
 
 }  // namespace troupe::persistence

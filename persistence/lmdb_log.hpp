@@ -13,6 +13,7 @@
 ///
 /// Alone it is a whole log. With a journal in front of it (journaled_log.hpp) it may end before what was acknowledged.
 
+#include <atomic>
 #include <functional>
 
 #include "persistence/fail_stop.hpp"
@@ -40,6 +41,7 @@ class lmdb_log : public log_store {
   zxid_t unfinished_install() const override;
   void write(std::span<const zab::persist_op>) override;
   zab::zab_peer::log_read_result read(zxid_t after, std::size_t max_bytes) override;
+  std::unique_ptr<log_reading> begin_read(zxid_t after, std::size_t max_bytes) override;
   zab::zab_peer::found_records find(std::span<const zxid_t>, std::size_t max_bytes) override;
   std::vector<zxid_t> damaged(zxid_t after) override;
   /// Every record behind `after`, which is in the log or its base. Without a payload: it is damaged or missing. Throws
@@ -64,6 +66,8 @@ class lmdb_log : public log_store {
   const journal_mark& journal() const { return journal_; }
   /// write(), with the new journal_mark in the same transaction.
   void write(std::span<const zab::persist_op>, const journal_mark&);
+  /// begin_read(). `ends_here`: the journal has no further records.
+  std::unique_ptr<log_reading> begin_read(zxid_t after, std::size_t max_bytes, bool ends_here);
   /// Throws storage_error, which begins with `place`, if more was acknowledged than the log up to `last`.
   void check_high_water(zxid_t last, const std::string& place) const;
   /// Records up to `last` are on disk elsewhere: raises the high-water mark.
@@ -77,22 +81,20 @@ class lmdb_log : public log_store {
     bool operator==(const position&) const;
   };
   class writer;
+  class reading;
 
   void recover(table_txn&);
   void read_journal_mark(table_txn&);
   void write_unguarded(std::span<const zab::persist_op>, const journal_mark&);
-  zab::zab_peer::log_read_result read_unguarded(zxid_t after, std::size_t max_bytes);
-  std::string_view verified_payload(zxid_t zxid, std::string_view value) const;
-  static std::string flaw_of(zxid_t zxid, std::string_view value);  ///< what is wrong with it; empty: nothing
-  [[noreturn]] void rotten(zxid_t zxid, const std::string& what) const;
 
   lmdb_log_settings settings_;
-  std::unique_ptr<table_store> env_;
+  std::shared_ptr<table_store> env_;  ///< a read that was begun may outlive us
   high_water high_water_;
   position now_;
   journal_mark journal_;
   zxid_t trim_to_ = 0;
-  std::size_t written_since_drop_ = 0;
+  /// Bytes written or read since the map's resident pages were given back.
+  std::shared_ptr<std::atomic<std::size_t>> touched_ = std::make_shared<std::atomic<std::size_t>>(0);
   fail_stop guarded_;
 };
 

@@ -5,6 +5,7 @@
 /// transaction that is on disk when it returns. Any failure throws `storage_error`, after which the object refuses
 /// everything: the node stops, since neither LMDB nor the kernel can be trusted after a failed sync.
 
+#include <memory>
 #include <span>
 #include <stdexcept>
 #include <string>
@@ -51,6 +52,14 @@ inline std::size_t stored_bytes(const log_record& r) { return 16 + r.payload.siz
 /// As ZooKeeper prints them: 0x hexadecimal.
 std::string zxid_text(zxid_t);
 
+/// A read that was begun: of the log as it was then, whatever is written meanwhile. Any thread may finish it.
+class log_reading {
+ public:
+  virtual ~log_reading() = default;
+  /// Once. As log_store::read, but it may end sooner.
+  virtual zab::zab_peer::log_read_result finish() = 0;
+};
+
 class log_store {
  public:
   virtual ~log_store() = default;
@@ -65,6 +74,9 @@ class log_store {
   /// Records after `after`, oldest first, at least one if there is any, about `max_bytes`. Verifies each (CRC32C, zxid,
   /// no hole); a rotten record throws storage_error that names it.
   virtual zab::zab_peer::log_read_result read(zxid_t after, std::size_t max_bytes) = 0;
+  /// The same read, for another thread to finish and to destroy: a write that needs a larger map waits for that. Nothing: the
+  /// disk is not needed for it, so ask `read`.
+  virtual std::unique_ptr<log_reading> begin_read(zxid_t, std::size_t) { return nullptr; }
   /// Those of `zxids` that are whole, about `max_bytes`, whatever is damaged beside them.
   virtual zab::zab_peer::found_records find(std::span<const zxid_t> zxids, std::size_t max_bytes) = 0;
   /// Records behind `after`, which is in the log or its base, that are there but can't be read. Reads all of them. Throws

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint32_t most_looked_at = 50'000;  ///< transactions
 constexpr std::size_t most_told = 50;             ///< changes: one transaction may have thousands
-constexpr std::size_t piece_bytes = 256 << 10;    ///< what is written meanwhile waits no longer than for one
+constexpr std::size_t piece_bytes = 256 << 10;    ///< other reads of the log wait no longer than for one
 constexpr auto log_patience = std::chrono::seconds(5);
 
 /// Where to begin: at most so many transactions back, but not before the epoch if that is not all that there is.

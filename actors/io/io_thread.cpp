@@ -133,6 +133,8 @@ void io_thread::unwatch(int fd) {
   watched_[static_cast<std::size_t>(fd)].handler = nullptr;
 }
 
+void io_thread::defer(std::function<void()> what) { deferred_.push_back(std::move(what)); }
+
 void io_thread::add_hook(turn_hook* hook) { hooks_.push_back(hook); }
 
 void io_thread::remove_hook(turn_hook* hook) { std::replace(hooks_.begin(), hooks_.end(), hook, (turn_hook*)nullptr); }
@@ -162,7 +164,7 @@ int io_thread::wait_ms() const {
 /// True if there were any.
 bool io_thread::wait_for_events(bool may_sleep) {
   int timeout = 0;
-  if (may_sleep && local_.empty()) {
+  if (may_sleep && local_.empty() && deferred_.empty()) {
     timeout = wait_ms();
     std::lock_guard lock(mutex_);
     // The last look at the queue and the announcement of sleep are one step: whoever pushes later sees `sleeping_`.
@@ -239,6 +241,8 @@ bool io_thread::turn(bool may_sleep) {
   for (std::size_t i = 0; i < hooks_.size(); ++i)
     if (hooks_[i]) hooks_[i]->after_events();
   send_ticks();
+  any |= !deferred_.empty();
+  for (const auto& what : std::exchange(deferred_, {})) what();
   any |= drain();
   for (std::size_t i = 0; i < hooks_.size(); ++i)
     if (hooks_[i]) hooks_[i]->before_wait();
@@ -289,6 +293,7 @@ void io_thread::terminate_all() {
     posted.swap(posted_);
   }
   std::vector<subscriber>().swap(subscribers_);
+  deferred_.clear();
   while (!local_.empty()) {
     auto* job = local_.back();
     local_.pop_back();

@@ -74,6 +74,9 @@ class io_thread final : public caf::execution_unit {
   bool try_watch(int fd, std::uint32_t events, fd_handler*);
   void modify(int fd, std::uint32_t events);
   void unwatch(int fd);  ///< before closing fd. Events of this turn that were not handled yet are dropped
+  /// Runs `what` in the next turn, behind what the sockets have brought by then. An actor that goes on with long work by a
+  /// message to itself would be run again and again before they are looked at.
+  void defer(std::function<void()> what);
   void add_hook(turn_hook*);
   void remove_hook(turn_hook*);
 
@@ -107,6 +110,7 @@ class io_thread final : public caf::execution_unit {
   std::vector<turn_hook*> hooks_;
   std::vector<subscriber> subscribers_;
   std::vector<caf::resumable*> local_, running_;
+  std::vector<std::function<void()>> deferred_;
   std::int64_t now_us_;
 
   std::mutex mutex_;  ///< guards what follows

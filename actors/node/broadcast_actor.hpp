@@ -3,7 +3,7 @@
 ///
 /// Takes   msg::decided (election); msg::peer_frames of the zab channel, msg::link_state and msg::receiving (peer
 ///         links); msg::proposals and msg::forwards (commit); msg::tree_sums (commit); msg::touched (session tracker); msg::durable and
-///         msg::log_read_done and msg::records_read (log writer); msg::snapshot_chunk and msg::installed (checkpointer); msg::hand_over
+///         msg::log_read_done and msg::records_read (log writer or reader); msg::snapshot_chunk and msg::installed (checkpointer); msg::hand_over
 ///         (supervisor); msg::tick
 /// Sends   msg::peer_send, msg::drop_link -> peer links; msg::persist, msg::log_read, msg::find_records -> log writer; msg::local,
 ///         msg::replaced -> commit; msg::snapshot_read, msg::install -> checkpointer; msg::touched, msg::role ->

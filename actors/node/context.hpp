@@ -31,6 +31,7 @@ struct node_context {
   caf::actor actor_gateway;             ///< null: no actor port
   caf::actor feed, node_actors;         ///< null: the configuration names no actors
   caf::actor backup_keeper;             ///< null: it names no backups
+  caf::actor log_reader;                ///< null: the log writer reads by itself
   /// Of the ports that `gateway` and `actor_gateway` belong to, those on the second I/O thread and further ones (io-threads).
   std::vector<caf::actor> more_gateways, more_actor_gateways;
   /// Of one's own: those that ship, run in place and without a clock, unless the wiring puts others here.
@@ -44,7 +45,7 @@ struct node_context {
   std::vector<caf::actor*> others() {
     std::vector<caf::actor*> all{&gateway, &links,    &election,   &broadcast,   &commit,
                                  &tracker, &notifier, &log_writer, &checkpointer};
-    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup_keeper})
+    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup_keeper, &log_reader})
       if (*a) all.push_back(a);
     for (auto* list : {&more_gateways, &more_actor_gateways})
       for (auto& a : *list) all.push_back(&a);

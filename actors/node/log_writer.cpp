@@ -25,6 +25,14 @@ constexpr std::uint64_t slow_write_us = 200'000;
 persistence::log_retention retention_of(const node_config& c) {
   return {.records = c.log_retain, .bytes = c.log_retain_bytes, .step = c.trim_step};
 }
+
+using read_result = zab::zab_peer::log_read_result;
+
+msg::past_records committed_of(const watch::past_records_wanted& wanted, read_result found, zxid_t base) {
+  if (found.position < 0) return {wanted, {}, true, base};
+  while (!found.records.empty() && found.records.back().zxid > wanted.upto) found.records.pop_back();
+  return {wanted, std::move(found.records), false, 0};
+}
 }  // namespace
 
 log_writer::log_writer(caf::actor_config& cfg, context_ptr ctx, std::unique_ptr<persistence::log_store> log,
@@ -48,9 +56,10 @@ caf::behavior log_writer::make_behavior() {
       },
       [this](flush_atom) { flush(); },
       [this](boxed<msg::log_read>& m) {
-        flush();  // the reader must see what was appended before it asked
-        msg::log_read_done done{m->what, log_->read(m->what.after, m->what.max_bytes)};
-        send(ctx_->broadcast, box(std::move(done)));
+        const auto answer = [what = m->what](read_result found, zxid_t) {
+          return caf::make_message(box(msg::log_read_done{what, std::move(found)}));
+        };
+        read({m->what.after, m->what.max_bytes, ctx_->broadcast, answer});
       },
       [this](boxed<msg::find_records>& m) {
         flush();
@@ -58,8 +67,18 @@ caf::behavior log_writer::make_behavior() {
         send(ctx_->broadcast, box(std::move(found)));
       },
       [this](boxed<msg::read_past_records>& m) {
-        flush();  // what is committed was handed to us before
-        send(caf::actor_cast<caf::actor>(current_sender()), box(committed(*m)));
+        const auto answer = [what = m->what](read_result found, zxid_t base) {
+          return caf::make_message(box(committed_of(what, std::move(found), base)));
+        };
+        read({m->what.after, m->max_bytes, caf::actor_cast<caf::actor>(current_sender()), answer});
+      },
+      [this](boxed<msg::read_over>&) {
+        reader_busy_ = false;
+        begin_reads();
+      },
+      [this](boxed<msg::log_scrubbed>& m) {
+        scrubbing_ = false;
+        scrubbed_ = m->last;
       },
       [this](boxed<msg::reached>& m) {
         flush();  // our own log reaches as far as what we say of others
@@ -78,6 +97,9 @@ caf::behavior log_writer::make_behavior() {
       },
   };
 }
+
+/// They hold who asked, who may be this one.
+void log_writer::on_exit() { reads_.clear(); }
 
 void log_writer::flush() {
   flush_sent_ = false;
@@ -110,16 +132,24 @@ void log_writer::flush() {
   if (marks_.bytes() - checked_at_ >= check_space_every(ctx_->config)) check_space();
 }
 
-msg::past_records log_writer::committed(const msg::read_past_records& m) {
-  msg::past_records out{m.what, {}, false, 0};
-  auto found = log_->read(m.what.after, m.max_bytes);
-  if (found.position < 0) {
-    out.too_old = true, out.base = log_->state().base;
-    return out;
+void log_writer::read(wanted_read wanted) {
+  reads_.push_back(std::move(wanted));
+  begin_reads();
+}
+
+void log_writer::begin_reads() {
+  while (!reader_busy_ && !reads_.empty()) {
+    flush();  // who asks must see what was appended before
+    auto next = std::move(reads_.front());
+    reads_.pop_front();
+    const auto base = log_->state().base;
+    auto reading = ctx_->log_reader ? log_->begin_read(next.after, next.max_bytes) : nullptr;
+    reader_busy_ = reading != nullptr;
+    if (reader_busy_)
+      send(ctx_->log_reader, box(msg::finish_read{std::move(reading), base, next.asker, std::move(next.answer)}));
+    else
+      send(next.asker, next.answer(log_->read(next.after, next.max_bytes), base));
   }
-  out.records = std::move(found.records);
-  while (!out.records.empty() && out.records.back().zxid > m.what.upto) out.records.pop_back();
-  return out;
 }
 
 void log_writer::check_space() {
@@ -156,17 +186,17 @@ void log_writer::check_space() {
 void log_writer::scrub() {
   const auto now = ctx_->around->monotonic_us();
   const auto rate = ctx_->config.scrub_bytes;
-  if (!takes_part_ || rate == 0 || now - scrubbed_us_ < 1'000'000) return;
+  if (!takes_part_ || scrubbing_ || rate == 0 || now - scrubbed_us_ < 1'000'000) return;
   scrubbed_us_ = now;
-  scrubbed_ = std::max(scrubbed_, log_->state().base);
-  auto found = log_->read(scrubbed_, rate);
-  // The record where we left off is gone, with the end of the log, or there was no more.
-  if (found.position != scrubbed_ || found.records.empty()) {
-    scrubbed_ = 0;
-    return;
-  }
-  for (const auto& r : found.records) ctx_->stats.scrubbed_log += r.payload.size();
-  scrubbed_ = found.records.back().zxid;
+  scrubbing_ = true;
+  const auto after = std::max(scrubbed_, log_->state().base);
+  const auto answer = [after, ctx = ctx_](const read_result& found, zxid_t) {
+    // The record where we left off is gone, with the end of the log, or there was no more.
+    if (found.position != after || found.records.empty()) return caf::make_message(box(msg::log_scrubbed{0}));
+    for (const auto& r : found.records) ctx->stats.scrubbed_log += r.payload.size();
+    return caf::make_message(box(msg::log_scrubbed{found.records.back().zxid}));
+  };
+  read({after, rate, caf::actor_cast<caf::actor>(this), answer});
 }
 
 void log_writer::trim() {

@@ -1,17 +1,20 @@
 #pragma once
 /// The log writer: owns the log environment, alone, on a thread of its own.
 ///
-/// Takes   msg::persist, msg::log_read, msg::find_records, msg::reached (broadcast); msg::read_past_records (notifier, feed); msg::checkpointed
-///         (checkpointer): older records may go; msg::backed_up (backup keeper); msg::tick
-/// Sends   msg::durable, msg::log_read_done, msg::records_read -> broadcast; msg::past_records -> who asked for it; msg::space -> commit, at each
-///         tick while the disk is low; msg::fatal -> supervisor
+/// Takes   msg::persist, msg::log_read, msg::find_records, msg::reached (broadcast); msg::read_past_records (notifier, feed);
+///         msg::checkpointed (checkpointer): older records may go; msg::backed_up (backup keeper); msg::read_over and
+///         msg::log_scrubbed (log reader); msg::tick
+/// Sends   msg::durable, msg::log_read_done, msg::records_read -> broadcast; msg::past_records -> who asked for it; msg::space ->
+///         commit, at each tick while the disk is low; msg::finish_read -> log reader; msg::fatal -> supervisor
 /// Dies    at the first failed write or sync, and the node with it: after a failed sync neither LMDB nor the kernel can
 ///         be trusted.
 /// Group commit: everything that waits in the mailbox goes into one transaction; while the disk syncs, the next
 /// gathers.
+/// Reads are answered in their order. One that needs the disk is only begun here: the log reader finishes and answers it.
 /// A disk with less than twice min-free-space: all that the checkpoint has is trimmed, without regard to nodes that lag. They
 /// take a checkpoint. So a disk that only the log fills is not low.
 
+#include <deque>
 #include <limits>
 
 #include "actors/io/event_based_actor.hpp"
@@ -25,11 +28,20 @@ class log_writer : public io::event_based_actor {
   /// `checkpoint`: what there is one of already.
   log_writer(caf::actor_config&, context_ptr, std::unique_ptr<persistence::log_store>, zxid_t checkpoint = 0);
   caf::behavior make_behavior() override;
+  void on_exit() override;
   const char* name() const override { return "log writer"; }
 
  private:
+  struct wanted_read {
+    zxid_t after;
+    std::size_t max_bytes;
+    caf::actor asker;
+    msg::finish_read::answering answer;
+  };
+
   void flush();
-  msg::past_records committed(const msg::read_past_records&);
+  void read(wanted_read);
+  void begin_reads();
   void trim();
   void check_space();
   void scrub();
@@ -37,6 +49,9 @@ class log_writer : public io::event_based_actor {
   context_ptr ctx_;
   std::unique_ptr<persistence::log_store> log_;
   std::vector<zab::persist_op> waiting_;
+  std::deque<wanted_read> reads_;  ///< not begun; each asker has one at a time
+  bool reader_busy_ = false;
+  bool scrubbing_ = false;
   std::uint64_t token_ = 0;
   bool flush_sent_ = false;
   bool space_low_ = false, trim_all_ = false;

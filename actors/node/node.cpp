@@ -26,6 +26,7 @@
 #include "actors/node/conf_text.hpp"
 #include "actors/node/election_actor.hpp"
 #include "actors/node/listening.hpp"
+#include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
 #include "actors/node/memory_limit.hpp"
 #include "actors/node/node_tls.hpp"
@@ -170,6 +171,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
   try {
     // `ctx` is complete before anyone reads it: the detached ones only answer, and the others wait for a first message,
     // which nobody sends before `loop.run()`. Without lazy_init they would begin at once when CAF's workers host them.
+    ctx->log_reader = system.spawn<log_reader, caf::detached>(ctx);
     ctx->log_writer = system.spawn<log_writer, caf::detached>(ctx, std::move(storage.log), applied);
     ctx->checkpointer = system.spawn<checkpointer, caf::detached>(ctx, std::move(storage.state));
     ctx->notifier = system.spawn<watch_notifier_actor, caf::lazy_init>(host, ctx);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/gateway/connection_id.hpp"
+#include "actors/io/io_thread.hpp"
 #include "actors/node/reports.hpp"
 
 namespace troupe::actors {
@@ -88,7 +89,13 @@ void watch_notifier_actor::dispatch(delivery_batch&& out) {
   auto wants = notifier_.take_wants();
   for (auto& r : wants.reads) send(ctx_->log_writer, box(msg::read_past_records{r, ctx_->config.chunk_bytes}));
   if (!wants.states.empty()) send(ctx_->commit, box(msg::states_wanted{std::move(wants.states)}));
-  if (wants.turn) send(this, turn_atom::value);
+  if (wants.turn) ask_for_turn();
+}
+
+void watch_notifier_actor::ask_for_turn() {
+  auto* loop = dynamic_cast<io::io_thread*>(unit());
+  if (loop == nullptr) return send(this, turn_atom::value);
+  loop->defer([self = caf::actor_cast<caf::actor>(this)] { caf::anon_send(self, turn_atom::value); });
 }
 
 }  // namespace troupe::actors

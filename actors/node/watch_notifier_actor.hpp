@@ -20,6 +20,7 @@ class watch_notifier_actor : public io::pinned_actor {
   const char* name() const override { return "watch notifier"; }
 
  private:
+  void ask_for_turn();
   void deliver(delivery_batch&&);
   void deal_out(delivery_batch&&);
   void dispatch(delivery_batch&&);

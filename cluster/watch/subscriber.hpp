@@ -58,7 +58,8 @@ struct line {
   std::size_t states_wanted = 0;  ///< subscribers with wants_state
   std::uint64_t reading = 0;      ///< serial of the read of the log that is awaited; 0: none
   bool read_queued = false, turn_queued = false;
-  bool pacing = false;  ///< the gateway has not passed on what it got last
+  std::size_t unpaced_bytes = 0;  ///< what it got since it last had to wait for the gateway
+  bool pacing = false;            ///< the gateway has not passed on what it got last
 };
 
 }  // namespace troupe::watch

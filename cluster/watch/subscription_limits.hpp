@@ -14,8 +14,8 @@ struct subscription_limits {
   std::size_t held_bytes = std::size_t{512} << 20;
   /// A connection that catches up gets so much, and more when the gateway has passed it on.
   std::size_t pace_bytes = std::size_t{512} << 10;
-  /// Transactions that one connection looks at in a turn before others have theirs.
-  std::size_t turn_bytes = std::size_t{512} << 10;
+  /// Transactions that one connection looks at in a turn before others have theirs, and requests theirs.
+  std::size_t turn_bytes = std::size_t{32} << 10;
   /// What one batch of deliveries grows to before connections fall behind rather.
   std::size_t batch_bytes = std::size_t{256} << 20;
 };

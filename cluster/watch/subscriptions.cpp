@@ -14,6 +14,8 @@ namespace troupe::watch {
 namespace {
 
 constexpr std::size_t bytes_of_an_entry = 96;  ///< beside its content
+/// Who catches up goes so many times as fast as the stream, however seldom there are turns.
+constexpr std::size_t gain_on_stream = 4;
 
 void push(delivery_batch& out, conn_id conn, std::size_t at, std::size_t size, bool is_reply) {
   if (at + size > std::numeric_limits<std::uint32_t>::max())
@@ -57,6 +59,7 @@ void subscriptions::remember(zxid_t zxid, const applied_transaction& applied) {
   go_to(applied.before);
   recent_.push_back({zxid, applied.payload});
   recent_bytes_ += applied.payload.size() + bytes_of_an_entry;
+  if (!turns_.empty()) arrived_bytes_ += applied.payload.size() + bytes_of_an_entry;
   for (; recent_bytes_ > limits_.recent_bytes; recent_.pop_front()) {
     recent_bytes_ -= recent_.front().payload.size() + bytes_of_an_entry;
     recent_after_ = recent_.front().zxid;
@@ -212,6 +215,7 @@ void subscriptions::erase(line& its_line) {
     if (!s->returned) table_.remove(*s);
   if (its_line.held) --held_;
   held_bytes_ -= its_line.held_bytes;
+  if (read_ && read_->what.conn == its_line.id) read_.reset();
   lines_.erase(its_line.id);  // its read of the log may still be under way: on_past_records finds nobody
 }
 
@@ -282,21 +286,28 @@ void subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payl
   its_line.told = std::max(its_line.told, zxid);
 }
 
-/// `read`: what the log has right after l.told, if it has just been read. Its notifications go out whatever their size,
-/// so that nothing is read twice; the answers that are due between them go out between them.
-void subscriptions::pump(line& its_line, delivery_batch& out, std::span<const log_record> read) {
+std::size_t subscriptions::pump(line& its_line, delivery_batch& out) {
+  std::span<const log_record> nothing;
+  return pump(its_line, out, nothing);
+}
+
+/// `read`: what the log has right after l.told, if it has been read; it keeps what is for the next turn. Its notifications go out
+/// whatever the pace, so that nothing is read twice; the answers that are due between them go out between them.
+std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<const log_record>& read) {
   auto counted = out.items.size();
-  std::size_t sent = 0, sent_of_read = 0, looked_at = 0;
-  auto count_new = [&](std::size_t& sum) {
-    for (; counted < out.items.size(); ++counted) sum += out.items[counted].size;
+  std::size_t looked_at = 0;
+  auto keep_pace = [&] {
+    for (; counted < out.items.size(); ++counted) its_line.unpaced_bytes += out.items[counted].size;
+    if (its_line.unpaced_bytes < limits_.pace_bytes) return;
+    if (!its_line.pacing) out.items.back().paced = its_line.pacing = true;
+    its_line.unpaced_bytes = 0;
   };
   auto give_back = [&](std::size_t bytes) { its_line.held_bytes -= bytes, held_bytes_ -= bytes; };
-  while (!its_line.pacing) {
-    if (sent >= limits_.pace_bytes) {
-      out.items.back().paced = its_line.pacing = true;
-      return;
+  while (!its_line.pacing || !read.empty()) {
+    if (looked_at >= limits_.turn_bytes || out.bytes.size() > limits_.batch_bytes) {
+      queue_turn(its_line);
+      return looked_at;
     }
-    if (looked_at >= limits_.turn_bytes || out.bytes.size() > limits_.batch_bytes) return queue_turn(its_line);
     if (!its_line.first.empty()) {
       auto part = std::move(its_line.first.front());
       its_line.first.pop_front();
@@ -304,10 +315,10 @@ void subscriptions::pump(line& its_line, delivery_batch& out, std::span<const lo
       auto at = out.bytes.size();
       append_notification(out.bytes, part.zxid, part.flat.view());
       push(out, its_line.id, at, out.bytes.size() - at, false);
-      count_new(sent);
+      keep_pace();
       continue;
     }
-    if (its_line.states_wanted) return;
+    if (its_line.states_wanted) break;
     if (!its_line.waiting.empty() && its_line.waiting.front().position <= its_line.told) {
       // Those that follow each other begin together: one reading of the log serves them all.
       if (its_line.waiting.front().begins) {
@@ -332,30 +343,36 @@ void subscriptions::pump(line& its_line, delivery_batch& out, std::span<const lo
       auto at = out.bytes.size();
       out.bytes += entry.bytes;
       push(out, its_line.id, at, entry.bytes.size(), entry.is_reply);
-      count_new(sent);
+      keep_pace();
       continue;
     }
     if (its_line.told >= position_) {
       its_line.held = false;
+      its_line.unpaced_bytes = 0;
       --held_;
       if (its_line.subscribers.empty()) erase(its_line);
-      return;
+      break;
     }
     if (!read.empty()) {
+      looked_at += read.front().payload.size() + bytes_of_an_entry;
       replay(its_line, read.front().zxid, read.front().payload, out);
-      count_new(sent_of_read);
+      keep_pace();
       read = read.subspan(1);
-      if (read.empty()) sent += sent_of_read;
       continue;
     }
-    if (its_line.told < recent_after_) return read_log(its_line);
+    if (its_line.told < recent_after_) {
+      read_log(its_line);
+      break;
+    }
     auto next = std::upper_bound(recent_.begin(), recent_.end(), its_line.told,
                                  [](zxid_t z, const recent& r) { return z < r.zxid; });
     if (next == recent_.end()) throw std::logic_error("subscriptions: recent transactions end before the position");
     looked_at += next->payload.size() + bytes_of_an_entry;
     replay(its_line, next->zxid, next->payload, out);
-    count_new(sent);
+    keep_pace();
   }
+  read = {};
+  return looked_at;
 }
 
 void subscriptions::read_log(line& its_line) {
@@ -368,14 +385,13 @@ void subscriptions::queue_turn(line& its_line) {
   if (its_line.turn_queued) return;
   its_line.turn_queued = true;
   turns_.push_back(its_line.id);
-  turn_wanted_ = true;
 }
 
 subscriptions::wants subscriptions::take_wants() {
   wants wanted;
   wanted.states = std::exchange(states_, {});
-  wanted.turn = std::exchange(turn_wanted_, false);
-  while (!read_in_flight_ && !readers_.empty()) {
+  wanted.turn = !turns_.empty() && !std::exchange(turn_asked_, true);
+  while (!read_in_flight_ && !read_ && !readers_.empty()) {
     auto* its_line = find(readers_.front());
     readers_.pop_front();
     if (!its_line || !its_line->read_queued) continue;
@@ -391,29 +407,43 @@ void subscriptions::on_past_records(past_records&& past, delivery_batch& out) {
   read_in_flight_ = false;
   auto* its_line = find(past.what.conn);
   if (!its_line || its_line->reading != past.what.serial) return;
-  its_line->reading = 0;
-  if (!its_line->held) return;  // whoever needed it has unsubscribed
-  if (its_line->told < past.what.after)
-    return pump(*its_line, out);  // another began meanwhile, further back: it reads for itself
-  std::span<const log_record> read(past.records);
-  while (!read.empty() && read.front().zxid <= its_line->told) read = read.subspan(1);
-  while (!read.empty() && read.back().zxid > past.what.upto) read = read.first(read.size() - 1);
-  if (read.empty() && its_line->told == past.what.after) {
-    // Nothing is left of what should be there: a checkpoint has taken its place. What the subscriptions lack is gone.
-    auto gone = past.too_old ? past.base : past.what.upto;
-    for (auto& [number, s] : its_line->subscribers) {
-      if (s->wants_state || s->told >= gone) continue;
-      if (s->returned) {
-        s->told = gone;
-        continue;
-      }
-      s->wants_state = true;
-      ++its_line->states_wanted;
-      states_.push_back({its_line->id, s->number, s->serial});
+  while (!past.records.empty() && past.records.back().zxid > past.what.upto) past.records.pop_back();
+  // Nothing is left of what should be there: a checkpoint has taken its place.
+  if (its_line->held && past.records.empty() && its_line->told == past.what.after)
+    ask_for_states(*its_line, past.too_old ? past.base : past.what.upto);
+  read_ = std::move(past);
+  pump_read(*its_line, out);
+}
+
+/// For the subscriptions that lack what is gone.
+void subscriptions::ask_for_states(line& its_line, zxid_t gone) {
+  for (auto& [number, s] : its_line.subscribers) {
+    if (s->wants_state || s->told >= gone) continue;
+    if (s->returned) {
+      s->told = gone;
+      continue;
     }
-    recount(*its_line);
+    s->wants_state = true;
+    ++its_line.states_wanted;
+    states_.push_back({its_line.id, s->number, s->serial});
   }
-  pump(*its_line, out, read);
+  recount(its_line);
+}
+
+std::size_t subscriptions::pump_read(line& its_line, delivery_batch& out) {
+  auto past = *std::exchange(read_, std::nullopt);
+  its_line.reading = 0;
+  if (!its_line.held) return 0;  // whoever needed it has unsubscribed
+  // Another began meanwhile, further back: it reads for itself.
+  if (its_line.told < past.what.after) return pump(its_line, out);
+  const auto later = [](zxid_t zxid, const log_record& r) { return zxid < r.zxid; };
+  const auto next = std::upper_bound(past.records.cbegin(), past.records.cend(), its_line.told, later);
+  std::span<const log_record> rest(next, past.records.cend());
+  const auto looked_at = pump(its_line, out, rest);
+  if (rest.empty()) return looked_at;
+  its_line.reading = past.what.serial;
+  read_ = std::move(past);
+  return looked_at;
 }
 
 void subscriptions::on_drained(conn_id id, delivery_batch& out) {
@@ -424,13 +454,19 @@ void subscriptions::on_drained(conn_id id, delivery_batch& out) {
 }
 
 void subscriptions::take_turns(delivery_batch& out) {
-  for (auto left = turns_.size(); left; --left) {
+  const auto due = limits_.turn_bytes + gain_on_stream * std::exchange(arrived_bytes_, 0) * turns_.size();
+  for (std::size_t done = 0; done < due && !turns_.empty() && out.bytes.size() <= limits_.batch_bytes;) {
     auto* its_line = find(turns_.front());
     turns_.pop_front();
     if (!its_line || !its_line->turn_queued) continue;
     its_line->turn_queued = false;
-    if (its_line->held) pump(*its_line, out);
+    done += bytes_of_an_entry;
+    if (read_ && read_->what.conn == its_line->id)
+      done += pump_read(*its_line, out);
+    else if (its_line->held)
+      done += pump(*its_line, out);
   }
+  turn_asked_ = false;
 }
 
 }  // namespace troupe::watch

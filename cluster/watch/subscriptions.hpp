@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <unordered_map>
@@ -53,13 +54,13 @@ class subscriptions {
   void on_past_records(past_records&&, delivery_batch& out);
   /// The gateway has passed on what the connection got. Harmless for one that is not there any more.
   void on_drained(conn_id, delivery_batch& out);
-  /// The next turn of whoever had to stop for others.
+  /// The next turn of those who had to stop for others: of as many as it takes to gain on the stream, and of one at least.
   void take_turns(delivery_batch& out);
   /// What is to be asked now. One read of the log at a time, for each line in its turn.
   struct wants {
     std::vector<past_records_wanted> reads;
     std::vector<state_wanted> states;
-    bool turn = false;  ///< call take_turns soon, after what waits already. Said once
+    bool turn = false;  ///< call take_turns soon, after what waits already. Said once for each call
   };
   wants take_wants();
 
@@ -104,8 +105,12 @@ class subscriptions {
   /// The events that returned watches would have been told.
   void tell_returned(const subscriber&, const transaction_changes&, delivery_batch&);
   void replay(line&, zxid_t, const shared_bytes& payload, delivery_batch&);
-  /// As far as it goes now.
-  void pump(line&, delivery_batch&, std::span<const log_record> read = {});
+  /// As far as it goes in a turn. Back with the bytes of the transactions that it looked at.
+  std::size_t pump(line&, delivery_batch&);
+  std::size_t pump(line&, delivery_batch&, std::span<const log_record>& read);
+  /// The same with what the log has brought for it.
+  std::size_t pump_read(line&, delivery_batch&);
+  void ask_for_states(line&, zxid_t gone);
   void read_log(line&);
   void queue_turn(line&);
 
@@ -118,7 +123,9 @@ class subscriptions {
   std::size_t recent_bytes_ = 0, held_ = 0, held_bytes_ = 0;
 
   std::deque<conn_id> readers_, turns_;
-  bool read_in_flight_ = false, turn_wanted_ = false;
+  bool read_in_flight_ = false, turn_asked_ = false;
+  std::optional<past_records> read_;  ///< what the log has brought, until its line is through with it
+  std::size_t arrived_bytes_ = 0;     ///< of the transactions that came while lines waited for their turn
   std::uint64_t last_serial_ = 0;
   std::int64_t last_returned_ = 0;  ///< their numbers, below 0: clients have none there
   std::vector<state_wanted> states_;

@@ -5,6 +5,7 @@
 
 #include "actors/node/checkpointer.hpp"
 #include "actors/node/election_actor.hpp"
+#include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
 #include "actors/node/session_tracker_actor.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
@@ -27,11 +28,21 @@ T* sent(caf::message& m) {
   return m.match_elements<boxed<T>>() ? m.get_as<boxed<T>>(0).value.get() : nullptr;
 }
 
+/// Simulated tables keep no former state for those who read: what is read at once is told late.
+class read_already final : public persistence::log_reading {
+ public:
+  explicit read_already(zab::zab_peer::log_read_result found) : found_(std::move(found)) {}
+  zab::zab_peer::log_read_result finish() override { return std::move(found_); }
+
+ private:
+  zab::zab_peer::log_read_result found_;
+};
+
 }  // namespace
 
 const char* name_of(std::size_t part) {
-  static constexpr const char* names[parts] = {"commit",         "broadcast",  "election",    "session tracker",
-                                               "watch notifier", "log writer", "checkpointer"};
+  static constexpr const char* names[parts] = {"commit",         "broadcast",  "election",     "session tracker",
+                                               "watch notifier", "log writer", "checkpointer", "log reader"};
   return names[part];
 }
 
@@ -51,6 +62,11 @@ class ensemble::observed_log final : public persistence::log_store {
   }
   zab::zab_peer::log_read_result read(zxid_t after, std::size_t max_bytes) override {
     return observer_.watching(node_, [&] { return inner_->read(after, max_bytes); });
+  }
+  std::unique_ptr<persistence::log_reading> begin_read(zxid_t after, std::size_t max_bytes) override {
+    const auto begun = observer_.watching(node_, [&] { return inner_->begin_read(after, max_bytes); });
+    if (!begun) return nullptr;
+    return std::make_unique<read_already>(observer_.watching(node_, [&] { return begun->finish(); }));
   }
   zab::zab_peer::found_records find(std::span<const zxid_t> zxids, std::size_t max_bytes) override {
     return observer_.watching(node_, [&] { return inner_->find(zxids, max_bytes); });
@@ -345,6 +361,7 @@ void ensemble::make_actors(node& n, persistence::storage storage) {
   ctx->supervisor = port(), ctx->links = port(), ctx->gateway = port();
   auto log = std::make_unique<observed_log>(n, *this, std::move(storage.log));
   n.log = log.get();
+  ctx->log_reader = system.spawn<log_reader>(ctx);
   ctx->log_writer = system.spawn<log_writer>(ctx, std::move(log), applied);
   ctx->checkpointer =
       system.spawn<checkpointer>(ctx, std::make_unique<observed_state>(n, observer_, std::move(storage.state)));
@@ -355,8 +372,8 @@ void ensemble::make_actors(node& n, persistence::storage storage) {
   ctx->broadcast = system.spawn<broadcast_actor>(host, ctx, log_state, applied);
   ctx->election = system.spawn<election_actor>(host, ctx);
 
-  const caf::actor* of_part[parts] = {&ctx->commit,   &ctx->broadcast,  &ctx->election,    &ctx->tracker,
-                                      &ctx->notifier, &ctx->log_writer, &ctx->checkpointer};
+  const caf::actor* of_part[parts] = {&ctx->commit,   &ctx->broadcast,  &ctx->election,     &ctx->tracker,
+                                      &ctx->notifier, &ctx->log_writer, &ctx->checkpointer, &ctx->log_reader};
   for (std::size_t i = 0; i < parts; ++i) {
     n.seats[i] = {*of_part[i], nullptr, n.id, i};
     stage_.add(n.seats[i]);
@@ -459,7 +476,7 @@ bool ensemble::stall(node_id id, std::int64_t ms) {
     auto& m = at(id);
     if (!m.up || m.boot != boot) return;
     m.stalled = false;
-    for (auto p : {part_log, part_state})
+    for (auto p : {part_log, part_state, part_reader})
       if (m.seats[p].job && std::find(ready_.begin(), ready_.end(), &m.seats[p]) == ready_.end())
         ready_.push_back(&m.seats[p]);
   });
@@ -622,7 +639,7 @@ void ensemble::on_fatal(node& n, const std::string& why, persistence::damage dam
 void ensemble::step() {
   stage_.collect(fresh_);
   for (auto* s : fresh_) {
-    if (s->part != part_log && s->part != part_state) {
+    if (!is_of_disk(s->part)) {
       ready_.push_back(s);
       continue;
     }
@@ -648,8 +665,7 @@ void ensemble::step() {
     ready_.pop_back();
     auto& n = at(static_cast<node_id>(s->node));
     if (!n.up || !s->job) continue;
-    bool disk = s->part == part_log || s->part == part_state;
-    if (n.paused || (disk && n.stalled)) continue;  // put back when it goes on
+    if (n.paused || (is_of_disk(s->part) && n.stalled)) continue;  // put back when it goes on
     if (++turns_ > most_turns)
       world_.breach("comes_to_rest", "node " + std::to_string(n.id) + ", " + name_of(s->part) + ": " +
                                          std::to_string(most_turns) + " turns, and no time has passed");

@@ -31,9 +31,11 @@ enum part : std::size_t {
   part_tracker,
   part_notifier,
   part_log,
-  part_state
+  part_state,
+  part_reader
 };
-inline constexpr std::size_t parts = 7;
+inline constexpr std::size_t parts = 8;
+constexpr bool is_of_disk(std::size_t part) { return part >= part_log; }
 const char* name_of(std::size_t part);
 
 struct node {

@@ -4,6 +4,7 @@
 
 #include <caf/actor_system_config.hpp>
 
+#include "actors/io/io_thread.hpp"
 #include "actors/io/scoped_actor.hpp"
 #include "actors/node/log_writer.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
@@ -202,6 +203,30 @@ TEST_CASE("a connection that catches up goes on when the gateway says that it is
     f.self->send(f.notifier, box(msg::drained{actor_port_bit | 1}));
   }
   CHECK(f.next() == told{z(3), "reply"});
+}
+
+TEST_CASE("sockets are looked at between the turns of a connection that catches up") {
+  subscription_fixture f;
+  io::io_thread loop(f.system);
+  const watch::subscription_limits limits{.recent_bytes = 0, .turn_bytes = 1};
+  caf::anon_send_exit(f.notifier, caf::exit_reason::user_shutdown);
+  f.self->wait_for(f.notifier);
+  f.ctx->log_writer = caf::actor_cast<caf::actor>(f.self);
+  f.ctx->notifier = f.notifier = f.system.spawn<watch_notifier_actor>(&loop, f.ctx, limits);
+  f.subscribe(actor_port_bit | 1, z(1), z(4));
+  loop.turn();
+  f.self->receive([&](boxed<msg::read_past_records>& m) {
+    f.self->send(f.notifier, box(msg::past_records{m->what, {record(2), record(3), record(4)}, false, 0}));
+  });
+  f.self->receive([](boxed<delivery_batch>&) {});  // says that the reply is held
+  for (std::uint32_t i = 2; i <= 4; ++i) {
+    loop.turn();
+    CHECK(f.next() == told{z(i), std::to_string(i)});
+    CHECK_FALSE(f.self->has_next_message());
+  }
+  caf::anon_send_exit(f.notifier, caf::exit_reason::user_shutdown);
+  while (loop.turn()) {
+  }
 }
 
 }  // namespace

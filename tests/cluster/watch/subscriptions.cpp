@@ -504,6 +504,65 @@ TEST_CASE("whoever looks at much lets others have their turn") {
   CHECK(r.notifier.subscribed().held_connections() == 0);
 }
 
+TEST_CASE("one read of the log is looked at in many turns, and nobody reads before it is through") {
+  rig r({.recent_bytes = 0, .turn_bytes = 500});
+  r.chunk_records = 1000;
+  actor_client first(r);
+  actor_client second(r);
+  const auto since = r.create("/a");
+  for (int i = 0; i < 100; ++i) r.set("/a", "x");
+  first.send(op::subscribe, subscribe_body(1, "/a", scope::node, since));
+  second.send(op::subscribe, subscribe_body(1, "/a", scope::node, since));
+  r.step();
+  const auto at_once = first.told().size();
+  CHECK(at_once > 0);
+  CHECK(at_once < 10);
+  CHECK(r.reads_wanted.empty());
+  SUBCASE("it stays") {
+    r.settle();
+    CHECK(at_once + first.told().size() == 101);
+  }
+  SUBCASE("it goes") {
+    first.send(op::close_session, "");
+    r.settle();
+  }
+  CHECK(second.told().size() == 101);
+  CHECK(r.reads == 2);
+}
+
+TEST_CASE(
+    "a turn is that of one connection, however many catch up, but they gain on a stream that is faster than turns") {
+  rig r({.turn_bytes = 500});
+  actor_client first(r);
+  actor_client second(r);
+  first.send(op::subscribe, subscribe_body(2, "/other"));  // from now on recent transactions are kept
+  const auto since = r.create("/a");
+  for (int i = 0; i < 100; ++i) r.set("/a", "x");
+  for (auto* one : {&first, &second}) {
+    one->send(op::subscribe, subscribe_body(1, "/a", scope::node, since));
+    one->mark();
+  }
+  r.step();
+  CHECK_FALSE(first.told().empty());
+  CHECK(second.told().empty());
+  for (int turn = 0; turn < 10; ++turn) {
+    for (int i = 0; i < 20; ++i) r.set("/a", "x");
+    r.step();
+  }
+  CHECK(r.notifier.subscribed().held_connections() == 0);
+}
+
+TEST_CASE("a connection waits for the gateway also when each turn brings it little") {
+  rig r({.recent_bytes = 0, .pace_bytes = 2'000, .turn_bytes = 500});
+  actor_client slow(r);
+  const auto since = r.create("/a");
+  for (int i = 0; i < 100; ++i) r.set("/a", "x");
+  slow.send(op::subscribe, subscribe_body(1, "/a", scope::node, since));
+  while (!r.reads_wanted.empty() || r.turn) r.step(r.turn ? 3 : 0);
+  CHECK(slow.told().size() < 30);
+  CHECK(r.paced == 1);
+}
+
 TEST_CASE("a last reply drops what is held: it would promise what was not told") {
   watch::subscription_limits l;
   l.recent_bytes = 0;

@@ -1,0 +1,138 @@
+// The log writer with its reader, over a disk that reads when the test lets it. The test stands for all other actors.
+
+#include "actors/node/log_reader.hpp"
+
+#include <doctest/doctest.h>
+
+#include <atomic>
+#include <caf/actor_system_config.hpp>
+#include <future>
+
+#include "actors/io/scoped_actor.hpp"
+#include "actors/node/log_writer.hpp"
+#include "persistence/memory_store.hpp"
+
+namespace troupe::actors {
+namespace {
+
+using found_in_log = zab::zab_peer::log_read_result;
+
+struct slow_disk {
+  std::promise<void> lets_read;
+  std::shared_future<void> may_read = lets_read.get_future().share();
+  std::atomic<int> reads{0};  ///< that were begun, or done at once
+};
+
+class slow_reading : public persistence::log_reading {
+ public:
+  slow_reading(slow_disk& disk, found_in_log found) : disk_(disk), found_(std::move(found)) {}
+  found_in_log finish() override {
+    disk_.may_read.get();
+    return std::move(found_);
+  }
+
+ private:
+  slow_disk& disk_;
+  found_in_log found_;
+};
+
+class slow_log : public persistence::memory_log {
+ public:
+  explicit slow_log(slow_disk& disk) : disk_(disk) {}
+  found_in_log read(zxid_t after, std::size_t max_bytes) override { return begin_read(after, max_bytes)->finish(); }
+  std::unique_ptr<persistence::log_reading> begin_read(zxid_t after, std::size_t max_bytes) override {
+    ++disk_.reads;
+    return std::make_unique<slow_reading>(disk_, memory_log::read(after, max_bytes));
+  }
+
+ private:
+  slow_disk& disk_;
+};
+
+/// A second passes whenever somebody looks.
+struct hasty_clock : surroundings {
+  std::int64_t monotonic_us() const override { return now_us += 1'000'000; }
+  std::int64_t wall_ms() const override { return 0; }
+  std::uint64_t free_bytes() const override { return UINT64_MAX / 2; }
+  mutable std::atomic<std::int64_t> now_us{0};
+};
+
+struct log_reader_fixture {
+  log_reader_fixture() {
+    ctx->commit = ctx->broadcast = ctx->supervisor = caf::actor_cast<caf::actor>(self);
+    ctx->log_reader = system.spawn<log_reader, caf::detached>(ctx);
+    ctx->log_writer = system.spawn<log_writer, caf::detached>(ctx, std::make_unique<slow_log>(disk));
+    persist({zab::set_accepted_epoch{1}, zab::set_current_epoch{1}});
+    append();
+  }
+  ~log_reader_fixture() {
+    disk.lets_read = {};  // a read that still waits ends
+    for (const auto& one : {ctx->log_reader, ctx->log_writer}) {
+      caf::anon_send_exit(one, caf::exit_reason::user_shutdown);
+      self->wait_for(one);
+    }
+    ctx->forget_actors();
+  }
+  log_reader_fixture(const log_reader_fixture&) = delete;
+  log_reader_fixture& operator=(const log_reader_fixture&) = delete;
+
+  template <class Message>
+  Message next() {
+    Message out{};
+    self->receive([&](boxed<Message>& m) { out = std::move(*m); },
+                  caf::after(std::chrono::seconds(60)) >> [] { FAIL("nothing was said"); });
+    return out;
+  }
+  void persist(std::vector<zab::persist_op> ops) {
+    self->send(ctx->log_writer, box(msg::persist{++token, std::move(ops)}));
+    REQUIRE(next<msg::durable>().token == token);
+  }
+  void append() { persist({zab::append_records{{{++last, shared_bytes::copy_of("payload")}}}}); }
+
+  slow_disk disk;
+  std::uint64_t token = 0;
+  zxid_t last = make_zxid(1, 0);
+  caf::actor_system_config cfg;
+  caf::actor_system system{cfg};
+  io::scoped_actor self{system};
+  context_ptr ctx = std::make_shared<node_context>(node_config{}, std::make_unique<hasty_clock>());
+};
+
+TEST_CASE_FIXTURE(log_reader_fixture,
+                  "writes are acknowledged while reads for a learner and a subscriber wait for the disk") {
+  self->send(ctx->log_writer, box(msg::log_read{{2, 0, 1000, 7}}));
+  self->send(ctx->log_writer, box(msg::read_past_records{{8, 9, 0, make_zxid(1, 2)}, 1000}));
+  append();
+  append();
+  CHECK(disk.reads == 1);
+  disk.lets_read.set_value();
+  const auto for_learner = next<msg::log_read_done>();
+  CHECK(for_learner.what.serial == 7);
+  CHECK(for_learner.result.records.size() == 1);
+  const auto for_subscriber = next<msg::past_records>();
+  CHECK(for_subscriber.what.serial == 8);
+  CHECK(for_subscriber.records.size() == 2);
+}
+
+TEST_CASE_FIXTURE(log_reader_fixture, "writes are acknowledged while the scrubber waits for the disk, with one read") {
+  for (int i = 0; i < 3; ++i) {
+    self->send(ctx->log_writer, box(msg::tick{0}));
+    append();
+  }
+  disk.lets_read.set_value();
+  self->send(ctx->log_writer, box(msg::log_read{{2, 0, 1000, 7}}));
+  next<msg::log_read_done>();
+  CHECK(disk.reads == 2);
+  CHECK(ctx->stats.scrubbed_log == std::string_view("payload").size());
+}
+
+TEST_CASE_FIXTURE(log_reader_fixture, "a rotten record that the log reader meets ends the node, which is to heal") {
+  self->send(ctx->log_writer, box(msg::log_read{{2, 0, 1000, 7}}));
+  disk.lets_read.set_exception(std::make_exception_ptr(persistence::data_damage("record 0x100000001 is damaged")));
+  const auto end = next<msg::fatal>();
+  CHECK(end.why.starts_with("log: record 0x100000001 is damaged"));
+  CHECK(end.damage == persistence::damage::suspected);
+}
+
+}  // namespace
+}  // namespace troupe::actors
