@@ -100,6 +100,7 @@ class SmallDisk(harness.EnsembleTest):
         self.begin()
         self.resize_disk(self.used_mb() + 10)
         self.write()
+        harness.close_client(self.writer)  # a write that waits for the next connection would come while trees are compared
         stopped = wait_until(lambda: [n for n in self.ensemble.nodes if not self.ensemble.runs(n)], "a node stops")
         for node in stopped:
             with open(self.ensemble.path(node, "log"), encoding="utf-8") as f:
