@@ -14,6 +14,8 @@ namespace troupe::persistence {
 namespace {
 
 constexpr std::size_t zeros_at_once = std::size_t{1} << 20;
+/// A multiple of the alignment, and little enough to stay in the processor's cache.
+constexpr std::size_t searched_at_once = std::size_t{256} << 10;
 
 std::size_t aligned(std::size_t n) { return (n + journal::alignment - 1) / journal::alignment * journal::alignment; }
 
@@ -27,7 +29,9 @@ char* put(char* at, T number) {
 
 struct journal::block {
   std::uint64_t sequence = 0;  ///< 0: no whole block of this journal stands here
-  std::string_view records;
+  std::string bytes;           ///< without the zeros behind it
+
+  std::string_view records() const { return std::string_view(bytes).substr(header_bytes); }
 };
 
 journal journal::create(std::filesystem::path name, std::size_t size_bytes, medium& on) {
@@ -54,12 +58,20 @@ journal::journal(std::filesystem::path name, const journal_mark& m, medium& on)
     throw data_damage(name_.string() + ": has " + std::to_string(found) + " bytes instead of " + std::to_string(size_));
 }
 
-journal::block journal::block_at(std::string_view bytes, std::size_t at) const {
-  if (at + header_bytes > bytes.size() || number_at<std::uint64_t>(bytes, at + 8) != id_) return {};
-  auto length = number_at<std::uint32_t>(bytes, at + 4);
-  if (length > bytes.size() - at - header_bytes) return {};
-  if (number_at<std::uint32_t>(bytes, at) != crc32c(bytes.substr(at + 4, header_bytes - 4 + length))) return {};
-  return {number_at<std::uint64_t>(bytes, at + 16), bytes.substr(at + header_bytes, length)};
+std::uint64_t journal::sequence_in(std::string_view header) const {
+  if (header.size() < header_bytes || number_at<std::uint64_t>(header, 8) != id_) return 0;
+  return number_at<std::uint64_t>(header, 16);
+}
+
+journal::block journal::read_block(std::size_t at) const {
+  const auto header = file_->read_at(header_bytes, at);
+  if (sequence_in(header) == 0) return {};
+  const auto size = header_bytes + number_at<std::uint32_t>(header, 4);
+  if (at + size > size_) return {};
+  auto bytes = file_->read_at(size, at);
+  if (bytes.size() != size || !bytes.starts_with(header)) return {};  // a running node may write there meanwhile
+  if (number_at<std::uint32_t>(bytes, 0) != crc32c(std::string_view(bytes).substr(4))) return {};
+  return {sequence_in(header), std::move(bytes)};
 }
 
 void journal::take_records(std::string_view from, log_records& to) const {
@@ -78,31 +90,34 @@ std::optional<log_records> journal::read_upto(zxid_t last) const {
   log_records out;
   std::size_t at = 0;
   for (auto sequence = sequence_ + 1; out.empty() || out.back().zxid < last; ++sequence) {
-    const auto header = file_->read_at(header_bytes, at);
-    if (header.size() < header_bytes || number_at<std::uint64_t>(header, 16) != sequence) return {};
-    const auto bytes = file_->read_at(std::min(header_bytes + number_at<std::uint32_t>(header, 4), size_ - at), at);
-    const auto next = block_at(bytes, 0);
+    const auto next = read_block(at);
     if (next.sequence != sequence) return {};
-    take_records(next.records, out);
-    at += aligned(bytes.size());
+    take_records(next.records(), out);
+    at += aligned(next.bytes.size());
   }
   return out;
 }
 
 log_records journal::recover() {
   log_records out;
-  auto bytes = file_->read_at(size_, 0);
-  for (auto b = block_at(bytes, 0); b.sequence == sequence_ + 1; b = block_at(bytes, position_)) {
-    take_records(b.records, out);
+  for (auto b = read_block(0); b.sequence == sequence_ + 1; b = read_block(position_)) {
+    take_records(b.records(), out);
     ++sequence_;
-    position_ += aligned(header_bytes + b.records.size());
+    position_ += aligned(b.bytes.size());
   }
-  for (auto at = position_; at < size_; at += alignment)
-    if (auto later = block_at(bytes, at).sequence; later > sequence_)
+  for (auto from = position_; from < size_; from += searched_at_once) refuse_later_blocks(from);
+  return out;
+}
+
+void journal::refuse_later_blocks(std::size_t from) const {
+  const auto bytes = file_->read_at(std::min(searched_at_once, size_ - from), from);
+  for (std::size_t at = 0; at < bytes.size(); at += alignment) {
+    if (sequence_in(std::string_view(bytes).substr(at)) <= sequence_) continue;
+    if (const auto later = read_block(from + at).sequence; later > sequence_)
       throw data_damage(place() + ": the block of sequence " + std::to_string(sequence_ + 1) +
                         " is damaged: the one of sequence " + std::to_string(later) + ", at byte " +
-                        std::to_string(at) + ", was written when it was on disk");
-  return out;
+                        std::to_string(from + at) + ", was written when it was on disk");
+  }
 }
 
 std::size_t journal::file_bytes(std::size_t wanted) { return std::max(aligned(wanted), alignment); }

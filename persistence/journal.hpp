@@ -86,7 +86,11 @@ class journal {
   struct aligned_free {
     void operator()(char* p) const { std::free(p); }
   };
-  block block_at(std::string_view bytes, std::size_t at) const;
+  /// What a header says, unchecked; 0: it is none of this journal.
+  std::uint64_t sequence_in(std::string_view header) const;
+  block read_block(std::size_t at) const;
+  /// Looks at one piece of the file.
+  void refuse_later_blocks(std::size_t from) const;
   void take_records(std::string_view from, log_records& to) const;
 
   std::filesystem::path name_;

@@ -6,8 +6,7 @@
 ///
 ///   - only appends records, and fits: one block of the journal;
 ///   - does anything else, or takes what waits above `flush_bytes`, or does not fit into the journal: one transaction
-///   of
-///     LMDB with everything that waits in front of it. No write does both.
+///     of LMDB with everything that waits in front of it. No write does both.
 ///
 /// A read takes what waits from memory: those who follow the log closely cost no transaction.
 ///
@@ -23,8 +22,9 @@ namespace troupe::persistence {
 struct journaled_log_settings {
   std::filesystem::path directory;  ///< exists; the journal is DIRECTORY/journal
   std::size_t map_size_bytes = std::size_t{1} << 36;
-  /// Of the journal. Another size than before makes it anew, at open.
-  std::size_t journal_bytes = std::size_t{32} << 20;
+  /// Of the journal. Another size than before makes it anew, at open. Each start reads all of it; writes that come alone take
+  /// 4096 bytes each, and wait for a commit of LMDB when it is full.
+  std::size_t journal_bytes = std::size_t{8} << 20;
   /// Payload and headers that wait for LMDB at most: bounds the memory, and how long one transaction takes.
   std::size_t flush_bytes = std::size_t{1} << 20;
   bool mendable = false;  ///< as in lmdb_log_settings

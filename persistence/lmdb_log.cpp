@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "persistence/crc32c.hpp"
 #include "persistence/file_io.hpp"
@@ -26,6 +27,19 @@ std::size_t bytes_of(std::span<const zab::persist_op> ops) {
     if (auto* a = std::get_if<zab::append_records>(&op))
       for (auto& r : a->records) n += r.payload.size() + 64;
   return n;
+}
+
+/// Without a look at the records between: within an epoch zxids count them. False: there are not so many.
+bool skip_back(table_cursor& at, std::size_t records) {
+  for (;;) {
+    const auto from = at.key();
+    const auto in_epoch = std::min<std::uint64_t>(records, counter_of(static_cast<zxid_t>(from)));
+    if (!at.at_or_after(from - in_epoch)) return false;
+    records -= std::min(in_epoch, from - at.key());
+    if (records == 0) return true;
+    if (!at.prev()) return false;
+    --records;
+  }
 }
 
 }  // namespace
@@ -207,6 +221,8 @@ zxid_t lmdb_log::last_but(std::size_t records, std::size_t bytes) const {
     auto txn = env_->begin(table_txn::mode::read);
     auto c = txn->cursor(table_records);
     bool there = c->last();
+    // Each start asks for this, and to count bytes is to read them from the disk.
+    if (there && bytes > env_->used_bytes()) there = skip_back(*c, std::exchange(records, 0));
     for (; there && records > 0 && bytes > 0; --records) {
       bytes -= std::min(bytes, c->value().size());
       there = c->prev();

@@ -118,6 +118,7 @@ std::unique_ptr<tree::database> lmdb_state::load_unguarded(const progress& told)
   if (zxid_ == 0) return out;
   read_ahead(*env_, true);
   prefetch(*env_);
+  const auto prefetching = env_->used_bytes() < share_from ? std::jthread() : prefetch_whole(*env_);
   if (sum_) out->expect(sum_->count);
   state_sum found;
   try {

@@ -13,7 +13,7 @@ from kazoo.exceptions import KazooException, SystemZookeeperError
 from workload import check_trees_are_equal
 
 CLONE_NEWNS = 0x20000
-SMALL_MB, ROOMY_MB, MIN_FREE_MB = 180, 600, 64  # the journals of three nodes take 96
+SMALL_MB, ROOMY_MB, MIN_FREE_MB = 108, 600, 64  # the journals of three nodes take 24
 RECORD = b"x" * 100_000
 
 

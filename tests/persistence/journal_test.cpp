@@ -154,6 +154,25 @@ TEST_CASE("a block that rotted in front of whole ones is refused with its place"
     }
 }
 
+TEST_CASE("a whole block is found however much was lost in front of it") {
+  scratch dir;
+  auto settings = small_journal(dir.path);
+  settings.journal_bytes = std::size_t{1} << 20;
+  settings.flush_bytes = settings.journal_bytes;
+  const auto blocks = static_cast<std::uint32_t>(settings.journal_bytes / journal::alignment);
+  journaled_log log(settings);
+  establish(log, 1);
+  for (std::uint32_t i = 1; i <= blocks; ++i) write(log, {records(1, i, i)});
+  const image left(dir.path);
+  for (const std::size_t whole : {63U, 64U, 65U, 66U, blocks - 1}) {
+    const auto at = whole * journal::alignment;
+    std::string bytes(left.journal.size(), '\0');
+    bytes.replace(0, journal::alignment, left.journal, 0, journal::alignment);
+    bytes.replace(at, journal::alignment, left.journal, at, journal::alignment);
+    CHECK(has(refused(image_with_journal(left, bytes)), "at byte " + std::to_string(at) + ", was written"));
+  }
+}
+
 TEST_CASE("a last block that rotted is told from the high-water mark, with its place") {
   scratch dir;
   journaled_log log(small_journal(dir.path));

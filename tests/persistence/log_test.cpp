@@ -51,6 +51,7 @@ void check_contract(log_store& log) {
   constexpr std::size_t much = 1 << 20, one = 100 + 16;
   CHECK(log.last_but(0, much) == make_zxid(3, 1));
   CHECK(log.last_but(1, much) == make_zxid(1, 17));
+  CHECK(log.last_but(5, much) == make_zxid(1, 13));
   CHECK(log.last_but(17, much) == make_zxid(1, 1));
   CHECK(log.last_but(18, much) == 0);
   CHECK(log.last_but(100, 0) == make_zxid(3, 1));
