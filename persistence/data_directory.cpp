@@ -29,6 +29,11 @@ std::string identity_of(const std::string& ensemble, node_id self) {
 
 level_t level_of(std::string_view identity) { return static_cast<unsigned char>(identity[0]); }
 
+/// That of a directory which was founded names none (founding.hpp).
+bool names_node(const std::optional<std::string>& identity) {
+  return identity && identity->size() >= 3 && (*identity)[1] != 0;
+}
+
 std::string describe(std::string_view identity) {
   return "node " + std::to_string(static_cast<unsigned char>(identity[1])) + " of ensemble '" +
          std::string(identity.substr(2)) + "'";
@@ -38,7 +43,7 @@ std::string describe(std::string_view identity) {
 std::string owner_of(const std::filesystem::path& directory) {
   try {
     const auto identity = slot_file::peek(directory / "identity");
-    return identity && identity->size() >= 3 ? describe(*identity) : "";
+    return names_node(identity) ? describe(*identity) : "";
   } catch (const data_damage&) {
     return {};
   }
@@ -76,7 +81,7 @@ bool check_identity(const std::filesystem::path& directory, const std::string& e
 
 std::string describe_owner(const std::filesystem::path& directory, medium& on) {
   const auto identity = slot_file::peek(directory / "identity", on);
-  return identity && identity->size() >= 3 ? describe(*identity) : "nobody yet";
+  return names_node(identity) ? describe(*identity) : "nobody yet";
 }
 
 void make_directory(const std::filesystem::path& given) {
@@ -151,6 +156,16 @@ void mark_level(const std::filesystem::path& directory, level_t level, medium& o
 level_t marked_level(const std::filesystem::path& directory, medium& on) {
   auto identity = slot_file::peek(directory / "identity", on);
   return identity && identity->size() >= 3 ? level_of(*identity) : level_t{0};
+}
+
+void require_known_level(const std::filesystem::path& directory) {
+  level_t level = 0;
+  try {
+    level = marked_level(directory);
+  } catch (const data_damage&) {
+    return;  // whoever reads on may still find good data
+  }
+  if (level > known_level) throw storage_error(directory.string() + ": " + too_old_for(level, known_level));
 }
 
 void check_company(const std::filesystem::path& directory, bool decides_alone) {

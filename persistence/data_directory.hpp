@@ -48,6 +48,9 @@ void mark_level(const std::filesystem::path& directory, level_t, medium& = syste
 /// What mark_level wrote last; 0 if nobody can tell.
 level_t marked_level(const std::filesystem::path& directory, medium& = system_medium());
 
+/// For those who only read: refuses data of a later release, which would pass for damaged.
+void require_known_level(const std::filesystem::path& directory);
+
 /// Refuses data of a node that could not decide alone so far if it can now (`decides_alone`): with `members` missing or cut
 /// short it would lead itself into a new epoch, and overwrite with its history what the others have acknowledged since.
 void check_company(const std::filesystem::path& directory, bool decides_alone);

@@ -7,6 +7,7 @@
 #include <array>
 #include <cerrno>
 
+#include "cluster/tree/compact_row.hpp"
 #include "persistence/data_directory.hpp"
 #include "persistence/ensemble_mark.hpp"
 #include "persistence/file_io.hpp"
@@ -21,8 +22,6 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr auto unfinished = "unfinished";
-/// An identity without a node. Releases that do not know it refuse it as of a newer one.
-const std::string nobody{'\1', '\0'};
 /// In this order: a directory with an identity is whole.
 constexpr std::array parts{"log", "state", mark_file, "identity"};
 
@@ -38,21 +37,31 @@ void require_empty(const fs::path& directory) {
   if (ec) fail_file(directory, "read", ec.value());
 }
 
-void write_stores(const fs::path& where, epoch_t epoch, const std::function<void(state_store&)>& fill) {
+/// Returns the level of the checkpoint.
+level_t write_stores(const fs::path& where, epoch_t epoch, const std::function<void(state_store&)>& fill) {
   for (const auto* part : {"log", "state"}) make_directory(where / part);
   const storage_settings usual;
   zxid_t checkpoint = 0;
+  level_t level = first_level;
   {
     lmdb_state state(where / "state", usual.map_size_bytes);
     fill(state);
     checkpoint = state.zxid();
     if (checkpoint == 0) throw storage_error("there is no transaction in what is to be the beginning of a node");
-    state.for_each_row([](const stored_entry&) {});  // all of it is read, and verified
+    // All of it is read, and verified.
+    state.for_each_row([&](const stored_entry& row) { level = level_in(row).value_or(level); });
   }
   journaled_log log({.directory = where / "log", .map_size_bytes = usual.map_size_bytes});
   const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{epoch}, zab::reset_log{checkpoint},
                                              zab::set_current_epoch{epoch}};
   log.write(begin);
+  return level;
+}
+
+/// An identity without a node, which releases refuse that do not know it. The first form has no level: it is for rows that all can read.
+std::string nobody(level_t level) {
+  if (level < tree::compact_rows_since) return {'\1', '\0'};
+  return {static_cast<char>(level), '\0', '\0'};
 }
 
 /// For root, who prepares the directory of a service: what is made in it belongs to its owner.
@@ -98,7 +107,12 @@ void require_foundable(const fs::path& directory) {
   if (check_directory(directory)) require_empty(directory);
 }
 
-bool belongs_to_nobody(const fs::path& directory) { return slot_file::peek(directory / "identity") == nobody; }
+bool belongs_to_nobody(const fs::path& directory) {
+  const auto identity = slot_file::peek(directory / "identity");
+  for (level_t level = first_level; level <= known_level; ++level)
+    if (identity == nobody(level)) return true;
+  return false;
+}
 
 void found_directory(const fs::path& directory, epoch_t epoch, const std::function<void(state_store&)>& fill,
                      const std::string& mark) {
@@ -111,12 +125,12 @@ void found_directory(const fs::path& directory, epoch_t epoch, const std::functi
     remove_leftovers(directory);
     const auto made = directory / unfinished;
     make_directory(made);
-    write_stores(made, epoch, fill);
+    const auto level = write_stores(made, epoch, fill);
     write_mark(made, mark);
     {
       slot_file identity(made / "identity");
-      identity.write(nobody, true);  // twice: both slots
-      identity.write(nobody, true);
+      identity.write(nobody(level), true);  // twice: both slots
+      identity.write(nobody(level), true);
     }
     sync_directory(made);
     give_to_owner_of(directory, made);

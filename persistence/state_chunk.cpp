@@ -6,6 +6,7 @@
 #include <cstring>
 #include <stdexcept>
 
+#include "cluster/tree/node_row.hpp"
 #include "persistence/crc32c.hpp"
 #include "schema/records.capnp.h"
 
@@ -38,6 +39,13 @@ std::optional<std::string_view> unseal(tree::table t, std::uint64_t key, std::st
   auto bytes = stored.substr(sealed_header_bytes);
   if (length != bytes.size() || crc != checksum(t, key, bytes)) return std::nullopt;
   return bytes;
+}
+
+std::optional<level_t> level_in(const stored_entry& entry) {
+  if (entry.where != tree::table::meta || entry.key != tree::level_key) return {};
+  level_t level = first_level;
+  tree::decode<wire::StateLevel>(entry.stored.substr(sealed_header_bytes), [&](auto r) { level = r.getLevel(); });
+  return level;
 }
 
 shared_bytes build_chunk(std::span<const stored_entry> entries) {

@@ -34,6 +34,9 @@ struct stored_entry {
   std::string_view stored;
 };
 
+/// The level of the checkpoint, if this is the entry that tells it. One without such an entry is of the first level.
+std::optional<level_t> level_in(const stored_entry&);
+
 shared_bytes build_chunk(std::span<const stored_entry>);
 /// Verifies and hands over every entry. Throws std::runtime_error with what is wrong.
 void for_each_entry(const shared_bytes& chunk, const std::function<void(const stored_entry&)>&);

@@ -24,6 +24,7 @@ std::filesystem::path require_data(std::filesystem::path directory) {
   std::error_code ignored;
   if (!check_directory(directory)) fail_file(directory, "open", ENOENT);
   refuse_unfinished(directory);
+  require_known_level(directory);
   if (!std::filesystem::exists(directory / "log" / "data.mdb", ignored))
     throw storage_error(directory.string() + ": holds no data of a node; name its data-dir" +
                         (std::filesystem::exists(directory / "node-1", ignored) ? ", such as node-1/data in it" : ""));

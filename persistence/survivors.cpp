@@ -51,6 +51,7 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
     std::error_code ignored;
     if (!std::filesystem::exists(directory / "log", ignored) && !std::filesystem::exists(directory / "state", ignored))
       throw storage_error(directory.string() + ": holds no data of a node; name its data-dir");
+    require_known_level(directory);
     auto& from = *opened_.emplace_back(std::make_unique<opened>());
     auto& about = list_.emplace_back();
     about.directory = directory;

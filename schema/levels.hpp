@@ -18,10 +18,11 @@ namespace troupe {
 using level_t = std::uint16_t;
 
 inline constexpr level_t first_level = 1;  ///< of the release that knew of no levels
-inline constexpr level_t known_level = 3;  ///< of this one
+inline constexpr level_t known_level = 4;  ///< of this one
 
 struct level_row {
-  std::string_view what;  ///< as schema/*.capnp names it: "Struct.field"; or "Struct.field: another meaning"
+  std::string_view
+      what;  ///< as schema/*.capnp names it: "Struct.field", "Struct.field: another meaning", "Struct: another form"
   level_t since;
 };
 
@@ -63,6 +64,7 @@ inline constexpr level_row level_table[] = {
     {"Successor.lastZxid", 3},
     {"Change.leavesOrphans", 3},
     {"StateSession.ended", 3},
+    {"StateNode: compact", 4},  // cluster/tree/compact_row.hpp
 };
 
 /// For the log of a node that can't take part any more.

@@ -76,6 +76,7 @@ struct OpenSession {
 
 struct StateNode {
   # Key: the node's serial, which is greater than its parent's. The root has serial 1 and no parent.
+  # From level 4 on the same fields are written in fewer bytes (cluster/tree/compact_row.hpp); a checkpoint may have rows of both forms.
   parent @0 :UInt64;
   name @1 :Text;
   data @2 :Data;

@@ -43,6 +43,7 @@ bool report(const std::string& part, const std::function<std::string(const persi
 int check_command(const std::filesystem::path& data) {
   std::error_code ignored;
   if (!std::filesystem::exists(data / "identity", ignored)) persistence::require_data(data);
+  persistence::require_known_level(data);
   const auto lock = persistence::lock_for_reading(data);
   bool whole = report("checkpoint", [&](const auto& told) {
     persistence::lmdb_state state(data / "state", persistence::storage_settings().map_size_bytes,

@@ -80,7 +80,7 @@ state_delta database::take_delta() { return take_changes().take_rows(); }
 
 state_changes database::take_changes() {
   auto& d = *impl_;
-  state_changes out(zxid_);
+  state_changes out(zxid_, d.level);
   if (d.next_serial != d.saved_serial) out.add({table::meta, next_serial_key, flat_meta(d.next_serial)});
   if (d.level != d.saved_level) out.add({table::meta, level_key, flat_level(d.level)});
   d.saved_level = d.level;

@@ -1,5 +1,5 @@
 #pragma once
-/// The row of a znode in a checkpoint (records.capnp StateNode), read.
+/// The row of a znode in a checkpoint (records.capnp StateNode, or compact_row.hpp), read.
 
 #include <capnp/message.h>
 #include <capnp/serialize.h>
@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/tree/compact_row.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/ids.hpp"
 #include "schema/records.capnp.h"
@@ -56,6 +57,7 @@ void decode(std::string_view value, F f) {
 /// Hands `f` the row, which need not be aligned. Throws std::runtime_error if it is malformed.
 template <class F>
 void read_node_row(std::string_view value, F f) {
+  if (const auto row = read_compact_row(value)) return f(*row);
   if (const auto row = read_plain_row(value)) return f(*row);
   decode<wire::StateNode>(value, [&](wire::StateNode::Reader r) {
     f(node_row{.parent = r.getParent(),

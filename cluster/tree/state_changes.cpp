@@ -7,6 +7,8 @@
 #include <iterator>
 #include <string>
 
+#include "cluster/tree/compact_row.hpp"
+#include "cluster/tree/node_row.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/records.capnp.h"
 
@@ -23,10 +25,35 @@ struct copied {
   std::size_t name_size, data_size;
 };
 
+std::string compact_row_of(const znode_fields& z, std::string_view name, std::string_view data) {
+  return tree::compact_row_of({.parent = z.parent,
+                               .name = name,
+                               .data = z.null_data ? std::string_view{} : data,
+                               .acl = z.acl,
+                               .czxid = z.czxid,
+                               .mzxid = z.mzxid,
+                               .pzxid = z.pzxid,
+                               .ctime_ms = z.ctime_ms,
+                               .mtime_ms = z.mtime_ms,
+                               .version = z.version,
+                               .creates = z.creates,
+                               .aversion = z.aversion,
+                               .owner = z.owner});
+}
+
 /// Makes rows one after another in the same memory.
 class row_maker {
  public:
+  explicit row_maker(level_t level) : compact_(level >= compact_rows_since) {}
+
   std::string row_of(const znode_fields& z, std::string_view name, std::string_view data) {
+    return compact_ ? compact_row_of(z, name, data) : state_node_of(z, name, data);
+  }
+
+ private:
+  static constexpr std::size_t words_around = 40;
+
+  std::string state_node_of(const znode_fields& z, std::string_view name, std::string_view data) {
     const auto words = (name.size() + data.size()) / sizeof(capnp::word) + words_around;
     if (scratch_.size() < words) scratch_.resize(words);
     // It wants zeros, and leaves them behind.
@@ -49,9 +76,6 @@ class row_maker {
     return flat(message);
   }
 
- private:
-  static constexpr std::size_t words_around = 40;
-
   static std::string flat(capnp::MessageBuilder& message) {
     const auto segment = message.getSegmentsForOutput()[0].asBytes();  // there is room for all in the first
     const std::uint32_t table[2] = {0, static_cast<std::uint32_t>(segment.size() / sizeof(capnp::word))};
@@ -62,6 +86,7 @@ class row_maker {
     return out;
   }
 
+  bool compact_;
   std::vector<std::uint64_t> scratch_;
 };
 
@@ -98,7 +123,7 @@ state_delta state_changes::take_rows() {
   std::move(others_.entries.begin(), nodes_at, std::back_inserter(rows));
 
   for (const auto serial : removed_) rows.push_back({table::nodes, serial, {}});
-  row_maker maker;
+  row_maker maker(level_);
   for (auto& block : blocks_) {
     for (const auto* at = block.bytes.get(); at != block.bytes.get() + block.used;) {
       copied head;
@@ -113,7 +138,7 @@ state_delta state_changes::take_rows() {
             [](const auto& a, const auto& b) { return a.key < b.key; });
 
   std::move(nodes_at, others_.entries.end(), std::back_inserter(rows));
-  *this = state_changes(out.zxid);
+  *this = state_changes(out.zxid, level_);
   return out;
 }
 

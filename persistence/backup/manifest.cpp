@@ -6,13 +6,16 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "cluster/tree/compact_row.hpp"
 #include "persistence/log_store.hpp"
 
 namespace troupe::backup {
 
 namespace {
 
-constexpr int manifest_format = 1;
+/// The second is the first with a level that must be looked at, which releases that know only the first do not.
+constexpr int first_format = 1;
+constexpr int manifest_format = 2;
 
 zxid_t zxid_in(const nlohmann::json& from, const char* key) {
   const auto text = from.at(key).get<std::string>();
@@ -80,7 +83,8 @@ std::string name_of(epoch_t epoch, zxid_t last) {
 
 std::string to_json(const manifest& m) {
   nlohmann::ordered_json out;
-  out["format"] = manifest_format;
+  out["format"] = m.level < tree::compact_rows_since ? first_format : manifest_format;
+  out["level"] = m.level;
   out["name"] = m.name;
   out["source"] = m.source;
   out["ensemble"] = m.ensemble;
@@ -102,7 +106,7 @@ std::string to_json(const manifest& m) {
 manifest parse_manifest(std::string_view text) {
   try {
     const auto in = nlohmann::json::parse(text);
-    if (in.at("format").get<int>() > manifest_format)
+    if (in.at("format").get<int>() > manifest_format || in.value("level", 0) > known_level)
       throw std::runtime_error("it is of a newer format: use the Troupe that wrote it, or a later one");
     manifest m;
     m.name = in.at("name").get<std::string>();
@@ -120,6 +124,7 @@ manifest parse_manifest(std::string_view text) {
     m.bytes = in.at("bytes").get<std::uint64_t>();
     m.sha256 = in.at("sha256").get<std::string>();
     m.key = in.value("key", "");
+    m.level = in.value("level", first_level);
     return m;
   } catch (const nlohmann::json::exception& e) {
     throw std::runtime_error(std::string("it is no manifest of a backup: ") + e.what());

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "schema/ids.hpp"
+#include "schema/levels.hpp"
 
 namespace troupe::backup {
 
@@ -21,10 +22,11 @@ struct manifest {
   zxid_t checkpoint = 0, last = 0;              ///< it can be restored as of each transaction from the one to the other
   std::int64_t checkpoint_ms = 0, last_ms = 0;  ///< when these were made, by the leader's clock; 0: not known
   std::uint64_t rows = 0, records = 0;
-  std::uint64_t digest = 0;  ///< of the rows (persistence/state_sum.hpp)
-  std::uint64_t bytes = 0;   ///< of the file
-  std::string sha256;        ///< of the file, as sha256sum prints it
-  std::string key;           ///< which one encrypts it (secret::id); empty: none
+  std::uint64_t digest = 0;     ///< of the rows (persistence/state_sum.hpp)
+  std::uint64_t bytes = 0;      ///< of the file
+  std::string sha256;           ///< of the file, as sha256sum prints it
+  std::string key;              ///< which one encrypts it (secret::id); empty: none
+  level_t level = first_level;  ///< of the rows: releases that know less can't read them
 };
 
 std::string to_json(const manifest&);

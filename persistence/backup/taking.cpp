@@ -28,11 +28,15 @@ struct rows_part {
   shared_bytes rows;
 };
 
-/// Every row, in parts.
-persistence::state_sum read_rows(persistence::lmdb_state& state, std::size_t bytes_each,
-                                 const std::function<void(rows_part)>& give) {
-  std::vector<persistence::stored_entry> entries;
+struct all_rows {
   persistence::state_sum sum;
+  level_t level = first_level;
+};
+
+/// Every row, in parts.
+all_rows read_rows(persistence::lmdb_state& state, std::size_t bytes_each, const std::function<void(rows_part)>& give) {
+  std::vector<persistence::stored_entry> entries;
+  all_rows all;
   std::size_t bytes = 0;
   const auto flush = [&] {
     if (entries.empty()) return;
@@ -42,12 +46,13 @@ persistence::state_sum read_rows(persistence::lmdb_state& state, std::size_t byt
   };
   const auto take = [&](const persistence::stored_entry& row) {
     entries.push_back(row);
-    sum.add(row.where, row.key, row.stored);
+    all.sum.add(row.where, row.key, row.stored);
+    all.level = persistence::level_in(row).value_or(all.level);
     bytes += row.stored.size() + 24;
     if (bytes >= bytes_each) flush();
   };
   state.for_each_row(take, flush);
-  return sum;
+  return all;
 }
 
 /// The log behind the checkpoint, in parts.
@@ -90,16 +95,17 @@ void copy_data(const node_files& node, zxid_t committed, container_writer& to, m
     log = read_log(node, checkpoint, committed, m);
     news.ends_at(m.last);
   };
-  persistence::state_sum sum;
+  all_rows all;
   persistence::hand_over<rows_part>(
       !node.gently && expected >= read_apart_from,
-      [&](const auto& give) { sum = read_rows(state, part_bytes(node), give); },
+      [&](const auto& give) { all = read_rows(state, part_bytes(node), give); },
       [&](const rows_part& next) {
         begin(next.checkpoint);
         add(part::rows, next.rows.view());
       });
-  m.rows = sum.count;
-  m.digest = sum.hash;
+  m.rows = all.sum.count;
+  m.digest = all.sum.hash;
+  m.level = all.level;
   begin(state.zxid());
   for (const auto& records : *log) add(part::records, records);
 }

@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 
 #include <map>
+#include <set>
 #include <sstream>
 #include <string>
 
@@ -53,9 +54,12 @@ TEST_CASE("every field that the first release does not know says in the table fr
   }
 }
 
-TEST_CASE("every line of the table is about a field that there is, and of a level that we know") {
-  std::map<std::string, std::string> now;
-  for (auto& line : test::schema_lines()) now[line.name] = line.place;
+TEST_CASE("every line of the table is about a field or struct that there is, and of a level that we know") {
+  std::set<std::string> now;
+  for (auto& line : test::schema_lines()) {
+    now.insert(line.name);
+    now.insert(line.name.substr(0, line.name.find('.')));
+  }
   for (auto& row : level_table) {
     CAPTURE(row.what);
     CHECK(now.contains(std::string(row.what.substr(0, row.what.find(':')))));

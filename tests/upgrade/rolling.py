@@ -71,6 +71,7 @@ class RollingUpgrade(harness.EnsembleTest):
     def test_one_node_after_the_other_under_constant_writes(self):
         self.watcher = Watcher(self.ensemble.address(1))
         home = self.place(self.client())
+        former_level = levels(self.ensemble, 1).get("zk_known_level", 1)
         with Workload(self.ensemble, self.client(), home) as work:
             work.wait_for_progress()
             self.install(1, TODAY)
@@ -80,7 +81,7 @@ class RollingUpgrade(harness.EnsembleTest):
             self.install(1, FORMER)  # the way back, as long as the level was not raised
             work.wait_for_progress()
             self.install(1, TODAY)
-            self.assertEqual(levels(self.ensemble, 1)["zk_ensemble_level"], 1)
+            self.assertEqual(levels(self.ensemble, 1)["zk_ensemble_level"], former_level)
             self.install(3, TODAY)
             harness.wait_until(lambda: all(levels(self.ensemble, n).get("zk_ensemble_level") ==
                                            levels(self.ensemble, n).get("zk_known_level", 0) for n in (1, 2, 3)),
@@ -103,7 +104,7 @@ class RollingUpgrade(harness.EnsembleTest):
         self.ensemble.restart(3)
         harness.wait_until(lambda: not self.ensemble.runs(3), "the former release ends")
         with open(self.ensemble.path(3, "log")) as log:
-            self.assertIn("newer version", log.read().splitlines()[-1])
+            self.assertRegex(log.read().splitlines()[-1], "newer (version|release)")
 
 
 if __name__ == "__main__":

@@ -1,10 +1,13 @@
 #include <capnp/message.h>
 #include <capnp/serialize.h>
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 
+#include "cluster/tree/compact_row.hpp"
 #include "cluster/tree/made_znodes.hpp"
+#include "cluster/tree/node_row.hpp"
 #include "tests/cluster/tree/model.hpp"
 
 using namespace troupe;
@@ -74,6 +77,16 @@ store small_store() {
   s.write(db.take_delta());
   return s;
 }
+
+void raise_level(database& db, zxid_t zxid, level_t level) {
+  capnp::MallocMessageBuilder message;
+  auto transaction = message.initRoot<wire::Transaction>();
+  transaction.initChanges(1)[0].setRaiseLevel(level);
+  std::vector<applied_change> done;
+  db.apply(zxid, transaction.asReader(), done);
+}
+
+bool is_compact(const std::string& row) { return read_compact_row(row).has_value(); }
 
 }  // namespace
 
@@ -255,11 +268,7 @@ TEST_CASE("the ensemble's level outlives a checkpoint, and one of the first leve
   s.write(db.take_delta());
   for (auto& [k, value] : s.entries) CHECK((k.first != table::meta || k.second == 1));
 
-  capnp::MallocMessageBuilder message;
-  auto txn = message.initRoot<wire::Transaction>();
-  txn.initChanges(1)[0].setRaiseLevel(2);
-  std::vector<applied_change> done;
-  db.apply(3, txn.asReader(), done);
+  raise_level(db, 3, 2);
   CHECK(db.delta_size() == 1);
   s.write(db.take_delta());
   CHECK(db.delta_size() == 0);
@@ -268,5 +277,32 @@ TEST_CASE("the ensemble's level outlives a checkpoint, and one of the first leve
   s.load_into(later);
   CHECK(later.level() == 2);
   CHECK(later.delta_size() == 0);
-  CHECK_THROWS_AS(later.apply(4, txn.asReader(), done), std::logic_error);  // it only grows
+  CHECK_THROWS_AS(raise_level(later, 4, 2), std::logic_error);  // it only grows
+}
+
+TEST_CASE("rows are compact from their level on and not before, and a checkpoint with both forms loads whole") {
+  model m;
+  random_steps random(m, 11);
+  database db;
+  store s;
+  zxid_t zxid = 0;
+  for (const level_t level : {level_t{compact_rows_since - 1}, compact_rows_since}) {
+    raise_level(db, ++zxid, level);
+    for (const auto end = zxid + 3000; zxid < end;) {
+      ++zxid;
+      applier{db}(zxid, zxid, random.next(zxid, zxid));
+    }
+    const auto delta = db.take_delta();
+    for (const auto& row : delta.entries)
+      if (row.where == table::nodes && !row.value.empty())
+        CHECK(is_compact(row.value) == (level == compact_rows_since));
+    s.write(delta);
+  }
+  CHECK(std::ranges::any_of(s.entries, [](const auto& entry) { return is_compact(entry.second); }));
+  CHECK_FALSE(is_compact(s.entries.at({table::nodes, 2})));  // /zookeeper never changed
+
+  database later;
+  s.load_into(later);
+  CHECK(later.sum() == db.sum());
+  check_equal(later, m);
 }

@@ -46,8 +46,13 @@ struct kept_node {
     auto change = transaction.initChanges(1)[0];
     change.setPath("/" + std::to_string(++counter));
     change.initCreate().initData(100'000);
+    commit(message);
+  }
+
+  /// As the last one.
+  void commit(capnp::MessageBuilder& message) {
     std::vector<tree::applied_change> applied;
-    node.database->apply(last(), transaction.asReader(), applied);
+    node.database->apply(last(), message.getRoot<wire::Transaction>().asReader(), applied);
     persistence::write(*node.log, {zab::append_records{{{last(), wire::flatten(message)}}}});
   }
 
@@ -130,6 +135,23 @@ TEST_CASE_FIXTURE(kept_node, "a base backup is taken though the checkpoint is ah
   create();  // both are still in the journal
   node.state->write(node.database->take_delta());
   CHECK(kept.take(data.path, told, now_ms).last == last());
+}
+
+TEST_CASE_FIXTURE(kept_node, "a base backup tells the level of its rows") {
+  CHECK(kept.take(data.path, last(), now_ms).level == first_level);
+
+  capnp::MallocMessageBuilder message;
+  auto transaction = message.initRoot<wire::Transaction>();
+  transaction.initChanges(1)[0].setRaiseLevel(known_level);
+  ++counter;
+  commit(message);
+  create();
+  node.state->write(node.database->take_delta());
+  kept.take(data.path, last(), now_ms);
+  const auto all = kept.list();
+  REQUIRE(all.bases.size() == 2);
+  CHECK(all.bases.back().level == known_level);
+  CHECK(verify(kept, all, all.bases.back()).last == last());
 }
 
 TEST_CASE_FIXTURE(kept_node, "the log is kept during the first base backup") {

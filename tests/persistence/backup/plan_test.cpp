@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "cluster/tree/compact_row.hpp"
+
 #include "persistence/backup/manifest.hpp"
 
 using namespace troupe;
@@ -87,6 +89,19 @@ TEST_CASE("a manifest comes back from its JSON, and says what is wrong with anot
   CHECK(back.digest == m.digest);
   CHECK(back.key == m.key);
   CHECK_THROWS(parse_manifest("{}"));
-  CHECK_THROWS_WITH(parse_manifest(R"({"format": 2})"),
+  CHECK_THROWS_WITH(parse_manifest(R"({"format": 3})"),
+                    "it is of a newer format: use the Troupe that wrote it, or a later one");
+}
+
+TEST_CASE("a manifest turns away the releases that can't read the rows of its backup, and no others") {
+  const auto json_at = [](level_t level) {
+    manifest m;
+    m.level = level;
+    return to_json(m);
+  };
+  CHECK(json_at(tree::compact_rows_since - 1).find(R"("format": 1,)") != std::string::npos);
+  CHECK(json_at(tree::compact_rows_since).find(R"("format": 2,)") != std::string::npos);
+  CHECK(parse_manifest(json_at(known_level)).level == known_level);
+  CHECK_THROWS_WITH(parse_manifest(json_at(known_level + 1)),
                     "it is of a newer format: use the Troupe that wrote it, or a later one");
 }

@@ -1,0 +1,49 @@
+#include "persistence/founding.hpp"
+
+#include <capnp/message.h>
+
+#include "cluster/tree/compact_row.hpp"
+#include "fixture.hpp"
+#include "persistence/data_directory.hpp"
+#include "persistence/stopped_directory.hpp"
+#include "persistence/survivors.hpp"
+
+using namespace troupe;
+using namespace troupe::persistence;
+
+namespace {
+
+void found_at_level(const std::filesystem::path& directory, level_t level) {
+  tree::database db;
+  capnp::MallocMessageBuilder message;
+  auto transaction = message.initRoot<wire::Transaction>();
+  transaction.initChanges(1)[0].setRaiseLevel(level);
+  std::vector<tree::applied_change> done;
+  db.apply(make_zxid(1, 1), transaction.asReader(), done);
+  found_directory(directory, 1, [&](state_store& to) { to.write(db.take_delta()); });
+}
+
+}  // namespace
+
+TEST_CASE("a founded directory becomes a node's, and tells its level to releases that can't read its rows") {
+  for (const level_t level : {level_t{tree::compact_rows_since - 1}, tree::compact_rows_since}) {
+    CAPTURE(level);
+    scratch dir;
+    const auto settings = small_directory(dir.path / "d");
+    found_at_level(settings.directory, level);
+    CHECK(marked_level(settings.directory) == (level < tree::compact_rows_since ? 0 : level));
+    CHECK(describe_owner(settings.directory) == "nobody yet");
+    CHECK(open_storage(settings).database->level() == level);
+    CHECK_FALSE(belongs_to_nobody(settings.directory));
+  }
+}
+
+TEST_CASE("a directory that a later release founded is refused as such, by nodes and by those who only read") {
+  scratch dir;
+  const auto settings = small_directory(dir.path / "d");
+  found_at_level(settings.directory, known_level + 1);
+  const auto why = too_old_for(known_level + 1, known_level);
+  CHECK(has(refusal([&] { open_storage(settings); }), why));
+  CHECK(has(refusal([&] { const stopped_directory stopped(settings.directory); }), why));
+  CHECK(has(refusal([&] { const survivors left({settings.directory}); }), why));
+}
