@@ -109,7 +109,8 @@ def main():
             tables.written(README.read_text(), group, [], list(members))  # it has a place, or we say so before we measure
         alone = group == "zookeeper" and how.without_zookeeper
         print("\n" + aligned(tables.header("alone" if alone else group)))
-        rows, wrong, fell = measure(how, group, names, committed_rows(group))
+        committed = committed_rows(group) if how.nodes == 3 else {}  # the tables are of three nodes
+        rows, wrong, fell = measure(how, group, names, committed)
         failed += wrong
         fallen += fell
         good = [row for row in rows if not row.disturbed()]
