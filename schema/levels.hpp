@@ -21,8 +21,8 @@ inline constexpr level_t first_level = 1;  ///< of the release that knew of no l
 inline constexpr level_t known_level = 4;  ///< of this one
 
 struct level_row {
-  std::string_view
-      what;  ///< as schema/*.capnp names it: "Struct.field", "Struct.field: another meaning", "Struct: another form"
+  /// As schema/*.capnp names it: "Struct.field", "Struct.field: another meaning", or "Struct: another form".
+  std::string_view what;
   level_t since;
 };
 
