@@ -77,12 +77,13 @@ set(precompiled_headers_are_no_system_headers
     $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread>)
 
 include(cmake/plugin.cmake)
+add_subdirectory(base)
 add_subdirectory(schema)
 add_subdirectory(cluster)
 if(PROJECT_IS_TOP_LEVEL)
   enable_testing()  # here, so that ctest works from the root of a build
   include(cmake/install_components.cmake)
-  foreach(folder persistence actors tools examples tests)
+  foreach(folder persistence actors simulator tools examples tests)
     add_subdirectory(${folder})
   endforeach()
   include(cmake/package.cmake)

@@ -40,19 +40,25 @@ target_include_directories(troupe_plugin INTERFACE $<${TROUPE_TREE_INTERFACE}:${
 target_include_directories(troupe_plugin SYSTEM INTERFACE $<${TROUPE_TREE_INTERFACE}:${PROJECT_BINARY_DIR}/generated>)
 target_link_libraries(troupe_plugin INTERFACE PkgConfig::capnp)
 
-# A node.
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
+
+# The blocking ZooKeeper client of the tools and the console.
+file(GLOB zkclient_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/zkclient/*.cpp)
+add_library(troupe_zkclient STATIC ${zkclient_sources})
+target_link_libraries(troupe_zkclient PUBLIC troupe_io troupe_schema PRIVATE troupe_warnings)
+
+# A node.
 find_package(spdlog REQUIRED)
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/*.cpp)
-list(FILTER sources EXCLUDE REGEX "/actors/(io|client|recipes)/")
+list(FILTER sources EXCLUDE REGEX "/actors/(io|client|recipes|zkclient)/")
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(httplib REQUIRED IMPORTED_TARGET GLOBAL cpp-httplib)
 include(http/console_files.cmake)
 add_library(troupe_actors STATIC ${sources} ${CMAKE_CURRENT_BINARY_DIR}/console_files.cpp)
 # httplib for all: its definitions are in the precompiled headers that others take.
-target_link_libraries(troupe_actors PUBLIC troupe_io troupe_schema spdlog::spdlog PkgConfig::httplib ${CMAKE_DL_LIBS}
+target_link_libraries(troupe_actors PUBLIC troupe_io troupe_zkclient troupe_schema spdlog::spdlog PkgConfig::httplib ${CMAKE_DL_LIBS}
                       PRIVATE OpenSSL::SSL PkgConfig::systemd troupe_warnings)
 foreach(lib troupe_extension troupe_commit troupe_watch troupe_zab troupe_session troupe_persistence)
   if(TARGET ${lib})

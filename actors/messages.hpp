@@ -21,7 +21,7 @@
 #include "cluster/watch/past_records.hpp"
 #include "cluster/zab/effects.hpp"
 #include "cluster/zab/zab_peer.hpp"
-#include "persistence/log_store.hpp"
+#include "persistence/store/log_store.hpp"
 
 namespace troupe {
 

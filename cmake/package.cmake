@@ -2,11 +2,11 @@
 # against: plugin.cmake has a function for it. They are found by find_package(troupe), and in a project that has Troupe as a part (FetchContent, add_subdirectory).
 #
 #   include/troupe/*.hpp                       the public headers: <troupe/client.hpp>
-#   include/troupe/{schema,cluster,actors}     what these include; programs may name them as in this tree: "actors/client/messages.hpp"
+#   include/troupe/{base,schema,cluster,actors} what these include; programs may name them as in this tree: "actors/client/messages.hpp"
 #   lib/libtroupe_*.a, lib/cmake/troupe
 set(package_include ${PROJECT_BINARY_DIR}/package/include)
 set(package_headers)
-foreach(folder include/troupe schema cluster/tree cluster/extension actors/client actors/recipes actors/extension)
+foreach(folder include/troupe base schema cluster/tree cluster/extension actors/client actors/recipes actors/extension)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.hpp ${PROJECT_SOURCE_DIR}/${folder}/*.capnp)
   list(APPEND package_headers ${headers})
 endforeach()
@@ -32,7 +32,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
-set(package_libraries troupe_client troupe_recipes troupe_io troupe_tree troupe_schema)
+set(package_libraries troupe_client troupe_recipes troupe_io troupe_tree troupe_schema troupe_base)
 set(package_targets troupe_library troupe_plugin troupe_warnings ${package_libraries})
 foreach(target IN LISTS package_targets)
   string(REGEX REPLACE "^troupe_(library$)?" "" name ${target})

@@ -3,12 +3,12 @@
 # In this tree headers name each other from its root: "schema/ids.hpp". A program may have such a file itself, so in the copies they
 # stand below troupe/.
 cmake_minimum_required(VERSION 3.25)
-set(folders schema cluster/tree cluster/extension actors/client actors/recipes actors/extension)
+set(folders base schema cluster/tree cluster/extension actors/client actors/recipes actors/extension)
 set(wanted)
 
 function(troupe_package_header from to)
   file(READ ${from} text)
-  string(REGEX REPLACE "(#include [<\"])(schema|cluster|actors)/" "\\1troupe/\\2/" text "${text}")
+  string(REGEX REPLACE "(#include [<\"])(base|schema|cluster|actors)/" "\\1troupe/\\2/" text "${text}")
   set(before)
   if(EXISTS ${TO}/${to})
     file(READ ${TO}/${to} before)

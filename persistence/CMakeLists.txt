@@ -1,7 +1,7 @@
 pkg_check_modules(lmdb REQUIRED IMPORTED_TARGET GLOBAL lmdb)
 
 # Everything under cluster/ is created only once it has sources, hence the check.
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
+file(GLOB sources CONFIGURE_DEPENDS store/*.cpp lmdb/*.cpp log/*.cpp checkpoint/*.cpp directory/*.cpp repair/*.cpp)
 add_library(troupe_persistence STATIC ${sources})
 target_link_libraries(troupe_persistence PUBLIC troupe_schema PkgConfig::lmdb PRIVATE troupe_warnings)
 troupe_use_headers(troupe_persistence)

@@ -20,7 +20,7 @@ target_compile_features(troupe_schema PUBLIC cxx_std_20)
 troupe_position_independent(troupe_schema)
 target_include_directories(troupe_schema PUBLIC $<${TROUPE_TREE_INTERFACE}:${PROJECT_SOURCE_DIR}>)
 target_include_directories(troupe_schema SYSTEM PUBLIC $<${TROUPE_TREE_INTERFACE}:${PROJECT_BINARY_DIR}/generated>)
-target_link_libraries(troupe_schema PUBLIC PkgConfig::capnp PRIVATE troupe_warnings)
+target_link_libraries(troupe_schema PUBLIC troupe_base PkgConfig::capnp PRIVATE troupe_warnings)
 
 # What most sources of pure logic include, compiled once. With sources compiled together (CMAKE_UNITY_BUILD) this saves no time; it does
 # where each is compiled alone. Sources lean on these headers: see what one lacks by -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON.

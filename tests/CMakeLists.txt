@@ -97,7 +97,7 @@ troupe_unit_test(persistence/zookeeper troupe_zookeeper)
 troupe_unit_test(persistence/backup troupe_backup)
 troupe_unit_test(actors troupe_actors)
 troupe_unit_test(actors/client troupe_client)
-foreach(part node io peer gateway http extension)
+foreach(part node config admin http extension)
   troupe_unit_test(actors/${part} troupe_actors)
 endforeach()
 if(TARGET test_actors_extension)
@@ -105,7 +105,7 @@ if(TARGET test_actors_extension)
   set_source_files_properties(persistence/disk_faults.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # it defines what others call
 endif()
 troupe_unit_test(actors/recipes troupe_recipes)
-troupe_unit_test(tools/cli troupe_cli)
+troupe_unit_test(tools/shell troupe_cli)
 
 troupe_python_test(structure structure/plugin_interface.py ${CMAKE_CXX_COMPILER})
 troupe_python_test(structure structure/include_direction.py ${CMAKE_SOURCE_DIR})
@@ -142,12 +142,10 @@ endif()
 
 add_subdirectory(ensemble)
 add_subdirectory(package)
-add_subdirectory(sim/disk)
 add_subdirectory(fuzz)
-add_subdirectory(history)
-add_subdirectory(sim)  # behind history, which it needs
-add_subdirectory(bugs)  # behind sim, which it needs
-add_subdirectory(chaos)  # behind history, which it needs
+add_subdirectory(simulator)
+add_subdirectory(bugs)
+add_subdirectory(chaos)
 add_subdirectory(recipes)  # behind chaos, whose log_dump it needs
 add_subdirectory(examples)
 

@@ -5,11 +5,11 @@
 #include <iostream>
 #include <sstream>
 
-#include "tools/cli/cli_command.hpp"
-#include "tools/commands.hpp"
-#include "tools/data_commands.hpp"
-#include "tools/ensemble_directory.hpp"
-#include "tools/manual.hpp"
+#include "tools/commands/cli_command.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/data_commands.hpp"
+#include "tools/commands/ensemble_directory.hpp"
+#include "tools/commands/manual.hpp"
 
 namespace troupe::tools {
 

@@ -2,8 +2,8 @@
 /// How a node runs request types: those that ship in place, by the processor time that they take, all others guarded; and
 /// what it cost, for the operator.
 
+#include "actors/admin/node_stats.hpp"
 #include "actors/extension/guarded_executor.hpp"
-#include "actors/node_stats.hpp"
 
 namespace troupe::actors {
 

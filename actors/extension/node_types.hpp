@@ -4,8 +4,8 @@
 
 #include <memory>
 
+#include "actors/config/configuration.hpp"
 #include "actors/extension/node_actor_types.hpp"
-#include "actors/node/configuration.hpp"
 #include "cluster/extension/executor.hpp"
 
 namespace troupe {

@@ -20,6 +20,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "actors/admin/node_stats.hpp"
 #include "actors/gateway/connection.hpp"
 #include "actors/gateway/descriptor_count.hpp"
 #include "actors/gateway/options.hpp"
@@ -28,7 +29,6 @@
 #include "actors/io/pinned_actor.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/messages.hpp"
-#include "actors/node_stats.hpp"
 
 namespace troupe::gateway {
 

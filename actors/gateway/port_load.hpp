@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "actors/io/io_thread.hpp"
-#include "actors/relaxed.hpp"
+#include "base/relaxed.hpp"
 
 namespace troupe::gateway {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "actors/batch_times.hpp"
+#include "actors/admin/batch_times.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::gateway {

@@ -7,7 +7,7 @@
 #include <ctime>
 #include <map>
 
-#include "actors/gateway/four_letter_words.hpp"
+#include "actors/admin/four_letter_words.hpp"
 #include "actors/gateway/gateway.hpp"
 
 namespace troupe::gateway {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/http/admin_commands.hpp"
+#include "actors/admin/admin_commands.hpp"
 #include "actors/http/signed_in.hpp"
 
 namespace troupe::http {

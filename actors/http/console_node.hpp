@@ -5,7 +5,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "actors/http/admin_commands.hpp"
+#include "actors/admin/admin_commands.hpp"
 
 namespace troupe::http {
 

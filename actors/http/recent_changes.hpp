@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "actors/admin/node_stats.hpp"
 #include "actors/extension/node_actor.hpp"
-#include "actors/node_stats.hpp"
 
 namespace troupe::http {
 

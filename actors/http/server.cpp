@@ -16,12 +16,12 @@
 #include <thread>
 #include <vector>
 
-#include "actors/http/admin_commands.hpp"
+#include "actors/admin/admin_commands.hpp"
+#include "actors/admin/prometheus.hpp"
 #include "actors/http/browser_guard.hpp"
 #include "actors/http/console_api.hpp"
 #include "actors/http/console_files.hpp"
 #include "actors/http/own_client.hpp"
-#include "actors/http/prometheus.hpp"
 #include "actors/http/signed_in.hpp"
 #include "actors/http/task_queue.hpp"
 #include "actors/http/web.hpp"

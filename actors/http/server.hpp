@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "actors/admin/node_stats.hpp"
+#include "actors/config/configuration.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/io/io_thread.hpp"
-#include "actors/node/configuration.hpp"
-#include "actors/node_stats.hpp"
 #include "actors/tls/live_certificates.hpp"
 
 namespace troupe::http {

@@ -15,7 +15,7 @@
 
 #include "actors/io/event_based_actor.hpp"
 #include "actors/node/context.hpp"
-#include "persistence/state_store.hpp"
+#include "persistence/store/state_store.hpp"
 
 namespace troupe::actors {
 

@@ -8,9 +8,9 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/node/memory_limit.hpp"
-#include "actors/node/reports.hpp"
-#include "actors/node/sasl_users.hpp"
+#include "actors/admin/reports.hpp"
+#include "actors/config/memory_limit.hpp"
+#include "actors/config/sasl_users.hpp"
 #include "actors/peer/secret.hpp"
 
 namespace troupe::actors {

@@ -22,7 +22,7 @@
 #include "actors/node/context.hpp"
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/roll_call.hpp"
-#include "persistence/checkpoint_schedule.hpp"
+#include "persistence/checkpoint/checkpoint_schedule.hpp"
 
 namespace troupe::actors {
 

@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
+#include "actors/admin/node_stats.hpp"
 #include "actors/audit/audit_trail.hpp"
+#include "actors/config/configuration.hpp"
 #include "actors/messages.hpp"
-#include "actors/node/configuration.hpp"
 #include "actors/node/surroundings.hpp"
-#include "actors/node_stats.hpp"
 #include "cluster/extension/types/shipped.hpp"
 
 namespace troupe::actors {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "actors/config/configuration.hpp"
 #include "actors/io/socket.hpp"
-#include "actors/node/configuration.hpp"
 
 namespace troupe {
 

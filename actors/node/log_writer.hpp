@@ -19,7 +19,7 @@
 
 #include "actors/io/event_based_actor.hpp"
 #include "actors/node/context.hpp"
-#include "persistence/log_marks.hpp"
+#include "persistence/log/log_marks.hpp"
 
 namespace troupe::actors {
 

@@ -11,6 +11,9 @@
 #include <random>
 #include <thread>
 
+#include "actors/backup/backup_keeper.hpp"
+#include "actors/config/conf_text.hpp"
+#include "actors/config/memory_limit.hpp"
 #include "actors/extension/feed.hpp"
 #include "actors/extension/node_actors.hpp"
 #include "actors/extension/node_executor.hpp"
@@ -19,16 +22,13 @@
 #include "actors/http/server.hpp"
 #include "actors/io/io_threads.hpp"
 #include "actors/io/resolver.hpp"
-#include "actors/node/backup_keeper.hpp"
 #include "actors/node/broadcast_actor.hpp"
 #include "actors/node/checkpointer.hpp"
 #include "actors/node/commit_actor.hpp"
-#include "actors/node/conf_text.hpp"
 #include "actors/node/election_actor.hpp"
 #include "actors/node/listening.hpp"
 #include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
-#include "actors/node/memory_limit.hpp"
 #include "actors/node/node_tls.hpp"
 #include "actors/node/service_manager.hpp"
 #include "actors/node/session_tracker_actor.hpp"
@@ -37,9 +37,9 @@
 #include "actors/node/watch_notifier_actor.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "actors/peer/secret.hpp"
-#include "persistence/ensemble_mark.hpp"
-#include "persistence/known_members.hpp"
-#include "persistence/storage.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/storage.hpp"
 
 namespace troupe {
 

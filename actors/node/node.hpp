@@ -3,11 +3,11 @@
 
 #include <caf/actor_system_config.hpp>
 
-#include "actors/node/configuration.hpp"
+#include "actors/config/configuration.hpp"
 
 namespace troupe {
 
-/// The node found its data damaged: a new process on the same directory heals (persistence/healing.hpp).
+/// The node found its data damaged: a new process on the same directory heals (persistence/repair/healing.hpp).
 inline constexpr int starts_again = 75;
 
 /// Runs until SIGTERM or SIGINT (returns 0) or until the node must not go on (returns 1 or starts_again; the log says why). Throws

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 
+#include "actors/admin/node_stats.hpp"
 #include "actors/io/io_thread.hpp"
-#include "actors/node_stats.hpp"
 
 namespace troupe::actors {
 

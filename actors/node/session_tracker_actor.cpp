@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "actors/node/reports.hpp"
+#include "actors/admin/reports.hpp"
 
 namespace troupe::actors {
 

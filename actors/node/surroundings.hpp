@@ -5,10 +5,10 @@
 #include <chrono>
 #include <cstdint>
 
-#include "persistence/data_directory.hpp"
-#include "persistence/healing.hpp"
-#include "persistence/known_members.hpp"
-#include "persistence/older_copies.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/older_copies.hpp"
+#include "persistence/repair/healing.hpp"
 #include "schema/levels.hpp"
 
 namespace troupe::actors {

@@ -4,9 +4,9 @@
 #include <caf/atom.hpp>
 #include <utility>
 
+#include "actors/admin/reports.hpp"
 #include "actors/gateway/connection_id.hpp"
 #include "actors/io/io_thread.hpp"
-#include "actors/node/reports.hpp"
 
 namespace troupe::actors {
 

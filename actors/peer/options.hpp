@@ -28,7 +28,7 @@ struct member {
 struct options {
   node_id self = 1;
   std::string ensemble;
-  std::string mark;    ///< of a restored ensemble (persistence/ensemble_mark.hpp); empty: it was not restored
+  std::string mark;    ///< of a restored ensemble (persistence/directory/ensemble_mark.hpp); empty: it was not restored
   bool fresh = false;  ///< we have no data: whichever ensemble of this name there is, we join it
   /// Called once, when we have joined a restored one: its mark is to be kept.
   std::function<void(const std::string& mark)> joined = [](const std::string&) {};

@@ -19,12 +19,12 @@
 #include <string>
 #include <vector>
 
+#include "actors/admin/node_stats.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/pinned_actor.hpp"
 #include "actors/io/resolver.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/messages.hpp"
-#include "actors/node_stats.hpp"
 #include "actors/peer/hello.hpp"
 #include "actors/peer/link.hpp"
 #include "actors/peer/options.hpp"

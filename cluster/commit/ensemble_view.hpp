@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-#include "cluster/zab/membership.hpp"
+#include "cluster/members/membership.hpp"
 
 namespace troupe::commit {
 

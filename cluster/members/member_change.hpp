@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/zab/membership.hpp"
+#include "cluster/members/membership.hpp"
 #include "schema/zookeeper.hpp"
 
 namespace troupe::members {

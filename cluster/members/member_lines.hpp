@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/zab/membership.hpp"
+#include "cluster/members/membership.hpp"
 
 namespace troupe::members {
 

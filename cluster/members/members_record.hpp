@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "cluster/log_record.hpp"
-#include "cluster/zab/membership.hpp"
+#include "cluster/members/membership.hpp"
 
 namespace troupe::members {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
 

@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
 
@@ -168,7 +168,7 @@ bool leader::enough_remember() const {
 /// the absence of another. The same holds for a voter that runs on older data, or may: its files are a copy, or its log had
 /// reached further (voters_reach.hpp).
 ///
-/// A voter that knows that it has lost what it had acknowledged (persistence/healing.hpp) counts beside all others, too, but only
+/// A voter that knows that it has lost what it had acknowledged (persistence/repair/healing.hpp) counts beside all others, too, but only
 /// if those who lost or never had anything are no quorum: two of three could have lost the same record. Else whole voters
 /// decide alone where an epoch begins, and any quorum of them has all that was committed. A leader of a release that does not
 /// know AckEpoch.lost sees a promise that was made before, of a blank voter: that counts for nothing.

@@ -10,7 +10,7 @@
 
 #include "cluster/commit/requests.hpp"
 #include "cluster/log_record.hpp"
-#include "cluster/zab/membership.hpp"
+#include "cluster/members/membership.hpp"
 #include "cluster/zab/messages.hpp"
 
 namespace troupe::zab {
@@ -63,12 +63,12 @@ struct log_state {
   zxid_t last = 0;  ///< last record, or base
   std::vector<kept_members> members{};
 
-  // ---- what is told once, at the start (persistence/healing.hpp)
+  // ---- what is told once, at the start (persistence/repair/healing.hpp)
   bool lost = false;              ///< what this node had acknowledged was damaged and set aside
   std::vector<zxid_t> damaged{};  ///< records behind the checkpoint that can't be read, but may be had from others
   bool is_new = false;            ///< this node has never belonged to an ensemble: it can't have forgotten anything
-  bool copied = false;            ///< its files are a copy, perhaps an older one (persistence/older_copies.hpp)
-  std::vector<reach> reached{};   ///< the last effects::reached that was kept
+  bool copied = false;  ///< its files are a copy, perhaps an older one (persistence/directory/older_copies.hpp)
+  std::vector<reach> reached{};  ///< the last effects::reached that was kept
 };
 
 struct role_change {

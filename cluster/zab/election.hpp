@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include "cluster/zab/membership.hpp"
+#include "cluster/members/membership.hpp"
 #include "cluster/zab/messages.hpp"
 
 namespace troupe::zab {

@@ -1,6 +1,6 @@
 #include "cluster/zab/invariants.hpp"
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
 

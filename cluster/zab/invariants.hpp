@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "cluster/zab/membership.hpp"
+#include "cluster/members/membership.hpp"
 #include "cluster/zab/messages.hpp"
 #include "schema/ids.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 
 namespace troupe::zab {
 

@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 
 namespace troupe::zab {
 

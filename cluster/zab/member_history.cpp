@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 
 namespace troupe::zab {
 

@@ -14,8 +14,8 @@
 
 #include "cluster/log_record.hpp"
 #include "cluster/members/members_record.hpp"
+#include "cluster/members/membership.hpp"
 #include "cluster/zab/effects.hpp"
-#include "cluster/zab/membership.hpp"
 
 namespace troupe::zab {
 

@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 /// Whether the nodes have the same tree. Each sums up its own as it applies transactions (tree/tree_sum.hpp), learners tell theirs
 /// with their pongs, and the leader compares them with its own of the same zxid. A tree that is not that of a majority is
-/// of no use: its node sets its data aside and takes the others' (persistence/healing.hpp).
+/// of no use: its node sets its data aside and takes the others' (persistence/repair/healing.hpp).
 
 #include <deque>
 #include <map>
@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "cluster/members/membership.hpp"
 #include "cluster/tree/tree_sum.hpp"
-#include "cluster/zab/membership.hpp"
 
 namespace troupe::zab {
 

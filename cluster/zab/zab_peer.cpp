@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 #include "cluster/zab/invariants.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"

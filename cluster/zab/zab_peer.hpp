@@ -11,9 +11,9 @@
 #include <memory>
 #include <vector>
 
+#include "cluster/members/membership.hpp"
 #include "cluster/tree/tree_sum.hpp"
 #include "cluster/zab/effects.hpp"
-#include "cluster/zab/membership.hpp"
 
 namespace troupe::zab {
 

@@ -16,7 +16,7 @@
 #include <thread>
 
 #include "persistence/backup/target.hpp"
-#include "persistence/file_io.hpp"
+#include "persistence/store/file_io.hpp"
 
 extern char** environ;
 

@@ -7,7 +7,7 @@
 #include <stdexcept>
 
 #include "cluster/tree/compact_row.hpp"
-#include "persistence/log_store.hpp"
+#include "persistence/store/log_store.hpp"
 
 namespace troupe::backup {
 

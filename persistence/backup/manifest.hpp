@@ -22,7 +22,7 @@ struct manifest {
   zxid_t checkpoint = 0, last = 0;              ///< it can be restored as of each transaction from the one to the other
   std::int64_t checkpoint_ms = 0, last_ms = 0;  ///< when these were made, by the leader's clock; 0: not known
   std::uint64_t rows = 0, records = 0;
-  std::uint64_t digest = 0;     ///< of the rows (persistence/state_sum.hpp)
+  std::uint64_t digest = 0;     ///< of the rows (persistence/checkpoint/state_sum.hpp)
   std::uint64_t bytes = 0;      ///< of the file
   std::string sha256;           ///< of the file, as sha256sum prints it
   std::string key;              ///< which one encrypts it (secret::id); empty: none

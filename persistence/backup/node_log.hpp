@@ -5,8 +5,8 @@
 #include <functional>
 #include <optional>
 
-#include "persistence/lmdb_log.hpp"
-#include "persistence/read_only_medium.hpp"
+#include "persistence/lmdb/read_only_medium.hpp"
+#include "persistence/log/lmdb_log.hpp"
 
 namespace troupe::backup {
 

@@ -2,8 +2,8 @@
 
 #include <stdexcept>
 
-#include "persistence/state_chunk.hpp"
-#include "persistence/stopped_directory.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/store/state_chunk.hpp"
 
 namespace troupe::backup {
 

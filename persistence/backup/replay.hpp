@@ -6,7 +6,7 @@
 
 #include "cluster/log_record.hpp"
 #include "cluster/tree/database.hpp"
-#include "persistence/state_sum.hpp"
+#include "persistence/checkpoint/state_sum.hpp"
 
 namespace troupe::backup {
 

@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "persistence/hand_over.hpp"
+#include "base/hand_over.hpp"
 
 namespace troupe::backup {
 

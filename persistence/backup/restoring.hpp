@@ -6,7 +6,7 @@
 
 #include "persistence/backup/replay.hpp"
 #include "persistence/backup/store.hpp"
-#include "persistence/state_store.hpp"
+#include "persistence/store/state_store.hpp"
 
 namespace troupe::backup {
 

@@ -13,7 +13,7 @@
 
 #include "persistence/backup/sha256.hpp"
 #include "persistence/backup/taking.hpp"
-#include "persistence/new_file.hpp"
+#include "persistence/store/new_file.hpp"
 
 namespace troupe::backup {
 

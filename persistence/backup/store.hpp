@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "base/progress.hpp"
 #include "persistence/backup/container.hpp"
 #include "persistence/backup/manifest.hpp"
 #include "persistence/backup/node_log.hpp"
 #include "persistence/backup/sealing.hpp"
 #include "persistence/backup/target.hpp"
-#include "persistence/progress.hpp"
 
 namespace troupe::backup {
 

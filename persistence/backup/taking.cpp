@@ -4,10 +4,10 @@
 #include <optional>
 #include <vector>
 
-#include "persistence/data_directory.hpp"
-#include "persistence/hand_over.hpp"
-#include "persistence/lmdb_state.hpp"
-#include "persistence/state_sum.hpp"
+#include "base/hand_over.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/checkpoint/state_sum.hpp"
+#include "persistence/directory/data_directory.hpp"
 
 namespace troupe::backup {
 

@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <stdexcept>
 
-#include "persistence/file_io.hpp"
-#include "persistence/new_file.hpp"
+#include "persistence/store/file_io.hpp"
+#include "persistence/store/new_file.hpp"
 
 namespace troupe::backup {
 

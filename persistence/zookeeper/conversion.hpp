@@ -1,8 +1,8 @@
 #pragma once
 /// ZooKeeper's data as a checkpoint of Troupe. Pure.
 
+#include "base/progress.hpp"
 #include "cluster/tree/database.hpp"
-#include "persistence/progress.hpp"
 #include "persistence/zookeeper/image.hpp"
 
 namespace troupe::zookeeper {

@@ -9,7 +9,7 @@
 #include <charconv>
 #include <optional>
 
-#include "persistence/file_io.hpp"
+#include "persistence/store/file_io.hpp"
 #include "persistence/zookeeper/compression.hpp"
 #include "persistence/zookeeper/snapshot.hpp"
 #include "persistence/zookeeper/txn_log.hpp"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "persistence/progress.hpp"
+#include "base/progress.hpp"
 #include "persistence/zookeeper/image.hpp"
 
 namespace troupe::zookeeper {

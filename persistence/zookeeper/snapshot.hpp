@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/progress.hpp"
 #include "cluster/tree/database.hpp"
-#include "persistence/progress.hpp"
 #include "persistence/zookeeper/image.hpp"
 
 namespace troupe::zookeeper {

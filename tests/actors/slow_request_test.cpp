@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "actors/recent_events.hpp"
+#include "actors/admin/recent_events.hpp"
 
 using namespace troupe;
 using kind = recent_event::kind;

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "persistence/journaled_log.hpp"
+#include "persistence/log/journaled_log.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

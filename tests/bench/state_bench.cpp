@@ -15,7 +15,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "persistence/lmdb_state.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
 
 using namespace troupe;
 

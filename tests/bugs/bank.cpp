@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "tests/sim/simulation.hpp"
+#include "simulator/simulation.hpp"
 
 namespace troupe::bugs {
 

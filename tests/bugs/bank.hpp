@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
+#include "simulator/stage.hpp"
 #include "tests/bugs/planted_bug.hpp"
-#include "tests/sim/stage.hpp"
 
 namespace troupe::bugs {
 

@@ -12,7 +12,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "tests/history/client_codec.hpp"
+#include "simulator/history/client_codec.hpp"
 
 namespace troupe::chaos {
 

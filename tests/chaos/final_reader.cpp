@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "tests/history/client_codec.hpp"
+#include "simulator/history/client_codec.hpp"
 
 namespace troupe::chaos {
 

@@ -4,10 +4,10 @@
 
 #include <iostream>
 
-#include "persistence/data_directory.hpp"
-#include "persistence/journaled_log.hpp"
-#include "tests/history/json_lines.hpp"
-#include "tests/history/transaction_reader.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/log/journaled_log.hpp"
+#include "simulator/history/json_lines.hpp"
+#include "simulator/history/transaction_reader.hpp"
 
 int main(int argc, char** argv) try {
   using namespace troupe;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "tests/history/client_codec.hpp"
+#include "simulator/history/client_codec.hpp"
 
 namespace troupe::chaos {
 

@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/history/history.hpp"
+#include "simulator/history/history.hpp"
 
 namespace troupe::chaos {
 

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <stdexcept>
 
-#include "tests/history/json_lines.hpp"
+#include "simulator/history/json_lines.hpp"
 
 namespace troupe::chaos {
 

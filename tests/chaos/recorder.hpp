@@ -4,7 +4,7 @@
 #include <fstream>
 #include <string>
 
-#include "tests/history/history.hpp"
+#include "simulator/history/history.hpp"
 
 namespace troupe::chaos {
 

@@ -6,7 +6,7 @@
 
 #include <deque>
 
-#include "persistence/state_chunk.hpp"
+#include "persistence/store/state_chunk.hpp"
 #include "tests/fuzz/checkpoint_entry.hpp"
 #include "tests/fuzz/tables.hpp"
 #include "tests/fuzz/without_stacks.hpp"

@@ -3,8 +3,8 @@
 
 #include <sstream>
 
-#include "actors/node/configuration.hpp"
-#include "actors/node/configuration_source.hpp"
+#include "actors/config/configuration.hpp"
+#include "actors/config/configuration_source.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace {

@@ -1,7 +1,7 @@
 /// Four-letter words, with any numbers in the statistics and any connections open. Every word has an answer, which is
 /// text that ends.
 
-#include "actors/gateway/four_letter_words.hpp"
+#include "actors/admin/four_letter_words.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace {

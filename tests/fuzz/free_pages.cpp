@@ -1,10 +1,10 @@
-/// LMDB's list of free pages, as it stands in the file (persistence/free_pages). Whatever stands there, the answer comes after
+/// LMDB's list of free pages, as it stands in the file (persistence/lmdb/free_pages). Whatever stands there, the answer comes after
 /// no more was read than the file has; and a list that is whole is taken at its word, page by page.
 ///
 /// The input: modes, with how many pages are missing behind the file's end; then the file as it is, or lists of pages (where
 /// each stands, its first page, how many), and behind them bytes of the file to be changed: where, and how.
 
-#include "persistence/free_pages.hpp"
+#include "persistence/lmdb/free_pages.hpp"
 
 #include <algorithm>
 #include <set>

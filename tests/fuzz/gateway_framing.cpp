@@ -9,7 +9,7 @@
 
 #include <cerrno>
 
-#include "actors/gateway/four_letter_words.hpp"
+#include "actors/admin/four_letter_words.hpp"
 #include "actors/gateway/gateway.hpp"
 #include "schema/jute.hpp"
 #include "tests/actors/turned_fixture.hpp"

@@ -3,8 +3,8 @@
 ///
 /// The input: for each slot whether it has the right checksum, its payload and serial; or the whole file as it is.
 
-#include "persistence/high_water.hpp"
-#include "persistence/crc32c.hpp"
+#include "persistence/log/high_water.hpp"
+#include "base/crc32c.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/memory_medium.hpp"
 

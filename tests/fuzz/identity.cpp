@@ -1,11 +1,11 @@
-/// What a data directory says of whose it is (persistence/data_directory, in a file of two slots). Whatever stands there,
+/// What a data directory says of whose it is (persistence/directory/data_directory, in a file of two slots). Whatever stands there,
 /// a node finds that it is its own, that there is none yet, or a storage_error that says what to do; and what a node
 /// writes it knows again.
 ///
 /// The input: modes; what each slot holds, with the right checksum; or the file as it is.
 
-#include "persistence/crc32c.hpp"
-#include "persistence/data_directory.hpp"
+#include "base/crc32c.hpp"
+#include "persistence/directory/data_directory.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/memory_medium.hpp"
 

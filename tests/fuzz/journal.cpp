@@ -4,8 +4,8 @@
 /// The input: which blocks LMDB has, then pieces of the file: blocks (with the right checksum and id, or not) or bytes
 /// anywhere.
 
-#include "persistence/journal.hpp"
-#include "persistence/crc32c.hpp"
+#include "persistence/log/journal.hpp"
+#include "base/crc32c.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/memory_medium.hpp"
 

@@ -1,12 +1,12 @@
-/// The rows of the log in LMDB: records, epochs, journal mark (persistence/lmdb_log). Whatever stands in them, opening and
+/// The rows of the log in LMDB: records, epochs, journal mark (persistence/log/lmdb_log). Whatever stands in them, opening and
 /// reading give the records as they were written, or a storage_error that names the file or the record: a damaged record
 /// is never handed out nor passed over. What was read can be written on, and is there the next time.
 ///
 /// The input: modes; the row of the epochs and the journal's mark, each sealed, with one byte changed, or as it is; then
 /// records: where, and their value in the same three ways.
 
-#include "persistence/crc32c.hpp"
-#include "persistence/log_transaction.hpp"
+#include "base/crc32c.hpp"
+#include "persistence/log/log_transaction.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/memory_medium.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "persistence/medium.hpp"
+#include "persistence/store/medium.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/memory_tables.hpp"
 

@@ -1,11 +1,11 @@
 #pragma once
-/// Tables in memory (persistence/tables.hpp) under the server's own log and checkpoint, for the fuzzers of rows. Nothing
+/// Tables in memory (persistence/store/tables.hpp) under the server's own log and checkpoint, for the fuzzers of rows. Nothing
 /// fails; a transaction that is not committed leaves nothing.
 
 #include <map>
 #include <optional>
 
-#include "persistence/tables.hpp"
+#include "persistence/store/tables.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace troupe::fuzz {

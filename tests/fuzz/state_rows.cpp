@@ -1,12 +1,12 @@
-/// The rows of a checkpoint in LMDB and the record of what they amount to (persistence/lmdb_state). Whatever stands in
+/// The rows of a checkpoint in LMDB and the record of what they amount to (persistence/checkpoint/lmdb_state). Whatever stands in
 /// them, opening and loading give a whole tree, or a storage_error that names the file; a row that is damaged, lost or
 /// outdated is never loaded. What is loaded can be written on, given to a learner in chunks, and is the same there.
 ///
 /// The input: modes; the record's fields or its bytes; then rows: table, key, a value of packed fields or raw, sealed,
 /// or with one byte changed afterwards.
 
-#include "persistence/checkpoint_record.hpp"
-#include "persistence/lmdb_state.hpp"
+#include "persistence/checkpoint/checkpoint_record.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
 #include "tests/fuzz/checkpoint_entry.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/memory_medium.hpp"

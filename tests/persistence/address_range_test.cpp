@@ -1,4 +1,4 @@
-#include "persistence/address_range.hpp"
+#include "persistence/lmdb/address_range.hpp"
 
 #include <doctest/doctest.h>
 

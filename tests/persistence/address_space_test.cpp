@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "fixture.hpp"
-#include "persistence/lmdb_env.hpp"
-#include "persistence/lmdb_state.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/lmdb/lmdb_env.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

@@ -1,4 +1,4 @@
-#include "persistence/checkpoint_schedule.hpp"
+#include "persistence/checkpoint/checkpoint_schedule.hpp"
 
 #include "fixture.hpp"
 

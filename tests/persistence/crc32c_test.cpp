@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "persistence/crc32c.hpp"
+#include "base/crc32c.hpp"
 
 using namespace troupe::persistence;
 

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "fixture.hpp"
-#include "persistence/free_pages.hpp"
-#include "persistence/lmdb_env.hpp"
+#include "persistence/lmdb/free_pages.hpp"
+#include "persistence/lmdb/lmdb_env.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

@@ -9,8 +9,8 @@
 #include <iterator>
 #include <string>
 
-#include "persistence/journaled_log.hpp"
-#include "persistence/storage.hpp"
+#include "persistence/directory/storage.hpp"
+#include "persistence/log/journaled_log.hpp"
 
 namespace troupe::persistence {
 

@@ -1,12 +1,12 @@
-#include "persistence/founding.hpp"
+#include "persistence/directory/founding.hpp"
 
 #include <capnp/message.h>
 
 #include "cluster/tree/compact_row.hpp"
 #include "fixture.hpp"
-#include "persistence/data_directory.hpp"
-#include "persistence/stopped_directory.hpp"
-#include "persistence/survivors.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/repair/survivors.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "base/hand_over.hpp"
 #include "fixture.hpp"
-#include "persistence/hand_over.hpp"
-#include "persistence/lmdb_state.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

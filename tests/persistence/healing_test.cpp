@@ -1,7 +1,7 @@
-#include "persistence/healing.hpp"
+#include "persistence/repair/healing.hpp"
 
 #include "fixture.hpp"
-#include "persistence/data_directory.hpp"
+#include "persistence/directory/data_directory.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

@@ -2,10 +2,10 @@
 #include <fcntl.h>
 #include <sys/mount.h>
 
+#include "base/crc32c.hpp"
 #include "disk_faults.hpp"
 #include "fixture.hpp"
-#include "persistence/crc32c.hpp"
-#include "persistence/file_io.hpp"
+#include "persistence/store/file_io.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

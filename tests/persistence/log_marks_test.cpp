@@ -1,7 +1,7 @@
-#include "persistence/log_marks.hpp"
+#include "persistence/log/log_marks.hpp"
 
 #include "fixture.hpp"
-#include "persistence/memory_store.hpp"
+#include "persistence/store/memory_store.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

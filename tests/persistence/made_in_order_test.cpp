@@ -1,4 +1,4 @@
-#include "persistence/made_in_order.hpp"
+#include "base/made_in_order.hpp"
 
 #include <doctest/doctest.h>
 

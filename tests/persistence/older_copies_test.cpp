@@ -1,10 +1,10 @@
-#include "persistence/older_copies.hpp"
+#include "persistence/directory/older_copies.hpp"
 
 #include <fstream>
 
 #include "fixture.hpp"
-#include "persistence/data_directory.hpp"
-#include "persistence/storage.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/storage.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

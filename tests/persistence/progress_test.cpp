@@ -1,4 +1,4 @@
-#include "persistence/progress.hpp"
+#include "base/progress.hpp"
 
 #include <capnp/message.h>
 #include <capnp/serialize.h>
@@ -6,10 +6,10 @@
 #include <algorithm>
 
 #include "fixture.hpp"
-#include "persistence/memory_store.hpp"
-#include "persistence/stopped_directory.hpp"
-#include "persistence/storage.hpp"
-#include "persistence/survivors.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/directory/storage.hpp"
+#include "persistence/repair/survivors.hpp"
+#include "persistence/store/memory_store.hpp"
 #include "schema/records.capnp.h"
 
 using namespace troupe;

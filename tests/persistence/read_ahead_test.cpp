@@ -1,4 +1,4 @@
-#include "persistence/read_ahead.hpp"
+#include "persistence/lmdb/read_ahead.hpp"
 
 #include "fixture.hpp"
 

@@ -1,5 +1,5 @@
 #include "fixture.hpp"
-#include "persistence/lmdb_state.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

@@ -5,12 +5,12 @@
 #include <cstring>
 #include <random>
 
+#include "base/crc32c.hpp"
 #include "disk_faults.hpp"
 #include "fixture.hpp"
-#include "persistence/crc32c.hpp"
-#include "persistence/file_io.hpp"
-#include "persistence/lmdb_state.hpp"
-#include "persistence/memory_store.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/store/file_io.hpp"
+#include "persistence/store/memory_store.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

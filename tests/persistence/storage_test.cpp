@@ -1,12 +1,12 @@
-#include "persistence/storage.hpp"
+#include "persistence/directory/storage.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "fixture.hpp"
-#include "persistence/data_directory.hpp"
-#include "persistence/lmdb_state.hpp"
-#include "persistence/slot_file.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/store/slot_file.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

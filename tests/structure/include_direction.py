@@ -4,7 +4,7 @@ import re
 import sys
 
 # Each folder may include itself and what stands to its right.
-LAYERS = ["actors", "persistence", "cluster", "schema"]
+LAYERS = ["actors", "persistence", "cluster", "schema", "base"]
 # What nothing in cluster/ may touch: threads, clocks, random sources, sockets, files, CAF, LMDB.
 IMPURE = re.compile(
     r'<(caf/.*|lmdb\.h|thread|mutex|shared_mutex|atomic|condition_variable|future|random|fstream|filesystem|iostream|'

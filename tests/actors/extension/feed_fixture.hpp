@@ -9,7 +9,7 @@
 #include "actors/io/scoped_actor.hpp"
 #include "actors/node/log_writer.hpp"
 #include "cluster/commit/transaction_builder.hpp"
-#include "persistence/memory_store.hpp"
+#include "persistence/store/memory_store.hpp"
 
 namespace troupe::testing {
 

@@ -1,4 +1,4 @@
-#include "actors/node/backup_lag.hpp"
+#include "actors/backup/backup_lag.hpp"
 
 #include <doctest/doctest.h>
 

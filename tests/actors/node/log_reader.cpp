@@ -10,7 +10,7 @@
 
 #include "actors/io/scoped_actor.hpp"
 #include "actors/node/log_writer.hpp"
-#include "persistence/memory_store.hpp"
+#include "persistence/store/memory_store.hpp"
 
 namespace troupe::actors {
 namespace {

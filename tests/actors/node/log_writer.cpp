@@ -6,7 +6,7 @@
 #include <caf/actor_system_config.hpp>
 
 #include "actors/io/scoped_actor.hpp"
-#include "persistence/memory_store.hpp"
+#include "persistence/store/memory_store.hpp"
 
 namespace troupe::actors {
 namespace {

@@ -9,7 +9,7 @@
 #include "actors/node/log_writer.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
 #include "cluster/commit/transaction_builder.hpp"
-#include "persistence/memory_store.hpp"
+#include "persistence/store/memory_store.hpp"
 #include "tests/cluster/commit/subscription_bodies.hpp"
 
 namespace troupe::actors {

@@ -6,7 +6,7 @@
 
 #include <stdexcept>
 
-#include "cluster/zab/assertion.hpp"
+#include "base/assertion.hpp"
 #include "cluster/zab/peer_state.hpp"
 #include "stepwise_node.hpp"
 

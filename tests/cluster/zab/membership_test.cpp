@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "cluster/zab/membership.hpp"
+#include "cluster/members/membership.hpp"
 
 using namespace troupe::zab;
 

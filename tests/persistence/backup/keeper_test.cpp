@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "persistence/backup/restoring.hpp"
-#include "persistence/storage.hpp"
+#include "persistence/directory/storage.hpp"
 #include "schema/flat_message.hpp"
 #include "tests/persistence/fixture.hpp"
 

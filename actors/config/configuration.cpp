@@ -1,0 +1,105 @@
+#include "actors/config/configuration.hpp"
+
+#include <algorithm>
+#include <caf/atom.hpp>
+#include <caf/dictionary.hpp>
+#include <caf/expected.hpp>
+#include <caf/pec.hpp>
+#include <sstream>
+
+#include "actors/config/configuration_reader.hpp"
+#include "actors/config/configuration_source.hpp"
+#include "base/plain_text.hpp"
+
+namespace troupe {
+namespace {
+
+/// What is forgotten most: quotes. `line` has a value without them.
+bool lacks_quotes(const std::string& line) {
+  const auto equals = line.find('=');
+  const auto value = equals == std::string::npos ? equals : line.find_first_not_of(" \t", equals + 1);
+  return value != std::string::npos && std::string_view("\"'=[{").find(line[value]) == std::string_view::npos;
+}
+
+std::string syntax_error(const caf::error& e, const std::string& name, const std::string& text) {
+  std::int64_t line = 0, column = 0;
+  if (e.context().match_elements<caf::settings>()) {
+    const auto& at = e.context().get_as<caf::settings>(0);
+    line = caf::get_or(at, "line", line);
+    column = caf::get_or(at, "column", column);
+  }
+  const auto code = static_cast<caf::pec>(e.code());
+  const bool ended = code == caf::pec::unexpected_newline && column <= 1 && line > 1;  // the line before this place
+  if (ended) --line;
+  std::istringstream all(text);
+  std::string wrong;
+  for (auto left = line; left > 0; --left) std::getline(all, wrong);
+  if (ended) column = static_cast<std::int64_t>(wrong.size()) + 1;
+  std::string what = to_string(code);
+  std::replace(what.begin(), what.end(), '_', ' ');
+  return name + ":" + std::to_string(line) + ": syntax error at column " + std::to_string(column) + " (" + what + ")" +
+         (lacks_quotes(wrong) ? "; only numbers, times such as 500ms, true and false stand without double quotes" : "");
+}
+
+}  // namespace
+
+std::string own_address(const node_config& c) {
+  const auto& host = c.client_address;
+  return endpoint{host == "0.0.0.0" ? "127.0.0.1" : host == "::" ? "::1" : host, c.client_port}.text();
+}
+
+bool node_config::observer() const {
+  return std::any_of(members.begin(), members.end(), [&](const auto& m) { return m.id == id && m.observer; });
+}
+
+endpoint node_config::clients() const { return {client_address, client_port}; }
+
+void node_config::take_members(const zab::membership& now) {
+  members.clear();
+  for (const auto& m : now.members) {
+    if (m.leaving) continue;
+    members.push_back({m.id, m.address, m.observer, m.weight, m.group});
+    if (m.id == id && !peer_address) peer_address = m.address;
+  }
+}
+
+zab::membership node_config::membership() const {
+  zab::membership result;
+  for (const auto& m : members) {
+    zab::member one{m.id, m.observer, m.weight, m.group};
+    one.address = m.address;
+    result.members.push_back(one);
+  }
+  if (result.members.empty()) result.members.push_back({id, false, 1});
+  return result;
+}
+
+node_actor_config::node_actor_config() { set("scheduler.policy", caf::atom("sharing")); }
+
+configuration_result parse_configuration(const std::string& bytes, const std::string& name,
+                                         const std::filesystem::path& directory, node_actor_config& caf,
+                                         const std::vector<std::string>& settings) {
+  const std::string text = plain_syntax(plain_text(bytes));
+  if (const auto foreign = foreign_encoding(text)) return {{}, {name + ":" + *foreign}};
+  std::istringstream first(text);
+  std::istringstream second(text);
+  auto content = caf::actor_system_config::parse_config(first);
+  if (!content) return {{}, {syntax_error(content.error(), name, text)}};
+  auto lines = find_keys(text);
+  auto errors = override_settings(settings, *content, lines);
+  if (!errors.empty()) return {{}, std::move(errors)};
+  auto result = read_settings(*content, name, lines, directory, caf.options());
+  if (result.errors.empty()) {
+    if (const auto e = caf.parse({}, second)) result.errors.push_back(name + ": " + caf.render(e));
+  }
+  return result;
+}
+
+configuration_result load_configuration(const std::filesystem::path& file, node_actor_config& caf,
+                                        const std::vector<std::string>& settings) {
+  const auto bytes = read_configuration_file(file);
+  if (!bytes.error.empty()) return {{}, {bytes.error}};
+  return parse_configuration(bytes.text, file.string(), std::filesystem::absolute(file).parent_path(), caf, settings);
+}
+
+}  // namespace troupe

@@ -1,0 +1,247 @@
+#include "actors/config/configuration_reader.hpp"
+
+#include <algorithm>
+#include <caf/actor_system_config.hpp>
+#include <caf/config_value.hpp>
+#include <set>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include "actors/config/configuration_fields.hpp"
+#include "actors/config/configuration_value.hpp"
+#include "actors/config/tls_fields.hpp"
+#include "base/plain_text.hpp"
+
+namespace troupe {
+namespace {
+
+using dictionary = caf::config_value::dictionary;
+
+/// Letters to change, add or drop to make b of a: for "did you mean".
+std::size_t distance(const std::string& a, const std::string& b) {
+  std::vector<std::size_t> row(b.size() + 1);
+  for (std::size_t j = 0; j <= b.size(); ++j) row[j] = j;
+  for (std::size_t i = 1; i <= a.size(); ++i) {
+    std::size_t diagonal = std::exchange(row[0], i);
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      const std::size_t changed = diagonal + (a[i - 1] != b[j - 1]);
+      diagonal = row[j];
+      row[j] = std::min({row[j] + 1, row[j - 1] + 1, changed});
+    }
+  }
+  return row[b.size()];
+}
+
+std::string did_you_mean(const std::string& word, const std::set<std::string>& known) {
+  const std::string* best = nullptr;
+  auto bound = 2 + word.size() / 3;
+  for (const auto& one : known) {
+    if (auto d = distance(word, one); d < bound) best = &one, bound = d;
+  }
+  return best != nullptr ? "; did you mean '" + *best + "'?" : "";
+}
+
+std::string of_caf(caf::string_view s) { return {s.begin(), s.end()}; }
+
+/// The types that CAF names, for people.
+std::string wanted(const std::string& type) {
+  if (type == "boolean") return "true or false";
+  if (type == "timespan") return "a duration such as 500ms or 2s";
+  if (type == "atom") return "a word in single quotes such as 'sharing'";
+  if (type == "uint64") return "a whole number, not negative";
+  if (type == "string") return "a string in double quotes";
+  return "a " + type;
+}
+
+/// One pass over a parsed file.
+class reader {
+ public:
+  reader(std::string file, key_lines lines, const caf::config_option_set& options)
+      : file_(std::move(file)), lines_(std::move(lines)), options_(options) {}
+
+  configuration_result read(const caf::settings& content, const std::filesystem::path& directory) {
+    for (const auto& [key, where] : lines_.lines) {
+      if (where.size() > 1) wrong(key, "'" + key + "' is set twice; first on line " + std::to_string(where.front()));
+    }
+    for (const auto& [name, value] : content) {
+      const auto* group = caf::get_if<dictionary>(&value);
+      if (group == nullptr) {
+        wrong(name, "'" + name + "' stands before any group; keys of a node belong under [troupe]");
+      } else if (name == "troupe") {
+        read_troupe(*group);
+      } else {
+        check_caf(name, *group);
+      }
+    }
+    derive(directory);
+    if (result_.errors.empty()) cross_check();
+    return std::move(result_);
+  }
+
+ private:
+  void wrong(const std::string& key, const std::string& what) {
+    result_.errors.push_back(lines_.place(file_, key) + ": " + what);
+  }
+
+  void read_troupe(const dictionary& group) {
+    const auto& fields = configuration_fields();
+    for (const auto& [key, value] : group) {
+      const auto at = std::find_if(fields.begin(), fields.end(), [&k = key](const auto& f) { return f.key == k; });
+      const std::string full = "troupe." + key;
+      if (at == fields.end()) {
+        std::set<std::string> known;
+        for (const auto& f : fields) known.insert(f.key);
+        wrong(full, "unknown key '" + key + "' in group 'troupe'" + did_you_mean(key, known));
+      } else if (const auto complaint = at->read(value, result_.config)) {
+        wrong(full, "'" + key + "' must be " + *complaint + " (found " + value_text(value) + ")");
+      } else {
+        set_.insert(key);
+      }
+    }
+  }
+
+  /// CAF's own groups. CAF itself would ignore what is wrong here.
+  void check_caf(const std::string& name, const dictionary& group) {
+    std::set<std::string> groups{"troupe"}, keys;
+    for (const auto& option : options_) {
+      if (of_caf(option.category()) == "global") continue;
+      groups.insert(of_caf(option.category()));
+      if (of_caf(option.category()) == name) keys.insert(of_caf(option.long_name()));
+    }
+    if (keys.empty()) {
+      const auto first = group.empty() ? std::string{} : name + "." + group.begin()->first;
+      wrong(first, "unknown group '" + name + "'" + did_you_mean(name, groups));
+      return;
+    }
+    for (const auto& [key, value] : group) {
+      const std::string full = name + "." + key;
+      const auto* option = options_.qualified_name_lookup(name, key);
+      if (option == nullptr) {
+        wrong(full, "unknown key '" + key + "' in group '" + name + "'" + did_you_mean(key, keys));
+      } else if (option->check(value)) {
+        wrong(full,
+              "'" + full + "' must be " + wanted(of_caf(option->type_name())) + " (found " + value_text(value) + ")");
+      } else if (full == "scheduler.policy") {
+        const auto text = value_text(value);
+        if (text != "'sharing'" && text != "'stealing'") wrong(full, "'" + full + "' must be 'sharing' or 'stealing'");
+      } else if (full == "scheduler.max-threads") {
+        const auto* n = caf::get_if<std::int64_t>(&value);
+        if (*n < 1 || *n > 1024) wrong(full, "'" + full + "' must be a whole number from 1 to 1024");
+      }
+    }
+  }
+
+  void derive(const std::filesystem::path& directory) {
+    auto& c = result_.config;
+    if (set_.count("min-session-timeout") == 0) c.min_session_timeout_ms = 2 * c.tick_ms;
+    if (set_.count("max-session-timeout") == 0) c.max_session_timeout_ms = 20 * c.tick_ms;
+    if (c.actor_address.empty()) c.actor_address = c.client_address;
+    if (c.secure_client_address.empty()) c.secure_client_address = c.client_address;
+    derive_tls(c, set_.count("tls-client-certificates") != 0);
+    if (set_.count("init-timeout") == 0) c.init_timeout_ms = 10 * c.tick_ms;
+    auto anchor = [&](std::filesystem::path& p) { p = std::filesystem::absolute(directory / p).lexically_normal(); };
+    for (auto* path : {&c.data_dir, &c.pid_file, &c.tls.certificate, &c.tls.key, &c.tls.authorities, &c.link_secret,
+                       &c.link_tls.certificate, &c.link_tls.key, &c.link_tls.authorities, &c.backup.to,
+                       &c.backup.key_file, &c.sasl_users}) {
+      if (!path->empty()) anchor(*path);
+    }
+    for (auto& p : c.plugins) anchor(p);
+    if (!c.audit_file.empty() && c.audit_file != "log") anchor(c.audit_file);
+    c.directory = std::filesystem::absolute(directory).lexically_normal();
+  }
+
+  /// What no key can tell alone. Only for a file whose keys are right, so that no error is a consequence of another.
+  void cross_check() {
+    auto& c = result_.config;
+    if (c.backup.on() && c.client_port == 0)
+      wrong("troupe.backup", "'backup' needs a client-port: there the nodes agree on who of them works");
+    if (c.data_dir.empty()) wrong("", "'data-dir' is missing from group 'troupe': say where the node keeps its data");
+    if (c.min_session_timeout_ms > c.max_session_timeout_ms) {
+      wrong("troupe.min-session-timeout", "'min-session-timeout' must not exceed 'max-session-timeout'");
+    }
+    if (c.ping_interval_ms * 2 >= c.sync_timeout_ms) {
+      wrong("troupe.ping-interval", "'ping-interval' must be less than half of 'sync-timeout'");
+    }
+    if (c.link_heartbeat_ms * 2 >= c.link_timeout_ms) {
+      wrong("troupe.link-heartbeat", "'link-heartbeat' must be less than half of 'link-timeout'");
+    }
+    if (c.client_port == 0 && c.secure_client_port == 0) {
+      wrong("troupe.client-port", "'client-port' is 0 and there is no 'secure-client-port': nobody could connect");
+    }
+    for (const auto& [key, what] : wrong_with_tls(c)) wrong("troupe." + key, what);
+    if (c.secure_client_port != 0 && c.secure_client_port == c.client_port &&
+        c.secure_client_address == c.client_address) {
+      wrong("troupe.secure-client-port", "clients with and without TLS cannot share the address " +
+                                             endpoint{c.client_address, c.client_port}.text());
+    }
+    if (c.actor_port != 0 && c.actor_port == c.client_port && c.actor_address == c.client_address) {
+      wrong("troupe.actor-port",
+            "actor clients and others cannot share the address " + endpoint{c.client_address, c.client_port}.text());
+    }
+    if (c.secure_actor_port != 0 && (c.secure_actor_port == c.actor_port || c.secure_actor_port == c.client_port ||
+                                     c.secure_actor_port == c.secure_client_port)) {
+      wrong("troupe.secure-actor-port", "actor clients that speak TLS need a port of their own: " +
+                                            std::to_string(c.secure_actor_port) + " is for others");
+    }
+    if (c.http_port != 0 && (c.http_port == c.client_port || c.http_port == c.actor_port)) {
+      wrong("troupe.http-port", "HTTP needs a port of its own: " + std::to_string(c.http_port) + " is for clients");
+    }
+    if (c.members.empty()) {
+      if (set_.count("peer-address") != 0) {
+        wrong("troupe.peer-address",
+              "'peer-address' is set but 'members' is missing: list the ensemble, this node too");
+      }
+      return;
+    }
+    const auto self = std::find_if(c.members.begin(), c.members.end(), [&](const auto& m) { return m.id == c.id; });
+    if (self == c.members.end()) {
+      wrong("troupe.members", "'members' lacks this node's own id " + std::to_string(c.id));
+      return;
+    }
+    if (std::none_of(c.members.begin(), c.members.end(), [](const auto& m) { return !m.observer && m.weight > 0; })) {
+      wrong("troupe.members", "'members' has no voter with a weight above 0, so nobody could lead");
+    }
+    if (!c.alone() && !c.peer_address) c.peer_address = self->address;
+    if (c.peer_address && c.peer_address->port == c.client_port && c.peer_address->host == c.client_address) {
+      wrong("troupe.client-port", "clients and peers cannot share the address " + c.peer_address->text());
+    }
+    if (c.peer_address && c.peer_address->port == c.actor_port && c.peer_address->host == c.actor_address) {
+      wrong("troupe.actor-port", "actor clients and peers cannot share the address " + c.peer_address->text());
+    }
+  }
+
+  std::string file_;
+  key_lines lines_;
+  const caf::config_option_set& options_;
+  std::set<std::string> set_;
+  configuration_result result_;
+};
+
+}  // namespace
+
+configuration_result read_settings(const caf::settings& content, const std::string& file, const key_lines& lines,
+                                   const std::filesystem::path& directory, const caf::config_option_set& options) {
+  return reader{file, lines, options}.read(content, directory);
+}
+
+std::vector<std::string> override_settings(const std::vector<std::string>& lines, caf::settings& content,
+                                           key_lines& places) {
+  std::vector<std::string> errors;
+  for (const auto& line : lines) {
+    std::istringstream text("[troupe]\n" + plain_syntax(plain_text(line)) + "\n");
+    const auto one = caf::actor_system_config::parse_config(text);
+    const auto group = one ? caf::get_if<dictionary>(&*one, "troupe") : caf::none;
+    if (!group || group->size() != 1) {
+      errors.push_back("--set=" + line +
+                       ": is not KEY=VALUE, with the value as in the configuration file: strings in double quotes");
+      continue;
+    }
+    const auto& [key, value] = *group->begin();
+    content["troupe"].as_dictionary()[key] = value;
+    places.places["troupe." + key] = "--set=" + key;
+  }
+  return errors;
+}
+
+}  // namespace troupe

@@ -1,0 +1,25 @@
+#pragma once
+/// From parsed settings to the configuration of a node: the part that all forms of a configuration file share.
+
+#include <caf/config_option_set.hpp>
+#include <caf/settings.hpp>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "actors/config/configuration.hpp"
+#include "actors/config/configuration_source.hpp"
+
+namespace troupe {
+
+/// Checks every key of `content` against what is known, and derives what was left out. `file` and `lines` say in errors where a key
+/// stands; relative paths are relative to `directory`; `options` are CAF's own.
+configuration_result read_settings(const caf::settings& content, const std::string& file, const key_lines& lines,
+                                   const std::filesystem::path& directory, const caf::config_option_set& options);
+
+/// Puts lines of group troupe, "KEY=VALUE" as the command line has them (--set), in the place of what `content` says. Returns what is
+/// wrong with them, one line each.
+std::vector<std::string> override_settings(const std::vector<std::string>& lines, caf::settings& content,
+                                           key_lines& places);
+
+}  // namespace troupe

@@ -1,0 +1,68 @@
+#include "actors/config/memory_limit.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <fstream>
+#include <optional>
+
+#include "base/cgroup.hpp"
+
+namespace troupe {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The number that a file begins with; nothing for "max" and for a file that is not there.
+std::optional<std::size_t> number_in(const fs::path& file) {
+  std::ifstream in(file);
+  std::string word;
+  in >> word;
+  std::size_t result = 0;
+  const auto [rest, failed] = std::from_chars(word.data(), word.data() + word.size(), result);
+  if (failed != std::errc{} || word.empty()) return std::nullopt;
+  return result;
+}
+
+std::size_t memory_of_machine(const fs::path& root) {
+  std::ifstream in(root / "proc/meminfo");
+  std::string word;
+  std::size_t kilobytes = 0;
+  while (in >> word) {
+    if (word != "MemTotal:") continue;
+    in >> kilobytes;
+    break;
+  }
+  return kilobytes * 1024;
+}
+
+}  // namespace
+
+memory_limit find_memory_limit(const fs::path& root) {
+  memory_limit least{memory_of_machine(root), "the machine's limit"};
+  for (const auto& group : cgroups_of("memory", root)) {
+    const auto bytes = number_in(group.folder / (group.version == 2 ? "memory.max" : "memory.limit_in_bytes"));
+    if (bytes && *bytes < least.bytes) least = {*bytes, "the limit of the cgroup " + group.name};
+  }
+  return least;
+}
+
+void fit_to_memory(gateway::options& to, std::size_t memory_bytes, std::size_t ports) {
+  if (memory_bytes == 0) return;  // nobody knows it
+  // Of each port's share: two fifths for output, two for frames that are not whole, one for requests under way.
+  const std::size_t fifth = memory_bytes / 2 / ports / 5;
+  to.max_output_total = std::min(to.max_output_total, 2 * fifth);
+  to.max_partial_total = std::min(to.max_partial_total, 2 * fifth);
+  to.max_outstanding_bytes_total = std::min(to.max_outstanding_bytes_total, fifth);
+  // One client alone must not reach what is for all.
+  to.max_output = std::min(to.max_output, to.max_output_total / 2);
+  to.max_outstanding_bytes = std::min(to.max_outstanding_bytes, to.max_outstanding_bytes_total / 2);
+  // A client that takes its replies is not read further than it may get: they can be four times what was expected.
+  to.max_expected_output = std::min(to.max_expected_output, to.max_output / 8);
+}
+
+void fit_to_memory(commit::settings& to, std::size_t memory_bytes) {
+  // They are there twice while their buffer grows.
+  if (memory_bytes != 0) to.max_step_bytes = std::min(to.max_step_bytes, memory_bytes / 8);
+}
+
+}  // namespace troupe

@@ -1,0 +1,202 @@
+/// What can be known to fail before a node creates anything.
+
+#include <fcntl.h>
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <memory>
+#include <system_error>
+#include <thread>
+
+#include "actors/config/configuration.hpp"
+#include "actors/config/sasl_users.hpp"
+#include "actors/io/socket.hpp"
+#include "actors/peer/secret.hpp"
+
+namespace troupe {
+namespace {
+
+std::string text_of(int code) { return std::generic_category().message(code); }
+
+/// 0, or why these addresses cannot be listened on. Binds as the node itself will.
+int try_bind(const addrinfo* addresses) { return io::bind_all(addresses).empty() ? errno : 0; }
+
+struct listening_place {
+  endpoint where;
+  const char* key;
+};
+
+std::vector<listening_place> listening_places(const node_config& config) {
+  std::vector<listening_place> result;
+  if (config.client_port != 0) result.push_back({{config.client_address, config.client_port}, "client-port"});
+  if (config.secure_client_port != 0)
+    result.push_back({{config.secure_client_address, config.secure_client_port}, "secure-client-port"});
+  if (config.actor_port != 0) result.push_back({{config.actor_address, config.actor_port}, "actor-port"});
+  if (config.secure_actor_port != 0)
+    result.push_back({{config.actor_address, config.secure_actor_port}, "secure-actor-port"});
+  if (config.http_port != 0) result.push_back({{config.http_address, config.http_port}, "http-port"});
+  if (config.peer_address && !config.alone()) result.push_back({*config.peer_address, "peer-address"});
+  return result;
+}
+
+struct found_addresses {
+  std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list{nullptr, ::freeaddrinfo};
+  std::string error;  ///< one line
+};
+
+found_addresses look_up(const listening_place& place) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  hints.ai_flags = AI_PASSIVE;
+  addrinfo* found = nullptr;
+  const auto& [host, port] = place.where;
+  found_addresses result;
+  if (const int e = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found); e != 0) {
+    result.error = "the host of '" + std::string(place.key) + "' (" + host + ") is unknown: " + ::gai_strerror(e);
+  }
+  result.list.reset(found);
+  return result;
+}
+
+void check_port(const listening_place& place, std::chrono::steady_clock::time_point deadline,
+                std::vector<std::string>& errors) {
+  const auto& [where, key] = place;
+  const auto addresses = look_up(place);
+  if (!addresses.error.empty()) {
+    errors.push_back(addresses.error);
+    return;
+  }
+  int failed = try_bind(addresses.list.get());
+  while (failed == EADDRINUSE && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    failed = try_bind(addresses.list.get());
+  }
+  if (failed == EADDRINUSE) {
+    errors.push_back(where.text() + " ('" + key +
+                     "') is in use by another process: stop that one, or choose another port");
+  } else if (failed != 0) {
+    errors.push_back("cannot listen on " + where.text() + " ('" + key + "'): " + text_of(failed));
+  }
+}
+
+bool is_of_zookeeper(const std::filesystem::path& file) {
+  const auto name = file.filename().string();
+  return name == "version-2" || name.starts_with("snapshot.") || name.starts_with("log.");
+}
+
+/// Beside data of ZooKeeper a node would begin with an empty tree: whoever gives it that directory expects what is in there.
+void check_for_zookeeper(const std::filesystem::path& directory, std::vector<std::string>& errors) {
+  std::error_code failed;
+  if (std::filesystem::exists(directory / "identity", failed)) return;  // ours
+  for (const auto& entry : std::filesystem::directory_iterator(directory, failed)) {
+    if (!is_of_zookeeper(entry.path())) continue;
+    const auto data = entry.path().filename() == "version-2" ? directory : directory.parent_path();
+    errors.push_back("the data directory " + directory.string() + " holds data of ZooKeeper (" +
+                     entry.path().filename().string() + "), which are not served from there: give 'data-dir' another" +
+                     " directory, and bring them over with 'troupe import --zookeeper=" + data.string() +
+                     " --into=THAT-DIRECTORY'");
+    return;
+  }
+}
+
+void check_certificates(const node_config& config, std::vector<std::string>& errors) {
+  const auto check = [&](const tls::settings& files, tls::other_end who) {
+    try {
+      tls::load(files, who);
+    } catch (const std::exception& e) {
+      errors.emplace_back(e.what());
+    }
+  };
+  if (config.speaks_tls()) check(config.tls, tls::other_end::client);
+  if (!config.link_tls.certificate.empty()) check(config.link_tls, tls::other_end::node);
+}
+
+void check_secret(const node_config& config, std::vector<std::string>& errors) {
+  if (config.link_secret.empty()) return;
+  try {
+    peer::read_secret(config.link_secret);
+  } catch (const std::exception& e) {
+    errors.emplace_back(e.what());
+  }
+}
+
+/// Folders that are missing are made by the node.
+void check_audit_file(const std::filesystem::path& file, std::vector<std::string>& errors) {
+  if (file.empty() || file == "log") return;
+  auto there = file;
+  std::error_code failed;
+  while (!std::filesystem::exists(there, failed) && there.has_relative_path()) there = there.parent_path();
+  const bool is_right = (there == file) != std::filesystem::is_directory(there, failed);
+  if (!is_right || ::access(there.c_str(), W_OK) != 0)
+    errors.push_back(file.string() + " ('audit') cannot be written: " + (is_right ? text_of(errno) : text_of(ENOTDIR)));
+}
+
+/// Makes the directory as the node will and writes a file without a name in it, then takes away what it made.
+void check_directory(const std::filesystem::path& directory, std::vector<std::string>& errors) {
+  std::error_code failed;
+  std::filesystem::path topmost_missing;
+  for (auto p = directory; !p.empty() && !std::filesystem::exists(p, failed) && p != p.root_path();
+       p = p.parent_path()) {
+    topmost_missing = p;
+  }
+  failed.clear();
+  if (std::filesystem::exists(directory, failed) && !std::filesystem::is_directory(directory)) {
+    errors.push_back("the data directory " + directory.string() + " is not a directory");
+    return;
+  }
+  failed.clear();
+  std::filesystem::create_directories(directory, failed);
+  int code = failed.value();
+  if (code == 0) {
+    const int fd = ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    // A filesystem without O_TMPFILE says EOPNOTSUPP or EISDIR; then only the permission bits can be asked.
+    if (fd >= 0) {
+      ::close(fd);
+    } else if (errno == EOPNOTSUPP || errno == EISDIR) {
+      code = ::access(directory.c_str(), W_OK | X_OK) == 0 ? 0 : errno;
+    } else {
+      code = errno;
+    }
+  }
+  if (code != 0) {
+    const std::string advice = code == EACCES ? "; let the user that the node runs as in, there and above" : "";
+    errors.push_back("the data directory " + directory.string() + " cannot be made or written: " + text_of(code) +
+                     advice);
+  }
+  for (auto p = directory; !topmost_missing.empty(); p = p.parent_path()) {
+    ::rmdir(p.c_str());  // only what is empty goes, and only what was missing before
+    if (p == topmost_missing) break;
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> unresolved_names(const node_config& config) {
+  std::vector<std::string> result;
+  for (const auto& place : listening_places(config)) {
+    auto found = look_up(place);
+    if (!found.error.empty()) result.push_back(std::move(found.error));
+  }
+  return result;
+}
+
+std::vector<std::string> preflight(const node_config& config, std::int64_t patience_ms) {
+  std::vector<std::string> errors;
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(patience_ms);
+  for (const auto& place : listening_places(config)) check_port(place, deadline, errors);
+  check_certificates(config, errors);
+  check_secret(config, errors);
+  check_audit_file(config.audit_file, errors);
+  check_directory(config.data_dir, errors);
+  check_for_zookeeper(config.data_dir, errors);
+  if (!config.sasl_users.empty()) {
+    auto found = read_sasl_users(config.sasl_users);
+    if (!found.error.empty()) errors.push_back("'sasl-users': " + found.error);
+  }
+  return errors;
+}
+
+}  // namespace troupe

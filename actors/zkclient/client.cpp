@@ -1,0 +1,320 @@
+#include "actors/zkclient/client.hpp"
+
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <memory>
+#include <utility>
+
+#include "actors/io/tls_client.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+/// For an answer, and for a connection. A server that is there takes up a connection at once, and answers before it would
+/// expire a session.
+constexpr int patience_s = 15;
+constexpr int patience_to_connect_s = 5;
+/// Requests that wait for their answers: enough to keep a server busy, and no more than it lets a client have.
+constexpr std::size_t most_waiting = 500;
+constexpr std::size_t send_at_once = 32 << 10;
+constexpr std::size_t receive_at_once = 64 << 10;
+
+std::vector<std::string> split(const std::string& list) {
+  std::vector<std::string> out;
+  for (std::size_t at = 0; at <= list.size();) {
+    const auto comma = std::min(list.find(',', at), list.size());
+    if (comma > at) out.push_back(list.substr(at, comma - at));
+    at = comma + 1;
+  }
+  return out;
+}
+
+client_options with_digests(const std::string& servers, const std::vector<std::string>& identities,
+                            client_options::tls_files tls) {
+  client_options result;
+  result.tls = std::move(tls);
+  result.servers = servers;
+  for (const auto& one : identities) result.identities.push_back({"digest", one});
+  return result;
+}
+
+void set_patience(int fd, int seconds) {
+  const timeval patience{seconds, 0};
+  ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+}
+
+}  // namespace
+
+client::client(const std::string& servers, const std::vector<std::string>& identities, client_options::tls_files tls)
+    : client(with_digests(servers, identities, std::move(tls))) {}
+
+client::client(client_options options) : options_(std::move(options)) {
+  std::string problems;
+  for (const auto& server : split(options_.servers)) try {
+      connect(server);
+      greet();
+      return;
+    } catch (const connection_lost& e) {
+      problems += (problems.empty() ? "" : "; ") + std::string(e.what());
+    }
+  throw connection_lost(problems.empty() ? "no server is named" : problems);
+}
+
+client::~client() {
+  if (fd_ < 0) return;
+  try {
+    send(
+        zk::op::close_session, [](jute::writer&) {}, [](zk::err, jute::reader&) {});
+    wait();
+  } catch (const std::exception&) {  // the session ends by its timeout
+  }
+  leave();
+}
+
+void client::leave() {
+  secured_ = nullptr;
+  if (fd_ >= 0) ::close(fd_);
+  fd_ = -1;
+}
+
+void client::lose(const std::string& why) {
+  leave();
+  waiting_.clear();
+  unsent_.clear();
+  received_.clear();
+  taken_ = 0;
+  throw connection_lost(server_ + ": " + why);
+}
+
+void client::connect(const std::string& server) {
+  const auto colon = server.rfind(':');
+  if (colon == std::string::npos || colon == 0 || colon + 1 == server.size())
+    throw std::runtime_error("'" + server + "' is no HOST:PORT");
+  auto host = server.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);  // IPv6
+  server_ = server;
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (const auto error = ::getaddrinfo(host.c_str(), server.c_str() + colon + 1, &hints, &found))
+    lose(::gai_strerror(error));
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> addresses(found, ::freeaddrinfo);
+  int error = 0;
+  for (const auto* a = addresses.get(); a != nullptr; a = a->ai_next) {
+    fd_ = ::socket(a->ai_family, a->ai_socktype | SOCK_CLOEXEC, a->ai_protocol);
+    if (fd_ < 0) continue;
+    set_patience(fd_, patience_to_connect_s);
+    if (::connect(fd_, a->ai_addr, a->ai_addrlen) == 0) {
+      set_patience(fd_, patience_s);
+      const int at_once = 1;
+      ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
+      if (!options_.tls.authorities.empty()) secure(host);
+      return;
+    }
+    error = errno == EINPROGRESS ? ETIMEDOUT : errno;
+    leave();
+  }
+  lose(std::strerror(error));
+}
+
+void client::secure(const std::string& host) {
+  const auto context = io::tls_client_context(options_.tls.authorities, options_.tls.certificate, {});
+  secured_ = std::make_unique<io::tls_stream>(*context, fd_, io::tls_stream::side::dials);
+  const auto now = secured_->shake_hands();  // the socket waits as long as it may
+  if (now == io::tls_stream::progress::failed) lose(std::string(secured_->trouble()));
+  if (now != io::tls_stream::progress::done) lose("does not answer: is this its port with TLS?");
+  if (!secured_->is_for(host)) lose("its certificate is for " + secured_->names_of_other_end() + ", not for " + host);
+}
+
+void client::greet() {
+  jute::writer w(unsent_);
+  const auto frame = w.begin_frame();
+  w.i32(0);
+  w.i64(options_.session.last_zxid);
+  w.i32(options_.session_timeout_ms);
+  w.i64(options_.session.id);
+  w.buffer(options_.session.password);
+  w.boolean(options_.read_only);
+  w.end_frame(frame);
+  write_all(std::exchange(unsent_, {}));
+  const auto reply = read_frame();
+  jute::reader in(reply);
+  in.i32();
+  const auto timeout = in.i32();
+  if (timeout <= 0) {
+    leave();
+    throw session_ended(server_ + ": the session has ended");
+  }
+  options_.session_timeout_ms = timeout;
+  options_.session.id = in.i64();
+  options_.session.password = in.buffer();
+  read_only_ = in.ok() && !in.at_end() && in.boolean();
+  for (const auto& one : std::exchange(options_.identities, {}))
+    if (!add_identity(one)) throw std::runtime_error(server_ + ": refuses an identity of scheme " + one.scheme);
+}
+
+bool client::add_identity(const client_options::identity& who) {
+  jute::writer w(unsent_);
+  const auto frame = w.begin_frame();
+  w.i32(zk::xid_auth);
+  w.i32(static_cast<std::int32_t>(zk::op::auth));
+  w.i32(0);
+  w.ustring(who.scheme);
+  w.buffer(who.credentials);
+  w.end_frame(frame);
+  while (identity_answers_.empty()) take_frame();
+  const auto error = identity_answers_.front();
+  identity_answers_.pop_front();
+  return error == zk::err::ok;
+}
+
+void client::write_all(std::string_view bytes) {
+  last_sent_ = clock::now();
+  while (!bytes.empty()) {
+    const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
+    const auto n = secured_ ? secured_->write(&part, 1) : ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (n < 0 && errno == EINTR) continue;
+    if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
+    if (n <= 0) lose(std::string("the connection broke: ") + std::strerror(errno));
+    bytes.remove_prefix(static_cast<std::size_t>(n));
+  }
+}
+
+void client::receive() {
+  do receive_some();
+  while (secured_ && secured_->has_more());
+}
+
+void client::receive_some() {
+  std::array<char, receive_at_once> piece;
+  const auto n = secured_ ? secured_->read(piece.data(), piece.size()) : ::recv(fd_, piece.data(), piece.size(), 0);
+  if (n < 0 && errno == EINTR) {
+    if (!options_.interrupted || !options_.interrupted()) return;
+    leave();  // nobody takes the answers that are still to come
+    throw interrupted();
+  }
+  if (n == 0) lose("closed the connection: it does not serve, or refuses a request");
+  if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
+  if (n < 0)
+    lose("does not answer: " +
+         (errno == EAGAIN ? "no word in " + std::to_string(patience_s) + " s" : std::strerror(errno)));
+  last_heard_ = clock::now();
+  received_.erase(0, std::exchange(taken_, 0));
+  received_.append(piece.data(), static_cast<std::size_t>(n));
+}
+
+bool client::has_frame() const {
+  jute::reader in(std::string_view(received_).substr(taken_));
+  in.buffer();
+  return in.ok();
+}
+
+std::string client::read_frame() {
+  while (!has_frame()) receive();
+  jute::reader in(std::string_view(received_).substr(taken_));
+  std::string out(in.buffer());
+  taken_ += 4 + out.size();
+  return out;
+}
+
+void client::take_frame() {
+  if (!unsent_.empty()) write_all(std::exchange(unsent_, {}));
+  const auto frame = read_frame();
+  jute::reader in(frame);
+  const auto xid = in.i32();
+  const auto zxid = in.i64();
+  const auto error = static_cast<zk::err>(in.i32());
+  if (xid == zk::xid_watch_event) {
+    watch_event event;
+    event.type = static_cast<zk::event>(in.i32());
+    in.i32();
+    event.path = in.ustring();
+    event.zxid = zxid;
+    had_event_ = true;
+    if (options_.on_event) options_.on_event(event);
+    return;
+  }
+  options_.session.last_zxid = std::max(options_.session.last_zxid, zxid);
+  if (xid == zk::xid_ping) return;
+  if (xid == zk::xid_auth) return identity_answers_.push_back(error);
+  if (waiting_.empty()) lose("answers what nobody asked");
+  const auto take = std::move(waiting_.front());
+  waiting_.pop_front();
+  take(error, in);
+}
+
+void client::send(zk::op op, const std::function<void(jute::writer&)>& body, answer then) {
+  if (fd_ < 0) throw connection_lost(server_ + ": the connection is gone");
+  while (waiting_.size() >= most_waiting) take_frame();
+  jute::writer w(unsent_);
+  const auto frame = w.begin_frame();
+  w.i32(++last_xid_);
+  w.i32(static_cast<std::int32_t>(op));
+  body(w);
+  w.end_frame(frame);
+  waiting_.push_back(std::move(then));
+  if (unsent_.size() > send_at_once) write_all(std::exchange(unsent_, {}));
+}
+
+void client::wait() {
+  while (!waiting_.empty()) take_frame();
+}
+
+bool client::idle(std::chrono::milliseconds most, int other) {
+  const auto end = clock::now() + most;
+  const std::chrono::milliseconds ping_after(options_.session_timeout_ms / 3);
+  for (;;) {
+    while (has_frame()) take_frame();
+    if (std::exchange(had_event_, false)) return false;
+    const auto now = clock::now();
+    if (now - last_heard_ > 2 * ping_after) lose("does not answer any more");
+    if (now - last_sent_ >= ping_after) {
+      jute::writer w(unsent_);
+      const auto frame = w.begin_frame();
+      w.i32(zk::xid_ping);
+      w.i32(static_cast<std::int32_t>(zk::op::ping));
+      w.end_frame(frame);
+      write_all(std::exchange(unsent_, {}));
+    }
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(end, last_sent_ + ping_after) - now);
+    std::array<pollfd, 2> waited{{{fd_, POLLIN, 0}, {other, POLLIN, 0}}};
+    const int ready = ::poll(waited.data(), waited.size(), static_cast<int>(std::max<std::int64_t>(left.count(), 0)));
+    if (ready < 0) return false;  // a signal
+    if (waited[1].revents != 0) return true;
+    if (waited[0].revents != 0) receive();
+    if (clock::now() >= end && !has_frame()) return false;
+  }
+}
+
+std::string text_of(zk::err e) {
+  switch (e) {
+    case zk::err::no_auth:
+      return "not allowed by its ACL (--auth=USER:PASSWORD gives an identity)";
+    case zk::err::no_node:
+      return "it, or its parent, does not exist";
+    case zk::err::bad_version:
+      return "somebody else changed it meanwhile";
+    case zk::err::node_exists:
+      return "somebody else created it meanwhile";
+    case zk::err::invalid_acl:
+      return "its ACL is refused";
+    case zk::err::no_children_for_ephemerals:
+      return "its parent is ephemeral";
+    default:
+      return "error " + std::to_string(static_cast<std::int32_t>(e));
+  }
+}
+
+}  // namespace troupe::tools

@@ -1,0 +1,130 @@
+#include "base/plain_text.hpp"
+
+#include <kj/encoding.h>
+
+#include <algorithm>
+#include <cctype>
+#include <vector>
+
+namespace troupe {
+namespace {
+
+enum class utf16 { none, little_endian, big_endian };
+
+/// By its mark; without one, by the zeros that half of the bytes of plain English are.
+utf16 encoding_of(std::string_view bytes) {
+  if (bytes.starts_with("\xff\xfe")) return utf16::little_endian;
+  if (bytes.starts_with("\xfe\xff")) return utf16::big_endian;
+  if (bytes.size() < 2) return utf16::none;
+  if (bytes[0] != '\0' && bytes[1] == '\0') return utf16::little_endian;
+  if (bytes[0] == '\0' && bytes[1] != '\0') return utf16::big_endian;
+  return utf16::none;
+}
+
+std::string from_utf16(std::string_view bytes, utf16 order) {
+  const std::size_t high = order == utf16::big_endian ? 0 : 1;
+  std::vector<char16_t> units;
+  for (std::size_t i = 0; i + 1 < bytes.size(); i += 2) {
+    const auto upper = static_cast<unsigned char>(bytes[i + high]);
+    const auto lower = static_cast<unsigned char>(bytes[i + 1 - high]);
+    units.push_back(static_cast<char16_t>(upper << 8 | lower));
+  }
+  const kj::String text = kj::decodeUtf16(kj::arrayPtr(units.data(), units.size()));
+  return {text.begin(), text.end()};
+}
+
+std::string with_plain_line_ends(std::string_view text) {
+  std::string result;
+  result.reserve(text.size());
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const bool ends_in_newline = i + 1 < text.size() && text[i + 1] == '\n';
+    if (text[i] != '\r') {
+      result += text[i];
+    } else if (!ends_in_newline) {
+      result += '\n';
+    }
+  }
+  return result;
+}
+
+bool is_utf8(std::string_view text) { return !kj::encodeUtf16(kj::arrayPtr(text.data(), text.size())).hadErrors; }
+
+/// The end of the quoted text that begins at `at`, behind its closing quote.
+std::size_t end_of_quoted(std::string_view line, std::size_t at) {
+  const char quote = line[at];
+  for (++at; at < line.size() && line[at] != quote; ++at) {
+    if (line[at] == '\\') ++at;
+  }
+  return std::min(at + 1, line.size());
+}
+
+bool in_word(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.'; }
+
+std::string plain_word(std::string_view word) {
+  std::string small(word);
+  std::transform(small.begin(), small.end(), small.begin(), [](unsigned char c) { return std::tolower(c); });
+  return small == "true" || small == "false" ? small : std::string(word);
+}
+
+std::string plain_line(std::string_view line) {
+  constexpr std::string_view no_break_space = "\xc2\xa0";
+  std::string result;
+  std::size_t at = 0;
+  while (at < line.size() && line[at] != ';' && line[at] != '#') {
+    std::size_t end = at + 1;
+    if (line[at] == '"' || line[at] == '\'') {
+      end = end_of_quoted(line, at);
+      result += line.substr(at, end - at);
+    } else if (in_word(line[at])) {
+      while (end < line.size() && in_word(line[end])) ++end;
+      result += plain_word(line.substr(at, end - at));
+    } else if (line.substr(at).starts_with(no_break_space)) {
+      end = at + no_break_space.size();
+      result += ' ';
+    } else {
+      result += line[at];
+    }
+    at = end;
+  }
+  return result;
+}
+
+}  // namespace
+
+std::string plain_text(std::string_view bytes) {
+  const auto order = encoding_of(bytes);
+  std::string text = order == utf16::none ? std::string(bytes) : from_utf16(bytes, order);
+  constexpr std::string_view mark = "\xef\xbb\xbf";
+  if (text.starts_with(mark)) text.erase(0, mark.size());
+  return with_plain_line_ends(text);
+}
+
+std::optional<std::string> foreign_encoding(std::string_view text) {
+  if (is_utf8(text)) return std::nullopt;
+  std::size_t number = 1;
+  while (!text.empty()) {
+    const auto line = text.substr(0, text.find('\n'));
+    if (!is_utf8(line)) break;
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    ++number;
+  }
+  return std::to_string(number) +
+         ": has letters that are not UTF-8, but of another encoding such as Windows-1252 (cp1252, \"ANSI\"): save the "
+         "file as UTF-8";
+}
+
+std::string plain_syntax(std::string_view text) {
+  std::string result;
+  result.reserve(text.size());
+  while (!text.empty()) {
+    const auto line = text.substr(0, text.find('\n'));
+    result += plain_line(line);
+    text.remove_prefix(line.size());
+    if (text.empty()) break;
+    result += '\n';
+    text.remove_prefix(1);
+  }
+  return result;
+}
+
+}  // namespace troupe

@@ -1,0 +1,143 @@
+/// The checkpoint as a tree. Who waits for a node to start waits for this: several threads read ranges of the rows and make
+/// znodes of them, one hangs them into the tree.
+
+#include <algorithm>
+#include <thread>
+
+#include "base/made_in_order.hpp"
+#include "cluster/tree/made_znodes.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/lmdb/read_ahead.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+/// A checkpoint of so many bytes is worth more threads, but not all of a large machine's: one thread hangs up what they make.
+constexpr std::size_t share_from = std::size_t{8} << 20, most_threads = 4;
+/// What one thread makes at a time.
+constexpr std::size_t range_bytes = std::size_t{1} << 20, range_rows = 4096;
+constexpr std::size_t drop_resident_after = std::size_t{32} << 20;
+
+/// The next page of the file mostly has the next rows, from its end downwards, which no processor foresees.
+void fetch_page_ahead(std::string_view row) {
+  constexpr std::uintptr_t page_bytes = 4096;
+  constexpr std::uintptr_t cache_line = 64;
+  const auto begin = reinterpret_cast<std::uintptr_t>(row.data()) + page_bytes;
+  for (auto at = begin; at < begin + std::min(row.size(), page_bytes); at += cache_line)
+    __builtin_prefetch(reinterpret_cast<const void*>(at));
+  // g++ takes a function that only prefetches for one without an effect, and drops the calls.
+  asm volatile("");
+}
+
+}  // namespace
+
+struct lmdb_state::serials {
+  std::uint64_t first, last;
+};
+
+struct lmdb_state::znodes_read {
+  tree::made_znodes made;
+  state_sum sum;
+};
+
+void lmdb_state::load_table(tree::database& into, tree::table t, state_sum& found) {
+  const auto txn = env_->begin(table_txn::mode::read);
+  const auto c = txn->cursor(index_of(t));
+  for (bool any = c->first(); any; any = c->next()) {
+    const auto bytes = verified(t, c->key(), c->value());
+    found.add(t, c->key(), c->value());
+    into.load(t, c->key(), bytes);
+  }
+}
+
+lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shared_ptr<tree::slabs> memory,
+                                                std::vector<serials>& rest) {
+  constexpr auto nodes = tree::table::nodes;
+  znodes_read out{tree::made_znodes(std::move(memory)), {}};
+  const auto txn = env_->begin(table_txn::mode::read);
+  const auto c = txn->cursor(index_of(nodes));
+  std::size_t taken = 0;
+  for (bool any = c->at_or_after(wanted.first); any && c->key() <= wanted.last; any = c->next()) {
+    if (++taken > range_rows) {  // serials are not spread evenly: others may help with the rest
+      const auto middle = c->key() + (wanted.last - c->key()) / 2;
+      rest.push_back({c->key(), middle});
+      if (middle < wanted.last) rest.push_back({middle + 1, wanted.last});
+      break;
+    }
+    fetch_page_ahead(c->value());
+    const auto bytes = verified(nodes, c->key(), c->value());
+    out.sum.add(nodes, c->key(), c->value());
+    out.made.add(c->key(), bytes);
+  }
+  return out;
+}
+
+void lmdb_state::load_znodes(tree::database& into, state_sum& found, const progress& told) {
+  serials all{};
+  {
+    const auto txn = env_->begin(table_txn::mode::read);
+    const auto c = txn->cursor(index_of(tree::table::nodes));
+    if (!c->first()) return;
+    all.first = c->key();
+    c->last();
+    all.last = c->key();
+  }
+  const auto bytes = env_->used_bytes();
+  const auto threads =
+      bytes < share_from ? 1 : std::clamp<std::size_t>(std::thread::hardware_concurrency(), 1, most_threads);
+  // Two pieces at least: damaged keys may be as far apart as numbers can be.
+  const auto width = (all.last - all.first) / (bytes / range_bytes + 2) + 1;
+  std::vector<serials> pieces;
+  for (auto from = all.first;; from += width) {
+    const bool is_last = all.last - from < width;
+    pieces.push_back({from, is_last ? all.last : from + width - 1});
+    if (is_last) break;
+  }
+  std::vector<std::shared_ptr<tree::slabs>> memory;
+  for (std::size_t i = 0; i < threads; ++i) memory.push_back(std::make_shared<tree::slabs>(threads > 1));
+  std::vector<std::size_t> since_drop(threads);
+  made_in_order<serials, znodes_read> work(pieces, threads - 1, [&](std::size_t thread, const serials& wanted) {
+    made_in_order<serials, znodes_read>::made out;
+    out.result = read_znodes(wanted, memory[thread], out.rest);
+    // While the tree grows, the pages that it came from need not count as well.
+    since_drop[thread] += range_bytes;
+    if (since_drop[thread] >= drop_resident_after) env_->drop_resident(), since_drop[thread] = 0;
+    return out;
+  });
+  work.use([&](znodes_read next) {
+    found.count += next.sum.count;
+    found.hash += next.sum.hash;
+    into.load(std::move(next.made));
+    told(found.count, rows());
+  });
+}
+
+std::unique_ptr<tree::database> lmdb_state::load_unguarded(const progress& told) {
+  auto out = std::make_unique<tree::database>();
+  if (zxid_ == 0) return out;
+  read_ahead(*env_, true);
+  prefetch(*env_);
+  const auto prefetching = env_->used_bytes() < share_from ? std::jthread() : prefetch_whole(*env_);
+  if (sum_) out->expect(sum_->count);
+  state_sum found;
+  try {
+    for (auto t : table_order)
+      if (t == tree::table::nodes)
+        load_znodes(*out, found, told);
+      else
+        load_table(*out, t, found);
+    require_sum(found);
+    out->loaded(zxid_);
+  } catch (const storage_error&) {
+    throw;
+  } catch (const std::runtime_error& e) {
+    throw data_damage(env_->file().string() + ": " + e.what());
+  }
+  sum_ = found;
+  env_->drop_resident();
+  read_ahead(*env_, false);
+  return out;
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,147 @@
+#include "persistence/directory/founding.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include "cluster/tree/compact_row.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/log/journaled_log.hpp"
+#include "persistence/store/file_io.hpp"
+#include "persistence/store/slot_file.hpp"
+
+namespace troupe::persistence {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr auto unfinished = "unfinished";
+/// In this order: a directory with an identity is whole.
+constexpr std::array parts{"log", "state", mark_file, "identity"};
+
+void require_empty(const fs::path& directory) {
+  std::error_code ec;
+  for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec)) {
+    const auto name = at->path().filename().string();
+    if (name == unfinished || name == "lock" || name == "lost+found" || name == "new") continue;
+    if (std::find(parts.begin(), parts.end(), name) != parts.end() && fs::exists(directory / unfinished)) continue;
+    throw storage_error(directory.string() + ": is not empty, it has '" + name +
+                        "'; name an empty data directory, or move away what is there");
+  }
+  if (ec) fail_file(directory, "read", ec.value());
+}
+
+/// Returns the level of the checkpoint.
+level_t write_stores(const fs::path& where, epoch_t epoch, const std::function<void(state_store&)>& fill) {
+  for (const auto* part : {"log", "state"}) make_directory(where / part);
+  const storage_settings usual;
+  zxid_t checkpoint = 0;
+  level_t level = first_level;
+  {
+    lmdb_state state(where / "state", usual.map_size_bytes);
+    fill(state);
+    checkpoint = state.zxid();
+    if (checkpoint == 0) throw storage_error("there is no transaction in what is to be the beginning of a node");
+    // All of it is read, and verified.
+    state.for_each_row([&](const stored_entry& row) { level = level_in(row).value_or(level); });
+  }
+  journaled_log log({.directory = where / "log", .map_size_bytes = usual.map_size_bytes});
+  const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{epoch}, zab::reset_log{checkpoint},
+                                             zab::set_current_epoch{epoch}};
+  log.write(begin);
+  return level;
+}
+
+/// An identity without a node, which releases refuse that do not know it. The first form has no level: it is for rows that all can read.
+std::string nobody(level_t level) {
+  if (level < tree::compact_rows_since) return {'\1', '\0'};
+  return {static_cast<char>(level), '\0', '\0'};
+}
+
+/// For root, who prepares the directory of a service: what is made in it belongs to its owner.
+void give_to_owner_of(const fs::path& directory, const fs::path& made) {
+  struct stat st {};
+  if (::geteuid() != 0 || ::stat(directory.c_str(), &st) != 0 || st.st_uid == 0) return;
+  const auto give = [&](const fs::path& file) {
+    if (::lchown(file.c_str(), st.st_uid, st.st_gid) != 0) fail_file(file, "give to the directory's owner", errno);
+  };
+  give(made);
+  for (const auto& entry : fs::recursive_directory_iterator(made)) give(entry.path());
+  give(directory / "lock");
+}
+
+void move_into_place(const fs::path& directory) {
+  const auto made = directory / unfinished;
+  for (const auto* part : parts)
+    if (fs::exists(made / part) && ::rename((made / part).c_str(), (directory / part).c_str()) != 0)
+      fail_file(directory / part, "move into place", errno);
+  sync_directory(directory);
+  fs::remove_all(made);
+  sync_directory(directory);
+}
+
+void remove_leftovers(const fs::path& directory) {
+  std::error_code ignored;
+  if (!fs::exists(directory / unfinished, ignored)) return;
+  for (const auto* part : parts) fs::remove_all(directory / part, ignored);
+  fs::remove_all(directory / unfinished, ignored);
+}
+
+}  // namespace
+
+void refuse_unfinished(const fs::path& directory) {
+  std::error_code ignored;
+  if (!fs::exists(directory / unfinished, ignored)) return;
+  throw storage_error(directory.string() +
+                      ": holds an import or a restoration that did not come to its end; run it again, or remove the "
+                      "directory's content");
+}
+
+void require_foundable(const fs::path& directory) {
+  if (check_directory(directory)) require_empty(directory);
+}
+
+bool belongs_to_nobody(const fs::path& directory) {
+  const auto identity = slot_file::peek(directory / "identity");
+  for (level_t level = first_level; level <= known_level; ++level)
+    if (identity == nobody(level)) return true;
+  return false;
+}
+
+void found_directory(const fs::path& directory, epoch_t epoch, const std::function<void(state_store&)>& fill,
+                     const std::string& mark) {
+  const bool existed = check_directory(directory);
+  if (existed) require_empty(directory);
+  make_directory(directory);
+  auto lock = lock_directory(directory);
+  require_empty(directory);
+  try {
+    remove_leftovers(directory);
+    const auto made = directory / unfinished;
+    make_directory(made);
+    const auto level = write_stores(made, epoch, fill);
+    write_mark(made, mark);
+    {
+      slot_file identity(made / "identity");
+      identity.write(nobody(level), true);  // twice: both slots
+      identity.write(nobody(level), true);
+    }
+    sync_directory(made);
+    give_to_owner_of(directory, made);
+    move_into_place(directory);
+  } catch (...) {
+    remove_leftovers(directory);
+    std::error_code ignored;
+    fs::remove(directory / "lock", ignored);
+    if (!existed) fs::remove(directory, ignored);
+    throw;
+  }
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,31 @@
+#pragma once
+/// A data directory that begins with a state from elsewhere: an import, a backup.
+///
+/// It belongs to nobody yet: the first node that starts on it makes it its own, whatever its id and ensemble. So the same
+/// state can be given to every node of an ensemble, or to one of them, from which the others fetch it.
+///
+/// Everything is made in DIR/unfinished and moved to its place at the end. Until then no node starts there, and another
+/// founding begins anew.
+
+#include <filesystem>
+#include <functional>
+
+#include "persistence/directory/storage.hpp"
+
+namespace troupe::persistence {
+
+/// `mark`: of a restored ensemble (ensemble_mark.hpp). DIRECTORY is created, or is empty. `fill` writes the checkpoint. `epoch`: the last one whose leader may have written
+/// something, at least 1. Reads what was written, and verifies it. Throws storage_error, and leaves the directory as it was.
+void found_directory(const std::filesystem::path& directory, epoch_t epoch,
+                     const std::function<void(state_store&)>& fill, const std::string& mark = {});
+
+/// Throws storage_error unless the directory is empty, or can be made: asked of all before the first is founded.
+void require_foundable(const std::filesystem::path& directory);
+
+/// Throws storage_error if a founding did not come to its end.
+void refuse_unfinished(const std::filesystem::path& directory);
+
+/// True if it was founded and no node has started on it.
+bool belongs_to_nobody(const std::filesystem::path& directory);
+
+}  // namespace troupe::persistence

@@ -1,0 +1,74 @@
+#include "persistence/directory/older_copies.hpp"
+
+#include "base/crc32c.hpp"
+#include "base/stored_number.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+constexpr std::size_t crc_bytes = sizeof(std::uint32_t);
+constexpr std::size_t hint_header_bytes = crc_bytes + sizeof(std::uint16_t);
+constexpr std::size_t reach_bytes = sizeof(node_id) + sizeof(zxid_t);
+constexpr std::size_t longest_hint = hint_header_bytes + 256 * reach_bytes;
+
+std::filesystem::path original_of(const std::filesystem::path& directory) { return directory / "log" / "original"; }
+std::filesystem::path reached_of(const std::filesystem::path& directory) { return directory / "log" / "reached"; }
+
+void write_hint(file& to, const std::string& content) {
+  const auto rest = stored_form(static_cast<std::uint16_t>(content.size())) + content;
+  to.write_at(stored_form(crc32c(rest)) + rest, 0);
+}
+
+/// Empty if it is missing or damaged.
+std::string read_hint(const std::filesystem::path& name, medium& on) {
+  const auto from = on.open(name, medium::mode::read);
+  const auto bytes = from ? from->read_at(longest_hint, 0) : std::string();
+  if (bytes.size() < hint_header_bytes) return {};
+  const auto length = number_at<std::uint16_t>(bytes, crc_bytes);
+  const auto rest = std::string_view(bytes).substr(crc_bytes, sizeof length + length);
+  if (crc32c(rest) != number_at<std::uint32_t>(bytes, 0)) return {};
+  return std::string(rest.substr(sizeof length));
+}
+
+}  // namespace
+
+bool is_copy(const std::filesystem::path& directory, medium& on) {
+  const auto said = read_hint(original_of(directory), on);
+  if (said.size() != sizeof(std::uint64_t)) return false;
+  const auto then = number_at<std::uint64_t>(said, 0);
+  // A file system that told then, and does not now, is another one.
+  return then != 0 && then != on.birth(original_of(directory));
+}
+
+void mark_original(const std::filesystem::path& directory, medium& on) {
+  const auto name = original_of(directory);
+  on.move(name, {});
+  const auto mark = on.open(name, medium::mode::create);
+  write_hint(*mark, stored_form(on.birth(name)));
+  mark->sync();
+  on.sync_directory(name.parent_path());
+}
+
+std::string advice_on_copy(const std::filesystem::path& directory) {
+  return directory.string() +
+         ": these files are a copy, and an older one has forgotten what this node acknowledged: it serves once every "
+         "other voter is there. If one cannot come, and this node has never run on later data, delete " +
+         original_of(directory).string() + " and start it again";
+}
+
+std::vector<zab::reach> read_reached(const std::filesystem::path& directory, medium& on) {
+  const auto said = read_hint(reached_of(directory), on);
+  std::vector<zab::reach> all;
+  for (std::size_t at = 0; at + reach_bytes <= said.size(); at += reach_bytes)
+    all.push_back({number_at<node_id>(said, at), number_at<zxid_t>(said, at + sizeof(node_id))});
+  return all;
+}
+
+void write_reached(const std::filesystem::path& directory, const std::vector<zab::reach>& all, medium& on) {
+  std::string content;
+  for (const auto& one : all) content += stored_form(one.node) + stored_form(one.zxid);
+  write_hint(*on.open(reached_of(directory), medium::mode::create), content);
+}
+
+}  // namespace troupe::persistence

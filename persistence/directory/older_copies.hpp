@@ -1,0 +1,31 @@
+#pragma once
+/// What tells an older copy of a data directory from the data of a node that merely lags. The first has forgotten what its node
+/// acknowledged, and must not make up a quorum in the absence of who has that (cluster/zab/discovery.cpp).
+///
+///   DIR/log/original   u64: when the file system made this very file. No program can give a copy the same time. It is made
+///                      anew at each start, so that a copy that is written over it does not fit either.
+///   DIR/log/reached    for each voter u8 id, i64 zxid: cluster/zab/voters_reach.hpp. It tells of others whose disk was put back
+///                      to a snapshot, which keeps the times of files.
+///
+/// Both begin with u32 CRC32C of the rest, and u16 its length; little-endian. One that is missing or damaged says nothing.
+/// `reached` is written with each round of pings and never synced: after a power failure it says less.
+
+#include <filesystem>
+#include <vector>
+
+#include "cluster/zab/messages.hpp"
+#include "persistence/store/medium.hpp"
+
+namespace troupe::persistence {
+
+/// False where the file system does not know when files were made.
+bool is_copy(const std::filesystem::path& directory, medium& = system_medium());
+/// These files have all that the node has acknowledged.
+void mark_original(const std::filesystem::path& directory, medium& = system_medium());
+/// For the operator of a copy that has other voters beside it.
+std::string advice_on_copy(const std::filesystem::path& directory);
+
+std::vector<zab::reach> read_reached(const std::filesystem::path& directory, medium& = system_medium());
+void write_reached(const std::filesystem::path& directory, const std::vector<zab::reach>&, medium& = system_medium());
+
+}  // namespace troupe::persistence

@@ -1,0 +1,113 @@
+#include "persistence/directory/stopped_directory.hpp"
+
+#include <fcntl.h>
+
+#include <cerrno>
+
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/founding.hpp"
+#include "persistence/lmdb/read_only_medium.hpp"
+#include "persistence/store/file_io.hpp"
+#include "persistence/store/slot_file.hpp"
+#include "schema/flat_message.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+constexpr std::size_t map_size = std::size_t{1} << 36;
+constexpr std::size_t bytes_at_once = std::size_t{4} << 20;
+
+}  // namespace
+
+std::filesystem::path require_data(std::filesystem::path directory) {
+  std::error_code ignored;
+  if (!check_directory(directory)) fail_file(directory, "open", ENOENT);
+  refuse_unfinished(directory);
+  require_known_level(directory);
+  if (!std::filesystem::exists(directory / "log" / "data.mdb", ignored))
+    throw storage_error(directory.string() + ": holds no data of a node; name its data-dir" +
+                        (std::filesystem::exists(directory / "node-1", ignored) ? ", such as node-1/data in it" : ""));
+  return directory;
+}
+
+std::shared_ptr<void> lock_for_reading(const std::filesystem::path& directory) {
+  const auto file = directory / "lock";
+  auto fd = open_file(file, O_RDONLY, true);
+  if (!fd) return nullptr;  // a copy of a directory has none
+  struct flock whole {};
+  whole.l_type = F_RDLCK;
+  whole.l_whence = SEEK_SET;
+  if (::fcntl(fd.get(), F_OFD_SETLK, &whole) != 0) {
+    if (errno != EAGAIN && errno != EACCES) fail_file(file, "lock", errno);
+    auto holder = read_at(fd, file, 32, 0);
+    while (!holder.empty() && holder.back() == '\n') holder.pop_back();
+    throw storage_error(directory.string() + ": a node uses it (process " + (holder.empty() ? "unknown" : holder) +
+                        "); stop the node first");
+  }
+  return std::make_shared<unique_fd>(std::move(fd));
+}
+
+void apply_record(tree::database& to, const log_record& record, std::vector<tree::applied_change>& changes) {
+  changes.clear();
+  wire::flat_message message(record.payload);
+  to.apply(record.zxid, message.get<wire::Transaction>(), changes);
+}
+
+stopped_directory::stopped_directory(std::filesystem::path directory)
+    : directory_(require_data(std::move(directory))),
+      lock_(lock_for_reading(directory_)),
+      owner_(describe_owner(directory_)),
+      log_({.directory = directory_ / "log", .map_size_bytes = map_size, .journaled = true}, read_only_medium()),
+      state_(directory_ / "state", map_size, read_only_medium()),
+      log_state_(log_.state()),
+      last_(log_state_.last) {
+  auto place = (directory_ / "log" / "data.mdb").string();
+  if (log_.journal().id != 0) {
+    journal newest(directory_ / "log" / "journal", log_.journal(), read_only_medium());
+    journal_ = newest.recover();
+    place = newest.place();
+  }
+  for (const auto& r : journal_) {
+    if (!follows(last_, r.zxid))
+      throw data_damage(place + ": record " + zxid_text(r.zxid) + " does not follow on " + zxid_text(last_));
+    last_ = r.zxid;
+  }
+  log_.check_high_water(last_, place);
+  log_state_.last = last_;
+}
+
+zxid_t stopped_directory::first() const { return log_state_.base; }
+
+void stopped_directory::for_each_record(zxid_t after, const std::function<bool(const log_record&)>& f) {
+  after = std::max(after, log_state_.base);
+  while (after < log_.state().last) {
+    const auto piece = log_.read(after, bytes_at_once);
+    for (const auto& r : piece.records) {
+      if (!f(r)) return;
+      after = r.zxid;
+    }
+    if (piece.at_end || piece.records.empty()) break;
+  }
+  for (const auto& r : journal_)
+    if (r.zxid > after && !f(r)) return;
+}
+
+std::unique_ptr<tree::database> stopped_directory::tree_at(zxid_t zxid, const progress& told) {
+  if (zxid < checkpoint() || zxid > last_)
+    throw storage_error(directory_.string() + ": the tree can be seen as of " + zxid_text(checkpoint()) + " to " +
+                        zxid_text(last_) + ", not of " + zxid_text(zxid));
+  const auto all = state_.rows() + records_between(checkpoint(), zxid);
+  auto tree = state_.load([&](std::uint64_t rows, std::uint64_t) { told(rows, all); });
+  auto done = state_.rows();
+  std::vector<tree::applied_change> changes;
+  for_each_record(checkpoint(), [&](const log_record& r) {
+    if (r.zxid > zxid) return false;
+    apply_record(*tree, r, changes);
+    told(std::min(++done, all), all);
+    return true;
+  });
+  return tree;
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,112 @@
+#include "persistence/directory/storage.hpp"
+
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/founding.hpp"
+#include "persistence/directory/older_copies.hpp"
+#include "persistence/log/journaled_log.hpp"
+#include "persistence/repair/healing.hpp"
+#include "persistence/store/file_io.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+// A crash between the arrival of a leader's checkpoint and reset_log: if it is in place, the log is history of another
+// state and goes; if it is not, the former state and its log still fit. That a checkpoint which happens to have the
+// same zxid was *written* since does not count (`installed`).
+void settle_install(log_store& log, const lmdb_state& state) {
+  auto marker = log.unfinished_install();
+  if (marker == 0) return;
+  zab::persist_op op = zab::begin_install{0};
+  if (state.zxid() == marker && state.installed()) op = zab::reset_log{marker};
+  log.write({&op, 1});
+}
+
+// The current epoch may be below the last record's: a learner writes the history first, in several steps, then the
+// epoch (the order whose reverse is ZOOKEEPER-4643). The accepted epoch is on disk before either.
+void check_consistency(const std::filesystem::path& directory, const zab::log_state& log, zxid_t checkpoint) {
+  auto refuse = [&](const std::string& what) {
+    throw data_damage(directory.string() + ": " + what + "; the files are of different times or nodes");
+  };
+  if (log.current_epoch > log.accepted_epoch)
+    refuse("the current epoch " + std::to_string(log.current_epoch) + " is above the accepted epoch " +
+           std::to_string(log.accepted_epoch));
+  if (epoch_of(log.last) > log.accepted_epoch)
+    refuse("the log ends at " + zxid_text(log.last) + ", above the accepted epoch " +
+           std::to_string(log.accepted_epoch));
+  if (checkpoint > log.last)
+    refuse("the checkpoint is of " + zxid_text(checkpoint) + ", but the log ends at " + zxid_text(log.last));
+  if (checkpoint < log.base)
+    refuse("the checkpoint is of " + zxid_text(checkpoint) + ", but the log begins after " + zxid_text(log.base));
+}
+
+}  // namespace
+
+void open_stores(const storage_settings& s, medium& on, storage& out) {
+  journaled_log_settings log_settings;
+  log_settings.directory = s.directory / "log";
+  log_settings.map_size_bytes = s.map_size_bytes;
+  log_settings.journal_bytes = s.journal_bytes;
+  log_settings.flush_bytes = s.flush_bytes;
+  log_settings.mendable = s.heals;
+  auto log = std::make_unique<journaled_log>(log_settings, on);
+  auto state = std::make_unique<lmdb_state>(s.directory / "state", s.map_size_bytes, on);
+  settle_install(*log, *state);
+  check_consistency(s.directory, log->state(), state->zxid());
+  out.database = state->load();
+  out.log = std::move(log), out.state = std::move(state);
+}
+
+void look_for_copy(const storage_settings& s, medium& on, storage& out) {
+  out.reached = read_reached(s.directory, on);
+  out.copied = is_copy(s.directory, on);
+  if (!out.copied) mark_original(s.directory, on);
+}
+
+zab::log_state state_of(const storage& s) {
+  auto out = s.log->state();
+  out.lost = s.lost;
+  out.damaged = s.damaged;
+  out.is_new = s.is_new;
+  out.copied = s.copied;
+  out.reached = s.reached;
+  return out;
+}
+
+storage open_storage(const storage_settings& s) {
+  // Damage is dealt with below, once the directory is ours.
+  auto founded = [&] {
+    try {
+      return belongs_to_nobody(s.directory);
+    } catch (const data_damage&) {
+      return false;
+    }
+  };
+  if (check_directory(s.directory)) {
+    refuse_unfinished(s.directory);
+    try {
+      if (!founded()) check_identity(s.directory, s.ensemble, s.self);
+    } catch (const data_damage&) {
+      if (!s.heals) throw;
+    }
+  }
+  make_directory(s.directory);
+  storage out;
+  out.lock = lock_directory(s.directory);
+  if (founded()) write_identity(s.directory, s.ensemble, s.self);
+  const bool has_data = identify_or_heal(s, system_medium());
+  out.warning = check_free_space(s.directory, free_bytes(s.directory), s.min_free_bytes, has_data);
+  if (!has_data) write_identity(s.directory, s.ensemble, s.self);  // not for one that was refused
+  check_company(s.directory, s.decides_alone);
+  out.healing = heal_if_swapped(s);
+  for (auto part : {"log", "state"}) make_directory(s.directory / part);
+  open_stores_or_heal(s, system_medium(), out);
+  identify_parts(s.directory, s.ensemble, s.self);
+  look_for_copy(s, system_medium(), out);
+  out.is_new = !out.lost && !out.copied && is_marked_new(s.directory);
+  if (s.ballast) create_ballast(s.directory, s.min_free_bytes);
+  return out;
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,153 @@
+#include "persistence/log/journal.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <new>
+
+#include "base/crc32c.hpp"
+#include "base/stored_number.hpp"
+#include "persistence/store/file_io.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+constexpr std::size_t zeros_at_once = std::size_t{1} << 20;
+/// A multiple of the alignment, and little enough to stay in the processor's cache.
+constexpr std::size_t searched_at_once = std::size_t{256} << 10;
+
+std::size_t aligned(std::size_t n) { return (n + journal::alignment - 1) / journal::alignment * journal::alignment; }
+
+template <class T>
+char* put(char* at, T number) {
+  std::memcpy(at, &number, sizeof number);
+  return at + sizeof number;
+}
+
+}  // namespace
+
+struct journal::block {
+  std::uint64_t sequence = 0;  ///< 0: no whole block of this journal stands here
+  std::string bytes;           ///< without the zeros behind it
+
+  std::string_view records() const { return std::string_view(bytes).substr(header_bytes); }
+};
+
+journal journal::create(std::filesystem::path name, std::size_t size_bytes, medium& on) {
+  auto size = file_bytes(size_bytes);
+  {
+    auto file = on.open(name, medium::mode::truncate);
+    std::string zeros(std::min(zeros_at_once, size), '\0');
+    for (std::size_t at = 0; at < size; at += zeros_at_once)
+      file->write_at(std::string_view(zeros).substr(0, std::min(zeros_at_once, size - at)), at);
+    file->sync();
+  }
+  on.sync_directory(name.parent_path());
+  return journal(std::move(name), {on.fresh_id(), 0, size}, on);
+}
+
+journal::journal(std::filesystem::path name, const journal_mark& m, medium& on)
+    : name_(std::move(name)),
+      file_(on.open(name_, medium::mode::write)),
+      id_(m.id),
+      sequence_(m.covered),
+      size_(m.size_bytes) {
+  if (!file_) throw data_damage(name_.string() + ": missing, so that nobody knows whether the log is complete");
+  if (auto found = file_->size(); found != size_)
+    throw data_damage(name_.string() + ": has " + std::to_string(found) + " bytes instead of " + std::to_string(size_));
+}
+
+std::uint64_t journal::sequence_in(std::string_view header) const {
+  if (header.size() < header_bytes || number_at<std::uint64_t>(header, 8) != id_) return 0;
+  return number_at<std::uint64_t>(header, 16);
+}
+
+journal::block journal::read_block(std::size_t at) const {
+  const auto header = file_->read_at(header_bytes, at);
+  if (sequence_in(header) == 0) return {};
+  const auto size = header_bytes + number_at<std::uint32_t>(header, 4);
+  if (at + size > size_) return {};
+  auto bytes = file_->read_at(size, at);
+  if (bytes.size() != size || !bytes.starts_with(header)) return {};  // a running node may write there meanwhile
+  if (number_at<std::uint32_t>(bytes, 0) != crc32c(std::string_view(bytes).substr(4))) return {};
+  return {sequence_in(header), std::move(bytes)};
+}
+
+void journal::take_records(std::string_view from, log_records& to) const {
+  while (!from.empty()) {
+    auto length = from.size() < record_header_bytes ? UINT32_MAX : number_at<std::uint32_t>(from, 8);
+    if (length > from.size() - std::min(from.size(), record_header_bytes))
+      throw data_damage(place() + ": a block has a record that does not fit into it");
+    to.push_back({number_at<zxid_t>(from, 0), shared_bytes::copy_of(from.substr(record_header_bytes, length))});
+    from.remove_prefix(record_header_bytes + length);
+  }
+}
+
+std::string journal::place() const { return name_.string() + ", byte " + std::to_string(position_); }
+
+std::optional<log_records> journal::read_upto(zxid_t last) const {
+  log_records out;
+  std::size_t at = 0;
+  for (auto sequence = sequence_ + 1; out.empty() || out.back().zxid < last; ++sequence) {
+    const auto next = read_block(at);
+    if (next.sequence != sequence) return {};
+    take_records(next.records(), out);
+    at += aligned(next.bytes.size());
+  }
+  return out;
+}
+
+log_records journal::recover() {
+  log_records out;
+  for (auto b = read_block(0); b.sequence == sequence_ + 1; b = read_block(position_)) {
+    take_records(b.records(), out);
+    ++sequence_;
+    position_ += aligned(b.bytes.size());
+  }
+  for (auto from = position_; from < size_; from += searched_at_once) refuse_later_blocks(from);
+  return out;
+}
+
+void journal::refuse_later_blocks(std::size_t from) const {
+  const auto bytes = file_->read_at(std::min(searched_at_once, size_ - from), from);
+  for (std::size_t at = 0; at < bytes.size(); at += alignment) {
+    if (sequence_in(std::string_view(bytes).substr(at)) <= sequence_) continue;
+    if (const auto later = read_block(from + at).sequence; later > sequence_)
+      throw data_damage(place() + ": the block of sequence " + std::to_string(sequence_ + 1) +
+                        " is damaged: the one of sequence " + std::to_string(later) + ", at byte " +
+                        std::to_string(from + at) + ", was written when it was on disk");
+  }
+}
+
+std::size_t journal::file_bytes(std::size_t wanted) { return std::max(aligned(wanted), alignment); }
+
+std::size_t journal::block_bytes(std::size_t records, std::size_t payload_bytes) {
+  return aligned(header_bytes + records * record_header_bytes + payload_bytes);
+}
+
+void journal::write(std::span<const log_record> records, std::size_t block_bytes) {
+  if (!fits(block_bytes)) throw std::logic_error("journal: a block of " + std::to_string(block_bytes) + " bytes");
+  if (block_bytes > buffer_size_) {
+    buffer_.reset(static_cast<char*>(std::aligned_alloc(alignment, block_bytes)));
+    if (!buffer_) throw std::bad_alloc();
+    buffer_size_ = block_bytes;
+  }
+  auto at = buffer_.get() + header_bytes;
+  for (auto& r : records) {
+    at = put(at, r.zxid);
+    at = put(at, static_cast<std::uint32_t>(r.payload.size()));
+    if (!r.payload.empty()) std::memcpy(at, r.payload.data(), r.payload.size());
+    at += r.payload.size();
+  }
+  auto used = static_cast<std::size_t>(at - buffer_.get());
+  std::memset(at, 0, block_bytes - used);
+  put(put(put(buffer_.get() + 4, static_cast<std::uint32_t>(used - header_bytes)), id_), sequence_ + 1);
+  put(buffer_.get(), crc32c({buffer_.get() + 4, used - 4}));
+  file_->write_at({buffer_.get(), block_bytes}, position_);
+  file_->sync();
+  ++sequence_;
+  position_ += block_bytes;
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,306 @@
+#include "persistence/log/lmdb_log.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "base/crc32c.hpp"
+#include "persistence/lmdb/read_ahead.hpp"
+#include "persistence/log/log_reading.hpp"
+#include "persistence/log/log_transaction.hpp"
+#include "persistence/log/members_row.hpp"
+#include "persistence/store/file_io.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+/// A write of more than this leaves LMDB with page buffers that are worth getting rid of.
+constexpr std::size_t log_reopen_after = std::size_t{32} << 20;
+
+/// A hole in the log of more records is none that others are asked to fill.
+constexpr zxid_t most_missing = 10'000;
+
+std::size_t bytes_of(std::span<const zab::persist_op> ops) {
+  std::size_t n = 0;
+  for (auto& op : ops)
+    if (auto* a = std::get_if<zab::append_records>(&op))
+      for (auto& r : a->records) n += r.payload.size() + 64;
+  return n;
+}
+
+/// Without a look at the records between: within an epoch zxids count them. False: there are not so many.
+bool skip_back(table_cursor& at, std::size_t records) {
+  for (;;) {
+    const auto from = at.key();
+    const auto in_epoch = std::min<std::uint64_t>(records, counter_of(static_cast<zxid_t>(from)));
+    if (!at.at_or_after(from - in_epoch)) return false;
+    records -= std::min(in_epoch, from - at.key());
+    if (records == 0) return true;
+    if (!at.prev()) return false;
+    --records;
+  }
+}
+
+}  // namespace
+
+bool lmdb_log::position::operator==(const position& o) const {
+  return state.accepted_epoch == o.state.accepted_epoch && state.current_epoch == o.state.current_epoch &&
+         state.base == o.state.base && state.last == o.state.last && install == o.install && leftovers == o.leftovers;
+}
+
+lmdb_log::lmdb_log(lmdb_log_settings s, medium& on)
+    : settings_(std::move(s)),
+      env_(on.open_tables(settings_.directory, settings_.map_size_bytes, {"records", "epochs"})),
+      high_water_(settings_.directory, on) {
+  read_ahead(*env_, true);  // it is written, read and trimmed in the order of its records
+  refresh();
+  if (!settings_.journaled) check_high_water(now_.state.last, env_->file().string());
+  if (!settings_.journaled) acknowledged(now_.state.last);
+  on.sync_directory(settings_.directory);
+}
+
+void lmdb_log::recover(table_txn& txn) {
+  now_ = {};
+  journal_ = {};
+  if (auto v = txn.get(table_epochs, key_epochs)) {
+    std::uint32_t crc;
+    if (v->size() == epochs_bytes) std::memcpy(&crc, v->data(), 4);
+    if (v->size() != epochs_bytes || crc != crc32c(v->substr(4)))
+      throw data_damage(env_->file().string() + ": the record of the epochs is damaged");
+    std::memcpy(&now_.state.accepted_epoch, v->data() + 4, 4);
+    std::memcpy(&now_.state.current_epoch, v->data() + 8, 4);
+    std::memcpy(&now_.state.base, v->data() + 16, 8);
+    std::memcpy(&now_.install, v->data() + 24, 8);
+  }
+  read_journal_mark(txn);
+  if (auto v = txn.get(table_epochs, key_members)) {
+    auto kept = decode_members(*v);
+    if (!kept) throw data_damage(env_->file().string() + ": what it says of the ensemble's members is damaged");
+    now_.state.members = std::move(*kept);
+  }
+  auto c = txn.cursor(table_records);
+  now_.state.last = now_.state.base;
+  if (c->last()) {
+    if (c->key() > INT64_MAX)
+      rotten(*env_, static_cast<zxid_t>(c->key()), "is damaged (of an epoch that nobody can reach)");
+    if (!settings_.mendable) verified_payload(*env_, static_cast<zxid_t>(c->key()), c->value());
+    now_.state.last = std::max(now_.state.base, static_cast<zxid_t>(c->key()));
+    now_.leftovers = c->first() && static_cast<zxid_t>(c->key()) <= now_.state.base;
+  }
+  trim_to_ = now_.state.base;
+}
+
+void lmdb_log::refresh() { recover(*env_->begin(table_txn::mode::read)); }
+
+bool lmdb_log::walk(zxid_t from, const std::function<bool(const log_record&)>& f) {
+  auto txn = env_->begin(table_txn::mode::read);
+  recover(*txn);
+  auto c = txn->cursor(table_records);
+  bool any = c->at_or_after(static_cast<std::uint64_t>(from));
+  const bool found = any && static_cast<zxid_t>(c->key()) == from;
+  if (!found && from != now_.state.base) return false;
+  auto last = from;
+  for (bool first = found; any; any = c->next(), first = false) {
+    const auto zxid = static_cast<zxid_t>(c->key());
+    if (!first && !follows(last, zxid))
+      rotten(*env_, zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
+    if (!f({zxid, shared_bytes::copy_of(verified_payload(*env_, zxid, c->value()))})) break;
+    last = zxid;
+  }
+  return true;
+}
+
+void lmdb_log::read_journal_mark(table_txn& txn) {
+  auto v = txn.get(table_epochs, key_journal);
+  if (!v) return;
+  std::uint32_t crc;
+  if (v->size() == journal_mark_bytes) std::memcpy(&crc, v->data(), 4);
+  if (v->size() != journal_mark_bytes || crc != crc32c(v->substr(4)))
+    throw data_damage(env_->file().string() + ": what it says of the journal is damaged");
+  std::memcpy(&journal_.id, v->data() + 8, 8);
+  std::memcpy(&journal_.covered, v->data() + 16, 8);
+  std::memcpy(&journal_.size_bytes, v->data() + 24, 8);
+}
+
+void lmdb_log::check_high_water(zxid_t last, const std::string& place) const {
+  auto file = (settings_.directory / "high-water").string();
+  auto used = last != 0 || now_.state.accepted_epoch != 0 || now_.install != 0;
+  if (!high_water_.exists() && used)
+    throw data_damage(file + ": missing, so that nobody knows whether the log is complete");
+  auto mark = high_water_.value();
+  if (mark.last > last) {
+    auto lost = epoch_of(mark.last) == epoch_of(last)
+                    ? std::to_string(counter_of(mark.last) - counter_of(last)) + " transactions"
+                    : std::to_string(counter_of(mark.last)) + " transactions or more";
+    throw data_damage(place + ": lost " + lost + ": it ends at " + zxid_text(last) + ", but " + zxid_text(mark.last) +
+                      " was on disk before (" + file + ")");
+  }
+  auto check = [&](const char* which, epoch_t found, epoch_t before) {
+    if (before > found)
+      throw data_damage(env_->file().string() + ": lost its last writes: the " + which + " epoch is " +
+                        std::to_string(found) + ", but was " + std::to_string(before));
+  };
+  check("current", now_.state.current_epoch, mark.current_epoch);
+  check("accepted", now_.state.accepted_epoch, mark.accepted_epoch);
+}
+
+void lmdb_log::acknowledged(zxid_t last) {
+  high_water_.raise({last, now_.state.current_epoch, now_.state.accepted_epoch});
+}
+
+zab::log_state lmdb_log::state() const {
+  auto s = now_.state;
+  s.base = std::max(s.base, trim_to_);
+  return s;
+}
+
+zxid_t lmdb_log::unfinished_install() const { return now_.install; }
+bool lmdb_log::trim_pending() const { return now_.leftovers || trim_to_ > now_.state.base; }
+std::size_t lmdb_log::size_bytes() const { return env_->used_bytes(); }
+std::size_t lmdb_log::reusable_bytes() const { return env_->reusable_bytes(); }
+
+void lmdb_log::write(std::span<const zab::persist_op> ops) {
+  guarded_([&] { write_unguarded(ops, journal_); });
+}
+
+void lmdb_log::write(std::span<const zab::persist_op> ops, const journal_mark& m) {
+  guarded_([&] { write_unguarded(ops, m); });
+}
+
+void lmdb_log::write_unguarded(std::span<const zab::persist_op> ops, const journal_mark& mark) {
+  if (ops.empty() && !trim_pending() && mark == journal_) return;
+  auto bytes = bytes_of(ops);
+  env_->ensure_room(bytes);
+  auto next = now_;
+  for (bool done = false; !done;) {
+    next = now_;
+    try {
+      auto txn = env_->begin(table_txn::mode::write);
+      if (trim_to_ > next.state.base) next.state.base = trim_to_, next.leftovers = true;
+      writer w(*txn, env_->file(), next);
+      for (auto& op : ops) std::visit(w, op);
+      if (next.leftovers && ops.empty())
+        w.trim_slice_of(trim_slice_max, trim_idle_bytes);
+      else if (next.leftovers)
+        w.trim_slice_of(std::min(trim_slice + 4 * w.appended(), std::max(trim_slice_max, 2 * w.appended())));
+      if (!(next.state.base == now_.state.base && next.install == now_.install &&
+            next.state.accepted_epoch == now_.state.accepted_epoch &&
+            next.state.current_epoch == now_.state.current_epoch))
+        w.store_epochs();
+      if (mark != journal_) w.store_journal_mark(mark);
+      if (next.state.last < high_water_.value().last)
+        high_water_.lower({next.state.last, now_.state.current_epoch, now_.state.accepted_epoch});
+      txn->commit();
+      done = true;
+    } catch (const map_full&) {
+      env_->grow();
+    }
+  }
+  now_ = next, journal_ = mark;
+  trim_to_ = now_.state.base;
+  acknowledged(now_.state.last);
+  if (bytes > log_reopen_after) env_->reopen();
+  note_touched(*env_, *touched_, bytes);
+}
+
+void lmdb_log::trim(zxid_t upto) {
+  guarded_([&] {
+    if (upto <= std::max(trim_to_, now_.state.base)) return;
+    auto txn = env_->begin(table_txn::mode::read);
+    if (!txn->get(table_records, static_cast<std::uint64_t>(upto)))
+      throw std::logic_error("log: trim up to " + zxid_text(upto) + ", which is not in it; last is " +
+                             zxid_text(now_.state.last));
+    trim_to_ = upto;
+  });
+}
+
+zxid_t lmdb_log::last_but(std::size_t records, std::size_t bytes) const {
+  zxid_t found = 0;
+  {
+    auto txn = env_->begin(table_txn::mode::read);
+    auto c = txn->cursor(table_records);
+    bool there = c->last();
+    // Each start asks for this, and to count bytes is to read them from the disk.
+    if (there && bytes > env_->used_bytes()) there = skip_back(*c, std::exchange(records, 0));
+    for (; there && records > 0 && bytes > 0; --records) {
+      bytes -= std::min(bytes, c->value().size());
+      there = c->prev();
+    }
+    if (there) found = static_cast<zxid_t>(c->key());
+  }
+  env_->drop_resident();
+  return found > state().base ? found : 0;
+}
+
+zab::zab_peer::log_read_result lmdb_log::read(zxid_t after, std::size_t max_bytes) {
+  return guarded_([&] {
+    if (after < state().base) return zab::zab_peer::log_read_result{-1, {}, false};
+    return reading(*this, after, max_bytes, true).finish();
+  });
+}
+
+std::unique_ptr<log_reading> lmdb_log::begin_read(zxid_t after, std::size_t max_bytes) {
+  return begin_read(after, max_bytes, true);
+}
+
+std::unique_ptr<log_reading> lmdb_log::begin_read(zxid_t after, std::size_t max_bytes, bool ends_here) {
+  return guarded_([&]() -> std::unique_ptr<log_reading> {
+    if (after < state().base || after >= now_.state.last) return nullptr;
+    return std::make_unique<reading>(*this, after, max_bytes, ends_here);
+  });
+}
+
+zab::zab_peer::found_records lmdb_log::find(std::span<const zxid_t> zxids, std::size_t max_bytes) {
+  zab::zab_peer::found_records out;
+  std::size_t bytes = 0;
+  auto txn = env_->begin(table_txn::mode::read);
+  for (auto zxid : zxids) {
+    auto value = txn->get(table_records, static_cast<std::uint64_t>(zxid));
+    if (!value || !flaw_of(zxid, *value).empty()) {
+      out.missing.push_back(zxid);
+      continue;
+    }
+    if (bytes != 0 && bytes + value->size() > max_bytes) break;
+    bytes += value->size();
+    out.records.push_back({zxid, shared_bytes::copy_of(value->substr(record_header_bytes))});
+  }
+  return out;
+}
+
+std::vector<zxid_t> lmdb_log::damaged(zxid_t after) {
+  std::vector<zxid_t> out;
+  visit(after, [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
+    if (!payload) out.push_back(zxid);
+  });
+  return out;
+}
+
+void lmdb_log::visit(zxid_t after,
+                     const std::function<void(zxid_t, const std::optional<std::string_view>& payload)>& f) {
+  {
+    auto txn = env_->begin(table_txn::mode::read);
+    auto c = txn->cursor(table_records);
+    auto last = after;
+    std::size_t since_drop = 0;
+    for (bool any = c->at_or_after(static_cast<std::uint64_t>(after) + 1); any; any = c->next()) {
+      auto zxid = static_cast<zxid_t>(c->key());
+      // Within an epoch a hole tells what was in it.
+      const bool hole = epoch_of(zxid) == epoch_of(last) && zxid - last <= most_missing;
+      if (!follows(last, zxid) && !hole)
+        rotten(*env_, zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
+      if (hole)
+        for (auto missing = last + 1; missing < zxid; ++missing) f(missing, std::nullopt);
+      if (flaw_of(zxid, c->value()).empty())
+        f(zxid, c->value().substr(record_header_bytes));
+      else
+        f(zxid, std::nullopt);
+      last = zxid;
+      if ((since_drop += c->value().size()) > drop_resident_every) env_->drop_resident(), since_drop = 0;
+    }
+    if (last < now_.state.last) rotten(*env_, now_.state.last, "is missing");
+  }
+  env_->drop_resident();
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,110 @@
+#include "persistence/log/log_reading.hpp"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/crc32c.hpp"
+#include "persistence/log/log_transaction.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+using mapped_records = std::vector<std::pair<zxid_t, std::string_view>>;
+
+/// All payloads share one allocation.
+log_records copied_together(const mapped_records& found) {
+  const auto words_of = [](std::string_view payload) { return (payload.size() + 7) / 8; };
+  std::size_t words = 0;
+  for (const auto& [zxid, payload] : found) words += words_of(payload);
+  const auto buffer = std::make_shared_for_overwrite<std::uint64_t[]>(words + 1);
+  auto* at = buffer.get();
+  log_records out;
+  out.reserve(found.size());
+  for (const auto& [zxid, payload] : found) {
+    if (!payload.empty()) std::memcpy(at, payload.data(), payload.size());
+    out.push_back({zxid, shared_bytes(buffer, reinterpret_cast<const char*>(at), payload.size())});
+    at += words_of(payload);
+  }
+  return out;
+}
+
+}  // namespace
+
+void note_touched(table_store& env, std::atomic<std::size_t>& touched, std::size_t bytes) {
+  if ((touched += bytes) <= drop_resident_every) return;
+  touched = 0;
+  env.drop_resident();
+}
+
+std::string flaw_of(zxid_t zxid, std::string_view value) {
+  std::uint32_t crc = 0, length = 0;
+  zxid_t own = 0;
+  if (value.size() < record_header_bytes) return "is damaged (too short)";
+  std::memcpy(&crc, value.data(), 4);
+  std::memcpy(&length, value.data() + 4, 4);
+  std::memcpy(&own, value.data() + 8, 8);
+  if (length != value.size() - record_header_bytes || crc != crc32c(value.substr(4)))
+    return "is damaged (wrong checksum)";
+  if (own != zxid) return "is damaged (it is the record of " + zxid_text(own) + ")";
+  return {};
+}
+
+std::string_view verified_payload(const table_store& env, zxid_t zxid, std::string_view value) {
+  if (auto what = flaw_of(zxid, value); !what.empty()) rotten(env, zxid, what);
+  return value.substr(record_header_bytes);
+}
+
+void rotten(const table_store& env, zxid_t zxid, const std::string& what) {
+  throw data_damage(env.file().string() + ": record " + zxid_text(zxid) + " " + what);
+}
+
+lmdb_log::reading::reading(lmdb_log& log, zxid_t after, std::size_t max_bytes, bool ends_here)
+    : env_(log.env_),
+      touched_(log.touched_),
+      txn_(env_->begin(table_txn::mode::read)),
+      base_(log.state().base),
+      last_(log.now_.state.last),
+      after_(after),
+      max_bytes_(max_bytes),
+      ends_here_(ends_here) {}
+
+zxid_t lmdb_log::reading::before(const table_cursor* place) const {
+  const auto other = txn_->cursor(table_records);
+  const bool found = place != nullptr ? other->at_or_after(place->key()) && other->prev() : other->last();
+  return found ? std::max(static_cast<zxid_t>(other->key()), base_) : base_;
+}
+
+zab::zab_peer::log_read_result lmdb_log::reading::finish() {
+  zab::zab_peer::log_read_result out;
+  const auto cursor = txn_->cursor(table_records);
+  bool any = cursor->at_or_after(static_cast<std::uint64_t>(after_));
+  if (any && static_cast<zxid_t>(cursor->key()) == after_) {
+    out.position = after_;
+    any = cursor->next();
+  } else {
+    out.position = before(any ? cursor.get() : nullptr);
+    if (after_ == last_ && out.position != last_) rotten(*env_, last_, "is missing");
+  }
+
+  mapped_records found;  // the values stay where they are while the transaction lives
+  std::size_t bytes = 0;
+  auto last = out.position;
+  for (; any && (found.empty() || bytes < max_bytes_); any = cursor->next()) {
+    const auto zxid = static_cast<zxid_t>(cursor->key());
+    if (!follows(last, zxid))
+      rotten(*env_, zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
+    const auto payload = verified_payload(*env_, zxid, cursor->value());
+    if (!found.empty() && bytes + payload.size() > max_bytes_) break;  // peers refuse a frame with two large ones
+    found.emplace_back(zxid, payload);
+    bytes += payload.size() + record_header_bytes;
+    last = zxid;
+  }
+  if (!any && last != last_) rotten(*env_, last_, "is missing");
+  out.at_end = !any && ends_here_;
+  out.records = copied_together(found);
+  note_touched(*env_, *touched_, bytes);
+  return out;
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,37 @@
+#pragma once
+/// What a node does about data that can't be trusted, if there are others who can give it theirs.
+///
+/// A record behind the checkpoint that can't be read stays where it is: others may have it (cluster/zab/mending.hpp). One that
+/// the checkpoint covers is trimmed away. Anything else is set aside, all of it, and the node begins without data: it
+/// has forgotten what it acknowledged and promised, and counts in no quorum of discovery until it has entered an epoch with
+/// everything that was committed (peer_state::lost). So whatever was acknowledged is still decided by those that have it.
+///
+///   DIR/damaged/     log/, state/ and identity as they were found: one copy, of the last time that the node was whole
+///   DIR/recovering   slot_file: u8 1 while they are moved (3: dropped, since they were no more than a part of what others
+///                    have), 2 then; text: why. Written before the first is moved. It counts as long as the log has entered no
+///                    epoch, and is removed at the first start after that.
+///   DIR/suspect      u8 damage (log_store.hpp): why the node ended; 3: all was looked at, and nothing found
+///   DIR/log/crashed  empty: the node died of a signal, so that LMDB's files are tried before they are opened (lmdb_trial.hpp)
+///
+/// A crash between any two of these steps leaves what the next start finishes.
+
+#include "persistence/directory/storage.hpp"
+
+namespace troupe::persistence {
+
+/// check_identity; sets everything aside if nobody can tell whose it is.
+bool identify_or_heal(const storage_settings&, medium&);
+
+/// Sets everything aside if log or checkpoint are another node's, and says so; else empty.
+std::string heal_if_swapped(const storage_settings&);
+
+/// open_stores, and what is told above. Fills in `lost`, `damaged` and `healing`.
+void open_stores_or_heal(const storage_settings&, medium&, storage&);
+
+/// To be created by a node that dies of a signal.
+std::filesystem::path crash_note_of(const std::filesystem::path& directory);
+
+/// For the next start, from a node that ends because of its data.
+void note_damage(const std::filesystem::path& directory, damage, medium& = system_medium());
+
+}  // namespace troupe::persistence

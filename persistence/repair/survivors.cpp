@@ -1,0 +1,171 @@
+#include "persistence/repair/survivors.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <optional>
+#include <tuple>
+
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/lmdb/read_only_medium.hpp"
+#include "persistence/log/journal.hpp"
+#include "persistence/log/lmdb_log.hpp"
+#include "persistence/store/file_io.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+constexpr std::size_t readers_map_size = std::size_t{1} << 36;
+constexpr std::size_t piece_bytes = std::size_t{1} << 20;
+
+std::string what_of(const std::exception& e) {
+  auto* damage = dynamic_cast<const data_damage*>(&e);
+  return damage != nullptr ? damage->found() : e.what();
+}
+
+}  // namespace
+
+struct survivors::opened {
+  std::shared_ptr<void> lock;
+  std::unique_ptr<lmdb_log> log;
+  std::unique_ptr<lmdb_state> state;
+  log_records journal;  ///< behind what `log` has
+
+  std::optional<shared_bytes> find(zxid_t) const;
+};
+
+std::optional<shared_bytes> survivors::opened::find(zxid_t zxid) const {
+  for (const auto& r : journal)
+    if (r.zxid == zxid) return r.payload;
+  if (!log) return std::nullopt;
+  auto found = log->find(std::array{zxid}, piece_bytes).records;
+  return found.empty() ? std::nullopt : std::optional(found.front().payload);
+}
+
+survivors::survivors(const std::vector<std::filesystem::path>& directories, const progress& told) {
+  for (const auto& directory : directories) {
+    if (!check_directory(directory)) fail_file(directory, "open", ENOENT);
+    std::error_code ignored;
+    if (!std::filesystem::exists(directory / "log", ignored) && !std::filesystem::exists(directory / "state", ignored))
+      throw storage_error(directory.string() + ": holds no data of a node; name its data-dir");
+    require_known_level(directory);
+    auto& from = *opened_.emplace_back(std::make_unique<opened>());
+    auto& about = list_.emplace_back();
+    about.directory = directory;
+    from.lock = lock_for_reading(directory);
+    auto attempt = [&](const auto& look) {
+      try {
+        look();
+      } catch (const std::exception& e) {
+        about.trouble.push_back(what_of(e));
+      }
+    };
+    about.owner = "an unknown node";
+    attempt([&] { about.owner = describe_owner(directory); });
+    attempt([&] {
+      auto state = std::make_unique<lmdb_state>(directory / "state", readers_map_size, read_only_medium());
+      state->load(part_of(told, list_.size() - 1, directories.size()));
+      about.has_checkpoint = true;
+      about.checkpoint = state->zxid();
+      from.state = std::move(state);
+    });
+    attempt([&] {
+      const lmdb_log_settings settings{
+          .directory = directory / "log", .map_size_bytes = readers_map_size, .journaled = true, .mendable = true};
+      from.log = std::make_unique<lmdb_log>(settings, read_only_medium());
+      const auto state = from.log->state();
+      about.has_log = true;
+      about.first = state.base;
+      about.last = state.last;
+      about.current_epoch = state.current_epoch;
+      about.accepted_epoch = state.accepted_epoch;
+    });
+    if (!from.log) continue;
+    attempt([&] {
+      if (from.log->journal().id == 0) return;
+      journal newest(directory / "log" / "journal", from.log->journal(), read_only_medium());
+      for (auto& r : newest.recover()) {
+        if (!follows(about.last, r.zxid)) throw data_damage(newest.place() + ": does not fit the log");
+        about.last = r.zxid;
+        from.journal.push_back(std::move(r));
+      }
+    });
+    attempt([&] { from.log->check_high_water(about.last, (directory / "log").string()); });
+    attempt([&] {
+      const auto damaged = from.log->damaged(about.first);
+      if (!damaged.empty())
+        throw data_damage((directory / "log").string() + ": " + std::to_string(damaged.size()) +
+                          " records are damaged, the first is " + zxid_text(damaged.front()));
+    });
+  }
+}
+
+survivors::~survivors() = default;
+const std::vector<survivor>& survivors::list() const { return list_; }
+
+const survivor& survivors::newest() const {
+  auto rank = [](const survivor& s) { return std::tuple(s.has_log, s.current_epoch, s.last, s.trouble.empty()); };
+  auto found = std::max_element(list_.begin(), list_.end(), [&](auto& a, auto& b) { return rank(a) < rank(b); });
+  if (found == list_.end() || !found->has_log)
+    throw storage_error("none of these directories has a log that can be read");
+  return *found;
+}
+
+survivors::result survivors::rebuild(state_store& into, const progress& told) const {
+  const auto& best = newest();
+  const auto& from = *opened_[static_cast<std::size_t>(&best - list_.data())];
+  // Checkpoints hold only what was committed, which is in every later history: that of another node does as well.
+  const opened* base = nullptr;
+  for (const auto& one : opened_) {
+    if (!one->state) continue;
+    const auto zxid = one->state->zxid();
+    if (zxid < best.first || zxid > best.last) continue;
+    if (base == nullptr || zxid > base->state->zxid() || one.get() == &from) base = one.get();
+    if (one.get() == &from) break;
+  }
+  if (base == nullptr)
+    throw storage_error(best.directory.string() + ": its checkpoint can't be read, and no other fits its log");
+  result out;
+  if (base != &from)
+    out.notes.push_back("the checkpoint of " + best.directory.string() + " is damaged: taken from another directory");
+  const auto copied = part_of(told, 0, 2);
+  const auto applied = part_of(told, 1, 2);
+  if (base->state->zxid() != 0)
+    for (std::uint32_t index = 0, last = 0; last == 0; ++index) {
+      const auto chunk = base->state->read_chunk(index, piece_bytes);
+      last = chunk.last ? 1 : 0;
+      into.install_chunk(chunk);
+      copied((index + 1) * piece_bytes, base->state->size_bytes());
+    }
+  out.tree = into.load();
+
+  std::vector<tree::applied_change> changes;
+  std::size_t mended = 0;
+  std::uint64_t records = 0;
+  auto apply = [&](zxid_t zxid, std::optional<shared_bytes> payload) {
+    applied(++records, records_between(base->state->zxid(), best.last));
+    if (out.lost_from != 0) return;
+    for (auto other = opened_.begin(); !payload && other != opened_.end(); ++other)
+      if (payload = (*other)->find(zxid); payload) ++mended;
+    if (payload)
+      apply_record(*out.tree, {zxid, *payload}, changes);
+    else
+      out.lost_from = zxid;
+  };
+  from.log->visit(base->state->zxid(), [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
+    apply(zxid, payload ? std::optional(shared_bytes::copy_of(*payload)) : std::nullopt);
+  });
+  for (const auto& r : from.journal)
+    if (r.zxid > out.tree->zxid()) apply(r.zxid, r.payload);
+  if (mended != 0)
+    out.notes.push_back(std::to_string(mended) + (mended == 1 ? " damaged record was" : " damaged records were") +
+                        " taken from the others");
+  if (out.tree->zxid() == 0) throw storage_error(best.directory.string() + ": no transaction can be read");
+  into.write(out.tree->take_delta());
+  return out;
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,54 @@
+#pragma once
+/// What is left of an ensemble whose quorum is lost for good: the data directories of stopped nodes, whole or damaged, as far as
+/// they can be read; and the tree that they hold together. Nothing is written to them.
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/progress.hpp"
+#include "cluster/tree/database.hpp"
+#include "persistence/store/state_store.hpp"
+#include "schema/ids.hpp"
+
+namespace troupe::persistence {
+
+struct survivor {
+  std::filesystem::path directory;
+  std::string owner;                 ///< "node 1 of ensemble 'troupe'"
+  std::vector<std::string> trouble;  ///< what can't be read; empty: all is whole
+  bool has_checkpoint = false, has_log = false;
+  zxid_t checkpoint = 0;
+  zxid_t first = 0, last = 0;  ///< of the log: it begins behind `first`
+  epoch_t current_epoch = 0, accepted_epoch = 0;
+};
+
+class survivors {
+ public:
+  /// Throws storage_error if one of them is no data directory, or is in use. `progress` does not throw.
+  explicit survivors(const std::vector<std::filesystem::path>&, const progress& = no_progress);
+  ~survivors();
+  survivors(const survivors&) = delete;
+  survivors& operator=(const survivors&) = delete;
+
+  const std::vector<survivor>& list() const;
+  /// Whose log is the newest, as an election compares them. Throws storage_error if none can be read.
+  const survivor& newest() const;
+
+  struct result {
+    std::unique_ptr<tree::database> tree;
+    std::vector<std::string> notes;  ///< what was taken from where, what is missing
+    zxid_t lost_from = 0;  ///< from here on the newest log can't be read in any of them; 0: all of it could be
+  };
+  /// The tree at the end of the newest log: its damaged records, and a damaged checkpoint, are taken from the others. Writes
+  /// it to `into`, which is empty. Throws storage_error if there is no checkpoint to begin with.
+  result rebuild(state_store& into, const progress& = no_progress) const;
+
+ private:
+  struct opened;
+  std::vector<survivor> list_;
+  std::vector<std::unique_ptr<opened>> opened_;  ///< in the order of the list
+};
+
+}  // namespace troupe::persistence

@@ -1,0 +1,39 @@
+#include "persistence/store/new_file.hpp"
+
+#include <fcntl.h>
+
+#include <cerrno>
+#include <cstdio>
+
+namespace troupe::persistence {
+
+new_file::new_file(std::filesystem::path name, std::size_t flushed_at_once)
+    : name_(std::move(name)),
+      temporary_(name_.string() + ".unfinished"),
+      fd_(open_file(temporary_, O_RDWR | O_CREAT | O_TRUNC)),
+      flushed_at_once_(flushed_at_once) {}
+
+new_file::~new_file() {
+  std::error_code ignored;
+  if (!named_) std::filesystem::remove(temporary_, ignored);
+}
+
+void new_file::write(std::string_view bytes) {
+  write_at(fd_, temporary_, bytes, size_);
+  size_ += bytes.size();
+  if (size_ - on_disk_ < flushed_at_once_) return;
+  // An error is told once, so not by the sync at the end any more.
+  const unsigned all = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  if (::sync_file_range(fd_.get(), static_cast<off_t>(on_disk_), static_cast<off_t>(size_ - on_disk_), all) != 0)
+    fail_file(temporary_, "write", errno);
+  on_disk_ = size_;
+}
+
+void new_file::finish() {
+  sync_data(fd_, temporary_);
+  if (std::rename(temporary_.c_str(), name_.c_str()) != 0) fail_file(name_, "name", errno);
+  named_ = true;
+  sync_directory(name_.parent_path());
+}
+
+}  // namespace troupe::persistence

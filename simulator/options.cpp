@@ -1,0 +1,104 @@
+#include "simulator/options.hpp"
+
+#include "simulator/fault_kinds.hpp"
+#include "simulator/random_stream.hpp"
+
+namespace troupe::sim {
+
+namespace {
+
+/// Within what the configuration allows. Silence that a slow frame or a slow disk makes is no reason to give a peer up, or
+/// the ensemble would never come to rest; only the first answer in an epoch is waited for as briefly as it may take.
+void random_timers(options& o, random_stream& r) {
+  auto slow_ms = (o.slow_us + o.slow_sync_us) / 1000;
+  auto round_trip_ms = 2 * (o.delay_us + o.jitter_us) / 1000;
+  o.tick_ms = r.between(10, 200);
+  o.sync_timeout_ms = r.between(150, 1000) + slow_ms;
+  o.ping_interval_ms = r.between(10, 70);
+  o.init_timeout_ms = r.between(500, 4000) + slow_ms;
+  o.link_timeout_ms = r.between(100, 1500);
+  o.election_finalize_ms = r.between(1, 100);
+  const bool brief = r.one_in(2);
+  o.answer_timeout_ms = r.between(round_trip_ms / 2 + 1, round_trip_ms + (brief ? 10 : 300));
+  o.gather_timeout_ms = o.answer_timeout_ms + r.between(0, 1000);
+}
+
+}  // namespace
+
+options random_options(std::uint64_t seed) {
+  // Each option draws from a stream of its own, which `of` begins, so that a new one changes none of the others.
+  random_stream r(seed, "");
+  auto of = [&](const char* option) -> random_stream& {
+    return r = random_stream(seed, std::string("option ") + option);
+  };
+
+  options o;
+  o.seed = seed;
+  o.voters = of("voters").one_of({3, 3, 3, 3, 3, 4, 5, 5, 1, 2});
+  o.observers = of("observers").one_of({0, 0, 0, 0, 1, 1, 2});
+  if (of("last weight").one_in(12) && o.voters > 2) o.last_weight = r.between<std::uint32_t>(0, 2);
+  o.clients = of("clients").between<int>(3, 6);
+  o.zab_tick_ms = of("zab tick").between(10, 40);
+  o.session_tick_ms = of("session tick").between(20, 80);
+  o.snapshot_distance =
+      of("snapshot distance").one_in(2) ? r.between<std::uint64_t>(3, 25) : r.between<std::uint64_t>(26, 200);
+  o.log_retain = of("log retain").one_in(2) ? r.between<std::uint64_t>(0, 10) : r.between<std::uint64_t>(11, 200);
+  o.window_bytes =
+      of("window bytes").one_in(2) ? r.between<std::size_t>(300, 2000) : r.between<std::size_t>(2000, 60000);
+  o.chunk_bytes = of("chunk bytes").between<std::size_t>(200, 4000);
+  if (of("max counter").one_in(10)) o.max_counter = r.between<std::uint32_t>(5, 60);
+  o.faults_ms = of("time of faults").between(2000, 8000);
+  o.keys = of("keys").between<int>(2, 8);
+  o.think_us = of("think time").one_in(2) ? r.between(2000, 15000) : r.between(15000, 80000);
+  o.depth = of("depth").between<int>(1, 5);
+  o.delay_us = of("delay").between(50, 3000);
+  o.jitter_us = of("jitter").one_in(3) ? r.between(50, 20000) : r.between(50, 2000);
+  o.sync_us = of("time of a sync").between(50, 3000);
+  o.down_ms = of("time down").between(50, 2500);
+  o.pause_ms = of("time of a pause").between(50, 2500);
+  o.stall_ms = of("time of a stall").between(50, 3000);
+  o.power_cut_share = of("power cuts").between<int>(0, 100);
+
+  // Each kind is on or off; in half of the seeds most are off.
+  const bool few = of("few kinds").one_in(2);
+  draw_rates(o, few);
+  o.heal = of("heal").between<int>(100, 1500);
+  if (of("drift").one_in(3)) o.drift_percent = r.between<int>(1, 10);
+  if (of("slow frames").one_in(3)) o.slow_us = r.between(1000, 200'000);
+  if (of("slow sync").one_in(3)) o.slow_sync_us = r.between(1000, 300'000);
+  if (of("small disk").one_in(few ? 12 : 6)) o.small_disk = r.between<int>(120, 320);
+
+  // What is asked, and with which configuration.
+  if (of("readers").one_in(2)) o.readers = r.between<int>(1, 2);
+  if (of("max outstanding").one_in(4)) o.max_outstanding = r.between<std::size_t>(1, 4);
+  if (of("max outstanding total").one_in(6)) o.max_outstanding_total = r.between<std::size_t>(1, 8);
+  if (!of("data bytes").one_in(4)) o.data_bytes = r.between<std::size_t>(100, 8192);
+  if (of("identities").one_in(2)) o.identities = r.between<int>(1, 3);
+  if (of("snapshot distance bytes").one_in(3)) o.snapshot_distance_bytes = r.between<std::size_t>(1, 30'000);
+  if (of("log retain bytes").one_in(3)) o.log_retain_bytes = r.between<std::size_t>(0, 30'000);
+  if (of("max request bytes").one_in(8)) o.max_request_bytes = r.between<std::size_t>(1024, 8192);
+  if (of("timers").one_in(2)) random_timers(o, r);
+  if (of("subscribers").one_in(4)) o.subscribers = r.between<int>(1, 2);
+  if (!of("subscription bytes").one_in(3) && o.subscribers) o.subscription_bytes = r.between<std::size_t>(1, 4000);
+  if (of("upgrade").one_in(5)) o.upgrade = r.between<int>(20, 90);
+  o.backups = of("backups").one_in(6);
+  if (of("watchers").one_in(5)) o.watchers = r.between<int>(1, 2);
+  o.rare_operations = of("rare operations").one_in(3);
+  o.enforces_quotas = o.rare_operations && of("enforced quotas").one_in(2);
+  o.local_sessions = of("local sessions").one_in(8);
+  if (of("orphans").one_in(5)) o.closing_bytes = r.between<std::size_t>(1, 200);
+  o.groups = of("groups").one_in(3);
+  o.super_user = o.identities > 1 && of("super user").one_in(4);
+  o.sasl = o.identities > 0 && of("sasl").one_in(3);
+  o.read_only_mode = of("read-only mode").one_in(8);
+  if (o.read_only_mode) {
+    o.maroon = r.between<int>(300, 2000);
+    o.faults_ms = r.between(6000, 8000);  // a node looks for a leader for some seconds first
+  }
+
+  if (o.voters < 3) o.wipe_behind = o.older_copy = o.change_members = 0;
+  if (o.voters < 3) o.rot = o.wipe = o.lost_commit = 0;  // what one disk loses, the others must have
+  return o;
+}
+
+}  // namespace troupe::sim

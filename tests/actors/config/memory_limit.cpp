@@ -1,0 +1,69 @@
+#include "actors/config/memory_limit.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/actors/config/fake_root.hpp"
+
+namespace troupe {
+namespace {
+
+std::size_t megabytes(const fake_root& root) { return find_memory_limit(root.path).bytes >> 20; }
+
+TEST_CASE("without a cgroup's limit a node may use what the machine has") {
+  const fake_root root;
+  CHECK(megabytes(root) == 8192);
+  root.write("proc/self/cgroup", "0::/system.slice/troupe.service\n");
+  root.write("sys/fs/cgroup/system.slice/troupe.service/memory.max", "max\n");
+  CHECK(megabytes(root) == 8192);
+  CHECK(find_memory_limit(root.path).reason == "the machine's limit");
+}
+
+TEST_CASE("the least limit of a cgroup and those above it holds") {
+  const fake_root root;
+  root.write("proc/self/cgroup", "0::/a/b\n");
+  root.write("sys/fs/cgroup/a/b/memory.max", "2147483648\n");
+  CHECK(megabytes(root) == 2048);
+  root.write("sys/fs/cgroup/a/memory.max", "1073741824\n");
+  CHECK(megabytes(root) == 1024);
+  CHECK(find_memory_limit(root.path).reason == "the limit of the cgroup /a");
+}
+
+TEST_CASE("in a container, which does not see the groups above its own, the limit stands at the top") {
+  const fake_root root;
+  root.write("proc/self/cgroup", "0::/\n");
+  root.write("sys/fs/cgroup/memory.max", "536870912\n");
+  CHECK(megabytes(root) == 512);
+}
+
+TEST_CASE("limits of cgroups of version 1 hold too") {
+  const fake_root root;
+  root.write("proc/self/cgroup", "5:devices:/x\n4:cpu,memory:/docker/7f\n0::/\n");
+  root.write("sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456\n");
+  CHECK(megabytes(root) == 256);
+  root.write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");  // no limit
+  CHECK(megabytes(root) == 8192);
+}
+
+TEST_CASE("the ports' bounds together leave half of a small memory, and a large one changes nothing") {
+  const gateway::options usual;
+  for (const std::size_t ports : {1, 2}) {
+    gateway::options o;
+    const std::size_t memory = std::size_t{512} << 20;
+    fit_to_memory(o, memory, ports);
+    CHECK(ports * (o.max_output_total + o.max_partial_total + o.max_outstanding_bytes_total) <= memory / 2);
+    CHECK(o.max_output < o.max_output_total);
+    CHECK(o.max_partial_total > o.max_frame);
+  }
+  gateway::options large;
+  fit_to_memory(large, std::size_t{64} << 30, 2);
+  CHECK(large.max_output_total == usual.max_output_total);
+  CHECK(large.max_output == usual.max_output);
+  CHECK(large.max_partial_total == usual.max_partial_total);
+  CHECK(large.max_outstanding_bytes_total == usual.max_outstanding_bytes_total);
+  gateway::options unknown;
+  fit_to_memory(unknown, 0, 1);
+  CHECK(unknown.max_output_total == usual.max_output_total);
+}
+
+}  // namespace
+}  // namespace troupe

@@ -1,0 +1,140 @@
+/// `troupe backup now|list|verify|prune`.
+
+#include <chrono>
+#include <iostream>
+#include <limits>
+#include <memory>
+
+#include "persistence/backup/plan.hpp"
+#include "persistence/backup/restoring.hpp"
+#include "persistence/backup/taking.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/store/file_io.hpp"
+#include "tools/commands/backup_place.hpp"
+#include "tools/commands/backup_service.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/data_commands.hpp"
+#include "tools/commands/ensemble_directory.hpp"
+#include "tools/commands/probe.hpp"
+#include "tools/commands/progress_bar.hpp"
+
+namespace troupe::tools {
+
+using persistence::zxid_text;
+
+namespace {
+
+constexpr int probe_patience_ms = 1000;
+constexpr std::int64_t ms_per_day = std::int64_t{24} * 60 * 60 * 1000;
+
+struct backup_options {
+  backup_place place;
+  std::filesystem::path data;
+  std::string name;
+  std::size_t keep = 0;
+  std::int64_t keep_days = 0;
+};
+
+std::int64_t now_ms() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+std::string described(const backup::manifest& m, zxid_t end) {
+  return m.name + " " + utc_text(m.taken_ms) + " " + m.source + ", " + zxid_text(m.checkpoint) + " to " +
+         zxid_text(end) + ", " + std::to_string(m.bytes) + " bytes" + (m.key.empty() ? "" : ", key " + m.key);
+}
+
+int take_now(backup_options& o) {
+  const auto data = o.data.empty() && o.place.node ? o.place.node->data_dir : o.data;
+  if (data.empty()) throw usage_error("backup now: --data=DATA-DIR is missing: the data-dir of a node, which may run");
+  persistence::require_data(data);
+  std::error_code ec;
+  if (!o.place.config.to.empty()) std::filesystem::create_directories(o.place.config.to, ec);
+  if (ec) persistence::fail_file(o.place.config.to, "create", ec.value());
+  auto to = open_store(o.place.config);
+  if (const auto all = to.list(); !all.bases.empty()) backup::require_same_ensemble(data, all.bases.back());
+  // What the node has on disk may be ahead of what the ensemble has committed, by some milliseconds.
+  auto committed = std::numeric_limits<zxid_t>::max();
+  const auto report = o.place.node ? probe(*o.place.node, probe_patience_ms) : std::nullopt;
+  if (report) committed = report->zxid;
+  const auto m = with_progress("backup", [&](const auto& told) { return to.take(data, committed, now_ms(), told); });
+  std::cout << described(m, m.last) << "\n";
+  return 0;
+}
+
+int list(const backup_options& o) {
+  auto from = open_store(o.place.config);
+  const auto all = from.list();
+  for (const auto& problem : all.problems) complain(problem);
+  for (const auto& m : all.bases) std::cout << described(m, all.end_of(m)) << "\n";
+  if (const auto proof = from.last_proof())
+    std::cout << "last proven " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
+              << zxid_text(proof->last) << "\n";
+  return std::cout.flush() ? 0 : 1;
+}
+
+int verify(const backup_options& o) {
+  auto from = open_store(o.place.config);
+  const auto all = from.list();
+  for (const auto& problem : all.problems) complain(problem);
+  const auto m = wanted(all, o.name, {});
+  const auto found = with_progress("verifying", [&](const auto& told) { return backup::verify(from, all, m, told); });
+  if (!found.problem.empty()) complain(found.problem);
+  std::cout << m.name << " is whole up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
+            << counted(found.sessions, "session")
+            << (found.compared_with.empty() ? "" : "; " + found.compared_with + " leads to the same tree") << "\n";
+  try {
+    // The age of the proof stands for the newest.
+    if (m.name == all.bases.back().name) from.keep_proof({now_ms(), m.name, found.last});
+  } catch (const persistence::storage_error& e) {
+    complain(std::string("the trial is not noted in the store: ") + e.what());
+  }
+  return 0;
+}
+
+int prune(const backup_options& o) {
+  const auto& c = o.place.config;
+  const auto keep = o.keep != 0 ? o.keep : o.place.config_file.empty() ? 0 : c.keep;
+  if (keep == 0) throw usage_error("backup prune: --keep=N is missing: how many of the newest stay");
+  const auto younger = o.keep_days != 0 ? o.keep_days * ms_per_day : c.keep_for_ms;
+  const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
+  const auto period_ms = o.keep != 0 ? 0 : when.period_ms();
+  auto in = open_store(c);
+  for (const auto& m : in.prune(keep, younger, now_ms(), period_ms)) std::cout << "removed " << m.name << "\n";
+  return 0;
+}
+
+}  // namespace
+
+run_command add_backup(CLI::App& app) {
+  auto options = std::make_shared<backup_options>();
+  auto service = std::make_shared<service_options>();
+  auto* command = app.add_subcommand("backup", "Backups of a node's data, also while it runs.");
+  command->require_subcommand(1);
+  const auto add = [&](const char* name, const char* says) {
+    auto* one = command->add_subcommand(name, says);
+    add_place_options(*one, options->place, "--to");
+    return one;
+  };
+  auto* now = add("now", "Takes one.");
+  now->add_option("--data", options->data, "the data-dir of a node, on this machine")->type_name("DATA-DIR");
+  auto* listing = add("list", "Prints what there is, the oldest first.");
+  auto* verifying = add("verify",
+                        "Restores one in memory, with the log behind it: the newest, unless another is\n"
+                        "named.");
+  verifying->add_option("name", options->name, "as `list` prints it");
+  auto* pruning = add("prune", "Removes old ones, and the log that only they needed.");
+  pruning->add_option("--keep", options->keep, "so many of the newest stay")->type_name("N");
+  pruning->add_option("--keep-days", options->keep_days, "and all that are not so old")->type_name("DAYS");
+  auto* serving = add_service(*command, *service);
+  return [=] {
+    if (*serving) return backup_service(*service);
+    complete(options->place);
+    if (*now) return take_now(*options);
+    if (*listing) return list(*options);
+    return *verifying ? verify(*options) : prune(*options);
+  };
+}
+
+}  // namespace troupe::tools

@@ -1,0 +1,190 @@
+/// `troupe node`: one node in the foreground.
+
+#include "actors/node/node.hpp"
+
+#include <pthread.h>
+#include <signal.h>
+#include <spdlog/async.h>
+#include <spdlog/spdlog.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <fstream>
+#include <iostream>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "actors/config/memory_limit.hpp"
+#include "actors/config/processors.hpp"
+#include "actors/config/zoo_cfg.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/crash_message.hpp"
+#include "tools/commands/log_sink.hpp"
+#include "tools/commands/patient_write.hpp"
+#include "tools/commands/process.hpp"
+
+namespace troupe::tools {
+namespace {
+
+constexpr std::size_t log_queue_lines = 8192;
+/// Descriptors that are neither connections of clients nor of peers: databases, handshakes, the I/O thread, some to spare.
+constexpr rlim_t other_descriptors = 128;
+
+/// From here on SIGTERM and SIGINT wait for the node's own handling, in every thread that is started later.
+void hold_signals() {
+  sigset_t held;
+  sigemptyset(&held);
+  sigaddset(&held, SIGTERM);
+  sigaddset(&held, SIGINT);
+  pthread_sigmask(SIG_BLOCK, &held, nullptr);
+  signal(SIGPIPE, SIG_IGN);
+  signal(SIGXFSZ,
+         SIG_IGN);  // a write past `ulimit -f` fails, and the node says which one, instead of ending without a word
+}
+
+/// Lines wait in a bounded queue for a thread of their own; the oldest go when it is full.
+std::shared_ptr<spdlog::logger> open_log(const std::string& level) {
+  spdlog::init_thread_pool(log_queue_lines, 1);
+  auto logger =
+      std::make_shared<spdlog::async_logger>("troupe", std::make_shared<log_sink>(STDERR_FILENO), spdlog::thread_pool(),
+                                             spdlog::async_overflow_policy::overrun_oldest);
+  logger->set_pattern("%Y-%m-%dT%H:%M:%S.%e%z %l %v");
+  logger->set_level(spdlog::level::from_str(level));
+  spdlog::set_default_logger(logger);
+  return logger;
+}
+
+/// As many descriptors as the machine lets us have, and no more connections than those: each port may have half of them.
+void fit_connections(node_config& config) {
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
+  files.rlim_cur = files.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &files);
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  const rlim_t other = other_descriptors + config.members.size();
+  const std::size_t ports = config.serves_actors() ? 2 : 1;
+  const std::size_t most = (files.rlim_cur > 2 * other ? files.rlim_cur - other : other) / ports;
+  if (config.max_connections <= most) return;
+  spdlog::info(fmt::format("max-connections is {}, lowered to {} by the limit of open files ({}, see `ulimit -n`)",
+                           config.max_connections, most, files.rlim_cur));
+  config.max_connections = most;
+}
+
+void fit_memory(node_config& config) {
+  if (config.memory_bytes != 0) return;
+  const auto limit = find_memory_limit();
+  config.memory_bytes = limit.bytes;
+  spdlog::info(fmt::format("memory: {} MiB, {}", limit.bytes >> 20, limit.reason));
+}
+
+void fit_threads(node_config& config) {
+  if (config.io_threads != 0) return;
+  const auto processors = count_processors(processors_of_affinity());
+  config.io_threads = io_threads_for(processors);
+  spdlog::info(fmt::format("io-threads: {}, for {} processors", config.io_threads, processors));
+}
+
+/// The names that this node listens at may not be known yet, while a machine or a pod starts.
+void wait_for_own_names(const node_config& config) {
+  std::vector<std::string> said;
+  for (auto missing = unresolved_names(config); !missing.empty(); missing = unresolved_names(config)) {
+    if (missing != said) {
+      for (const auto& one : missing) complain(one + "; waiting until it is known");
+      said = missing;
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+  if (!said.empty()) complain("all names are known now");
+}
+
+/// A node that was killed keeps its ports and its lock until its last thread is back from the disk, which can take seconds.
+void wait_for_predecessor(const node_config& config) {
+  const pid_t former = read_pid(config.data_dir / "lock");
+  const auto ends_within = [former](std::chrono::seconds patience) {
+    const auto deadline = std::chrono::steady_clock::now() + patience;
+    while (is_dying(former)) {
+      if (std::chrono::steady_clock::now() >= deadline) return false;
+      std::this_thread::sleep_for(poll_interval);
+    }
+    return true;
+  };
+  if (ends_within(std::chrono::seconds(1))) return;
+  complain(fmt::format("waiting for the end of process {}, which had {}", former, config.data_dir.string()));
+  ends_within(std::chrono::seconds(60));  // if it does not, the port or the lock that it holds is named next
+}
+
+/// In the place of this process, with its id and its arguments: whoever watches over it notices nothing.
+void start_again() {
+  std::ifstream file("/proc/self/cmdline", std::ios::binary);
+  std::vector<std::string> words;
+  for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (auto& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  ::execv("/proc/self/exe", arguments.data());
+}
+
+int run(node_config& config, node_actor_config& caf) {
+  hold_signals();
+  if (!config.pid_file.empty()) write_pid(config.pid_file, ::getpid());
+  const auto log = open_log(config.log_level);  // outlives the thread that writes it, which spdlog::shutdown() joins
+  explain_crashes(config.data_dir);
+  fit_connections(config);
+  fit_memory(config);
+  fit_threads(config);
+  int code = 2;
+  try {
+    code = run_node(config, caf);
+  } catch (const std::exception& e) {
+    spdlog::shutdown();
+    write_patiently(STDERR_FILENO, complaint(e.what()));
+    return 2;
+  }
+  if (code == starts_again) spdlog::warn("starting again, to heal");
+  spdlog::shutdown();
+  if (code != starts_again) return code;
+  start_again();
+  return 1;
+}
+
+}  // namespace
+
+int node_command(const node_options& options) {
+  node_actor_config caf;
+  configuration_result loaded;
+  if (!options.zoo_cfg.empty()) {
+    auto translated = load_zoo_cfg(options.zoo_cfg, caf, options.settings);
+    for (const auto& remark : translated.remarks) complain(remark);
+    loaded = std::move(translated.loaded);
+  } else if (!options.config_file.empty()) {
+    loaded = load_configuration(options.config_file, caf, options.settings);
+  } else if (!options.print_config || !options.settings.empty()) {
+    complain("node: --config-file=FILE is missing; docs/configuration.md has every key, and --print-config");
+    return 2;
+  }
+  for (const auto& e : loaded.errors) complain(e);
+  if (!loaded.errors.empty()) return 2;
+  if (options.print_config) {
+    print_configuration(std::cout, loaded.config, caf);
+    return std::cout.flush() ? 0 : 1;
+  }
+  wait_for_own_names(loaded.config);
+  wait_for_predecessor(loaded.config);
+  const auto obstacles = preflight(loaded.config);
+  for (const auto& e : obstacles) complain(e);
+  if (!obstacles.empty()) return 2;
+  const auto& directory = loaded.config.data_dir;
+  if (options.is_new &&
+      !std::filesystem::exists(directory / "identity")) {  // with data it is not, whatever the flag says
+    persistence::make_directory(directory);
+    persistence::mark_new(directory);
+  }
+  return run(loaded.config, caf);
+}
+
+}  // namespace troupe::tools

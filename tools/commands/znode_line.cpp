@@ -1,0 +1,170 @@
+#include "tools/commands/znode_line.hpp"
+
+#include <openssl/evp.h>
+
+#include <nlohmann/json.hpp>
+#include <stdexcept>
+
+#include "cluster/tree/path.hpp"
+#include "persistence/store/log_store.hpp"
+#include "schema/expiring.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+constexpr std::string_view permission_letters = "cdrwa";
+constexpr std::int32_t permission_bits[] = {zk::perm::create, zk::perm::del, zk::perm::read, zk::perm::write,
+                                            zk::perm::admin};
+constexpr std::size_t longest_preview = 60;
+
+std::string to_base64(std::string_view bytes) {
+  std::string out((bytes.size() + 2) / 3 * 4 + 1, '\0');
+  const auto size =
+      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                      reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
+  out.resize(static_cast<std::size_t>(size));
+  return out;
+}
+
+std::string from_base64(const std::string& text) {
+  std::string out(text.size() / 4 * 3, '\0');
+  const auto size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                                    reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
+  if (size < 0 || text.size() % 4 != 0) throw std::runtime_error("its base64 is none");
+  // What fills the last group up counts as zeros.
+  const auto filled = text.empty() ? 0 : (text.back() == '=') + (text[text.size() - 2] == '=');
+  out.resize(static_cast<std::size_t>(size - filled));
+  return out;
+}
+
+std::string dumped(const json& line) { return line.dump(-1, ' ', false); }
+
+bool is_text(const std::string& data) {
+  try {
+    dumped(data);
+    return true;
+  } catch (const json::type_error&) {
+    return false;
+  }
+}
+
+std::int32_t permissions_of(const std::string& text) {
+  std::int32_t out = 0;
+  for (const char letter : text) {
+    const auto at = permission_letters.find(letter);
+    if (at == std::string_view::npos)
+      throw std::runtime_error("perms has '" + std::string(1, letter) + "'; known are cdrwa");
+    out |= permission_bits[at];
+  }
+  return out;
+}
+
+session_id expiry_of(const json& line) {
+  const bool is_container = line.value("container", false);
+  if (!line.contains("ttl")) return is_container ? container_owner : 0;
+  if (is_container) throw std::runtime_error("a container has no ttl: leave one of them out");
+  const auto& ttl = line.at("ttl");
+  const auto ms = ttl.is_number_integer() ? ttl.get<std::int64_t>() : 0;
+  if (ms < 1 || ms > max_ttl_ms)
+    throw std::runtime_error("ttl must be milliseconds, from 1 to " + std::to_string(max_ttl_ms));
+  return ttl_owner(ms);
+}
+
+}  // namespace
+
+std::string permissions_text(std::int32_t permissions) {
+  std::string out;
+  for (std::size_t i = 0; i < permission_letters.size(); ++i)
+    if ((permissions & permission_bits[i]) != 0) out += permission_letters[i];
+  return out;
+}
+
+zk::acl_list without_open_acl(zk::acl_list list) {
+  if (list == zk::acl_list{{zk::perm::all, {"world", "anyone"}}}) list.clear();
+  return list;
+}
+
+std::string json_of(const znode_line& line, const zk::stat* stat) {
+  json out;
+  out["path"] = line.path;
+  if (!line.data)
+    out["data"] = nullptr;
+  else if (is_text(*line.data))
+    out["data"] = *line.data;
+  else
+    out["base64"] = to_base64(*line.data);
+  for (const auto& entry : line.acl)
+    out["acl"].push_back(
+        {{"scheme", entry.who.scheme}, {"id", entry.who.name}, {"perms", permissions_text(entry.perms)}});
+  if (line.expiry == container_owner) out["container"] = true;
+  if (is_ttl_owner(line.expiry)) out["ttl"] = ttl_of(line.expiry);
+  if (stat != nullptr) {
+    out["czxid"] = persistence::zxid_text(stat->czxid);
+    out["mzxid"] = persistence::zxid_text(stat->mzxid);
+    out["pzxid"] = persistence::zxid_text(stat->pzxid);
+    out["ctime"] = stat->ctime;
+    out["mtime"] = stat->mtime;
+    out["version"] = stat->version;
+    out["cversion"] = stat->cversion;
+    out["aversion"] = stat->aversion;
+    if (stat->ephemeral_owner != 0) out["owner"] = persistence::zxid_text(stat->ephemeral_owner);
+    out["children"] = stat->num_children;
+  }
+  return dumped(out);
+}
+
+znode_line parse_znode(std::string_view text) {
+  try {
+    const auto in = json::parse(text);
+    znode_line out;
+    out.path = in.at("path").get<std::string>();
+    if (!tree::valid_path(out.path)) throw std::runtime_error("'" + out.path + "' is no valid path");
+    if (in.contains("base64"))
+      out.data = from_base64(in.at("base64").get<std::string>());
+    else if (!in.at("data").is_null())
+      out.data = in.at("data").get<std::string>();
+    for (const auto& entry : in.value("acl", json::array()))
+      out.acl.push_back({permissions_of(entry.at("perms").get<std::string>()),
+                         {entry.at("scheme").get<std::string>(), entry.at("id").get<std::string>()}});
+    out.acl = without_open_acl(std::move(out.acl));
+    out.expiry = expiry_of(in);
+    return out;
+  } catch (const json::exception& e) {
+    throw std::runtime_error(std::string("is no znode in JSON: ") + e.what());
+  }
+}
+
+znode_line line_of(const tree::database& db, const std::string& path, const tree::znode& node) {
+  znode_line out{path, {}, {}};
+  if (const auto data = db.data_of(node); data.data() != nullptr) out.data = std::string(data);
+  if (const auto acl = db.acl_of(node)) out.acl = without_open_acl(*acl);
+  if (db.goes_by_itself(node)) out.expiry = tree::database::owner_of(node);
+  return out;
+}
+
+std::string acl_text(const zk::acl_list& list) {
+  std::string out;
+  for (const auto& entry : list)
+    out += (out.empty() ? "" : ",") + entry.who.scheme + ":" + entry.who.name + ":" + permissions_text(entry.perms);
+  return out.empty() ? "world:anyone:cdrwa" : out;
+}
+
+std::string expiry_text(session_id expiry) {
+  if (is_ttl_owner(expiry)) return "ttl " + std::to_string(ttl_of(expiry)) + " ms";
+  return expiry == container_owner ? "container" : "persistent";
+}
+
+std::string preview(const std::optional<std::string>& data) {
+  if (!data) return "null";
+  const auto size = std::to_string(data->size()) + " bytes";
+  if (!is_text(*data)) return size;
+  if (data->size() <= longest_preview) return dumped(*data);
+  auto cut = longest_preview;
+  while (cut > 0 && (static_cast<unsigned char>((*data)[cut]) & 0xc0) == 0x80) --cut;  // not within a character
+  return dumped(data->substr(0, cut)) + "... (" + size + ")";
+}
+
+}  // namespace troupe::tools

@@ -1,0 +1,100 @@
+#include "tools/shell/advice.hpp"
+
+#include <algorithm>
+
+#include "tools/shell/formats.hpp"
+#include "tools/shell/paths.hpp"
+
+namespace troupe::tools::cli {
+
+namespace {
+
+/// "a, b, c and 997 more"
+std::string some_of(const std::vector<std::string>& names) {
+  constexpr std::size_t most = 10;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(most, names.size()); ++i) text += (i == 0 ? "" : ", ") + names[i];
+  return names.size() <= most ? text : text + " and " + std::to_string(names.size() - most) + " more";
+}
+
+/// The lowest znode above `path` that is there, with its children.
+std::string what_is_there(const std::string& path, znodes& nodes) {
+  constexpr std::int32_t most_listed = 1'000;  // a slip of the finger must not make a server list a million names
+  std::string missing = path;
+  for (;;) {
+    const auto parent = parent_of(missing);
+    try {
+      const std::string first = missing == path ? "" : missing + " is missing. ";
+      if (const auto stat = nodes.exists(parent); stat && stat->num_children > most_listed)
+        return first + parent + " has " + std::to_string(stat->num_children) + " other children";
+      const auto found = nodes.list(parent);
+      if (std::binary_search(found.names.begin(), found.names.end(), name_of(missing))) return "";
+      return first + parent + (found.names.empty() ? " is there, and has no children" : " has " + some_of(found.names));
+    } catch (const refusal& e) {
+      if (e.code != zk::err::no_node || parent == "/") return "";
+      missing = parent;
+    }
+  }
+}
+
+std::string who_may(const std::string& path, znodes& nodes) {
+  std::string text = "addauth digest USER:PASSWORD adds an identity";
+  for (const auto& place : {path, parent_of(path)}) try {
+      std::string entries;
+      for (const auto& entry : nodes.acl(place).first)
+        entries += (entries.empty() ? "" : ", ") + entry.who.scheme + ":" + entry.who.name + ":" +
+                   permissions_text(entry.perms);
+      return "ACL of " + place + ": " + entries + ". " + text;
+    } catch (const refusal& e) {  // of what is not there yet, the parent decides
+      if (e.code != zk::err::no_node) return "Its ACL may not be seen either. " + text;
+    }
+  return text;
+}
+
+}  // namespace
+
+std::string advice_for(const refusal& refused, znodes& nodes) try {
+  const auto& path = refused.path;
+  if (path.empty()) return "";
+  switch (refused.code) {
+    case zk::err::no_node:
+      return what_is_there(path, nodes);
+    case zk::err::no_auth:
+      return who_may(path, nodes);
+    case zk::err::bad_version:
+      if (const auto stat = nodes.exists(path))
+        return "Its data have version " + std::to_string(stat->version) + " now, its ACL " +
+               std::to_string(stat->aversion);
+      return "";
+    case zk::err::not_empty:
+      if (const auto stat = nodes.exists(path))
+        return std::to_string(stat->num_children) + " children; rm -r " + path + " deletes them, too";
+      return "";
+    case zk::err::node_exists:
+      return "set " + path + " changes its data";
+    case zk::err::not_read_only:
+      return "This server has lost its quorum: it only reads until enough of the others are back";
+    case zk::err::system_error:
+      return "A leader of Troupe answers so when its disk is full: `troupe why` tells";
+    case zk::err::unimplemented:
+      return "This server does not know the request";
+    default:
+      return "";
+  }
+} catch (const std::exception&) {
+  return "";
+}
+
+std::string advice_for(const connection_lost& lost) {
+  const std::string text = lost.what();
+  if (text == "Not connected") return "connect begins another session";
+  if (text.ends_with(unknown_outcome))
+    return "Look before you repeat it: get, stat and ls work as soon as a server is there";
+  if (text.find("closed the connection") != std::string::npos)
+    return "A server that closes at once has no quorum yet, or any more: are enough of the others up? Its answer to "
+           "srvr tells "
+           "(echo srvr | nc HOST PORT)";
+  return "Does a node run there? -server HOST:PORT,... names others";
+}
+
+}  // namespace troupe::tools::cli

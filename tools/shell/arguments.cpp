@@ -1,0 +1,145 @@
+#include "tools/shell/arguments.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+
+namespace troupe::tools::cli {
+
+namespace {
+
+constexpr std::string_view white_space = " \t\r\n\f\v";
+
+/// Whether `option` is one of `known`, and whether it takes a value.
+std::optional<bool> takes_value(std::string_view known, std::string_view option) {
+  for (std::size_t at = 0; at < known.size();) {
+    const auto end = std::min(known.find(' ', at), known.size());
+    auto name = known.substr(at, end - at);
+    const bool value = name.ends_with(':');
+    if (value) name.remove_suffix(1);
+    if (!option.empty() && name == option) return value;
+    at = end + 1;
+  }
+  return {};
+}
+
+bool is_number(const std::string& text) {
+  return text.size() > 1 && std::all_of(text.begin() + 1, text.end(), [](unsigned char c) { return std::isdigit(c); });
+}
+
+}  // namespace
+
+std::vector<piece> split(std::string_view line) {
+  std::vector<piece> found;
+  for (std::size_t at = 0; (at = line.find_first_not_of(white_space, at)) != std::string_view::npos;) {
+    const char first = line[at];
+    if (first != '"' && first != '\'') {
+      const auto end = std::min(line.find_first_of(white_space, at), line.size());
+      found.push_back({std::string(line.substr(at, end - at)), false, at});
+      at = end;
+      continue;
+    }
+    const auto end = line.find(first, at + 1);
+    if (end == std::string_view::npos) {
+      ++at;  // a quote that nothing closes is left out
+      continue;
+    }
+    found.push_back({std::string(line.substr(at + 1, end - at - 1)), true, at});
+    at = end + 1;
+  }
+  return found;
+}
+
+std::vector<words> commands_of(std::string_view line, const std::function<bool(const std::string&)>& is_command) {
+  std::vector<words> found(1);
+  const auto pieces = split(line);
+  for (std::size_t i = 0; i < pieces.size(); ++i) {
+    const auto& [text, quoted, begin] = pieces[i];
+    const bool may_end = !quoted && text.ends_with(';');
+    if (!may_end || (i + 1 < pieces.size() ? !is_command(pieces[i + 1].text) : text != ";")) {
+      found.back().push_back(text);
+      continue;
+    }
+    if (text.size() > 1) found.back().push_back(text.substr(0, text.size() - 1));
+    found.emplace_back();
+  }
+  std::erase_if(found, [](const words& command) { return command.empty(); });
+  return found;
+}
+
+arguments::arguments(const words& command, std::string_view options) {
+  bool may_be_options = true;
+  for (std::size_t i = 1; i < command.size(); ++i) {
+    const auto& word = command[i];
+    if (!may_be_options || word.size() < 2 || word[0] != '-') {
+      given_.push_back(word);
+      continue;
+    }
+    if (word == "--") {
+      may_be_options = false;
+      continue;
+    }
+    auto name = word.substr(word.starts_with("--") ? 2 : 1);
+    std::optional<std::string> value;
+    if (const auto equals = name.find('='); equals != std::string::npos && !takes_value(options, name)) {
+      value = name.substr(equals + 1);
+      name.resize(equals);
+    }
+    if (const auto takes = takes_value(options, name)) {
+      if (*takes && !value) {
+        if (++i == command.size()) throw command_error("Missing argument for option: " + name);
+        value = command[i];
+      }
+      options_[name] = value.value_or("");
+      continue;
+    }
+    // Letters that stand together; the last one may have its value behind it.
+    std::size_t at = 0;
+    while (at < name.size() && takes_value(options, name.substr(at, 1)) == false) ++at;
+    const bool last_has_value =
+        at < name.size() && at + 1 < name.size() && takes_value(options, name.substr(at, 1)) == true;
+    if (at < name.size() && !last_has_value) {
+      if (!is_number(word))
+        throw command_error("Unrecognized option: " + word, "Data that begin with - stand behind --");
+      given_.push_back(word);
+      continue;
+    }
+    for (std::size_t letter = 0; letter < at; ++letter) options_[name.substr(letter, 1)] = "";
+    if (last_has_value) options_[name.substr(at, 1)] = name.substr(at + 1);
+  }
+}
+
+std::string arguments::value(const std::string& option, const std::string& otherwise) const {
+  const auto found = options_.find(option);
+  return found == options_.end() ? otherwise : found->second;
+}
+
+std::int64_t arguments::number(const std::string& option, std::int64_t otherwise, std::int64_t least,
+                               std::int64_t most) const {
+  const auto found = options_.find(option);
+  return found == options_.end() ? otherwise : to_number(found->second, "-" + option, least, most);
+}
+
+std::int32_t arguments::version() const {
+  return static_cast<std::int32_t>(
+      number("v", -1, std::numeric_limits<std::int32_t>::min(), std::numeric_limits<std::int32_t>::max()));
+}
+
+void arguments::forgive_slash() {
+  if (given_.empty()) return;
+  auto& path = given_.front();
+  if (path.size() > 1 && path.starts_with('/') && path.ends_with('/')) path.pop_back();
+}
+
+std::int64_t to_number(const std::string& text, const std::string& what, std::int64_t least, std::int64_t most) {
+  std::int64_t number = 0;
+  const auto* end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, number);
+  if (text.empty() || read.ec != std::errc() || read.ptr != end)
+    throw command_error(what + " needs a number, not '" + text + "'");
+  if (number < least) throw command_error(what + " must be " + std::to_string(least) + " or more, not " + text);
+  if (number > most) throw command_error(what + " must be " + std::to_string(most) + " or less, not " + text);
+  return number;
+}
+
+}  // namespace troupe::tools::cli

@@ -1,0 +1,60 @@
+/// cp: a znode, or a subtree, with data and ACLs.
+
+#include "tools/shell/command.hpp"
+#include "tools/shell/json_forms.hpp"
+#include "tools/shell/paths.hpp"
+#include "tools/shell/subtree.hpp"
+
+namespace troupe::tools::cli {
+
+namespace {
+
+/// Whoever may read, but not change an ACL, sees of passwords only an x. A copy with it would be nobody's.
+bool is_complete(const zk::acl_list& acl) {
+  for (const auto& entry : acl)
+    if (entry.who.scheme == "digest" && entry.who.name.ends_with(":x")) return false;
+  return true;
+}
+
+void copy_one(shell& in, const std::string& from, const std::string& to) {
+  auto found = in.nodes().get(from);
+  auto acl = in.nodes().acl(from).first;
+  if (!is_complete(acl))
+    throw command_error("Insufficient permission : " + from + ": its ACL cannot be read whole",
+                        "addauth with an identity that may administer it");
+  std::optional<std::string> data;
+  if (!found.null) data = std::move(found.data);
+  in.nodes().create({.path = to, .data = std::move(data), .acl = std::move(acl)});
+}
+
+}  // namespace
+
+void copy(shell& in, const arguments& given) {
+  const auto& from = given[0];
+  auto to = given[1];
+  check_path(from);
+  if (to.size() > 1 && to.ends_with('/')) to += name_of(from);  // into it
+  check_path(to);
+  if (to == from || to.starts_with(from == "/" ? from : from + "/"))
+    throw command_error("cannot copy " + from + " into itself: " + to);
+  const auto here = in.nodes().list(from);
+  if (!given.has("r") && !here.names.empty())
+    throw command_error(from + " has " + std::to_string(here.names.size()) + " children", "cp -r copies them, too");
+  std::vector<std::string> paths;
+  std::size_t ephemerals = 0;
+  visit(in.nodes(), from, [&](const visited& at) {
+    if (at.here.error != zk::err::ok) throw refusal(at.here.error, at.path);
+    if (at.here.stat.ephemeral_owner != 0 && at.level > 0) {
+      ++ephemerals;
+    } else {
+      paths.push_back(at.path);
+    }
+    return true;
+  });
+  for (const auto& path : paths) copy_one(in, path, to + (from == "/" ? path : path.substr(from.size())));
+  if (ephemerals > 0)
+    in.advise(std::to_string(ephemerals) + " ephemeral znodes were left out: they belong to a session");
+  in.json() ? in.say_json({{"created", to}, {"znodes", paths.size()}}) : in.warn("Created " + to);
+}
+
+}  // namespace troupe::tools::cli

@@ -1,0 +1,177 @@
+#include "tools/shell/formats.hpp"
+
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <ctime>
+
+#include "tools/shell/arguments.hpp"
+
+namespace troupe::tools::cli {
+
+std::string hex(std::int64_t number) {
+  std::array<char, 24> text{};
+  std::snprintf(text.data(), text.size(), "0x%llx", static_cast<unsigned long long>(number));
+  return text.data();
+}
+
+std::string date_text(std::int64_t ms) {
+  const auto seconds = static_cast<std::time_t>(ms / 1'000 - (ms % 1'000 < 0 ? 1 : 0));
+  std::tm local{};
+  std::array<char, 64> text{};
+  if (::localtime_r(&seconds, &local) == nullptr) return std::to_string(ms) + " ms";
+  std::strftime(text.data(), text.size(), "%a %b %d %H:%M:%S %Z %Y", &local);
+  return text.data();
+}
+
+std::string stat_text(const zk::stat& s) {
+  return "cZxid = " + hex(s.czxid) + "\nctime = " + date_text(s.ctime) + "\nmZxid = " + hex(s.mzxid) +
+         "\nmtime = " + date_text(s.mtime) + "\npZxid = " + hex(s.pzxid) +
+         "\ncversion = " + std::to_string(s.cversion) + "\ndataVersion = " + std::to_string(s.version) +
+         "\naclVersion = " + std::to_string(s.aversion) + "\nephemeralOwner = " + hex(s.ephemeral_owner) +
+         "\ndataLength = " + std::to_string(s.data_length) + "\nnumChildren = " + std::to_string(s.num_children);
+}
+
+std::string list_text(const std::vector<std::string>& names) {
+  std::string text = "[";
+  for (const auto& name : names) {
+    if (text.size() > 1) text += ", ";
+    text += name;
+  }
+  return text + "]";
+}
+
+std::string permissions_text(std::int32_t permissions) {
+  std::string text;
+  if (permissions & zk::perm::create) text += 'c';
+  if (permissions & zk::perm::del) text += 'd';
+  if (permissions & zk::perm::read) text += 'r';
+  if (permissions & zk::perm::write) text += 'w';
+  if (permissions & zk::perm::admin) text += 'a';
+  return text;
+}
+
+std::string acl_text(const zk::acl_list& list) {
+  std::string text;
+  for (const auto& entry : list) {
+    if (!text.empty()) text += '\n';
+    text += "'" + entry.who.scheme + ",'" + entry.who.name + "\n: " + permissions_text(entry.perms);
+  }
+  return text;
+}
+
+zk::acl_list parse_acl(const std::string& text, std::vector<std::string>& complaints) {
+  zk::acl_list list;
+  for (std::size_t at = 0; at < text.size();) {
+    const auto end = std::min(text.find(',', at), text.size());
+    const auto entry = text.substr(at, end - at);
+    at = end + 1;
+    const auto first = entry.find(':');
+    const auto last = entry.rfind(':');
+    if (first == last) {
+      complaints.push_back(entry + " does not have the form scheme:id:perm");
+      continue;
+    }
+    zk::acl acl{0, {entry.substr(0, first), entry.substr(first + 1, last - first - 1)}};
+    for (const char c : entry.substr(last + 1)) {
+      constexpr std::string_view letters = "rwcda";  // in the order of their bits
+      const auto bit = letters.find(c);
+      if (bit == std::string_view::npos) {
+        complaints.push_back(std::string("Unknown perm type: ") + c);
+      } else {
+        acl.perms |= 1 << bit;
+      }
+    }
+    list.push_back(std::move(acl));
+  }
+  return list;
+}
+
+std::string hex_dump(std::string_view data) {
+  if (data.empty()) return "";
+  const std::string above = "         +-------------------------------------------------+\n";
+  const std::string frame = "+--------+-------------------------------------------------+----------------+";
+  std::string text = above + "         |  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |\n" + frame + "\n";
+  for (std::size_t at = 0; at < data.size(); at += 16) {
+    const auto row = data.substr(at, 16);
+    std::array<char, 24> number{};
+    std::snprintf(number.data(), number.size(), "|%08zx|", at);
+    text += number.data();
+    std::string characters;
+    for (const char c : row) {
+      const auto byte = static_cast<unsigned char>(c);
+      std::snprintf(number.data(), number.size(), " %02x", byte);
+      text += number.data();
+      characters += byte < 0x20 || byte > 0x7e ? '.' : c;
+    }
+    text += std::string(3 * (16 - row.size()), ' ') + " |" + characters + std::string(16 - row.size(), ' ') + "|\n";
+  }
+  return text + frame;
+}
+
+std::string base64(std::string_view data) {
+  std::string text((data.size() + 2) / 3 * 4 + 1, '\0');
+  const int length =
+      ::EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                        reinterpret_cast<const unsigned char*>(data.data()), static_cast<int>(data.size()));
+  text.resize(static_cast<std::size_t>(length));
+  return text;
+}
+
+std::string from_base64(const std::string& text) {
+  std::string data(text.size() / 4 * 3 + 3, '\0');
+  const int length =
+      ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(data.data()),
+                        reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
+  if (length < 0) throw command_error("the data are no base64: '" + text.substr(0, 40) + "'");
+  std::size_t padding = 0;
+  while (padding < 2 && padding < text.size() && text[text.size() - 1 - padding] == '=') ++padding;
+  data.resize(static_cast<std::size_t>(length) - padding);
+  return data;
+}
+
+bool is_utf8(std::string_view text) {
+  for (std::size_t at = 0; at < text.size();) {
+    const auto first = static_cast<unsigned char>(text[at]);
+    const std::size_t length = first < 0x80 ? 1 : first >> 5 == 6 ? 2 : first >> 4 == 14 ? 3 : first >> 3 == 30 ? 4 : 0;
+    if (length == 0 || at + length > text.size()) return false;
+    std::uint32_t point = length == 1 ? first : first & (0x7FU >> length);
+    for (std::size_t i = 1; i < length; ++i) {
+      const auto next = static_cast<unsigned char>(text[at + i]);
+      if (next >> 6 != 2) return false;
+      point = point << 6 | (next & 0x3FU);
+    }
+    constexpr std::array<std::uint32_t, 5> least{0, 0, 0x80, 0x800, 0x10000};
+    if (point < least[length] || point > 0x10FFFF || (point >= 0xD800 && point < 0xE000)) return false;
+    at += length;
+  }
+  return true;
+}
+
+bool is_text(std::string_view text) {
+  const auto may_stand = [](unsigned char c) {
+    return (c >= 0x20 && c != 0x7f) || c == '\n' || c == '\t' || c == '\r';
+  };
+  // U+0080 to U+009F, C2 80 to C2 9F in UTF-8, are control characters, too.
+  for (std::size_t at = 0; at + 1 < text.size(); ++at)
+    if (text[at] == '\xC2' && static_cast<unsigned char>(text[at + 1]) < 0xA0) return false;
+  return std::all_of(text.begin(), text.end(), may_stand) && is_utf8(text);
+}
+
+std::string event_name(zk::event type) {
+  switch (type) {
+    case zk::event::node_created:
+      return "NodeCreated";
+    case zk::event::node_deleted:
+      return "NodeDeleted";
+    case zk::event::node_data_changed:
+      return "NodeDataChanged";
+    case zk::event::node_children_changed:
+      return "NodeChildrenChanged";
+  }
+  return "event " + std::to_string(static_cast<int>(type));
+}
+
+}  // namespace troupe::tools::cli

@@ -1,0 +1,117 @@
+/// Looks at what is below a znode: a picture of it, a search in it.
+
+#include <fnmatch.h>
+
+#include <charconv>
+
+#include "tools/shell/command.hpp"
+#include "tools/shell/json_forms.hpp"
+#include "tools/shell/paths.hpp"
+#include "tools/shell/subtree.hpp"
+
+namespace troupe::tools::cli {
+
+namespace {
+
+/// What stands behind a name in the picture.
+std::string remark(const children& here) {
+  if (here.error != zk::err::ok) return "  (may not be read)";
+  std::string text;
+  if (here.stat.ephemeral_owner != 0) text = "  ephemeral, session " + hex(here.stat.ephemeral_owner);
+  if (here.stat.data_length > 0)
+    text += (text.empty() ? "  " : ", ") + std::to_string(here.stat.data_length) + " bytes";
+  return text;
+}
+
+struct picture {
+  shell& in;
+  std::size_t levels, most;
+
+  void draw(const std::string& path, const children& here, const std::string& before, std::size_t level) {
+    if (level == levels) return;
+    const auto shown = std::min(most, here.names.size());
+    std::vector<std::string> paths;
+    for (std::size_t i = 0; i < shown; ++i) paths.push_back(child_of(path, here.names[i]));
+    const auto found = in.nodes().list_all(paths);
+    for (std::size_t i = 0; i < shown; ++i) {
+      const bool last = i + 1 == here.names.size();
+      in.say(before + (last ? "└── " : "├── ") + here.names[i] + remark(found[i]) +
+             (level + 1 == levels && !found[i].names.empty()
+                  ? ", " + std::to_string(found[i].names.size()) + " children"
+                  : ""));
+      draw(paths[i], found[i], before + (last ? "    " : "│   "), level + 1);
+    }
+    if (shown < here.names.size()) in.say(before + "└── and " + std::to_string(here.names.size() - shown) + " more");
+  }
+};
+
+std::int64_t to_session(const std::string& text) {
+  const auto digits = text.starts_with("0x") ? text.substr(2) : text;
+  std::uint64_t id = 0;
+  const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), id, 16);
+  if (digits.empty() || read.ptr != digits.data() + digits.size())
+    throw command_error("-owner needs a session, such as 0x100004f2a0b0000, not '" + text + "'");
+  return static_cast<std::int64_t>(id);
+}
+
+}  // namespace
+
+void tree(shell& in, const arguments& given) {
+  const std::string top = given.count() > 0 ? given[0] : "/";
+  const auto levels = static_cast<std::size_t>(given.number("L", 1'000'000, 0));
+  const auto most = static_cast<std::size_t>(given.number("n", 100, 0));
+  if (in.json()) {
+    visit(in.nodes(), top, [&](const visited& at) {
+      in.say_json({{"path", at.path}, {"stat", to_json(at.here.stat)}});
+      return at.level < levels;
+    });
+    return;
+  }
+  const auto here = in.nodes().list(top);
+  in.say(top + remark(here));
+  picture{in, levels, most}.draw(top, here, "", 0);
+}
+
+void find(shell& in, const arguments& given) {
+  const std::string top = given.count() > 0 ? given[0] : "/";
+  const auto depth = static_cast<std::size_t>(given.number("depth", 1'000'000, 0));
+  const auto larger = given.number("larger", -1, 0);
+  const auto owner = given.has("owner") ? to_session(given.value("owner")) : 0;
+  const auto fits = [&](const visited& at) {
+    const auto& stat = at.here.stat;
+    if (given.has("name") && ::fnmatch(given.value("name").c_str(), name_of(at.path).c_str(), 0) != 0) return false;
+    if ((given.has("ephemeral") && stat.ephemeral_owner == 0) || (owner != 0 && stat.ephemeral_owner != owner))
+      return false;
+    return stat.data_length > larger;
+  };
+  const auto tell = [&](const std::string& path) { in.json() ? in.say_json({{"path", path}}) : in.say(path); };
+
+  std::vector<std::string> unread;  // paths whose data decide
+  const auto read_data = [&] {
+    const auto found = in.nodes().get_all(unread);
+    for (std::size_t i = 0; i < unread.size(); ++i)
+      if (found[i].second.data.find(given.value("data")) != std::string::npos) tell(unread[i]);
+    unread.clear();
+  };
+  std::size_t hidden = 0;
+  visit(in.nodes(), top, [&](const visited& at) {
+    if (at.here.error != zk::err::ok) {
+      ++hidden;
+    } else if (fits(at) && !given.has("data")) {
+      tell(at.path);
+    } else if (fits(at)) {
+      unread.push_back(at.path);
+    }
+    return at.level < depth;
+  });
+  for (auto left = std::move(unread); !left.empty();) {
+    constexpr std::size_t at_once = 20;  // of up to a megabyte each
+    const auto count = std::min(at_once, left.size());
+    unread.assign(left.begin(), left.begin() + static_cast<std::ptrdiff_t>(count));
+    left.erase(left.begin(), left.begin() + static_cast<std::ptrdiff_t>(count));
+    read_data();
+  }
+  if (hidden > 0) in.advise(std::to_string(hidden) + " znodes may not be read, nor what is below them");
+}
+
+}  // namespace troupe::tools::cli

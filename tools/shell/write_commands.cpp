@@ -1,0 +1,114 @@
+/// What changes one znode.
+
+#include "tools/shell/command.hpp"
+#include "tools/shell/files.hpp"
+#include "tools/shell/json_forms.hpp"
+#include "tools/shell/paths.hpp"
+#include "tools/shell/subtree.hpp"
+
+namespace troupe::tools::cli {
+
+namespace {
+
+zk::acl_list read_acl_argument(shell& in, const std::string& path, const std::string& text) {
+  std::vector<std::string> complaints;
+  auto acl = parse_acl(text, complaints);
+  for (const auto& one : complaints) in.warn(one);
+  if (acl.empty()) throw refusal(zk::err::invalid_acl, path);
+  return acl;
+}
+
+void create_parents(znodes& nodes, const std::string& path) {
+  const auto parent = parent_of(path);
+  if (parent == "/" || nodes.exists(parent)) return;
+  create_parents(nodes, parent);
+  try {
+    nodes.create({.path = parent, .data = "", .acl = {}});
+  } catch (const refusal& e) {
+    if (e.code != zk::err::node_exists) throw;  // somebody else was faster
+  }
+}
+
+/// Those that cannot be combined, in zkCli's words.
+void check_kind(const arguments& given) {
+  if (given.has("c") && (given.has("e") || given.has("s")))
+    throw command_error("-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.");
+  if (given.has("t") && given.has("e")) throw command_error("TTLs cannot be used with Ephemeral znodes");
+  if (given.has("t") && given.has("c")) throw command_error("TTLs cannot be used with Container znodes");
+}
+
+}  // namespace
+
+void create(shell& in, const arguments& given) {
+  check_kind(given);
+  creation wanted;
+  wanted.path = given[0];
+  wanted.ephemeral = given.has("e");
+  wanted.sequential = given.has("s");
+  wanted.container = given.has("c");
+  constexpr std::int64_t longest_ttl_ms = 0xff'ffff'ffff;  // ZooKeeper keeps it in 40 bits
+  if (given.has("t")) wanted.ttl_ms = given.number("t", 0, 1, longest_ttl_ms);
+  const std::size_t acl_at = given.has("f") ? 1 : 2;
+  if (given.has("f")) {
+    wanted.data = read_file(given.value("f"));
+  } else if (given.count() > 1) {
+    wanted.data = given[1];
+  }
+  if (given.count() > acl_at) wanted.acl = read_acl_argument(in, wanted.path, given[acl_at]);
+  check_path(wanted.path, wanted.sequential);
+  if (given.has("p")) create_parents(in.nodes(), wanted.path);
+  const auto path = in.nodes().create(wanted);
+  in.json() ? in.say_json({{"created", path}}) : in.warn("Created " + path);
+}
+
+void set(shell& in, const arguments& given) {
+  const std::size_t version_at = given.has("f") ? 1 : 2;
+  if (given.count() < version_at) throw command_error("set " + std::string(find_command("set")->usage));
+  const auto& path = given[0];
+  auto data = given.has("f") ? read_file(given.value("f")) : given[1];
+  if (given.has("b")) data = from_base64(data);
+  auto version = given.version();
+  if (given.count() > version_at) {  // as in zkCli 3.4: set path data version
+    constexpr std::int64_t most = std::numeric_limits<std::int32_t>::max();
+    try {
+      version = static_cast<std::int32_t>(to_number(given[version_at], "the version", -1, most));
+    } catch (const command_error& e) {
+      throw command_error(e.what(),
+                          "Data with spaces need quotes: set " + path + " \"" + data + " " + given[version_at] + "\"");
+    }
+  }
+  const auto stat = in.nodes().set(path, data, version);
+  in.report({{"path", path}, {"stat", to_json(stat)}});
+  if (given.has("s") && !in.json()) in.say(stat_text(stat));
+}
+
+void set_acl(shell& in, const arguments& given) {
+  const auto& path = given[0];
+  const auto acl = read_acl_argument(in, path, given[1]);
+  if (given.has("R")) {
+    const auto paths = paths_of(in.nodes(), path);
+    for (const auto& one : paths) in.nodes().set_acl(one, acl, given.version());
+    return in.report({{"path", path}, {"changed", paths.size()}});
+  }
+  const auto stat = in.nodes().set_acl(path, acl, given.version());
+  in.report({{"path", path}, {"stat", to_json(stat)}});
+  if (given.has("s") && !in.json()) in.say(stat_text(stat));
+}
+
+void delete_one(shell& in, const arguments& given) {
+  auto version = given.version();
+  if (given.count() > 1) {
+    in.warn("'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.");
+    version =
+        static_cast<std::int32_t>(to_number(given[1], "the version", -1, std::numeric_limits<std::int32_t>::max()));
+  }
+  in.nodes().remove(given[0], version);
+  in.report({{"deleted", given[0]}});
+}
+
+void sync(shell& in, const arguments& given) {
+  in.nodes().sync(given[0]);
+  in.json() ? in.say_json({{"synced", given[0]}}) : in.say("Sync is OK");
+}
+
+}  // namespace troupe::tools::cli

@@ -1,0 +1,69 @@
+#pragma once
+/// What can be asked of znodes: ZooKeeper's requests as functions. All throw refusal and connection_lost.
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "tools/shell/session.hpp"
+
+namespace troupe::tools::cli {
+
+struct znode {
+  std::string data;
+  bool null = false;  ///< there are no data, not even empty ones
+  zk::stat stat;
+};
+
+struct children {
+  std::vector<std::string> names;  ///< sorted
+  zk::stat stat;                   ///< of their parent
+  zk::err error = zk::err::ok;     ///< only from `list_all`
+};
+
+struct creation {
+  std::string path;
+  std::optional<std::string> data;  ///< nothing: null
+  zk::acl_list acl;                 ///< empty: open to all
+  bool ephemeral = false, sequential = false, container = false;
+  std::optional<std::int64_t> ttl_ms{};
+};
+
+class znodes {
+ public:
+  explicit znodes(session& s) : session_(s) {}
+
+  znode get(const std::string& path, bool watch = false);
+  std::optional<zk::stat> exists(const std::string& path, bool watch = false);
+  children list(const std::string& path, bool watch = false);
+  /// Of many znodes at once; for what is refused, the reason.
+  std::vector<children> list_all(const std::vector<std::string>& paths);
+  std::vector<std::pair<zk::err, znode>> get_all(const std::vector<std::string>& paths);
+  std::pair<zk::acl_list, zk::stat> acl(const std::string& path);
+
+  std::string create(const creation&);  ///< its path
+  zk::stat set(const std::string& path, std::string_view data, std::int32_t version = -1);
+  zk::stat set_acl(const std::string& path, const zk::acl_list&, std::int32_t version = -1);
+  void remove(const std::string& path, std::int32_t version = -1);
+  /// All or none, children before parents as they are given; what was refused, and why.
+  std::optional<refusal> remove_all(const std::vector<std::string>& paths);
+
+  /// Of the ensemble. Its path is the same for every connect string.
+  znode configuration(bool watch = false);
+  void sync(const std::string& path);
+  std::int32_t count_below(const std::string& path);
+  std::vector<std::string> ephemerals(const std::string& prefix);
+  std::vector<std::pair<std::string, std::string>> who_am_i();
+  void add_watch(const std::string& path, bool recursive);
+  void remove_watches(const std::string& path, std::int32_t type);
+  znode reconfigure(const std::string& joining, const std::string& leaving, const std::string& members,
+                    std::int64_t version);
+
+ private:
+  std::string ask(zk::op, const std::string& path, const session::request& behind_the_path);
+  session& session_;
+};
+
+}  // namespace troupe::tools::cli
