@@ -202,7 +202,7 @@ class reader {
     if (std::none_of(c.members.begin(), c.members.end(), [](const auto& m) { return !m.observer && m.weight > 0; })) {
       wrong("troupe.members", "'members' has no voter with a weight above 0, so nobody could lead");
     }
-    if (!c.alone() && !c.peer_address) c.peer_address = self->address;
+    if (!c.peer_address) c.peer_address = self->address;
     if (c.peer_address && c.peer_address->port == c.client_port && c.peer_address->host == c.client_address) {
       wrong("troupe.client-port", "clients and peers cannot share the address " + c.peer_address->text());
     }

@@ -38,7 +38,7 @@ std::vector<listening_place> listening_places(const node_config& config) {
   if (config.secure_actor_port != 0)
     result.push_back({{config.actor_address, config.secure_actor_port}, "secure-actor-port"});
   if (config.http_port != 0) result.push_back({{config.http_address, config.http_port}, "http-port"});
-  if (config.peer_address && !config.alone()) result.push_back({*config.peer_address, "peer-address"});
+  if (config.peer_address) result.push_back({*config.peer_address, "peer-address"});
   return result;
 }
 

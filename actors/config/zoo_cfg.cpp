@@ -262,12 +262,15 @@ class translator {
       last = &one;
     }
     if (members.empty()) return;
-    set("members", caf::config_value{std::move(members)}, *last);
+    // ZooKeeper runs a single server without a quorum port, unless standaloneEnabled=false lets it grow.
+    const auto* enabled = find("standaloneEnabled");
+    const bool standalone = members.size() == 1 && (enabled == nullptr || enabled->value != "false");
+    if (!standalone) set("members", caf::config_value{std::move(members)}, *last);
     const auto id = read_myid(servers);
     const auto self = servers.find(id.value_or(0));
     if (self == servers.end()) return;  // an error already, or one for whoever looks for the id among the members
     self_ = self->second;
-    if (all != nullptr && all->value == "true")
+    if (!standalone && all != nullptr && all->value == "true")
       set("peer-address", caf::config_value{endpoint{"0.0.0.0", self_.address.port}.text()}, *all);
     if (type != nullptr && (type->value == "observer") != self_.observer) {
       wrong(*type, "but server." + std::to_string(*id) +

@@ -62,7 +62,7 @@ constexpr std::array rules{
     rule{"leaderServes", applies::always, {verdict::ignored, "the leader serves clients too"}},
     rule{"reconfigEnabled", applies::unless_false, {verdict::ignored, "the super user may always do it"}},
     rule{"audit.impl.class", applies::always, {verdict::ignored, "the trail goes where the key audit says"}},
-    rule{"standaloneEnabled", applies::always, {verdict::silent, {}}},
+    rule{"standaloneEnabled", applies::always, {verdict::silent, {}}},  // in a file without server lines
     rule{"serverCnxnFactory", applies::always, {verdict::silent, {}}},
     rule{"electionAlg", applies::always, {verdict::silent, {}}},
     rule{"syncEnabled", applies::always, {verdict::silent, {}}},

@@ -19,7 +19,7 @@ node_tls::node_tls(actors::node_context& ctx) : ctx_(ctx) {
   };
   if (c.secure_client_port != 0 || c.secure_actor_port != 0)
     of_clients_ = make("TLS for clients", of_ports, tls::other_end::client);
-  if (!c.alone() && !c.link_tls.certificate.empty())
+  if (c.peer_address && !c.link_tls.certificate.empty())
     of_links_ = make("TLS between nodes", c.link_tls, tls::other_end::node);
   if (c.http_port != 0 && c.http_tls) {
     auto files = of_ports;

@@ -12,9 +12,6 @@ namespace {
 
 using zab::member;
 
-/// As ZooKeeper, which calls one alone standalone.
-constexpr std::size_t fewest_voters = 2;
-
 change refused(zk::err error, std::string why) { return {{}, error, std::move(why)}; }
 change bad(std::string why) { return refused(zk::err::bad_arguments, std::move(why)); }
 
@@ -87,6 +84,9 @@ change changed(const zab::membership& now, const change_request& wanted) {
     auto all = parse_lines(wanted.members);
     if (!all.error.empty()) return bad(all.error);
     out.members = std::move(all.members);
+    // A node moves its client port when its entry changes, so a line without a client address must not change the entry.
+    for (auto& one : out.members)
+      if (const auto* known = now.find(one.id); known && one.clients.port == 0) one.clients = known->clients;
   } else {
     if (wanted.joining.empty() && wanted.leaving.empty()) return bad("it names nobody who joins or leaves");
     out.members = staying(now);
@@ -99,8 +99,7 @@ change changed(const zab::membership& now, const change_request& wanted) {
   if (auto wrong = repeats_address(out.members); !wrong.empty()) return bad(wrong);
   if (auto wrong = lacks_own_address(out.members); !wrong.empty()) return bad(wrong);
   std::sort(out.members.begin(), out.members.end(), [](auto& a, auto& b) { return a.id < b.id; });
-  if (zab::membership{out.members}.voters() < fewest_voters)
-    return bad("fewer than " + std::to_string(fewest_voters) + " nodes would be left that vote");
+  if (zab::membership{out.members}.voters() == 0) return bad("no voter would be left: keep at least one");
   return out;
 }
 

@@ -126,7 +126,7 @@ void print_other_ports(std::ostream& out, const ensemble& nodes) {
       pages += (pages.empty() ? "" : " ") +
                ((c.http_tls ? "https://" : "http://") + endpoint{c.http_address, c.http_port}.text());
     if (c.actor_port != 0) actors += (actors.empty() ? "" : ",") + endpoint{c.actor_address, c.actor_port}.text();
-    if (!c.alone()) peers += (peers.empty() ? "" : ",") + c.peer_address->text();
+    if (c.peer_address) peers += (peers.empty() ? "" : ",") + c.peer_address->text();
   }
   if (!peers.empty()) out << "peers:  " << peers << "\n";
   if (!actors.empty()) out << "actors: " << actors << "\n";

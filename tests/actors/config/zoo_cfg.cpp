@@ -97,6 +97,17 @@ TEST_CASE("an ensemble's zoo.cfg gives members with their roles, limits in ticks
   CHECK(c.four_letter_words == std::vector<std::string>{"ruok", "mntr"});
 }
 
+TEST_CASE("a single server line opens a peer port only with standaloneEnabled=false") {
+  const zookeeper_folder folder;
+  const auto standalone = folder.load_more("server.7=zoo7:2888:3888\nquorumListenOnAllIPs=true\n").loaded;
+  REQUIRE(standalone.errors == std::vector<std::string>{});
+  CHECK(standalone.config.id == 7);
+  CHECK_FALSE(standalone.config.peer_address);
+  const auto growing = folder.load_more("server.7=zoo7:2888:3888\nstandaloneEnabled=false\n").loaded;
+  REQUIRE(growing.config.peer_address);
+  CHECK(growing.config.peer_address->text() == "zoo7:2888");
+}
+
 TEST_CASE("a dynamic file brings the members, and this node's line the client port") {
   const zookeeper_folder folder;
   folder.write("data/myid", "3");

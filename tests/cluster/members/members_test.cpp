@@ -78,12 +78,26 @@ TEST_CASE("members join, leave and change their roles and addresses") {
   CHECK(ids(next.members) == std::vector<node_id>{7, 8});
 }
 
+TEST_CASE("a single voter may remain") {
+  const auto next = changed(three(), {"", "1,2", ""});
+  CHECK(next.error == zk::err::ok);
+  CHECK(ids(next.members) == std::vector<node_id>{3});
+}
+
+TEST_CASE("a line without a client address keeps the client address of the member") {
+  auto now = three();
+  now.members[0].clients = {"a", 2999};
+  CHECK(changed(now, {"server.1=a:7:8", "", ""}).members[0].clients.text() == "a:2999");
+  CHECK(changed(now, {"", "", "server.1=a:7:8"}).members[0].clients.text() == "a:2999");
+  CHECK(changed(now, {"", "", "server.1=a:7:8;a:9"}).members[0].clients.text() == "a:9");
+}
+
 TEST_CASE("a change that makes no sense is refused with the reason") {
   for (auto& [wanted, why] : {std::pair<change_request, const char*>{{"", "9", ""}, "node 9 is no member"},
                               {{"", "x", ""}, "is no id"},
                               {{"", "", ""}, "names nobody"},
                               {{"server.4=a:2888:1", "", ""}, "two nodes have the address a:2888"},
-                              {{"", "1,2", ""}, "fewer than 2 nodes would be left that vote"},
+                              {{"", "1,2,3", ""}, "no voter would be left"},
                               {{"server.4=d:1:1", "", "server.4=d:1:1"}, "either all members are listed"}}) {
     const auto next = changed(three(), wanted);
     CHECK(next.error == zk::err::bad_arguments);
