@@ -18,7 +18,7 @@ namespace troupe {
 using level_t = std::uint16_t;
 
 inline constexpr level_t first_level = 1;  ///< of the release that knew of no levels
-inline constexpr level_t known_level = 4;  ///< of this one
+inline constexpr level_t known_level = 5;  ///< of this one
 
 struct level_row {
   /// As schema/*.capnp names it: "Struct.field", "Struct.field: another meaning", or "Struct: another form".
@@ -65,6 +65,17 @@ inline constexpr level_row level_table[] = {
     {"Change.leavesOrphans", 3},
     {"StateSession.ended", 3},
     {"StateNode: compact", 4},  // cluster/tree/compact_row.hpp
+    {"Hello.ensembleId", 1},
+    {"AckEpoch.lacksAnnouncedMembers", 1},
+    {"AckEpoch.votersDigest", 1},
+    {"BeginMembers.identity", 5},
+    {"EnsembleIdentity.id", 5},
+    {"EnsembleIdentity.since", 5},
+    {"EnsembleIdentity.createdMs", 5},
+    {"EnsembleIdentity.automatic", 5},
+    {"Zab.introduction", 5},
+    {"Introduction.members", 5},
+    {"Introduction.serving", 5},
 };
 
 /// For the log of a node that can't take part any more.

@@ -32,6 +32,7 @@ struct Hello {
   challenge @7 :Data;      # empty: the speaker has no secret
   proof @8 :Data;          # of the acceptor, to the dialer's challenge
   clients @9 :Text;        # where the speaker serves clients, "host:port"; empty: it does not say
+  ensembleId @10 :UInt64;  # records.capnp EnsembleIdentity: two nodes with different ids do not link; 0: the speaker is not bound to one
 }
 
 struct Proof {

@@ -11,6 +11,10 @@
 # /zookeeper/config to the new list. The first is a check, with a BeginMembers as the Transaction's result: from it to the second one a
 # quorum needs a majority of both lists, for all who have it in their logs, whether it is committed or not.
 #
+# From level 5 on an ensemble has an identity. The founding record states it, together with the members: it is a check of the op
+# reconfig whose BeginMembers has an identity and no end. The second Transaction of every later change has the EnsembleIdentity as
+# its result.
+#
 # Evolution: fields are only added, at the end, with defaults that mean what was true before they existed. A reader
 # meets unknown fields by ignoring them; an unknown member of Change's union stops the node, which says that it is too
 # old for this log. What is added gets a line in levels.hpp, which says from which level of the ensemble it may be
@@ -48,6 +52,14 @@ struct Change {
 struct BeginMembers {
   former @0 :Text;         # the list before, as in /zookeeper/config
   end @1 :Data;            # the second Transaction, which follows once this one is committed
+  identity @2 :EnsembleIdentity;  # only in the founding record, in which `former` is the list from then on
+}
+
+struct EnsembleIdentity {
+  id @0 :UInt64;           # random, never 0
+  since @1 :Int64;         # zxid of the founding record; 0 in that record itself
+  createdMs @2 :Int64;     # the founder's clock
+  automatic @3 :Bool;      # founded by nodes without data that the operator had not marked as new
 }
 
 struct Create {

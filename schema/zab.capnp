@@ -50,9 +50,16 @@ struct Zab {
     differs @20 :Int64;               # leader: at this zxid the learner's tree is not that of a majority
     # From level 3 on:
     successor @21 :Successor;         # leader: it ends its leadership, and all shall vote for this one
+    # From level 5 on, between any two nodes, in epoch 0:
+    introduction @24 :Introduction;   # the first message on a link, and whenever another members record commits
   }
   noVote @22 :Bool;            # with leaderInfo: the learner is part of no quorum, whatever it has heard of the members
   reached @23 :List(Reach);    # with ping, now and then: of each voter that is in step
+}
+
+struct Introduction {
+  members @0 :Record;          # the speaker's last committed members record, which has the ensemble's identity
+  serving @1 :Bool;            # the speaker follows an established leader, or is one
 }
 
 struct Reach {
@@ -87,6 +94,8 @@ struct AckEpoch {
                                # it goes `repeated`, so that leaders who don't know this field count it for nothing
   isNew @4 :Bool;              # the speaker has never belonged to an ensemble, and knows it: nothing is forgotten
   copied @5 :Bool;             # the speaker's files are a copy, perhaps an older one
+  lacksAnnouncedMembers @6 :Bool;  # the speaker was introduced to a members record that its log lacks
+  votersDigest @7 :UInt32;     # of the voters, weights and groups that the speaker goes by; 0: it does not say
 }
 
 struct SnapChunk {

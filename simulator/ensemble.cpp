@@ -146,6 +146,9 @@ class ensemble::virtual_surroundings final : public surroundings {
     if (free < min_free_bytes) world_.count(world_.set.disk_full ? "disk low on space" : "disk filled by its node");
     return free;
   }
+  std::uint64_t random_number() const override {
+    return static_cast<std::uint64_t>(world_.now_us()) << 8 | node_.id;  // unique within a seed
+  }
   void mark_level(level_t level) const override {
     observer_.watching(
         node_, [&] { persistence::mark_level(small_storage(node_.id).directory, level, node_.on_disk.medium()); });
@@ -268,6 +271,8 @@ node_config ensemble::config_of(node_id id) const {
     one.id = m.id, one.observer = m.observer, one.weight = m.weight, one.address = m.address;
     c.members.push_back(one);
   }
+  c.peer_address = member_of(id).address;
+  c.link_timeout_ms = 0;  // Only the wait before a bootstrap depends on it here.
   c.tick_ms = o.tick_ms, c.ping_interval_ms = o.ping_interval_ms;
   c.min_session_timeout_ms = o.min_session_timeout_ms, c.max_session_timeout_ms = o.max_session_timeout_ms;
   c.sync_timeout_ms = o.sync_timeout_ms, c.init_timeout_ms = o.init_timeout_ms;
@@ -356,6 +361,7 @@ void ensemble::make_actors(node& n, persistence::storage storage) {
   auto applied = storage.database->zxid();
   auto ctx = n.ctx =
       std::make_shared<node_context>(config, std::make_unique<virtual_surroundings>(world_, observer_, n));
+  ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
 
   auto port = [&] { return system.spawn<port_actor>([this, &n](caf::message& m) { from_node(n, m); }); };
   ctx->supervisor = port(), ctx->links = port(), ctx->gateway = port();

@@ -55,9 +55,13 @@ bool node_config::observer() const {
 endpoint node_config::clients() const { return {client_address, client_port}; }
 
 void node_config::take_members(const zab::membership& now) {
+  const auto listed = membership();
   members.clear();
-  for (const auto& m : now.members) {
+  for (auto m : now.members) {
     if (m.leaving) continue;
+    // Until the first change of members, each node's own file gives the addresses (cluster/zab/member_history.cpp).
+    const auto* in_file = now.version == 0 ? listed.find(m.id) : nullptr;
+    if (in_file && in_file->address.port != 0) m.address = in_file->address;
     members.push_back({m.id, m.address, m.observer, m.weight, m.group});
     if (m.id == id && !peer_address) peer_address = m.address;
   }

@@ -82,6 +82,7 @@ struct node_config {
   /// members: list of {id, address, role = "voter"|"observer", weight, group}, sorted by id here. Empty: the node is alone
   /// (Mode: standalone). A list with one member is an ensemble of one, alone too.
   std::vector<member_config> members;
+  bool auto_bootstrap = true;  ///< auto-bootstrap [true]
 
   /// link-secret: file with what only nodes of the ensemble know, absolute here; empty: whoever knows its name may speak as one.
   std::filesystem::path link_secret;

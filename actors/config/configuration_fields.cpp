@@ -550,6 +550,8 @@ std::vector<configuration_field> make_own_fields() {
             return need(!s.empty(), "the name of a user, a string");
           },
           [](const c& from) { return from.sasl_super_user; }),
+      flag("auto-bootstrap", &c::auto_bootstrap,
+           "false: nodes without data bootstrap a new ensemble only if started with --new"),
       flag("read-only-mode", &c::read_only_mode, "without a quorum, serve clients that are content to read"),
       flag("local-sessions", &c::local_sessions, "new sessions are known to their node only"),
       flag("upgrade-local-sessions", &c::upgrades_local_sessions, "until they create an ephemeral znode"),

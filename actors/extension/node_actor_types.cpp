@@ -9,7 +9,7 @@ namespace troupe {
 
 namespace {
 
-bool fits(char c) {
+bool is_name_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
 }
 
@@ -19,7 +19,7 @@ node_actor_types::node_actor_types() { types_["troupe.change-feed"] = spawn_chan
 
 void node_actor_types::add(const std::string& name, node_actor_factory f) {
   constexpr std::size_t longest = 64;
-  if (name.empty() || name.size() > longest || !std::all_of(name.begin(), name.end(), fits))
+  if (name.empty() || name.size() > longest || !std::all_of(name.begin(), name.end(), is_name_character))
     throw std::invalid_argument("'" + name + "' is no name for a type of actors");
   if (name.starts_with("troupe."))
     throw std::invalid_argument("'" + name + "': names with troupe. are for those that ship");

@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/node/decode.hpp"
@@ -11,7 +12,7 @@ namespace troupe::actors {
 
 namespace {
 
-zab::zab_settings zab_settings_of(const node_config& c) {
+zab::zab_settings zab_settings_of(const node_config& c, std::int64_t now_ms) {
   zab::zab_settings s;
   s.self = c.id;
   s.ensemble = c.membership();
@@ -20,6 +21,9 @@ zab::zab_settings zab_settings_of(const node_config& c) {
   s.sync_timeout_ms = c.sync_timeout_ms;
   s.window_bytes = c.window_bytes, s.chunk_bytes = c.chunk_bytes, s.max_counter = c.max_counter;
   s.answer_timeout_ms = c.answer_timeout_ms, s.gather_timeout_ms = c.gather_timeout_ms;
+  // A running member dials again within a second, and then has this long for its Hello.
+  if (c.peer_address) s.callers_expected_until_ms = now_ms + c.link_timeout_ms;
+  s.auto_bootstrap = c.auto_bootstrap;
   return s;
 }
 
@@ -36,9 +40,25 @@ void tell_operator(node_stats& stats, const std::string& line) {
 
 }  // namespace
 
+void warn_of_stale_members(const node_config& config, const zab::membership& now) {
+  const auto listed = config.membership();
+  const auto is_listed = [&](const zab::member& one) {
+    const auto* found = listed.find(one.id);
+    return found && found->observer == one.observer && found->weight == one.weight && found->group == one.group;
+  };
+  if (listed.members.size() == now.members.size() && std::ranges::all_of(now.members, is_listed)) return;
+  spdlog::warn(fmt::format(
+      "`members` in the configuration file (nodes {}) differs from the ensemble's membership (nodes {}), which is the "
+      "one that counts. Change the membership with `troupe member`, and keep the file up to date: a node that has lost "
+      "its data depends on it",
+      zab::ids_text(listed), zab::ids_text(now)));
+}
+
 broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx, zab::log_state log,
                                  zxid_t applied)
-    : io::pinned_actor(cfg, host), ctx_(std::move(ctx)), peer_(zab_settings_of(ctx_->config), log, applied) {}
+    : io::pinned_actor(cfg, host),
+      ctx_(std::move(ctx)),
+      peer_(zab_settings_of(ctx_->config, ctx_->monotonic_ms()), log, applied) {}
 
 caf::behavior broadcast_actor::make_behavior() {
   stop_node_on_exception(this, ctx_, "broadcast");
@@ -151,10 +171,15 @@ void broadcast_actor::submit_gathered() {
 void broadcast_actor::dispatch() {
   auto& e = effects_;
   for (auto& line : e.log) tell_operator(ctx_->stats, line);
+  for (auto& line : e.warnings) spdlog::warn(line);
   for (auto& line : e.alarms) spdlog::error(line);
   ctx_->stats.tree_differences += e.alarms.size();
   ctx_->stats.accusations += e.accused.size();
   if (e.fatal) {
+    if (e.set_aside && e.members) {  // The next start must know that there are others to fetch the data from.
+      ctx_->around->note_members(*e.members);
+      send(ctx_->supervisor, box(msg::members{*e.members}));
+    }
     send(ctx_->supervisor,
          box(msg::fatal{*e.fatal, e.set_aside ? persistence::damage::beyond_mending : persistence::damage::none}));
     e.clear();
@@ -194,8 +219,13 @@ void broadcast_actor::dispatch() {
 }
 
 void broadcast_actor::announce_members(const zab::membership& now) {
-  for (auto* to : {&ctx_->election, &ctx_->links, &ctx_->commit}) send(*to, box(msg::members{now}));
+  for (auto* to : {&ctx_->election, &ctx_->links, &ctx_->commit, &ctx_->supervisor}) send(*to, box(msg::members{now}));
   if (!now.former.empty()) return;
+  if (now.identity.id != 0) {
+    if (std::exchange(ensemble_id_, now.identity.id) != now.identity.id)
+      spdlog::info(fmt::format("the ensemble id is {}", now.identity.text()));
+    if (std::exchange(compared_version_, now.version) != now.version) warn_of_stale_members(ctx_->config, now);
+  }
   if (const bool belongs = now.find(ctx_->config.id); std::exchange(belongs_, belongs) && !belongs)
     spdlog::warn(
         "this node is no member of the ensemble: it learns and serves clients, but has no vote; "

@@ -20,6 +20,9 @@
 
 namespace troupe::actors {
 
+/// Logs a warning if `members` in the configuration file differs from the ensemble's membership.
+void warn_of_stale_members(const node_config&, const zab::membership&);
+
 class broadcast_actor : public io::pinned_actor {
  public:
   broadcast_actor(caf::actor_config&, caf::execution_unit* host, context_ptr, zab::log_state, zxid_t applied);
@@ -40,10 +43,12 @@ class broadcast_actor : public io::pinned_actor {
   context_ptr ctx_;
   zab::zab_peer peer_;
   zab::effects effects_;
-  epoch_t serving_ = 0;                     ///< epoch of our role as commit was told; 0 while looking
-  bool belongs_ = true;                     ///< to the ensemble, as far as we know
-  std::vector<commit::prepared> gathered_;  ///< waits for the log writer
-  std::uint64_t in_flight_ = 0;             ///< token of what the log writer was given last; 0: it has nothing of ours
+  epoch_t serving_ = 0;                           ///< epoch of our role as commit was told; 0 while looking
+  std::uint64_t ensemble_id_ = 0;                 ///< as the server log last named it
+  std::optional<std::int64_t> compared_version_;  ///< of the membership that was last compared with the configuration
+  bool belongs_ = true;                           ///< to the ensemble, as far as we know
+  std::vector<commit::prepared> gathered_;        ///< waits for the log writer
+  std::uint64_t in_flight_ = 0;  ///< token of what the log writer was given last; 0: it has nothing of ours
 };
 
 }  // namespace troupe::actors

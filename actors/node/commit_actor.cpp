@@ -129,6 +129,7 @@ caf::behavior commit_actor::make_behavior() {
         }
         if (const auto last = processor_.database().zxid(); last > before)
           ctx_->stats.committed.add({last, now_us, now_us});
+        found_ensemble();
         dispatch();
         announce_level();
         tell_feed();
@@ -200,6 +201,9 @@ void commit_actor::on_release(const msg::peer_release& m) {
 
 void commit_actor::on_members(const zab::membership& now) {
   processor_.on_members(now);
+  // A node without a peer address has no members to write down.
+  const bool needs_identity = now.identity.id == 0 && ctx_->config.peer_address;
+  proposed_ensemble_id_ = needs_identity ? std::max<std::uint64_t>(ctx_->around->random_number(), 1) : 0;
   std::vector<node_id> ids;
   for (auto& m : now.members) ids.push_back(m.id);
   releases_.set_members(ids);
@@ -209,7 +213,18 @@ void commit_actor::on_members(const zab::membership& now) {
   dispatch();
 }
 
-void commit_actor::raise_level() { processor_.on_allowed_level(releases_.allowed(), ctx_->wall_ms(), effects_); }
+void commit_actor::raise_level() {
+  const bool bootstraps = ctx_->marked_new && processor_.database().zxid() == 0;
+  const auto level = bootstraps ? releases_.allowed_by_present() : releases_.allowed();
+  processor_.on_allowed_level(level, ctx_->wall_ms(), effects_);
+  found_ensemble();
+}
+
+void commit_actor::found_ensemble() {
+  if (proposed_ensemble_id_ == 0) return;
+  const bool automatic = !ctx_->marked_new && processor_.database().zxid() == 0;
+  processor_.found_ensemble({proposed_ensemble_id_, 0, ctx_->wall_ms(), automatic}, effects_);
+}
 
 void commit_actor::announce_level() {
   auto level = processor_.database().level();

@@ -44,6 +44,7 @@ class commit_actor : public io::pinned_actor {
   void on_release(const msg::peer_release&);
   void on_members(const zab::membership&);
   void raise_level();     ///< if we lead, and everybody allows it
+  void found_ensemble();  ///< if we lead, and it has no identity
   void announce_level();  ///< if it is another one than was announced last
   void report_missing_level();
 
@@ -52,6 +53,7 @@ class commit_actor : public io::pinned_actor {
   commit::effects effects_;
   epoch_t epoch_ = 0;  ///< of our role
   commit::roll_call releases_;
+  std::uint64_t proposed_ensemble_id_ = 0;  ///< 0: the ensemble needs none from us
   level_t announced_level_ = 0;
   std::int64_t level_log_again_ms_ = 0;
   persistence::checkpoint_schedule checkpoints_;

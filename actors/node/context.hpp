@@ -26,6 +26,7 @@ struct node_context {
 
   node_config config;
   std::unique_ptr<const surroundings> around;
+  bool marked_new = false;  ///< The operator says that this node has never belonged to an ensemble.
   node_stats stats;
   std::unique_ptr<audit::trail> audit;  ///< null: the configuration wants none
   caf::actor actor_gateway;             ///< null: no actor port

@@ -128,7 +128,10 @@ void end_at_once(const std::exception& e) {
 
 int run_node(const node_config& given, caf::actor_system_config& caf_config) {
   auto config = given;
-  if (const auto changed = persistence::read_known_members(config.data_dir)) config.take_members(*changed);
+  if (const auto known_members = persistence::read_known_members(config.data_dir)) {
+    warn_of_stale_members(given, *known_members);
+    config.take_members(*known_members);
+  }
   auto known = open_node_types(config);
   auto types = known.requests;
   signals on_signal;
@@ -155,6 +158,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
   loops.insert(loops.begin(), &loop);
   caf::execution_unit* host = config.host_actors_on_io_thread ? &loop : nullptr;
   auto ctx = std::make_shared<node_context>(config, std::make_unique<real_surroundings>(config.data_dir));
+  ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
   ctx->stats.of_clients.resize(loops.size());
   auto* runs_types = new node_executor(system, types->known, ctx->stats);
   types->how.reset(runs_types);

@@ -48,11 +48,13 @@ caf::behavior supervisor::make_behavior() {
         if (!stopping_) spdlog::critical(fmt::format("stopping: {}", m->why));
         stop(1);
         // The end of the actor that threw may have been heard of before.
-        const auto& c = ctx_->config;
-        if (m->damage == persistence::damage::none || c.membership().quorum({c.id})) return;
+        if (m->damage == persistence::damage::none ||
+            decides_alone_.value_or(ctx_->config.membership().quorum({ctx_->config.id})))
+          return;
         ctx_->around->note_damage(m->damage);
         if (code_ == 1) code_ = starts_again;
       },
+      [this](boxed<msg::members>& m) { decides_alone_ = m->now.quorum({ctx_->config.id}); },
       [this](boxed<msg::shut_down>& m) {
         spdlog::info(fmt::format("{}: stopping", m->why));
         if (std::exchange(leaving_, true) || !leads_) return stop(0);  // told twice: somebody is in a hurry

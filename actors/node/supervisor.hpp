@@ -25,6 +25,7 @@ class supervisor : public io::pinned_actor {
   void stop(int code);
 
   context_ptr ctx_;
+  std::optional<bool> decides_alone_;  ///< by the present membership: then no other node can repair our data
   std::function<void(int)> ended_;
   std::size_t alive_ = 0;
   int code_ = 0;

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <random>
 
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/known_members.hpp"
@@ -20,6 +21,10 @@ class surroundings {
   virtual std::int64_t monotonic_us() const = 0;  ///< timeouts
   virtual std::int64_t wall_ms() const = 0;       ///< since 1970: ctime and mtime
   virtual std::uint64_t free_bytes() const = 0;   ///< on the disk of the data directory
+  virtual std::uint64_t random_number() const {
+    std::random_device source;
+    return std::uniform_int_distribution<std::uint64_t>{}(source);
+  }
   /// From now on the data directory may hold what needs this level: releases that know less must not open it.
   virtual void mark_level(level_t) const {}
   /// This node ends because of its data: for its next start.

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "cluster/members/membership.hpp"
 #include "schema/link.capnp.h"
 
 namespace troupe::peer {
@@ -74,6 +75,7 @@ shared_bytes make_hello(const options& o, node_id to, level_t level, const secre
   auto h = message.initRoot<wire::Hello>();
   h.setVersion(o.release.known), h.setOldest(level), h.setHighest(o.release.highest);
   h.setEnsemble(full_name(o).c_str());
+  h.setEnsembleId(o.ensemble_id);
   h.setFrom(o.self), h.setTo(to), h.setBoot(o.boot);
   if (o.clients.port != 0) h.setClients(o.clients.text().c_str());
   if (!secret.challenge.empty()) h.setChallenge(data_of(secret.challenge));
@@ -106,13 +108,19 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
       out.error = "knows no level";
     else if (ensemble != full_name(o) && !(o.fresh && !out.mark.empty()))
       out.error = fmt::format("belongs to ensemble '{}', we to '{}'", harmless(ensemble), full_name(o));
+    if (out.error.empty() && o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
+      out.another_ensemble = true;
+      out.error = zab::another_ensemble(h.getFrom(), h.getEnsembleId(), o.ensemble_id);
+    }
     out.stranger = std::none_of(o.members.begin(), o.members.end(), [&](auto& m) { return m.id == h.getFrom(); });
     if (out.error.empty() && (h.getTo() != o.self || h.getFrom() == o.self)) {
       out.wrong_id = !out.stranger || h.getFrom() == o.self;
       out.error = h.getFrom() == o.self ? fmt::format("has the id {}, as we have", o.self)
                                         : fmt::format("looks for node {}, we are {}", h.getTo(), o.self);
     }
-    if (out.error.empty() && (h.getFrom() == 0 || (out.stranger && level < strangers_since)))
+    // A node without data does not know the ensemble's level, nor the members that were added after its file was written.
+    const bool allows_strangers = std::max(level, h.getOldest()) >= strangers_since;
+    if (out.error.empty() && (h.getFrom() == 0 || (out.stranger && !allows_strangers)))
       out.error = fmt::format("says it is node {}, which is no other member", h.getFrom());
     out.from = h.getFrom();
     out.clients = parse_endpoint(h.getClients()).value_or(endpoint{});

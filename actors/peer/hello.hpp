@@ -21,10 +21,11 @@ shared_bytes make_hello(const options&, node_id to, level_t level = first_level,
 /// Who says this, if it is a Hello to us of another node of our ensemble; otherwise `error` says what is wrong.
 struct hello_result {
   node_id from = 0;
-  std::string error;             ///< empty: good
-  std::string mark{};            ///< of its ensemble, if that was restored
-  bool another_mark = false;     ///< that is what is wrong
-  commit::release_level says{};  ///< of the peer
+  std::string error;              ///< empty: good
+  std::string mark{};             ///< of its ensemble, if that was restored
+  bool another_mark = false;      ///< that is what is wrong
+  bool another_ensemble = false;  ///< or that: its ensemble has another id
+  commit::release_level says{};   ///< of the peer
   level_t ensemble = first_level;
   secret_words secret{};
   endpoint clients{};     ///< where it serves them; port 0: it does not say

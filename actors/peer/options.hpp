@@ -32,7 +32,8 @@ struct options {
   bool fresh = false;  ///< we have no data: whichever ensemble of this name there is, we join it
   /// Called once, when we have joined a restored one: its mark is to be kept.
   std::function<void(const std::string& mark)> joined = [](const std::string&) {};
-  std::uint64_t boot = 0;  ///< drawn anew at each start
+  std::uint64_t ensemble_id = 0;  ///< zab::membership::binding_id
+  std::uint64_t boot = 0;         ///< drawn anew at each start
   commit::release_level release{known_level};
   level_t ensemble_level = first_level;  ///< at start
   std::vector<member> members;           ///< at start; we ourselves may be among them

@@ -137,7 +137,7 @@ bool peer_links::is_ours_to_dial(const peer_state& p, std::int64_t now_ms) const
 }
 
 void peer_links::on_members(const zab::membership& now) {
-  if (now.version == 0 && now.former.empty()) return;  // as the configuration says
+  options_.ensemble_id = now.binding_id;
   options_.members.clear();
   is_stranger_ = !now.find(options_.self);
   for (auto& m : now.members) {

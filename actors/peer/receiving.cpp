@@ -120,7 +120,7 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
   }
   if (!error.empty()) {
     // It finds in our Hello why; and one without data, whom it is to join.
-    if (accepted && (said.peer_too_old || said.another_mark || said.wrong_id)) {
+    if (accepted && (said.peer_too_old || said.another_mark || said.another_ensemble || said.wrong_id)) {
       l.out.push(kind::hello, make_hello(options_, from, level_, ours));
       l.flush();
     }

@@ -105,6 +105,11 @@ void commit_processor::on_allowed_level(level_t to, std::int64_t now_ms, effects
   if (p.current == role::leading) p.preparing.raise(to, now_ms, fx.proposals);
 }
 
+void commit_processor::found_ensemble(const zab::ensemble_identity& identity, effects& fx) {
+  auto& self = *impl_;
+  if (self.current == role::leading) self.preparing.found_ensemble(identity, self.db->level(), fx.proposals);
+}
+
 void commit_processor::on_members(const zab::membership& now) {
   auto& self = *impl_;
   self.preparing.ensemble.members = now;

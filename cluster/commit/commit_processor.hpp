@@ -96,6 +96,8 @@ class commit_processor {
   void on_forwarded(node_id from, const std::vector<forwarded_request>&, std::int64_t now_ms, effects&);
   /// Leading: all members allow this level. The ensemble is raised to it, unless it is there.
   void on_allowed_level(level_t, std::int64_t now_ms, effects&);
+  /// Leading: gives the ensemble this identity and writes its members to the log, unless it has an identity.
+  void found_ensemble(const zab::ensemble_identity&, effects&);
   /// Who belongs to the ensemble from now on, committed or not.
   void on_members(const zab::membership&);
   /// Where another node serves clients, or this one.

@@ -14,6 +14,7 @@ struct ensemble_view {
   std::vector<node_id> in_step{};         ///< they have everything, and take part
   std::map<node_id, endpoint> clients{};  ///< where each serves clients, as far as it said so
   bool changing = false;                  ///< a change of members is under way
+  bool founding = false;                  ///< this leader has proposed the founding record
 };
 
 }  // namespace troupe::commit

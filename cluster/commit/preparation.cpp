@@ -35,6 +35,7 @@ std::string encode(const session_request& request) {
 
 void preparation::start(const tree::database& db) {
   ensemble.changing = false;
+  ensemble.founding = false;
   ensemble.in_step.clear();
   before_next_orphans_ = 0;
   limits_change_ = false;

@@ -105,6 +105,8 @@ class preparation {
 
   /// The transaction that ends a change of members, which has begun for good.
   void end_member_change(const shared_bytes& transaction, std::vector<prepared>& out);
+  /// Proposes the founding record, unless the ensemble has an identity or cannot get one yet.
+  void found_ensemble(const zab::ensemble_identity&, level_t applied_level, std::vector<prepared>& out);
   /// Why the last change of the ensemble was refused, for the log; empty: none was since the last call.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 

@@ -46,7 +46,7 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   if (std::any_of(now.members.begin(), now.members.end(), lacks_address))
     return refuse(request, err::unimplemented,
                   "this node is alone and has no address for others: list it in `members`, and start it again", out);
-  if (ensemble.changing || !now.former.empty())
+  if (ensemble.changing || !now.former.empty() || (ensemble.founding && now.identity.id == 0))
     return refuse(request, err::reconfig_in_progress, "another one is under way", out);
   if (version != -1 && version != now.version)
     return refuse(request, err::bad_version, "it is made for another version of the list than that of now", out);
@@ -67,6 +67,7 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   const auto node = pending_.look(config_path);
   txn_.changes.push_back(
       {change_draft::kind::set_data, zk::op::reconfig, config_path, text, {}, 0, tree::next_version(node.version)});
+  txn_.result = members::identity_result(now.identity);
   const auto end = txn_.build(request.session, now_ms, request.origin, request.id);
   txn_.clear();
   pending_.begin();
@@ -83,6 +84,22 @@ void preparation::end_member_change(const shared_bytes& transaction, std::vector
   node.version = tree::next_version(node.version);
   pending_.commit(transaction);
   out.emplace_back().txn = transaction;
+}
+
+void preparation::found_ensemble(const zab::ensemble_identity& identity, level_t applied_level,
+                                 std::vector<prepared>& out) {
+  const auto& now = ensemble.members;
+  if (now.identity.id != 0 || ensemble.founding || ensemble.changing || !now.former.empty()) return;
+  // A node may go back to the previous release, which cannot read this record, until the new level is committed. A new ensemble
+  // has nothing to go back to, and states its members before any client's transaction.
+  const auto level = pending_.applied_zxid() == 0 ? pending_.level() : applied_level;
+  if (level < level_since("BeginMembers.identity")) return;
+  ensemble.founding = true;
+  txn_.clear();
+  pending_.begin();
+  txn_.changes.push_back({change_draft::kind::check, zk::op::reconfig, config_path, {}, {}, 0, 0});
+  txn_.result = members::founding_result(now, identity);
+  propose({}, identity.created_ms, false, out);
 }
 
 void preparation::hand_over(const request_view& request, std::vector<prepared>& out) {

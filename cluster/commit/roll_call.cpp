@@ -50,6 +50,13 @@ level_t roll_call::allowed() const {
   return least;
 }
 
+level_t roll_call::allowed_by_present() const {
+  auto least = members_.front().says.known;
+  for (auto& m : members_)
+    if (m.here) least = std::min(least, allows(m.says));
+  return least;
+}
+
 std::string roll_call::obstacle(level_t wanted) const {
   std::string out;
   for (auto& m : members_) {

@@ -27,6 +27,8 @@ class roll_call {
 
   /// What everybody allows. The first one while a member is missing: it may come back with an older release.
   level_t allowed() const;
+  /// What the members that are linked allow: the founders of a new ensemble need not wait for the others.
+  level_t allowed_by_present() const;
   /// Who stands in the way of `wanted`, and why, for the log. Empty: nobody.
   std::string obstacle(level_t wanted) const;
 

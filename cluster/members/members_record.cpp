@@ -35,6 +35,22 @@ zab::membership list_in(zxid_t zxid, std::string_view text) {
   return {std::move(list.members), {}, list.version};
 }
 
+zab::ensemble_identity read_identity(wire::EnsembleIdentity::Reader from) {
+  return {from.getId(), from.getSince(), from.getCreatedMs(), from.getAutomatic()};
+}
+
+void write_identity(wire::EnsembleIdentity::Builder to, const zab::ensemble_identity& identity) {
+  to.setId(identity.id);
+  to.setSince(identity.since);
+  to.setCreatedMs(identity.created_ms);
+  to.setAutomatic(identity.automatic);
+}
+
+void write_list(wire::BeginMembers::Builder to, const zab::membership& list) {
+  const auto text = to_text(list);
+  wire::set_text(to.initFormer(static_cast<unsigned>(text.size())), text);
+}
+
 }  // namespace
 
 std::optional<members_record> read_members(const log_record& record) {
@@ -45,27 +61,54 @@ std::optional<members_record> read_members(const log_record& record) {
   if (changes.size() != 1) return std::nullopt;
   const auto change = changes[0];
   if (change.getOp() != static_cast<std::int32_t>(zk::op::reconfig)) return std::nullopt;
-  if (change.isSetData()) return members_record{list_in(record.zxid, wire::view(change.getSetData().getData()))};
-
   const auto bytes = shared_bytes::copy_of(wire::view(txn.getResult()));
+  members_record out;
+  if (change.isSetData()) {
+    out.members = list_in(record.zxid, wire::view(change.getSetData().getData()));
+    if (bytes.empty()) return out;
+    wire::flat_message identity(bytes);
+    out.members.identity = read_identity(identity.get<wire::EnsembleIdentity>());
+    return out;
+  }
+
   wire::flat_message inner(bytes);
   const auto begin = inner.get<wire::BeginMembers>();
-  members_record out;
+  if (begin.hasIdentity()) {
+    out.members = list_in(record.zxid, wire::view(begin.getFormer()));
+    out.members.identity = read_identity(begin.getIdentity());
+    out.members.identity.since = record.zxid;
+    return out;
+  }
   out.end = shared_bytes::copy_of(wire::view(begin.getEnd()));
   const auto next = read_members({record.zxid, out.end});
   if (!next || !next->end.empty())
     throw std::runtime_error("transaction " + std::to_string(record.zxid) +
                              " begins a change of the ensemble's members that has no end");
   out.members = zab::between(list_in(record.zxid, wire::view(begin.getFormer())), next->members.members);
+  out.members.identity = next->members.identity;
   return out;
 }
 
 std::string begin_members(const zab::membership& former, const shared_bytes& end) {
   capnp::MallocMessageBuilder message;
   auto out = message.initRoot<wire::BeginMembers>();
-  const auto text = to_text(former);
-  wire::set_text(out.initFormer(static_cast<unsigned>(text.size())), text);
+  write_list(out, former);
   out.setEnd(wire::as_data(end.view()));
+  return std::string(wire::flatten(message).view());
+}
+
+std::string founding_result(const zab::membership& list, const zab::ensemble_identity& identity) {
+  capnp::MallocMessageBuilder message;
+  auto out = message.initRoot<wire::BeginMembers>();
+  write_list(out, list);
+  write_identity(out.initIdentity(), identity);
+  return std::string(wire::flatten(message).view());
+}
+
+std::string identity_result(const zab::ensemble_identity& identity) {
+  if (identity.id == 0) return {};
+  capnp::MallocMessageBuilder message;
+  write_identity(message.initRoot<wire::EnsembleIdentity>(), identity);
   return std::string(wire::flatten(message).view());
 }
 

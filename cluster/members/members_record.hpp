@@ -16,7 +16,7 @@ inline constexpr std::string_view config_path = "/zookeeper/config";
 
 struct members_record {
   zab::membership members;
-  shared_bytes end{};  ///< begins a change: the transaction that ends it. Empty: this is one
+  shared_bytes end{};  ///< begins a change: the transaction that ends it. Empty: it ends one, or founds the ensemble
 };
 
 /// Nothing for all other transactions, which is found out by a look at some words. Throws std::runtime_error for one whose list
@@ -25,5 +25,11 @@ std::optional<members_record> read_members(const log_record&);
 
 /// What a transaction that begins a change says, for its result.
 std::string begin_members(const zab::membership& former, const shared_bytes& end);
+
+/// The result of the founding record, which states the identity and the members of an ensemble.
+std::string founding_result(const zab::membership&, const zab::ensemble_identity&);
+
+/// The result of a transaction that ends a change. Empty for an ensemble without an identity.
+std::string identity_result(const zab::ensemble_identity&);
 
 }  // namespace troupe::members

@@ -1,8 +1,13 @@
 #include "cluster/members/membership.hpp"
 
 #include <algorithm>
+#include <array>
 #include <bitset>
+#include <cinttypes>
+#include <cstdio>
 #include <map>
+
+#include "base/crc32c.hpp"
 
 namespace troupe::zab {
 
@@ -53,6 +58,12 @@ bool majority_of(const std::vector<member>& list, const std::bitset<256>& in) {
 
 }  // namespace
 
+std::string ensemble_identity::text() const {
+  std::array<char, 17> digits{};
+  std::snprintf(digits.data(), digits.size(), "%016" PRIx64, id);
+  return digits.data();
+}
+
 const member* membership::find(node_id id) const { return find_in(members, id); }
 
 bool membership::votes(node_id id) const { return votes_in(members, id) || votes_in(former, id); }
@@ -72,6 +83,16 @@ std::size_t membership::voters() const {
       std::count_if(members.begin(), members.end(), [](auto& one) { return !one.observer && one.weight > 0; }));
 }
 
+std::uint32_t membership::voters_digest() const {
+  std::uint32_t digest = 0;
+  for (const auto& one : members) {
+    if (one.observer || one.weight == 0) continue;
+    const auto text = std::to_string(one.id) + ' ' + std::to_string(one.weight) + ' ' + std::to_string(one.group);
+    digest += persistence::crc32c(text);
+  }
+  return digest | 1;
+}
+
 membership between(const membership& before, const std::vector<member>& after) {
   membership both{after, {}, before.version};
   for (auto& one : before.members) {
@@ -84,6 +105,20 @@ membership between(const membership& before, const std::vector<member>& after) {
     both.members.push_back(leaving);
   }
   return both;
+}
+
+std::string ids_text(const membership& all) {
+  std::string text;
+  for (const auto& one : all.members) text += (text.empty() ? "" : ", ") + std::to_string(one.id);
+  return text;
+}
+
+std::string another_ensemble(node_id peer, std::uint64_t theirs, std::uint64_t ours) {
+  const auto our_data = ours == 0 ? "data from elsewhere" : "the data of ensemble " + ensemble_identity{ours}.text();
+  return "ensemble id mismatch: node " + std::to_string(peer) + " belongs to ensemble " +
+         ensemble_identity{theirs}.text() + ", but this node has " + our_data +
+         ". Correct `members`, or stop the node that is in the wrong ensemble and start it with an empty data "
+         "directory";
 }
 
 }  // namespace troupe::zab

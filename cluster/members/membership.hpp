@@ -2,6 +2,7 @@
 /// Who belongs to the ensemble, and what a quorum of it is.
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "schema/endpoint.hpp"
@@ -22,16 +23,33 @@ struct member {
   bool operator==(const member&) const = default;
 };
 
+/// What tells one ensemble's history from another's. The founding record states it once, and every later members record repeats it.
+struct ensemble_identity {
+  std::uint64_t id = 0;  ///< Random. 0: the ensemble has no identity yet.
+  zxid_t since = 0;      ///< The zxid of the founding record.
+  std::int64_t created_ms = 0;
+  bool automatic = false;  ///< Founded by nodes without data that the operator had not marked as new.
+
+  std::string text() const;  ///< The id as 16 hexadecimal digits.
+};
+
 struct membership {
   std::vector<member> members;
   /// As long as a change is under way: those before it. A quorum is then one of both.
   std::vector<member> former{};
-  /// Grows with each change; 0: there was none, and the nodes' configurations say who belongs.
+  /// Grows with each change; 0: there was none, and each node's own configuration gives the addresses.
   std::int64_t version = 0;
 
   /// Those who voted before the last change, until that is certainly committed: one of them may be the only one who has it, and has
   /// to lead until the others do.
   std::vector<node_id> may_still_lead{};
+
+  ensemble_identity identity{};
+  /// The id that every peer connection is checked against: that of a committed founding record. 0: any ensemble may connect.
+  std::uint64_t binding_id = 0;
+
+  /// A single node that bootstrapped itself may be a wiped member of an older ensemble, which must be able to reach it.
+  bool is_provisional() const { return identity.automatic && version == 0 && members.size() == 1; }
 
   const member* find(node_id) const;
   bool may_lead(node_id) const;
@@ -39,9 +57,17 @@ struct membership {
   /// True if the voters in `ids` hold more than half of all weight. Ids that do not vote add nothing.
   bool quorum(const std::vector<node_id>& ids) const;
   std::size_t voters() const;
+  /// Equal for two lists that have the same quorums, whatever their addresses and observers. Never 0.
+  std::uint32_t voters_digest() const;
 };
 
 /// From `before` to `after`, until the change has ended.
 membership between(const membership& before, const std::vector<member>& after);
+
+/// "1, 2, 3", for messages.
+std::string ids_text(const membership&);
+
+/// The error for a peer whose ensemble has another id. `ours` is 0 for data that has no identity.
+std::string another_ensemble(node_id peer, std::uint64_t theirs, std::uint64_t ours);
 
 }  // namespace troupe::zab

@@ -24,6 +24,68 @@ bool newer(epoch_t epoch, zxid_t last, epoch_t than_epoch, zxid_t than_last) {
   return epoch != than_epoch ? epoch > than_epoch : last > than_last;
 }
 
+/// `reached`: how far the voter's log is known to have reached.
+voter_data data_of(const ack_epoch& answer, zxid_t reached) {
+  if (answer.lost) return voter_data::lost;
+  // A blank voter that is known to have had records has lost them.
+  if (answer.current_epoch == 0) return reached > 0 ? voter_data::lost : voter_data::blank;
+  if (answer.last < reached) return voter_data::outdated;
+  return answer.copied ? voter_data::copied : voter_data::intact;
+}
+
+/// "node 1: no data, node 2: copied data"
+std::string forgetful_voters_text(const discovery_quorum& facts) {
+  std::string text;
+  const auto add = [&](const discovery_answer& answer) {
+    if (answer.data == voter_data::intact) return;
+    const auto* state = answer.data == voter_data::copied     ? "copied data"
+                        : answer.data == voter_data::outdated ? "older data"
+                        : answer.data == voter_data::lost     ? "lost data"
+                                                              : "no data";
+    text += (text.empty() ? "node " : ", node ") + std::to_string(answer.id) + ": " + state;
+  };
+  add(facts.leader);
+  std::ranges::for_each(facts.voters, add);
+  return text;
+}
+
+void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, effects& fx) {
+  switch (verdict) {
+    case discovery_verdict::needs_every_voter:
+      fx.warnings.push_back("waiting for every voter (the members are " + ids_text(facts.members) +
+                            "): the voters present may have forgotten what they acknowledged (" +
+                            forgetful_voters_text(facts) +
+                            "). Start the missing voters with their data. For a new ensemble, start the nodes with "
+                            "--new. Only if the missing voters are gone for good, see `troupe recover`");
+      break;
+    case discovery_verdict::writes_may_be_lost:
+      fx.warnings.push_back("no majority of the voters has intact data (" + forgetful_voters_text(facts) +
+                            "), so acknowledged writes may be missing and no node serves. Start these nodes with "
+                            "their original data, or accept the possible loss with `troupe recover`");
+      break;
+    case discovery_verdict::ensemble_exists:
+      fx.warnings.emplace_back(
+          "this node cannot lead: a peer has announced an existing ensemble whose history the voters present lack. "
+          "Start the voters of that ensemble with their data, or use `troupe recover` on the data that is left. If "
+          "that ensemble is obsolete, stop its nodes and restart the voters of this one");
+      break;
+    case discovery_verdict::members_differ:
+      fx.warnings.push_back("cannot bootstrap the ensemble: this node's `members` lists " + ids_text(facts.members) +
+                            ", and another node lists different voters. Give all nodes the same `members`");
+      break;
+    case discovery_verdict::bootstrap_not_allowed:
+      fx.warnings.emplace_back(
+          "waiting to be called by an existing ensemble: no voter has data, and auto-bootstrap is false. To bootstrap "
+          "a new ensemble, create an empty file `new` in each data directory and restart the nodes");
+      break;
+    case discovery_verdict::waits_for_callers:
+      fx.log.emplace_back("waiting for link-timeout before serving, in case an existing ensemble calls this node");
+      break;
+    default:
+      break;
+  }
+}
+
 }  // namespace
 
 // ---- leader
@@ -88,109 +150,54 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
   if (learner.at != stage::epoch_sent) return accuse(learner.id, "its AckEpoch fits no LeaderInfo", fx);
   learner.at = stage::epoch_acked;
   learner.last = answer.last;
-  learner.current_epoch = answer.current_epoch;
-  learner.promised_before = answer.repeated;
-  learner.lost = answer.lost;
-  learner.copied = answer.copied;
-  learner.outdated = answer.last < self_.reached.of(learner.id);
-  learner.is_new = answer.is_new && !learner.outdated;
+  const auto reached = self_.reached.of(learner.id);
+  learner.answer = {
+      .id = learner.id,
+      .data = data_of(answer, reached),
+      // A voter with lost data sets `repeated` as well, for leaders that do not know `lost`.
+      .promised_to_us = !answer.repeated || answer.lost,
+      .marked_new = answer.is_new && reached == 0,
+      .lacks_announced_members = answer.lacks_announced_members,
+      .lists_other_voters = answer.voters_digest != 0 && answer.voters_digest != self_.ensemble().voters_digest()};
   learner.progress_ms = now_ms;
-  if (learner.outdated && learner.current_epoch != 0)
+  if (learner.answer.data == voter_data::outdated)
     fx.log.push_back("node " + std::to_string(learner.id) + " runs on older data: its log ends at " +
-                     hexadecimal(learner.last) + ", but it had acknowledged " +
-                     hexadecimal(self_.reached.of(learner.id)));
+                     hexadecimal(learner.last) + ", but it had acknowledged " + hexadecimal(reached));
   if (phase_ != phase::collecting_ack_epochs) return start_sync(learner, now_ms, fx);
   // Whoever has a newer history must lead (ZOOKEEPER-1154). Observers' epochs do not count (ZOOKEEPER-2959).
-  if (learner.voter && !learner.promised_before &&
+  if (learner.voter && !answer.repeated &&
       newer(answer.current_epoch, answer.last, self_.current_epoch, self_.log.last()))
     return self_.end("voter " + std::to_string(learner.id) + " has a newer history");
   check_ack_epochs(now_ms, fx);
 }
 
-/// `to_us`: only a promise that was made to us counts. A voter that had accepted the epoch before may have promised it
-/// to another prospective leader, and must not help two of them.
-bool leader::acked_epoch(node_id id, promise made) const {
-  if (id == self_.id()) return !self_.lost();
-  auto* learner = find(id);
-  if (!learner || learner->at != stage::epoch_acked || learner->lost) return false;
-  return made == promise::to_anyone || !learner->promised_before;
+discovery_quorum leader::discovery_facts(std::int64_t now_ms) const {
+  discovery_quorum facts;
+  facts.members = self_.ensemble();
+  facts.leader = {self_.id(), self_.data(), true, self_.is_new(), self_.members.lacks_announced()};
+  for (const auto& [id, learner] : learners_)
+    if (learner.voter && learner.at == stage::epoch_acked) facts.voters.push_back(learner.answer);
+  facts.at_origin = self_.at_origin();
+  facts.callers_awaited = now_ms >= self_.settings.callers_expected_until_ms;
+  facts.auto_bootstrap = self_.settings.auto_bootstrap;
+  return facts;
 }
 
-bool leader::all_acked_epoch(promise made) const {
-  auto& members = self_.ensemble().members;
-  return std::all_of(members.begin(), members.end(),
-                     [&](const member& m) { return !self_.ensemble().votes(m.id) || acked_epoch(m.id, made); });
-}
-
-bool leader::quorum_acked_epoch(promise made, forgetful_voters forgetful) const {
-  const bool all_count = forgetful == forgetful_voters::counted;
-  // Once we lead, our own acks count, and we may have forgotten a promise to the one who is not here.
-  if (self_.copied && !all_count) return false;
-  std::vector<node_id> ids;
-  if (!self_.lost() && (all_count || self_.current_epoch > 0)) ids.push_back(self_.id());
-  for (auto& [id, learner] : learners_)
-    if (learner.voter && acked_epoch(id, made) && (all_count || !learner.forgetful())) ids.push_back(id);
-  return self_.ensemble().quorum(ids);
-}
-
-/// Those who know that nobody ever asked them have forgotten nothing: a majority of them begins an ensemble, whoever else is
-/// late. Had there been one before, somebody of it would have a newer history than we have, or all of its data would be gone.
-bool leader::new_ones_acked_epoch(promise made) const {
-  if (!self_.is_new()) return false;
-  std::vector<node_id> ids{self_.id()};
-  for (auto& [id, learner] : learners_)
-    if (learner.voter && learner.is_new && learner.current_epoch == 0 && acked_epoch(id, made)) ids.push_back(id);
-  return self_.ensemble().quorum(ids);
-}
-
-/// Every voter is here, and those who forgot what they had acknowledged are no quorum: whatever one had, somebody else of it
-/// did not forget.
-bool leader::enough_remember() const {
-  std::vector<node_id> forgetful;
-  if (self_.lost()) return false;
-  if (self_.current_epoch == 0 || self_.copied) forgetful.push_back(self_.id());
-  for (auto& member : self_.ensemble().members) {
-    if (member.id == self_.id() || !self_.ensemble().votes(member.id)) continue;
-    auto* learner = find(member.id);
-    if (!learner || learner->at != stage::epoch_acked) return false;
-    if (learner->promised_before && !learner->lost) return false;
-    if (learner->forgetful()) forgetful.push_back(member.id);
-  }
-  return !self_.ensemble().quorum(forgetful);
-}
-
-/// The end of discovery: ACK-E of a quorum.
-///
-/// A blank voter was never synchronised: it is new, or its data were wiped. Nobody knows which: what it had acknowledged
-/// and promised may be forgotten. So it counts only beside every other voter, one of whom then has what it forgot: an
-/// acknowledged record was on another disk of the quorum too, and a promised epoch is on that leader's. Hence the first
-/// start of an ensemble needs all its voters once, unless they know that they are new, and a wiped node never makes up a quorum in
-/// the absence of another. The same holds for a voter that runs on older data, or may: its files are a copy, or its log had
-/// reached further (voters_reach.hpp).
-///
-/// A voter that knows that it has lost what it had acknowledged (persistence/repair/healing.hpp) counts beside all others, too, but only
-/// if those who lost or never had anything are no quorum: two of three could have lost the same record. Else whole voters
-/// decide alone where an epoch begins, and any quorum of them has all that was committed. A leader of a release that does not
-/// know AckEpoch.lost sees a promise that was made before, of a blank voter: that counts for nothing.
+/// The end of discovery: ACK-E of a quorum, as discovery_quorum.hpp defines it.
 void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
   if (phase_ != phase::collecting_ack_epochs || self_.ended) return;
-  auto forgetful_beside_all = [&](promise made) {
-    return all_acked_epoch(made) ? forgetful_voters::counted : forgetful_voters::left_out;
-  };
-  const bool all_are_here = all_acked_epoch(promise::to_us) || enough_remember();
-  const bool begins = new_ones_acked_epoch(promise::to_us);
-  if (!begins && !enough_remember() && !quorum_acked_epoch(promise::to_us, forgetful_beside_all(promise::to_us))) {
-    // Some accepted this epoch before, perhaps from another prospective leader: the next attempt takes a later one.
-    if (quorum_acked_epoch(promise::to_anyone, forgetful_beside_all(promise::to_anyone)) ||
-        new_ones_acked_epoch(promise::to_anyone))
-      return self_.end("epoch " + std::to_string(epoch_) + " had been accepted before");
-    tell_of_forgetful(fx);
-    tell_of_lost(fx);
+  const auto facts = discovery_facts(now_ms);
+  const auto verdict = facts.verdict();
+  if (verdict == discovery_verdict::needs_later_epoch)
+    return self_.end("epoch " + std::to_string(epoch_) + " had been accepted before");
+  if (!enters_epoch(verdict)) {
+    if (std::exchange(reported_, verdict) != verdict) report_waiting(verdict, facts, fx);
     return;
   }
-  // All of them have accepted this epoch: nobody can have promised a later one and lost that with its data.
+  // These learners cannot have promised a later epoch and forgotten that with their data.
   for (auto& [id, learner] : learners_)
-    if (all_are_here || (begins && learner.is_new)) learner.witnessed = true;
+    learner.witnessed = verdict == discovery_verdict::every_voter ||
+                        (verdict == discovery_verdict::new_voters && learner.answer.marked_new);
 
   if (self_.lacks_what_is_committed(fx)) return;
 
@@ -202,32 +209,6 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
   phase_ = phase::synchronizing;
   for (auto& [id, learner] : learners_)
     if (learner.at == stage::epoch_acked) start_sync(learner, now_ms, fx);
-}
-
-/// Those that are here would be a quorum, if all of them counted.
-void leader::tell_of_forgetful(effects& fx) {
-  if (!quorum_acked_epoch(promise::to_us, forgetful_voters::counted) || std::exchange(told_of_forgetful_, true)) return;
-  std::string who = self_.copied ? std::to_string(self_.id()) : "";
-  for (auto& [id, learner] : learners_)
-    if (learner.voter && learner.current_epoch != 0 && learner.forgetful())
-      who += (who.empty() ? "" : ", ") + std::to_string(id);
-  if (who.empty())
-    fx.log.push_back(
-        "waiting for every voter: of those that came, some were never synchronised (a new or wiped data directory)");
-  else
-    fx.log.push_back("waiting for every voter: those with copied or older data (" + who +
-                     ") may have forgotten what they acknowledged; bring back the others, or see `troupe recover`");
-}
-
-/// Those that are here would be a quorum, had they not lost their data: nobody but the operator can help.
-void leader::tell_of_lost(effects& fx) {
-  std::string who = self_.lost() ? std::to_string(self_.id()) : "";
-  for (auto& [id, learner] : learners_)
-    if (learner.voter && learner.lost) who += (who.empty() ? "" : ", ") + std::to_string(id);
-  if (who.empty() || !quorum_of([](auto& learner) { return learner.at == stage::epoch_acked; })) return;
-  if (std::exchange(told_of_lost_, true)) return;
-  fx.log.push_back("no majority is whole: voters with lost data (" + who +
-                   ") can't decide what was committed; bring back the others with their data, or see `troupe recover`");
 }
 
 // ---- learner
@@ -273,7 +254,7 @@ void learner::send_ack_epoch(effects& fx) {
   const bool lost = self_.lost();
   self_.send(leader_, epoch_,
              ack_epoch{self_.current_epoch, self_.log.last(), promised_before_ || lost, lost && !promised_before_,
-                       self_.is_new(), self_.copied},
+                       self_.is_new(), self_.copied, self_.members.lacks_announced(), self_.ensemble().voters_digest()},
              fx);
 }
 

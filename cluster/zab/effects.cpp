@@ -19,6 +19,7 @@ void effects::clear() {
   heir.reset();
   members.reset();
   log.clear();
+  warnings.clear();
   alarms.clear();
   accused.clear();
   fatal.reset();

@@ -69,6 +69,8 @@ struct log_state {
   bool is_new = false;            ///< this node has never belonged to an ensemble: it can't have forgotten anything
   bool copied = false;  ///< its files are a copy, perhaps an older one (persistence/directory/older_copies.hpp)
   std::vector<reach> reached{};  ///< the last effects::reached that was kept
+  zxid_t origin =
+      0;  ///< where the log ended when the node first started among others (persistence/directory/origin.hpp)
 };
 
 struct role_change {
@@ -151,6 +153,7 @@ struct effects {
   std::optional<successor> heir;      ///< with `look`: the last leader wanted this one to follow it
   std::optional<membership> members;  ///< who belongs to the ensemble from now on
   std::vector<std::string> log;       ///< for the operator
+  std::vector<std::string> warnings;  ///< for the operator: the node cannot go on without help
   std::vector<std::string> alarms;    ///< for the operator: something is broken, and may need him
   std::vector<std::string> accused;   ///< who sent what no honest peer sends, and what: also in `log`
   std::optional<std::string> fatal;   ///< the node must stop, and why

@@ -187,6 +187,7 @@ void leader::tick(std::int64_t now_ms, effects& fx) {
     return self_.end("discovery and synchronisation made no progress within init_timeout_ms");
   if (auto ms = self_.disk_hangs_for_ms(now_ms))
     return self_.end("our own disk has not answered for " + std::to_string(*ms) + " ms");
+  if (reported_ == discovery_verdict::waits_for_callers) check_ack_epochs(now_ms, fx);
   give_up_handing_over(now_ms);
   drop_the_stuck(now_ms, fx);
   if (!self_.ended && now_ms - pinged_ms_ >= self_.settings.ping_ms) send_pings(now_ms, fx);

@@ -86,20 +86,12 @@ class leader {
   void conclude_member_change(effects&);
 
   // ---- discovery.cpp
-  enum class promise { to_us, to_anyone };
-  enum class forgetful_voters { left_out, counted };
   void on_follower_info(node_id, const follower_info&, std::int64_t now_ms, effects&);
   void try_new_epoch(std::int64_t now_ms, effects&);
   void announce_epoch(effects&);
   void on_ack_epoch(learner_progress&, const ack_epoch&, std::int64_t now_ms, effects&);
-  bool acked_epoch(node_id, promise) const;
-  bool all_acked_epoch(promise) const;
-  bool quorum_acked_epoch(promise, forgetful_voters) const;
-  bool new_ones_acked_epoch(promise) const;
+  discovery_quorum discovery_facts(std::int64_t now_ms) const;
   void check_ack_epochs(std::int64_t now_ms, effects&);
-  bool enough_remember() const;
-  void tell_of_forgetful(effects&);
-  void tell_of_lost(effects&);
 
   // ---- synchronization.cpp
   void start_sync(learner_progress&, std::int64_t now_ms, effects&);
@@ -112,6 +104,7 @@ class leader {
   void send_new_leader(learner_progress&, std::int64_t now_ms, effects&);
   bool needs_witnesses(const learner_progress&) const;
   void ask_for_witnesses(learner_progress&, std::int64_t now_ms, effects&);
+  bool has_witnesses(const learner_progress&) const;
   void check_witnesses(std::int64_t now_ms, effects&);
   void on_ack_new_leader(learner_progress&, std::int64_t now_ms, effects&);
   void check_established(effects&);
@@ -129,11 +122,10 @@ class leader {
 
   peer_state& self_;
   phase phase_ = phase::gathering;
-  epoch_t epoch_ = 0;               ///< ours; 0 while gathering
-  bool epoch_announced_ = false;    ///< it is on our disk as accepted, and learners hear of it
-  bool established_ = false;        ///< a quorum has the initial history and our epoch on disk
-  bool told_of_forgetful_ = false;  ///< the operator was told that forgetful voters wait for the others
-  bool told_of_lost_ = false;       ///< the same of voters that lost their data
+  epoch_t epoch_ = 0;                          ///< ours; 0 while gathering
+  bool epoch_announced_ = false;               ///< it is on our disk as accepted, and learners hear of it
+  bool established_ = false;                   ///< a quorum has the initial history and our epoch on disk
+  std::optional<discovery_verdict> reported_;  ///< why discovery waits, as the operator was last told
   std::uint64_t accepted_token_ = 0, current_token_ = 0;
   zxid_t initial_history_last_ = 0;  ///< where the initial history of our epoch ends
   zxid_t assigned_ = 0;              ///< last zxid given out in our epoch; counter 0: none yet

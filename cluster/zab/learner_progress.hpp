@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 
+#include "cluster/zab/discovery_quorum.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::zab {
@@ -28,16 +29,11 @@ struct learner_progress {
 
   // ---- what it told of itself
   epoch_t accepted_epoch = 0;
-  epoch_t current_epoch = 0;     ///< 0: it was never synchronised, or has lost its data
-  bool promised_before = false;  ///< it had accepted our epoch before: that is no promise to us
-  bool lost = false;             ///< what it had acknowledged was damaged: it counts beside all others only
-  bool is_new = false;           ///< it has never belonged to an ensemble, and knows it
-  bool copied = false;           ///< its files are a copy, perhaps an older one
-  bool outdated = false;         ///< its log had reached further than it does now
-  zxid_t last = 0;               ///< where its log ends
+  discovery_answer answer;  ///< its AckEpoch
+  zxid_t last = 0;          ///< where its log ends
 
   /// It may have forgotten what it acknowledged and promised: it counts only beside every other voter.
-  bool forgetful() const { return current_epoch == 0 || copied || outdated; }
+  bool forgetful() const { return answer.data != voter_data::intact; }
 
   // ---- its log, as we fill it
   zxid_t sent = 0;

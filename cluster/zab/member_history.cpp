@@ -17,11 +17,48 @@ member_history::member_history(membership configured, const std::vector<kept_mem
 }
 
 void member_history::decide() {
-  now_ = entries_.empty() ? configured_ : entries_.back().says.members;
-  if (entries_.empty() || entries_.back().kept.committed) return;
-  const auto& before = entries_.size() == 1 ? configured_ : entries_[entries_.size() - 2].says.members;
-  for (auto& m : before.members)
-    if (before.votes(m.id) && !now_.votes(m.id)) now_.may_still_lead.push_back(m.id);
+  logged_ = entries_.empty() ? configured_ : entries_.back().says.members;
+  if (!entries_.empty() && !entries_.back().kept.committed) {
+    const auto& before = entries_.size() == 1 ? configured_ : entries_[entries_.size() - 2].says.members;
+    // The founding record changes nothing, so a file that lists others gives them no right to lead.
+    const bool founds = logged_.identity.since == logged_zxid();
+    for (auto& m : before.members)
+      if (!founds && before.votes(m.id) && !logged_.votes(m.id)) logged_.may_still_lead.push_back(m.id);
+  }
+  now_ = lacks_announced() ? announced_ : logged_;
+  use_configured_addresses(now_);
+  now_.binding_id = logged_.is_provisional() ? 0 : committed_identity().id;
+}
+
+/// The founding record has the addresses as the first leader saw them. Other nodes may reach the same members differently: a
+/// container lists itself as 0.0.0.0, and a node behind NAT or a proxy has addresses of its own.
+void member_history::use_configured_addresses(membership& list) const {
+  if (list.version != 0 || !list.former.empty()) return;
+  for (auto& one : list.members)
+    if (const auto* listed = configured_.find(one.id); listed && listed->address.port != 0)
+      one.address = listed->address;
+}
+
+ensemble_identity member_history::committed_identity() const {
+  return last_committed() ? entries_.front().says.members.identity : ensemble_identity{};
+}
+
+void member_history::announced(zxid_t zxid, membership list) {
+  announced_zxid_ = zxid;
+  announced_ = std::move(list);
+  decide();
+}
+
+/// After the log has got a members record from a leader.
+void member_history::drop_superseded_announcement() {
+  const auto id = entries_.back().says.members.identity.id;
+  if (logged_zxid() >= announced_zxid_ || (id != 0 && id != announced_.identity.id)) announced_zxid_ = 0;
+}
+
+bool member_history::synchronized() {
+  if (std::exchange(announced_zxid_, 0) == 0) return false;
+  decide();
+  return true;
 }
 
 bool member_history::appended(const log_records& records) {
@@ -34,8 +71,10 @@ bool member_history::appended(const log_records& records) {
     entries_.push_back({{{record.zxid, shared_bytes::copy_of(record.payload.view())}, false}, std::move(*says)});
     any = true;
   }
-  if (any) decide();
-  return any;
+  if (!any) return false;
+  drop_superseded_announcement();
+  decide();
+  return true;
 }
 
 bool member_history::truncated(zxid_t last) {
@@ -52,6 +91,7 @@ bool member_history::learned(const log_record& record) {
               {{"zxid", record.zxid}});
   entries_.clear();
   entries_.push_back({{record, true}, std::move(*says)});
+  drop_superseded_announcement();
   decide();
   return true;
 }
@@ -65,7 +105,11 @@ bool member_history::committed(zxid_t up_to) {
     last = i;
   }
   if (last > 0) entries_.erase(entries_.begin(), entries_.begin() + static_cast<std::ptrdiff_t>(last));
-  if (now_.may_still_lead.empty() || !entries_.back().kept.committed) return false;
+  if (logged_.may_still_lead.empty() || !entries_.back().kept.committed) {
+    // introductions::announce_commit publishes a binding id that is new.
+    now_.binding_id = logged_.is_provisional() ? 0 : committed_identity().id;
+    return false;
+  }
   decide();
   return true;
 }

@@ -8,6 +8,8 @@
 ///
 /// Whoever could decide by the old list alone has to be elected by a node that has beginMembers, and has not got it: it has
 /// the older history, and gives up.
+///
+/// A node that lags, or has no data, goes by a newer committed membership as soon as a peer announces one (introductions.hpp).
 
 #include <optional>
 #include <vector>
@@ -25,6 +27,16 @@ class member_history {
   member_history(membership configured, const std::vector<kept_members>& found);
 
   const membership& now() const { return now_; }
+  /// What this node's own log says, whatever was announced.
+  const membership& logged() const { return logged_; }
+  zxid_t logged_zxid() const { return entries_.empty() ? 0 : entries_.back().kept.record.zxid; }
+  /// Its id is 0 until a founding record is known to be committed.
+  ensemble_identity committed_identity() const;
+
+  /// A peer has committed this membership, and our log lacks it. It holds until the log has caught up, and is not stored.
+  void announced(zxid_t, membership);
+  bool lacks_announced() const { return announced_zxid_ != 0; }
+  zxid_t announced_zxid() const { return announced_zxid_; }
 
   // ---- each returns whether that has changed
   bool appended(const log_records&);
@@ -32,6 +44,8 @@ class member_history {
   /// A leader's checkpoint comes, and what was said before it. That may be newer than the checkpoint: its record comes again, with the log.
   bool learned(const log_record&);
   bool committed(zxid_t);
+  /// The log has a leader's whole history, which supersedes every announcement.
+  bool synchronized();
 
   /// For the disk.
   std::vector<kept_members> kept() const;
@@ -48,9 +62,14 @@ class member_history {
     members::members_record says;
   };
   void decide();
+  void drop_superseded_announcement();
+  void use_configured_addresses(membership&) const;
 
   membership configured_;
   std::vector<entry> entries_;  ///< the last committed one, and those behind it
+  membership logged_;
+  zxid_t announced_zxid_ = 0;
+  membership announced_;
   membership now_;
 };
 

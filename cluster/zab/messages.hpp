@@ -27,6 +27,8 @@ struct ack_epoch {
   bool lost = false;    ///< what it had acknowledged was damaged; but it made this promise to the one who asked
   bool is_new = false;  ///< it has never belonged to an ensemble, and knows it
   bool copied = false;  ///< its files are a copy, perhaps an older one
+  bool lacks_announced_members = false;  ///< it was introduced to a members record that its log lacks
+  std::uint32_t voters_digest = 0;       ///< membership::voters_digest; 0: an earlier release does not say
 };
 struct trunc {
   zxid_t to = 0;
@@ -107,11 +109,17 @@ struct successor {
   zxid_t last = 0;
 };
 
+/// To every peer: which ensemble the sender belongs to, and who its members are (introductions.hpp).
+struct introduction {
+  log_record members;    ///< the last committed members record, which has an identity
+  bool serving = false;  ///< the sender follows an established leader, or is one
+};
+
 struct message {
   epoch_t epoch = 0;
   std::variant<follower_info, leader_info, ack_epoch, trunc, truncated, snap_chunk, snap_ack, proposals, new_leader,
                ack_new_leader, up_to_date, ack, commit_up_to, ping, pong, requests, replies, records_wanted,
-               records_found, differs, successor>
+               records_found, differs, successor, introduction>
       body;
 };
 

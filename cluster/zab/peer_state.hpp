@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "cluster/zab/discovery_quorum.hpp"
 #include "cluster/zab/log_window.hpp"
 #include "cluster/zab/member_history.hpp"
 #include "cluster/zab/tree_comparison.hpp"
@@ -40,6 +41,7 @@ struct peer_state {
         current_epoch(found.current_epoch),
         found_lost(found.lost),
         found_new(found.is_new),
+        origin(found.origin),
         copied(found.copied),
         reached(found.reached),
         members(settings.ensemble, found.members) {
@@ -56,6 +58,7 @@ struct peer_state {
   epoch_t current_epoch;
   const bool found_lost;      ///< what we had acknowledged was damaged, and set aside: see lost()
   const bool found_new;       ///< see is_new()
+  const zxid_t origin;        ///< see at_origin()
   node_id accepted_from = 0;  ///< who proposed accepted_epoch; 0: that was before this process started
   epoch_t epoch_floor = 0;    ///< largest accepted epoch that a voter told us of
   /// Our files are a copy, so that we may have forgotten acks and promises. It ends with the first epoch that we enter.
@@ -91,6 +94,17 @@ struct peer_state {
 
   /// We can't have forgotten anything: nobody ever asked us. It ends with the first epoch that we enter.
   bool is_new() const { return found_new && current_epoch == 0; }
+
+  /// The log holds nothing that was written together with other voters.
+  bool at_origin() const { return (log.last() == 0 || log.last() == origin) && members.logged_zxid() == 0; }
+
+  voter_data data() const {
+    if (current_epoch == 0) return found_lost ? voter_data::lost : voter_data::blank;
+    return copied ? voter_data::copied : voter_data::intact;
+  }
+
+  /// The last record of our own log that we know to be committed. We may have heard of commits that we have not got yet.
+  zxid_t committed_here() const { return std::min(log.committed(), log.last()); }
 
   // ---- the log, and who belongs to the ensemble as it says
   /// Each returns whether members changed with it.

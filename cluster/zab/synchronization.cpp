@@ -179,31 +179,45 @@ void leader::send_new_leader(learner_progress& learner, std::int64_t now_ms, eff
 /// A voter without data, or with older ones, may have forgotten that it promised a later epoch to another
 /// leader. It gets NewLeader, from which on it counts, only when every other voter has answered a ping that was sent
 /// after it came: that other leader is one of them, and whoever has accepted a later epoch follows us no more. (The same
-/// rule as for the quorum of AckEpoch, check_ack_epochs, for those who come later.)
+/// rule as for the quorum of AckEpoch, discovery_quorum.hpp, for those who come later.)
+///
+/// A learner that has no vote here may have one under a later leader. A quorum of witnesses proves that there is no such leader.
 bool leader::needs_witnesses(const learner_progress& learner) const {
-  return learner.voter && learner.forgetful() && !learner.witnessed;
+  return learner.forgetful() && !learner.witnessed;
 }
 
 void leader::ask_for_witnesses(learner_progress& learner, std::int64_t now_ms, effects& fx) {
   if (learner.witness_ping) return;
   learner.witness_ping = ++ping_serial_;
-  const auto* why = learner.current_epoch == 0 ? " was never synchronised (a new or wiped data directory)"
-                                               : " has copied or older data";
-  fx.log.push_back("learner " + std::to_string(learner.id) + why + ": it serves once every other voter is here");
+  const bool is_empty = learner.answer.data >= voter_data::blank;
+  const auto* why = is_empty ? " was never synchronised (a new or wiped data directory)" : " has copied or older data";
+  if (learner.voter)
+    fx.log.push_back("learner " + std::to_string(learner.id) + why + ": it serves once every other voter is here");
   send_pings(now_ms, fx);
   check_witnesses(now_ms, fx);
 }
 
+bool leader::has_witnesses(const learner_progress& learner) const {
+  const auto has_answered = [&](const learner_progress& witness) {
+    return witness.answered_ping >= learner.witness_ping;
+  };
+  if (!learner.voter)
+    return quorum_of([&](auto& witness) { return has_answered(witness) && !needs_witnesses(witness); });
+  std::vector<node_id> forgetful{learner.id};
+  for (const auto& member : self_.ensemble().members) {
+    if (!self_.ensemble().votes(member.id) || member.id == self_.id() || member.id == learner.id) continue;
+    const auto* witness = find(member.id);
+    if (!witness || !has_answered(*witness)) return false;
+    if (needs_witnesses(*witness)) forgetful.push_back(member.id);
+  }
+  // Otherwise they may have served under a later leader, and now vouch for each other.
+  return !could_have_committed_alone(self_.ensemble(), forgetful);
+}
+
 void leader::check_witnesses(std::int64_t now_ms, effects& fx) {
-  auto& members = self_.ensemble().members;
-  for (auto& entry : learners_) {
-    auto& learner = entry.second;
+  for (auto& [id, learner] : learners_) {
     if (!learner.witness_ping || learner.witnessed) continue;
-    learner.witnessed = std::all_of(members.begin(), members.end(), [&](const member& m) {
-      if (!self_.ensemble().votes(m.id) || m.id == self_.id() || m.id == learner.id) return true;
-      auto* witness = find(m.id);
-      return witness && witness->answered_ping >= learner.witness_ping;
-    });
+    learner.witnessed = has_witnesses(learner);
     if (learner.witnessed) learner.progress_ms = now_ms;
     stream(learner, now_ms, fx);  // while it waits, too: the log may be trimmed past what it has not been sent
   }
@@ -334,6 +348,7 @@ void learner::on_new_leader(zxid_t last, std::int64_t now_ms, effects& fx) {
                       std::to_string(log.last()),
                   fx);
   if (self_.lacks_what_is_committed(fx)) return;
+  if (self_.members.synchronized()) fx.members = self_.ensemble();
   if (self_.lost()) fx.log.push_back("this node has again what it had lost: it votes");
   if (std::exchange(self_.copied, false)) fx.log.push_back("the copied data of this node are up to date");
   in_order_ = true;

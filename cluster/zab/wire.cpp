@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "cluster/members/members_record.hpp"
 #include "cluster/zab/messages.hpp"
 #include "schema/election.capnp.h"
 #include "schema/zab.capnp.h"
@@ -68,6 +69,10 @@ std::size_t body_words(const message& what) {
                         [](const snap_chunk& body) {
                           return struct_words<wire::SnapChunk>() + words(body.chunk.size()) +
                                  struct_words<wire::Record>() + words(body.members.payload.size());
+                        },
+                        [](const introduction& body) {
+                          return struct_words<wire::Introduction>() + struct_words<wire::Record>() +
+                                 words(body.members.payload.size());
                         },
                         [](const successor&) { return struct_words<wire::Successor>(); },
                         [](const proposals& body) {
@@ -145,6 +150,8 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setLost(body.lost);
                    to.setIsNew(body.is_new);
                    to.setCopied(body.copied);
+                   to.setLacksAnnouncedMembers(body.lacks_announced_members);
+                   to.setVotersDigest(body.voters_digest);
                  },
                  [&](const trunc& body) { out.setTrunc(body.to); },
                  [&](const truncated& body) { out.setTruncated(body.last); },
@@ -190,6 +197,12 @@ void fill(wire::Zab::Builder out, const message& what) {
                    for (unsigned i = 0; i < missing.size(); ++i) missing.set(i, body.missing[i]);
                    to.setServing(body.serving);
                    to.setWhole(body.whole);
+                 },
+                 [&](const introduction& body) {
+                   auto to = out.initIntroduction();
+                   to.initMembers().setZxid(body.members.zxid);
+                   to.getMembers().setPayload(raw(body.members.payload));
+                   to.setServing(body.serving);
                  },
                  [&](const differs& body) { out.setDiffers(body.zxid); },
                  [&](const successor& body) {
@@ -297,6 +310,15 @@ records_found read_found(wire::RecordsFound::Reader in, const frame_reader& fram
   return out;
 }
 
+introduction read_introduction(wire::Introduction::Reader in) {
+  const auto record = in.getMembers();
+  introduction out{{zxid(record.getZxid()), shared_bytes::copy_of(bytes(record.getPayload()))}, in.getServing()};
+  const auto said = members::read_members(out.members);
+  if (out.members.zxid == 0 || !said || said->members.identity.id == 0)
+    throw std::runtime_error("an introduction does not name an ensemble");
+  return out;
+}
+
 requests read_requests(capnp::List<wire::Request>::Reader list) {
   requests out;
   out.list.reserve(list.size());
@@ -347,8 +369,14 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       break;
     case wire::Zab::ACK_EPOCH: {
       auto body = in.getAckEpoch();
-      out.body = ack_epoch{body.getCurrentEpoch(), zxid(body.getLastZxid()), body.getRepeated(),
-                           body.getLost(),         body.getIsNew(),          body.getCopied()};
+      out.body = ack_epoch{body.getCurrentEpoch(),
+                           zxid(body.getLastZxid()),
+                           body.getRepeated(),
+                           body.getLost(),
+                           body.getIsNew(),
+                           body.getCopied(),
+                           body.getLacksAnnouncedMembers(),
+                           body.getVotersDigest()};
       break;
     }
     case wire::Zab::TRUNC:
@@ -419,6 +447,9 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       break;
     case wire::Zab::SUCCESSOR:
       out.body = successor{in.getSuccessor().getNode(), zxid(in.getSuccessor().getLastZxid())};
+      break;
+    case wire::Zab::INTRODUCTION:
+      out.body = read_introduction(in.getIntroduction());
       break;
     default:
       throw std::runtime_error("a zab message of the unknown kind " + std::to_string(in.which()));

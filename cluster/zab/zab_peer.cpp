@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assertion.hpp"
+#include "cluster/zab/introductions.hpp"
 #include "cluster/zab/invariants.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
@@ -14,7 +15,7 @@ namespace troupe::zab {
 
 struct zab_peer::impl {
   impl(zab_settings settings, const log_state& found, zxid_t applied)
-      : self(std::move(settings), found, applied), mends(self, found.damaged) {}
+      : self(std::move(settings), found, applied), mends(self, found.damaged), introducing(self) {}
 
   peer_state self;
   // One side at a time, none while we look.
@@ -23,7 +24,9 @@ struct zab_peer::impl {
   /// FollowerInfo of those who took us for the leader sooner than we did: one a peer, forgotten with its link.
   std::map<node_id, follower_info> early;
   zab::mending mends;
+  introductions introducing;
   bool resting = false;  ///< our role ended, and we may not look yet
+  bool stopped = false;  ///< our data is obsolete: until the process has ended we take no role
   invariants facts;
 
   /// The end of every step: what became deliverable, and the end of the conversation if that was its last.
@@ -35,8 +38,27 @@ struct zab_peer::impl {
       if (leading) leading->finish_handing_over(fx);
       if (leading) leading->tell_who_is_in_step(fx);
     }
+    introducing.announce_commit(now_ms, fx);
     if (self.ended) end_conversation(now_ms, fx);
     facts.check(self, leading.get(), learning.get());
+  }
+
+  void on_link_down(node_id peer, effects& fx) {
+    early.erase(peer);
+    mends.on_link_down(peer);
+    if (leading) leading->on_link_down(peer, fx);
+    if (learning && learning->leader_id() == peer) learning->on_link_down();
+  }
+
+  void on_introduction(node_id from, const introduction& said, std::int64_t now_ms, effects& fx) {
+    const auto outcome = introducing.on_introduction(from, said, now_ms, fx);
+    if (outcome == introductions::outcome::foreign) {
+      self.drop_link(from, fx);
+      on_link_down(from, fx);
+    } else if (outcome != introductions::outcome::nothing_new && leading) {
+      self.end("node " + std::to_string(from) + " has committed a membership that our log lacks");
+    }
+    if (outcome == introductions::outcome::data_is_obsolete) stopped = true;
   }
 
   /// Whoever ends it drops the link, so nothing late can be taken for a part of the next one.
@@ -57,7 +79,7 @@ struct zab_peer::impl {
   /// Not while a checkpoint is being put in place, since our history is about to change; nor while our disk hangs: with
   /// the best vote we would be elected again and again, and could never lead.
   void maybe_look(std::int64_t now_ms, effects& fx) {
-    if (!resting || self.install.zxid || self.disk_hangs_for_ms(now_ms)) return;
+    if (!resting || stopped || self.install.zxid || self.disk_hangs_for_ms(now_ms)) return;
     resting = false;
     fx.rest = false;
     fx.look = true;
@@ -81,6 +103,7 @@ zab_peer::~zab_peer() = default;
 // ---- what the election decided
 
 void zab_peer::lead(std::int64_t now_ms, effects& fx) {
+  if (impl_->stopped) return;
   impl_->require_no_role();
   impl_->leading = std::make_unique<zab::leader>(impl_->self, now_ms);
   auto early = std::move(impl_->early);
@@ -90,6 +113,7 @@ void zab_peer::lead(std::int64_t now_ms, effects& fx) {
 }
 
 void zab_peer::follow(node_id leader, std::int64_t now_ms, effects& fx) {
+  if (impl_->stopped) return;
   impl_->require_no_role();
   impl_->learning = std::make_unique<zab::learner>(impl_->self, leader, now_ms);
   impl_->learning->start(now_ms, fx);
@@ -101,6 +125,10 @@ void zab_peer::follow(node_id leader, std::int64_t now_ms, effects& fx) {
 void zab_peer::on_message(node_id from, message said, std::int64_t now_ms, effects& fx) {
   // What still comes over a link that we asked to drop belongs to a conversation that has ended.
   if (!impl_->self.links.test(from)) return;
+  if (const auto* introduced = std::get_if<introduction>(&said.body)) {
+    impl_->on_introduction(from, *introduced, now_ms, fx);
+    return impl_->settle(now_ms, fx);
+  }
   if (auto* wanted = std::get_if<records_wanted>(&said.body)) {
     if (wanted->zxids.size() <= most_records_wanted) fx.finds.push_back({from, std::move(wanted->zxids)});
     return;
@@ -120,16 +148,11 @@ void zab_peer::on_message(node_id from, message said, std::int64_t now_ms, effec
 
 void zab_peer::on_link(node_id peer, bool up, std::int64_t now_ms, effects& fx) {
   impl_->self.links.set(peer, up);
-  if (!up) {
-    impl_->early.erase(peer);
-    impl_->mends.on_link_down(peer);
-  }
-  if (impl_->leading && !up) impl_->leading->on_link_down(peer, fx);
-  if (impl_->learning && impl_->learning->leader_id() == peer) {
-    if (up)
-      impl_->learning->on_link_up(now_ms, fx);
-    else
-      impl_->learning->on_link_down();
+  if (up) {
+    impl_->introducing.on_link_up(peer, fx);  // before FollowerInfo
+    if (impl_->learning && impl_->learning->leader_id() == peer) impl_->learning->on_link_up(now_ms, fx);
+  } else {
+    impl_->on_link_down(peer, fx);
   }
   impl_->settle(now_ms, fx);
 }

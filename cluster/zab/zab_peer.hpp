@@ -8,6 +8,7 @@
 /// is not committed and on our own disk.
 
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <vector>
 
@@ -31,6 +32,9 @@ struct zab_settings {
       300;  ///< a learner whose FollowerInfo brings no sign of life for so long looks again (and waits twice as long for the next one)
   std::int64_t gather_timeout_ms =
       1000;  ///< an elected leader to whom no quorum of FollowerInfo comes for so long looks again (the same)
+  /// Until this time the members of an existing ensemble may still call a node that is about to bootstrap (discovery_quorum.hpp).
+  std::int64_t callers_expected_until_ms = std::numeric_limits<std::int64_t>::min();
+  bool auto_bootstrap = true;  ///< false: a node without data bootstraps an ensemble only if it is marked new
 };
 
 class zab_peer {

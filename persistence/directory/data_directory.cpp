@@ -168,18 +168,6 @@ void require_known_level(const std::filesystem::path& directory) {
   if (level > known_level) throw storage_error(directory.string() + ": " + too_old_for(level, known_level));
 }
 
-void check_company(const std::filesystem::path& directory, bool decides_alone) {
-  auto mark = directory / "not-alone";
-  bool marked = std::filesystem::exists(mark);
-  if (decides_alone && marked)
-    throw storage_error(mark.string() +
-                        ": this data belongs to an ensemble of several voters, but `members` lets this node "
-                        "decide alone: correct `members`; if the others are gone for good, remove this file");
-  if (decides_alone || marked) return;
-  open_file(mark, O_RDWR | O_CREAT);
-  sync_directory(directory);
-}
-
 void mark_new(const std::filesystem::path& directory) {
   open_file(directory / "new", O_RDWR | O_CREAT);
   sync_directory(directory);

@@ -51,10 +51,6 @@ level_t marked_level(const std::filesystem::path& directory, medium& = system_me
 /// For those who only read: refuses data of a later release, which would pass for damaged.
 void require_known_level(const std::filesystem::path& directory);
 
-/// Refuses data of a node that could not decide alone so far if it can now (`decides_alone`): with `members` missing or cut
-/// short it would lead itself into a new epoch, and overwrite with its history what the others have acknowledged since.
-void check_company(const std::filesystem::path& directory, bool decides_alone);
-
 /// DIR/new says that its node has never belonged to an ensemble: whoever makes the directories of a new one writes it, and the first
 /// epoch removes it. So nodes that are new are told from those that lost their data.
 void mark_new(const std::filesystem::path& directory);

@@ -11,6 +11,7 @@ namespace troupe::persistence {
 namespace {
 
 constexpr auto members_file = "members";
+constexpr std::string_view id_key = "ensemble=";
 constexpr std::size_t longest_list = std::size_t{1} << 20;
 
 }  // namespace
@@ -19,7 +20,9 @@ std::optional<zab::membership> read_known_members(const std::filesystem::path& d
   const auto name = directory / members_file;
   const auto fd = open_file(name, O_RDONLY, true);
   if (!fd) return std::nullopt;
-  auto list = members::parse_lines(read_at(fd, name, longest_list, 0));
+  auto text = read_at(fd, name, longest_list, 0);
+  if (text.starts_with(id_key)) text.erase(0, text.find('\n'));  // The id is here for operators: the log has it.
+  auto list = members::parse_lines(text);
   if (!list.error.empty())
     throw storage_error(name.string() + ": " + list.error + "; correct it, or copy it from another node");
   return zab::membership{std::move(list.members), {}, list.version};
@@ -27,6 +30,7 @@ std::optional<zab::membership> read_known_members(const std::filesystem::path& d
 
 void write_known_members(const std::filesystem::path& directory, const zab::membership& now) {
   new_file file(directory / members_file);
+  if (now.identity.id != 0) file.write(std::string(id_key) + now.identity.text() + "\n");
   file.write(members::to_text(now) + "\n");
   file.finish();
 }

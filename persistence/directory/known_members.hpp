@@ -1,5 +1,5 @@
 #pragma once
-/// DIR/members: who belonged to the ensemble when this node last heard of a change, in ZooKeeper's lines. A copy of what the log says, for
+/// DIR/members: a line `ensemble=ID` if the ensemble has an identity, then the members in ZooKeeper's lines. A copy of what the log says, for
 /// the next start, which has to know before it opens the log whether the node may decide alone, and for people.
 
 #include <filesystem>
@@ -9,7 +9,7 @@
 
 namespace troupe::persistence {
 
-/// Nothing if no member ever changed. Throws storage_error for a file that can't be understood.
+/// Nothing if the log has never named the members. Throws storage_error for a file that can't be understood.
 std::optional<zab::membership> read_known_members(const std::filesystem::path& directory);
 void write_known_members(const std::filesystem::path& directory, const zab::membership&);
 

@@ -4,6 +4,7 @@
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/older_copies.hpp"
+#include "persistence/directory/origin.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/repair/healing.hpp"
 #include "persistence/store/file_io.hpp"
@@ -71,6 +72,7 @@ zab::log_state state_of(const storage& s) {
   out.is_new = s.is_new;
   out.copied = s.copied;
   out.reached = s.reached;
+  out.origin = s.origin;
   return out;
 }
 
@@ -98,12 +100,13 @@ storage open_storage(const storage_settings& s) {
   const bool has_data = identify_or_heal(s, system_medium());
   out.warning = check_free_space(s.directory, free_bytes(s.directory), s.min_free_bytes, has_data);
   if (!has_data) write_identity(s.directory, s.ensemble, s.self);  // not for one that was refused
-  check_company(s.directory, s.decides_alone);
+  refuse_lone_voter(s.directory, s.decides_alone);
   out.healing = heal_if_swapped(s);
   for (auto part : {"log", "state"}) make_directory(s.directory / part);
   open_stores_or_heal(s, system_medium(), out);
   identify_parts(s.directory, s.ensemble, s.self);
   look_for_copy(s, system_medium(), out);
+  out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last);
   out.is_new = !out.lost && !out.copied && is_marked_new(s.directory);
   if (s.ballast) create_ballast(s.directory, s.min_free_bytes);
   return out;

@@ -4,8 +4,8 @@
 ///   DIR/lock        held (fcntl) while a process uses the directory; says whose it is
 ///   DIR/identity    level, node id and ensemble name, double, with CRC32C: a directory of another node is refused, and
 ///                   one that needs a newer release
-///   DIR/not-alone   there if the node was one of several voters: no start without the others' consent (data_directory.hpp)
-///   DIR/members     who belongs to the ensemble, if that ever changed (known_members.hpp)
+///   DIR/not-alone   there if the node was one of several voters: no start without the others' consent (origin.hpp)
+///   DIR/members     the ensemble's id and members (known_members.hpp)
 ///   DIR/new         the node has never belonged to one (data_directory.hpp)
 ///   DIR/log/        LMDB: records by zxid, epochs; journal  (journaled_log.hpp)
 ///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)
@@ -48,6 +48,7 @@ struct storage {
   bool lost = false;                         ///< what this node acknowledged is gone: zab::log_state
   bool is_new = false;                       ///< it never belonged to an ensemble: zab::log_state
   bool copied = false;                       ///< the files are a copy, perhaps an older one: zab::log_state
+  zxid_t origin = 0;                         ///< zab::log_state
   std::vector<zab::reach> reached;           ///< of the voters: zab::log_state
   std::vector<zxid_t> damaged;               ///< records that it has to get from others: zab::log_state
   std::shared_ptr<void> lock;                ///< released last

@@ -66,17 +66,26 @@ int recover(const recover_options& o) {
   for (const auto& directory : o.into) persistence::require_foundable(directory);
   epoch_t epoch = 0;
   for (const auto& s : all.list()) epoch = std::max(epoch, s.accepted_epoch);
+  zxid_t last = 0;
+  for (const auto& s : all.list()) last = std::max({last, s.last, s.checkpoint});
+  // The mark keeps nodes of the old ensemble out until the new one has its identity. The same inputs give the same mark, so that
+  // the command can be repeated on each machine.
+  const auto mark = "recovered-" + zxid_text(last) + "-epoch-" + std::to_string(epoch + epochs_to_spare);
   for (const auto& directory : o.into) {
     persistence::survivors::result made;
     with_progress("rebuilding", [&](const auto& told) {
-      persistence::found_directory(directory, epoch + epochs_to_spare, [&](persistence::state_store& to) {
-        made = all.rebuild(to, told);
-        told(0, 0);  // the last moment at which it can be interrupted
-      });
+      persistence::found_directory(
+          directory, epoch + epochs_to_spare,
+          [&](persistence::state_store& to) {
+            made = all.rebuild(to, told);
+            told(0, 0);  // the last moment at which it can be interrupted
+          },
+          mark);
     });
     print(made, directory.string() + ", ready for a node to start on");
   }
-  std::cout << "Give the new ensemble a name of its own (`ensemble`), so that no node of the old one joins it.\n";
+  std::cout << "Start the other nodes with empty data directories. The new ensemble gets a new id and refuses nodes "
+               "that have the old data.\n";
   return std::cout.flush() ? 0 : 1;
 }
 

@@ -129,7 +129,7 @@ TEST_CASE("a voter whose data were wiped counts for the quorum only beside all o
   n.hear(2, 2, ack_epoch{});
   CHECK(n.peer.current_epoch() == 1);  // what 2 forgot, 3 may have
   CHECK_FALSE(n.fx.look);
-  CHECK(n.fx.log.size() == 1);
+  CHECK(n.fx.warnings.size() == 1);
   n.hear(3, 0, follower_info{1});
   n.hear(3, 2, ack_epoch{1});
   CHECK(n.peer.current_epoch() == 2);

@@ -1,0 +1,97 @@
+#include "cluster/zab/discovery_quorum.hpp"
+
+#include <algorithm>
+
+namespace troupe::zab {
+
+namespace {
+
+using answers = std::vector<discovery_answer>;
+
+template <class Pick>
+std::vector<node_id> ids_of(const answers& present, Pick pick) {
+  std::vector<node_id> ids;
+  for (const auto& answer : present)
+    if (pick(answer)) ids.push_back(answer.id);
+  return ids;
+}
+
+bool is_intact(const discovery_answer& answer) { return answer.data == voter_data::intact; }
+
+bool has_history(const discovery_answer& answer) {
+  return answer.data != voter_data::blank && answer.data != voter_data::lost;
+}
+
+bool every_voter_is_in(const membership& members, const answers& present) {
+  return std::ranges::all_of(members.members, [&](const member& one) {
+    return !members.votes(one.id) || std::ranges::find(present, one.id, &discovery_answer::id) != present.end();
+  });
+}
+
+/// With every voter present, a committed write survives unless a whole quorum has forgotten it.
+bool somebody_remembers_every_write(const membership& members, const answers& present) {
+  // A moved ensemble consists of copies. Nothing tells them from older copies, and nothing suggests that they are older.
+  const auto intact_or_copied = [](const auto& answer) { return answer.data <= voter_data::copied; };
+  if (std::ranges::all_of(present, intact_or_copied)) return true;
+  const auto forgetful = ids_of(present, [](const auto& answer) { return !is_intact(answer); });
+  return !could_have_committed_alone(members, forgetful);
+}
+
+discovery_verdict bootstrap_verdict(const discovery_quorum& facts, const answers& present, bool complete) {
+  using enum discovery_verdict;
+  if (std::ranges::any_of(present, &discovery_answer::lacks_announced_members)) return ensemble_exists;
+  const auto had_data = [](const auto& answer) {
+    return answer.data == voter_data::lost || answer.data == voter_data::outdated;
+  };
+  if (std::ranges::any_of(present, had_data)) return complete ? writes_may_be_lost : needs_every_voter;
+  if (std::ranges::any_of(present, &discovery_answer::lists_other_voters)) return members_differ;
+
+  if (complete) {
+    // A leader with a history at its origin got it from the operator, or was allowed to bootstrap before and was interrupted.
+    if (facts.leader.marked_new || has_history(facts.leader)) return every_voter;
+    if (!facts.auto_bootstrap) return bootstrap_not_allowed;
+    return facts.callers_awaited ? every_voter : waits_for_callers;
+  }
+  const auto marked = ids_of(present, [](const auto& answer) { return answer.marked_new; });
+  if (!facts.leader.marked_new || !facts.members.quorum(marked)) return needs_every_voter;
+  return facts.callers_awaited ? new_voters : waits_for_callers;
+}
+
+/// `present` includes the leader.
+discovery_verdict verdict_of(const discovery_quorum& facts, const answers& present) {
+  using enum discovery_verdict;
+  const auto& members = facts.members;
+  if (!members.quorum(ids_of(present, [](const auto&) { return true; }))) return too_few_voters;
+  if (facts.leader.lacks_announced_members) return ensemble_exists;
+
+  const bool complete = every_voter_is_in(members, present);
+  // The leader's own acknowledgements will count, so it must remember its own promises.
+  if (is_intact(facts.leader) && members.quorum(ids_of(present, is_intact))) return complete ? every_voter : quorum;
+  if (complete && has_history(facts.leader) && somebody_remembers_every_write(members, present)) {
+    // An older copy of a single voter may date from before the ensemble grew.
+    const bool unopposed = members.quorum({facts.leader.id});
+    return unopposed && !facts.callers_awaited ? waits_for_callers : every_voter;
+  }
+  if (facts.at_origin) return bootstrap_verdict(facts, present, complete);
+  return complete ? writes_may_be_lost : needs_every_voter;
+}
+
+}  // namespace
+
+bool could_have_committed_alone(const membership& members, const std::vector<node_id>& voters) {
+  return membership{members.members}.quorum(voters) || membership{members.former}.quorum(voters);
+}
+
+discovery_verdict discovery_quorum::verdict() const {
+  answers everybody{leader};
+  everybody.insert(everybody.end(), voters.begin(), voters.end());
+  // A voter must not help two prospective leaders of one epoch. Its warning of an existing ensemble counts all the same.
+  auto promised = everybody;
+  std::erase_if(promised, [](const auto& answer) { return !answer.promised_to_us; });
+  const auto with_promised = verdict_of(*this, promised);
+  const auto with_everybody = verdict_of(*this, everybody);
+  if (!enters_epoch(with_everybody)) return with_everybody;
+  return enters_epoch(with_promised) ? with_promised : discovery_verdict::needs_later_epoch;
+}
+
+}  // namespace troupe::zab

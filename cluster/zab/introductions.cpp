@@ -1,0 +1,114 @@
+#include "cluster/zab/introductions.hpp"
+
+#include <string>
+#include <utility>
+
+namespace troupe::zab {
+
+namespace {
+
+/// A node of another ensemble calls again about once a second.
+constexpr std::int64_t foreign_warning_interval_ms = 30'000;
+
+zxid_t last_committed_zxid(const member_history& history) {
+  const auto* record = history.last_committed();
+  return record ? record->zxid : 0;
+}
+
+}  // namespace
+
+introductions::introductions(peer_state& self) : self_(self), announced_(last_committed_zxid(self.members)) {}
+
+void introductions::on_link_up(node_id peer, effects& fx) const {
+  // Only an ensemble whose nodes all understand the message has an identity.
+  if (self_.members.committed_identity().id == 0) return;
+  self_.send(peer, 0, introduction{*self_.members.last_committed(), self_.role != commit::role::looking}, fx);
+}
+
+void introductions::announce_commit(std::int64_t now_ms, effects& fx) {
+  const auto committed = last_committed_zxid(self_.members);
+  if (std::exchange(announced_, committed) == committed || self_.members.committed_identity().id == 0) return;
+  self_.keep_members_of_log(now_ms, fx);
+  for (std::size_t peer = 1; peer < self_.links.size(); ++peer)
+    if (self_.links.test(peer)) on_link_up(static_cast<node_id>(peer), fx);
+}
+
+introductions::outcome introductions::on_introduction(node_id from, const introduction& said, std::int64_t now_ms,
+                                                      effects& fx) {
+  const auto theirs = members::read_members(said.members).value().members;  // decode_message has checked the record
+  const auto result = judge(said.members.zxid, theirs, said.serving);
+  switch (result) {
+    case outcome::nothing_new:
+      break;
+    case outcome::members_announced:
+      self_.members.announced(said.members.zxid, theirs);
+      fx.members = self_.members.now();
+      fx.log.push_back("node " + std::to_string(from) + " announced the members of ensemble " + theirs.identity.text() +
+                       ": " + ids_text(theirs));
+      break;
+    case outcome::foreign:
+      warn_of_foreign(from, theirs.identity, now_ms, fx);
+      break;
+    case outcome::data_is_obsolete:
+      give_up_data(from, theirs, fx);
+      break;
+  }
+  return result;
+}
+
+introductions::outcome introductions::judge(zxid_t zxid, const membership& theirs, bool serving) const {
+  const auto& history = self_.members;
+  const auto& ours = history.logged();
+  const bool same_ensemble = ours.identity.id == theirs.identity.id;
+  if (!same_ensemble && history.committed_identity().id != 0) {
+    const bool replaces_us =
+        serving && theirs.identity.created_ms < ours.identity.created_ms && theirs.find(self_.id());
+    return ours.is_provisional() && replaces_us ? outcome::data_is_obsolete : outcome::foreign;
+  }
+  if (!same_ensemble && cannot_join(theirs.identity)) return outcome::foreign;
+  if (zxid <= history.logged_zxid()) return outcome::nothing_new;
+
+  if (history.lacks_announced()) {
+    const bool same_as_announced = history.now().identity.id == theirs.identity.id;
+    const bool supersedes = same_as_announced ? zxid > history.announced_zxid() : serving;
+    return supersedes ? outcome::members_announced : outcome::nothing_new;
+  }
+  // Nothing is committed without a node that decides alone, and nothing is missing below a node's own commit point.
+  if (same_ensemble && (decides_alone() || self_.committed_here() >= zxid)) return outcome::data_is_obsolete;
+  return outcome::members_announced;
+}
+
+/// For a node without a committed identity: it is empty, it lags behind the founding record, or its data is from elsewhere.
+bool introductions::cannot_join(const ensemble_identity& theirs) const {
+  if (self_.log.last() == 0) return false;
+  // An uncommitted founding record can only be superseded by one of a later epoch.
+  const auto& proposed = self_.members.logged().identity;
+  if (proposed.id != 0 && epoch_of(proposed.since) >= epoch_of(theirs.since)) return true;
+  return self_.committed_here() >= theirs.since || decides_alone();
+}
+
+bool introductions::decides_alone() const {
+  return self_.current_epoch > 0 && self_.members.logged().quorum({self_.id()});
+}
+
+void introductions::warn_of_foreign(node_id from, const ensemble_identity& theirs, std::int64_t now_ms, effects& fx) {
+  const auto [last, first] = warned_ms_.try_emplace(from, now_ms);
+  if (!first && now_ms - last->second < foreign_warning_interval_ms) return;
+  last->second = now_ms;
+  fx.warnings.push_back(another_ensemble(from, theirs.id, self_.members.logged().identity.id));
+}
+
+void introductions::give_up_data(node_id from, const membership& theirs, effects& fx) const {
+  const auto& ours = self_.members.logged().identity;
+  const auto what = ours.id == theirs.identity.id
+                        ? std::string("this node runs on an older copy of its data")
+                        : "this node started without data and bootstrapped ensemble " + ours.text();
+  fx.fatal = what + ", but node " + std::to_string(from) + " reports that ensemble " + theirs.identity.text() +
+             " has the members " + ids_text(theirs) +
+             ". The node moves its data to the folder `damaged` of its data directory and rejoins. Writes that it "
+             "accepted on its own are only there: `troupe log` shows them";
+  fx.set_aside = true;
+  fx.members = theirs;
+}
+
+}  // namespace troupe::zab

@@ -1,0 +1,46 @@
+#include "persistence/directory/origin.hpp"
+
+#include <fcntl.h>
+
+#include <charconv>
+#include <string>
+
+#include "persistence/directory/known_members.hpp"
+#include "persistence/store/log_store.hpp"
+#include "persistence/store/new_file.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+constexpr auto origin_file = "not-alone";
+constexpr std::size_t longest_origin = 32;
+
+}  // namespace
+
+void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alone) {
+  const auto name = directory / origin_file;
+  if (!decides_alone || !std::filesystem::exists(name) || read_known_members(directory)) return;
+  throw storage_error(name.string() +
+                      ": this data belongs to an ensemble of several voters, but `members` lets this node "
+                      "decide alone: correct `members`; if the others are gone for good, use `troupe recover`");
+}
+
+zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last) {
+  const auto name = directory / origin_file;
+  if (const auto file = open_file(name, O_RDONLY, true)) {
+    const auto text = read_at(file, name, longest_origin, 0);
+    zxid_t origin = 0;  // It stays 0, which permits the least, if the text is not a number.
+    std::from_chars(text.data(), text.data() + text.size(), origin);
+    return origin;
+  }
+  if (decides_alone) return 0;
+  // A log that names the members was written together with them.
+  const zxid_t origin = read_known_members(directory) ? 0 : last;
+  new_file file(name);
+  file.write(std::to_string(origin) + "\n");
+  file.finish();
+  return origin;
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,176 @@
+/// What a node does when a peer says which ensemble it belongs to.
+
+#include <doctest/doctest.h>
+
+#include "change_of_members.hpp"
+#include "stepwise_node.hpp"
+
+using namespace troupe;
+using namespace troupe::zab;
+
+namespace {
+
+constexpr zxid_t founded_at = make_zxid(1, 2);
+constexpr ensemble_identity older_ensemble{0xa, founded_at, 1000, true};
+constexpr ensemble_identity younger_ensemble{0xb, founded_at, 2000, true};
+
+log_record founding(const std::vector<member>& list, const ensemble_identity& identity) {
+  return {founded_at, founding_record(list, identity)};
+}
+
+/// The record with which an ensemble of node 1 alone has grown to three nodes.
+log_record grown(const ensemble_identity& identity) {
+  membership alone{{{1}}};
+  alone.identity = identity;
+  return {make_zxid(2, 9), change_of_members(alone, {{1}, {2}, {3}}).end};
+}
+
+log_state log_with(const log_record& members) {
+  return {.accepted_epoch = 1,
+          .current_epoch = 1,
+          .base = make_zxid(1, 5),
+          .last = make_zxid(1, 5),
+          .members = {{members, true}}};
+}
+
+/// Lets the disk answer until the node has nothing more to write.
+void finish_writes(node& one) {
+  while (one.fx.persist_token != 0) one.disk();
+}
+
+}  // namespace
+
+TEST_CASE("the members in the log count, not those of the configuration, which only gives the addresses") {
+  auto settings = node::settings(5, 5);
+  settings.ensemble.members[0].address = {"proxy", 7};
+  const zab_peer peer(settings, log_with(founding({{1}, {2}, {3}}, older_ensemble)), make_zxid(1, 5));
+  CHECK(ids_text(peer.members()) == "1, 2, 3");
+  CHECK_FALSE(peer.members().may_lead(5));
+  CHECK(peer.members().find(1)->address.text() == "proxy:7");
+  CHECK(peer.members().find(2)->address.text() == "node2:1");
+  CHECK(peer.members().binding_id == older_ensemble.id);
+}
+
+TEST_CASE("a node introduces itself before it says anything else, once its founding record is committed") {
+  auto log = log_with(founding({{1}, {2}, {3}}, older_ensemble));
+  node member(1, 3, log);
+  member.peer.follow(2, 0, member.fx);
+  member.link(2);
+  REQUIRE(member.fx.send.size() == 2);
+  const auto decoded = decode_message(shared_bytes::take(encode(member.fx.send[0].what)));
+  CHECK(std::get<introduction>(decoded.body).members.zxid == founded_at);
+
+  node empty(1, 3);
+  empty.link(2);
+  CHECK(empty.fx.send.empty());
+}
+
+TEST_CASE("an introduction that names no ensemble is malformed") {
+  CHECK_THROWS(decode_message(shared_bytes::take(encode(message{0, introduction{{founded_at, payload()}}}))));
+  CHECK_THROWS(decode_message(shared_bytes::take(encode(message{0, introduction{grown({})}}))));
+}
+
+TEST_CASE("a node drops the link to a node of another ensemble, and keeps its data") {
+  node member(2, 3, log_with(founding({{1}, {2}, {3}}, older_ensemble)));
+  member.link(1);
+  member.peer.follow(1, 0, member.fx);
+  member.hear(1, 0, introduction{founding({{1}}, younger_ensemble), true});
+  CHECK(member.dropped(1));
+  CHECK(member.fx.look);
+  CHECK(member.fx.warnings.size() == 1);
+  CHECK_FALSE(member.fx.fatal);
+}
+
+TEST_CASE("restored data does not join the ensemble that it came from, but a node that only lags does") {
+  for (const zxid_t committed : {founded_at - 1, founded_at + 1}) {
+    CAPTURE(committed);
+    node without_identity(1, 3, {.accepted_epoch = 1, .current_epoch = 1, .base = committed, .last = committed});
+    without_identity.link(2);
+    without_identity.hear(2, 0, introduction{founding({{1}, {2}, {3}}, older_ensemble), true});
+    CHECK(without_identity.dropped(2) == (committed > founded_at));
+  }
+}
+
+TEST_CASE("a wiped node whose file lists only itself joins the ensemble that calls it in time") {
+  for (const bool called : {false, true}) {
+    CAPTURE(called);
+    auto settings = node::settings(1, 1);
+    settings.callers_expected_until_ms = 3000;
+    zab_peer peer(settings, {}, 0);
+    effects fx;
+    peer.lead(0, fx);
+    peer.on_durable(fx.persist_token, 0, fx);
+    peer.tick(2999, fx);
+    CHECK(peer.current_epoch() == 0);
+    if (called) {
+      peer.on_link(2, true, 2999, fx);
+      peer.on_message(2, {0, introduction{grown(older_ensemble)}}, 2999, fx);
+      CHECK(fx.look);
+    }
+    peer.tick(3000, fx);
+    CHECK((peer.current_epoch() == 0) == called);
+    CHECK(peer.members().voters() == (called ? 3 : 1));
+  }
+}
+
+TEST_CASE("a wiped node that has got only the beginning of the history does not lead the ensemble of that time") {
+  auto log = log_with(founding({{1}}, older_ensemble));
+  log.current_epoch = 0;
+  node wiped(1, 1, log);
+  wiped.peer.lead(0, wiped.fx);
+  finish_writes(wiped);
+  CHECK(wiped.peer.current_epoch() == 0);
+}
+
+TEST_CASE("a single node that bootstrapped itself gives way only to an older ensemble that serves and lists it") {
+  const auto gives_way = [](const ensemble_identity& ours, const log_record& theirs, bool serving) {
+    node single(1, 1, log_with(founding({{1}}, ours)));
+    single.link(2);
+    single.hear(2, 0, introduction{theirs, serving});
+    CHECK(single.dropped(2) != single.fx.set_aside);
+    return single.fx.set_aside;
+  };
+  auto on_purpose = younger_ensemble;
+  on_purpose.automatic = false;
+  CHECK(gives_way(younger_ensemble, grown(older_ensemble), true));
+  CHECK_FALSE(gives_way(younger_ensemble, grown(older_ensemble), false));
+  CHECK_FALSE(gives_way(younger_ensemble, founding({{2}, {3}}, older_ensemble), true));
+  CHECK_FALSE(gives_way(older_ensemble, grown(younger_ensemble), true));
+  CHECK_FALSE(gives_way(on_purpose, grown(older_ensemble), true));
+}
+
+TEST_CASE("a copy from the time when a node was the only voter is set aside, while a voter that lags only catches up") {
+  for (const bool was_alone : {true, false}) {
+    CAPTURE(was_alone);
+    const auto list = was_alone ? std::vector<member>{{1}} : std::vector<member>{{1}, {2}};
+    node behind(1, 1, log_with(founding(list, older_ensemble)));
+    behind.link(2);
+    behind.hear(2, 0, introduction{grown(older_ensemble)});
+    CHECK(behind.fx.set_aside == was_alone);
+    REQUIRE(behind.fx.members);
+    CHECK(behind.fx.members->voters() == 3);
+  }
+}
+
+TEST_CASE("two wiped voters do not vouch for each other before a leader that was never established") {
+  node stalled(1, 3, {.accepted_epoch = 1, .current_epoch = 1, .base = founded_at, .last = founded_at});
+  stalled.link(2);
+  stalled.link(3);
+  stalled.peer.lead(0, stalled.fx);
+  stalled.hear(2, 0, follower_info{1, founded_at});
+  finish_writes(stalled);
+  stalled.hear(2, 2, ack_epoch{1, founded_at});
+  finish_writes(stalled);
+  // Both come back without an epoch. Their logs are full only to spare the test the synchronisation.
+  for (const node_id id : {3, 2}) {
+    stalled.unlink(id);
+    stalled.link(id);
+    stalled.hear(id, 0, follower_info{0, founded_at});
+    stalled.hear(id, 2, ack_epoch{0, founded_at});
+    REQUIRE(stalled.sent<ping>() > 0);
+  }
+  for (const node_id id : {3, 2}) {
+    stalled.hear(id, 2, pong{2, {}});
+    CHECK(stalled.sent<new_leader>() == 0);
+  }
+}
