@@ -18,7 +18,8 @@ enum State {
   observing @3;
 }
 
-struct Notification {
+# client.capnp has a Notification too, in the same C++ namespace: the linker would mix up their inline functions.
+struct Notification $Cxx.name("ElectionNotification") {
   state @0 :State;
   leader @1 :UInt8;        # whom the sender votes for
   zxid @2 :Int64;          # last logged zxid of that candidate

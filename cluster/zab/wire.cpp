@@ -458,8 +458,8 @@ message decode_message(const shared_bytes& bytes_of_frame) {
 }
 
 std::string encode(const notification& vote) {
-  frame_builder frame(1 + struct_words<wire::Notification>());
-  auto out = frame.initRoot<wire::Notification>();
+  frame_builder frame(1 + struct_words<wire::ElectionNotification>());
+  auto out = frame.initRoot<wire::ElectionNotification>();
   out.setState(static_cast<wire::State>(vote.state));
   out.setLeader(vote.leader);
   out.setZxid(vote.zxid);
@@ -470,7 +470,7 @@ std::string encode(const notification& vote) {
 
 notification decode_notification(const shared_bytes& bytes_of_frame) {
   frame_reader frame(bytes_of_frame);
-  auto in = frame.root<wire::Notification>();
+  auto in = frame.root<wire::ElectionNotification>();
   if (in.getState() > wire::State::OBSERVING) throw std::runtime_error("a notification of an unknown state");
   return {static_cast<notification::state_t>(in.getState()), in.getLeader(), zxid(in.getZxid()), in.getEpoch(),
           in.getRound()};

@@ -54,7 +54,7 @@ inline std::vector<field_line> schema_lines() {
   add(capnp::Schema::from<wire::Hello>());
   add(capnp::Schema::from<wire::Proof>());
   add(capnp::Schema::from<wire::Zab>());
-  add(capnp::Schema::from<wire::Notification>());
+  add(capnp::Schema::from<wire::ElectionNotification>());
   return out;
 }
 
