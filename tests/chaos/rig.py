@@ -6,16 +6,14 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "ensemble"))
-import damage  # noqa: E402
-import harness  # noqa: E402
-from damage import Breach  # noqa: E402
-from disk import SYNC_STALL, Control  # noqa: E402
-from log_pipe import LogPipe  # noqa: E402
-from network import Network, peers_route  # noqa: E402
+import damage
+import harness
+from damage import Breach
+from disk import SYNC_STALL, Control
+from log_pipe import LogPipe
+from network import Network, peers_route
 
 # What a healed ensemble may need to serve again, in seconds, on a machine that is busy with other things.
 PATIENCE_S = 120
@@ -26,7 +24,7 @@ def consecutive_ports(count):
     return iter(range(base, base + count))
 
 
-class Rig:
+class Rig(harness.Nodes):
     def __init__(self, programs, directory, seed, size, settings, keeper=0, observers=0):
         """`programs`: name -> path. `size`: voters. `settings`: keys of group troupe for all nodes. If the nodes trim
         their logs, `keeper` is one that does not and that no fault reaches, so that somebody has the whole log at the
@@ -92,8 +90,8 @@ class Rig:
                 continue  # somebody took a port meanwhile
         raise AssertionError("no ports for the proxy")
 
-    def path(self, node, *names):
-        return os.path.join(self.directory, "node-%d" % node, *names)
+    def address(self, node):
+        return "127.0.0.1", self.ports["client"][node]
 
     def data(self, node):
         return self.path(node, "files")  # the guard would remove one named data
@@ -106,9 +104,8 @@ class Rig:
             members.append('  {id = %d, address = "127.0.0.1:%d"%s}' % (n, port, role))
         lines = {"id": node, "ensemble": '"chaos"', "data-dir": '"files"', "client-port": self.ports["client"][node],
                  "members": "[\n%s\n]" % ",\n".join(members), **settings}
-        os.makedirs(self.path(node))
-        with open(self.path(node, "node.conf"), "w") as f:
-            f.write("[troupe]\n" + "".join("%s = %s\n" % one for one in lines.items()))
+        self.write_configuration(node, lines)
+        self.mark_new(node)
 
     # ---- processes
 
@@ -120,9 +117,7 @@ class Rig:
         environment = dict(os.environ, LD_PRELOAD=self.programs["shim"], CHAOS_DISK_CONTROL=self.disks[node].path,
                            CHAOS_DISK_TAPE=self.disks[node].tape,
                            CHAOS_DISK_DIRECTORY=os.path.realpath(self.data(node)))
-        self.processes[node] = subprocess.Popen(
-            [self.programs["troupe"], "node", "--config-file=" + self.path(node, "node.conf")],
-            stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
+        self.processes[node] = self.spawn(node, log, self.programs["troupe"], environment)
         os.close(log)
         self.say("start node %d", node)
 
@@ -195,11 +190,7 @@ class Rig:
     def last_words(self, node, lines=3, between=" | "):
         if not self.runs(node):
             self.logs[node].wait()
-        try:
-            with open(self.path(node, "log"), errors="replace") as f:
-                text = f.read().rpartition("---- start at ")[2]
-        except OSError:
-            return ""
+        text = self.log(node).rpartition("---- start at ")[2]
         return between.join(text.strip().splitlines()[-lines:])
 
     def count_in_logs(self, kind, text):
@@ -207,8 +198,7 @@ class Rig:
         times = 0
         for n in self.nodes:
             self.logs[n].wait()
-            with open(self.path(n, "log"), errors="replace") as f:
-                times += sum(text in line for line in f)
+            times += sum(text in line for line in self.log(n).splitlines())
         if times:
             self.count(kind, times)
 
@@ -217,25 +207,17 @@ class Rig:
     def mode(self, node):
         if node in self.paused or not self.runs(node):
             return ""
-        return harness.mode_of(("127.0.0.1", self.ports["client"][node]))
-
-    def leader(self):
-        for n in self.nodes:
-            if self.mode(n) == "leader":
-                return n
-        return 0
+        return super().mode(node)
 
     def wait_for(self, condition, what, deadline_s=PATIENCE_S):
+        """As the harness waits, but a node that ends meanwhile is accounted for, and the deadline is a breach."""
         end = time.monotonic() + deadline_s
-        while not condition():
+        while not (value := condition()):
             self.watch()
             if time.monotonic() > end:
                 raise Breach("not within %d s: %s" % (deadline_s, what))
             time.sleep(0.05)
-
-    def wait_for_all(self, nodes=None):
-        nodes = nodes or self.nodes
-        self.wait_for(lambda: all(self.mode(n) for n in nodes) and self.leader(), "nodes %s serve" % nodes)
+        return value
 
     # ---- the workload
 

@@ -43,6 +43,7 @@ class SmallDisk(harness.EnsembleTest):
         cls.ensemble.down()
         for node in cls.ensemble.nodes:  # the data only: what the nodes say needs room, too
             cls.ensemble.configure(node, {"data-dir": '"%s/%d"' % (cls.disk, node)})
+            cls.ensemble.mark_new(node)
             cls.ensemble.restart(node)
 
     def resize_disk(self, megabytes):

@@ -3,56 +3,50 @@ import datetime
 import json
 import os
 import random
-import signal
 import threading
-import time
 import unittest
 
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 
-import support
+import harness
 
 
-class Ensemble(support.TestCase):
+class BackupTest(harness.CommandTest):
     """Three nodes with a key `backup`."""
     backup = ""
-    settings = ()
+    settings = {}
 
     def setUp(self):
         super().setUp()
-        self.ensemble = self.dir / "ensemble"
         self.store = self.dir / "store"
         self.store.mkdir()
         self.key = self.write("0123456789abcdef" * 4 + "\n", "key")
-        self.addCleanup(support.run, "down", f"--dir={self.ensemble}")
         policy = self.backup.format(store=self.store, key=self.key, dir=self.dir)
-        code, out, err = support.run("up", f"--dir={self.ensemble}", "--nodes=3", f"--base-port={support.free_base_port(3)}",
-                                     f"--set=backup={policy}", "--set=snapshot-distance=300", "--set=tick=200ms",
-                                     *(f"--set={one}" for one in self.settings))
-        self.assertEqual(code, 0, err)
-        self.servers = out.split()[-1]
+        self.ensemble = harness.Ensemble(3, {"backup": policy, "snapshot-distance": 300, "tick": "200ms", **self.settings})
+        self.addCleanup(self.ensemble.close)
+        self.addCleanup(harness.run, "down", f"--dir={self.ensemble.directory}")  # so that the nodes end their backup commands
+        self.servers = self.ensemble.connect
 
     def client(self):
         client = KazooClient(self.servers, timeout=10)
         client.start(60)
-        self.addCleanup(client.close)
-        self.addCleanup(client.stop)
+        self.addCleanup(harness.close_client, client)
         return client
 
     def output_of(self, *arguments):
-        code, out, err = support.run(*arguments)
+        code, out, err = harness.run(*arguments)
         self.assertEqual(code, 0, err)
         return out
 
-    def wait_until(self, what, condition, patience_s=90):
-        end = time.monotonic() + patience_s
-        while not condition():
-            self.assertLess(time.monotonic(), end, f"{what}: not within {patience_s} s\n{self.logs()}")
-            time.sleep(0.1)
+    def wait_until(self, what, condition):
+        try:
+            harness.wait_until(condition, what, deadline_s=90, pause_s=0.1)
+        except AssertionError as error:
+            self.fail(f"{error}\n{self.logs()}")
 
     def logs(self):
-        return "".join(f"--- {i}\n" + (self.ensemble / f"node-{i}" / "log").read_text()[-3000:] for i in (1, 2, 3))
+        return "".join(f"--- {node}\n" + self.ensemble.log(node)[-3000:] for node in self.ensemble.nodes)
 
     def bases(self, place):
         """Their lines, oldest first. The last proof has one of its own."""
@@ -61,13 +55,6 @@ class Ensemble(support.TestCase):
     def kept_up_to(self, place):
         lines = self.bases(place)
         return int(lines[-1].split(" to ")[1].split(",")[0], 16) if lines else 0
-
-    def kill(self, node):
-        os.kill(int((self.ensemble / f"node-{node}" / "pid").read_text()), signal.SIGKILL)
-
-    def up(self):
-        code, _, err = support.run("up", f"--dir={self.ensemble}")
-        self.assertEqual(code, 0, err)
 
 
 def tree_from_log(lines, last):
@@ -84,7 +71,7 @@ def tree_from_log(lines, last):
     return {path: znode for path, znode in tree.items() if not path.startswith("/zookeeper")}
 
 
-class UnderLoad(Ensemble):
+class UnderLoad(BackupTest):
     backup = '{{to = "{store}", key-file = "{key}", every = 3s, log-every = 200ms, prove-every = 4s, keep = 100}}'
 
     def write_until(self, stop, seed):
@@ -112,8 +99,8 @@ class UnderLoad(Ensemble):
             for node in (1, 2, 3):
                 before = self.kept_up_to(place)
                 self.wait_until("more in the store", lambda b=before: self.kept_up_to(place) > b + 300)
-                self.kill(node)
-                self.up()
+                self.ensemble.kill(node)
+                self.ensemble.up()
             self.wait_until("another base backup", lambda: len(self.bases(place)) > 1)
         finally:
             stop.set()
@@ -125,11 +112,11 @@ class UnderLoad(Ensemble):
         self.wait_until("the last transaction in the store", lambda: self.kept_up_to(place) >= last)
         self.wait_until("a trial", lambda: "last proven" in self.output_of("backup", "list", *place))
         self.assertIn("is whole", self.output_of("backup", "verify", *place))
-        self.assertEqual(support.run("down", f"--dir={self.ensemble}")[0], 0)
+        self.ensemble.down()
 
         history = []
         for node in (1, 2, 3):  # one that was sent a checkpoint has lost the beginning
-            lines = self.output_of("log", f"--data={self.ensemble}/node-{node}/data", "--json").splitlines()
+            lines = self.output_of("log", f"--data={self.ensemble.data(node)}", "--json").splitlines()
             history = max(history, lines, key=len)
         zxids = sorted({int(json.loads(line)["zxid"], 16) for line in history})
         bases = self.bases(place)
@@ -145,14 +132,14 @@ class UnderLoad(Ensemble):
             self.assertEqual(found, tree_from_log(history, zxid), f"{zxid:#x}")
 
 
-class ByCommands(Ensemble):
+class ByCommands(BackupTest):
     backup = ('{{put = "ls -l /proc/$$/fd >> {dir}/open; cat /proc/$$/stat >> {dir}/stat; test ! -e {dir}/gone && cp %p {store}/%f", '
               'get = "cp {store}/%f %p", list = "ls {store}", remove = "rm -f {store}/%f", every = 1h, log-every = 200ms}}')
 
     def test_a_store_that_is_gone_harms_nobody_and_gets_everything_later(self):
         client = self.client()
         client.create("/a", b"1")
-        config = f"--config-file={self.ensemble}/node-1/node.conf"
+        config = f"--config-file={self.ensemble.path(1, 'node.conf')}"
         self.wait_until("the first backup", lambda: self.kept_up_to((config,)) != 0)
         (self.dir / "gone").touch()
         last = client.set("/a", b"2").mzxid
@@ -165,20 +152,20 @@ class ByCommands(Ensemble):
         self.assertNotIn("data.mdb", (self.dir / "open").read_text(), "a command has the node's database open")
         policy = int((self.dir / "stat").read_text().split()[40])
         self.assertIn(policy, (os.SCHED_BATCH, os.SCHED_IDLE), "the work on backups takes the processor from the node")
-        self.assertIn('changed /a "3"', self.output_of("log", f"--backup={self.ensemble}/node-1/node.conf"))
+        self.assertIn('changed /a "3"', self.output_of("log", f"--backup={self.ensemble.path(1, 'node.conf')}"))
 
         into = [f"--into={self.dir}/new/node-{i}/data" for i in (1, 2, 3)]
         self.output_of("restore", config, *into)
         client.stop()
-        self.assertEqual(support.run("down", f"--dir={self.ensemble}")[0], 0)
-        self.addCleanup(support.run, "down", f"--dir={self.dir}/new")
-        code, out, err = support.run("up", f"--dir={self.dir}/new", "--nodes=3", f"--base-port={support.free_base_port(3)}")
+        self.ensemble.down()
+        self.addCleanup(harness.run, "down", f"--dir={self.dir}/new")
+        code, out, err = harness.run("up", f"--dir={self.dir}/new", "--nodes=3", f"--base-port={harness.free_ports(3)}")
         self.assertEqual(code, 0, err)
         self.servers = out.split()[-1]
         self.assertEqual(self.client().get("/a")[0], b"3")
 
 
-class HangingStore(Ensemble):
+class HangingStore(BackupTest):
     """From its first file on, so that the process of the backups never comes to the end of any work."""
     backup = ('{{put = "until test -e {dir}/answers; do sleep 0.1; done; cp %p {store}/%f", get = "cp {store}/%f %p", '
               'list = "ls {store}", remove = "rm -f {store}/%f", log-every = 200ms}}')
@@ -187,7 +174,7 @@ class HangingStore(Ensemble):
         client = self.client()
 
         def status():
-            return self.output_of("status", f"--dir={self.ensemble}")
+            return self.output_of("status", f"--dir={self.ensemble.directory}")
 
         def late_under_writes():
             client.set("/", b"more")
@@ -200,11 +187,11 @@ class HangingStore(Ensemble):
         self.assertNotIn("late", status())
 
 
-class BusyNodes(Ensemble):
+class BusyNodes(BackupTest):
     """They write far more than they retain while the store takes nothing."""
     backup = ('{{put = "while test -e {dir}/hangs; do touch {dir}/hung; sleep 0.1; done; cp %p {store}/%f", '
               'get = "cp {store}/%f %p", list = "ls {store}", remove = "rm -f {store}/%f", log-every = 200ms}}')
-    settings = ("log-retain=10", 'log-retain-bytes="2MiB"')
+    settings = {"log-retain": 10, "log-retain-bytes": '"2MiB"'}
 
     def write_past_the_store(self, client, data):
         """Back with a transaction from the middle."""
@@ -221,7 +208,7 @@ class BusyNodes(Ensemble):
     def restore_at(self, stat):
         moment = datetime.datetime.fromtimestamp(stat.mtime // 1000, datetime.timezone.utc)
         time_of_it = f"{moment:%Y-%m-%dT%H:%M:%S}.{stat.mtime % 1000:03}Z"
-        code, _, err = support.run("restore", f"--from={self.store}", f"--to-time={time_of_it}", f"--into={self.dir}/new", "--dry-run")
+        code, _, err = harness.run("restore", f"--from={self.store}", f"--to-time={time_of_it}", f"--into={self.dir}/new", "--dry-run")
         self.assertEqual(code, 0, err)
         return err
 
@@ -237,7 +224,7 @@ class BusyNodes(Ensemble):
         self.assertIn("the store has no log from", self.restore_at(middle))
 
 
-class Turn(Ensemble):
+class Turn(BackupTest):
     backup = ('{{put = "touch {dir}/begun; while test -e {dir}/begun; do sleep 0.1; done", get = "false", list = "true", '
               'remove = "true"}}')
 

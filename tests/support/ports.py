@@ -4,6 +4,7 @@ That nobody listens at a port does not make it free: the node of another test ma
 ports are claimed in blocks, by the name of an abstract socket, which the kernel gives to one process and takes back at its end.
 """
 
+import atexit
 import collections
 import contextlib
 import random
@@ -15,6 +16,12 @@ OF_NODES = (0, 500, 1000, 1500)  # `troupe up` has clients, peers, actor clients
 CLAIMS_KEPT = 32  # a campaign of hundreds of ensembles must not use up all blocks
 
 _claims = collections.deque()
+
+
+@atexit.register
+def _release_all():
+    while _claims:
+        _claims.popleft().close()
 
 
 def is_free(port):
