@@ -1,6 +1,7 @@
 """Nodes whose files are damaged heal while the others serve, and where a quorum is lost, `troupe recover` saves what is left."""
 
 import os
+import re
 import shutil
 import signal
 import struct
@@ -123,8 +124,8 @@ class Healing(harness.EnsembleTest):
         logged = len(self.log_of(lagging))
         for one in (node, lagging):
             self.ensemble.restart(one)
-        waits = "those with copied or older data (%d) may have forgotten" % node
-        wait_until(lambda: waits in self.log_of(lagging)[logged:], "the two wait for the third")
+        waits = re.compile(r"waiting for every voter.*\(node %d: (copied|older) data\)" % node)
+        wait_until(lambda: waits.search(self.log_of(lagging)[logged:]), "the two wait for the third")
         self.ensemble.restart(leader)
         self.ensemble.wait_for_all()
         self.check_values(node)
