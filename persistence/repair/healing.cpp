@@ -41,6 +41,14 @@ void write_note(const std::filesystem::path& note, char what, std::string_view w
   on.sync_directory(note.parent_path());
 }
 
+/// An interrupted start may have left the note in the page cache only. A power failure would then lose the note but keep
+/// what this start does because of it, and the node would take itself for a new one instead of one that lost its data.
+void make_note_durable(const std::filesystem::path& note, medium& on) {
+  if (peek(note, '\0', on) == 0) return;
+  const slot_file synced_by_opening(note, on);
+  on.sync_directory(note.parent_path());
+}
+
 /// Whether the log had entered an epoch: else it is a part of what the others have, and of no use to anybody.
 bool was_whole(const std::filesystem::path& directory, medium& on) {
   try {
@@ -62,8 +70,9 @@ void set_aside(const std::filesystem::path& directory, const std::string& why, b
     const bool keep = at == step::none || was_whole(directory, on);
     if (keep) on.move(directory / "damaged", {});
     at = keep ? step::moving : step::dropping;
-    write_note(note_of(directory), static_cast<char>(at), why, on);
   }
+  // Also when an earlier start wrote the note: it may not be durable, or not readable.
+  write_note(note_of(directory), static_cast<char>(at), why, on);
   if (with_identity) on.move(directory / "identity", directory / "damaged" / "identity");
   finish_moving(directory, at == step::moving, on);
 }
@@ -127,6 +136,7 @@ std::string heal_if_swapped(const storage_settings& s) {
 void open_stores_or_heal(const storage_settings& s, medium& on, storage& out) {
   if (!s.heals) return open_stores_warily(s, on, out);
   const auto note = note_of(s.directory);
+  make_note_durable(note, on);
   auto at = static_cast<step>(peek(note, static_cast<char>(step::moved), on));
   if (at == step::moving || at == step::dropping) finish_moving(s.directory, at == step::moving, on);
 

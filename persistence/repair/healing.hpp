@@ -13,7 +13,7 @@
 ///   DIR/suspect      u8 damage (log_store.hpp): why the node ended; 3: all was looked at, and nothing found
 ///   DIR/log/crashed  empty: the node died of a signal, so that LMDB's files are tried before they are opened (lmdb_trial.hpp)
 ///
-/// A crash between any two of these steps leaves what the next start finishes.
+/// A crash between any two of these steps leaves what the next start finishes. That start syncs DIR/recovering before it acts on it.
 
 #include "persistence/directory/storage.hpp"
 
