@@ -156,6 +156,9 @@ struct log_scrubbed {
 struct reached {
   std::vector<zab::reach> list;
 };  ///< broadcast -> log writer
+struct commit_point {
+  zxid_t zxid = 0;
+};  ///< broadcast -> log writer
 struct find_records {
   zab::find_records what;
 };  ///< broadcast -> log writer

@@ -48,6 +48,8 @@ constexpr std::array list{
         "same_tree",
         "Trees at the same zxid are the same, on all nodes (at every eighth zxid of an epoch, at checkpoints, starts "
         "and the end)."},
+    check_info{"read_only_restart",
+               "After a stop or kill -9, a node without a quorum serves read-only clients no older tree than before."},
     check_info{"no_accusation", "Nobody is accused of what no honest peer sends (ZOOKEEPER-4685)."},
     check_info{"failed_write_stops", "A node whose disk failed a write or a sync stops (ZOOKEEPER-2247, 4882)."},
     check_info{"no_error_of_ours",

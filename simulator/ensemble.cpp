@@ -164,6 +164,10 @@ class ensemble::virtual_surroundings final : public surroundings {
     observer_.watching(
         node_, [&] { persistence::write_reached(small_storage(node_.id).directory, all, node_.on_disk.medium()); });
   }
+  void note_commit_point(zxid_t zxid) const override {
+    persistence::commit_point_writer writer(small_storage(node_.id).directory, node_.on_disk.medium());
+    observer_.watching(node_, [&] { writer.write(zxid); });
+  }
 
  private:
   world& world_;
@@ -373,7 +377,7 @@ void ensemble::make_actors(node& n, persistence::storage storage) {
       system.spawn<checkpointer>(ctx, std::make_unique<observed_state>(n, observer_, std::move(storage.state)));
   caf::execution_unit* host = nullptr;
   ctx->notifier = system.spawn<watch_notifier_actor>(host, ctx, subscription_limits_of(world_.set));
-  ctx->commit = system.spawn<commit_actor>(host, ctx, std::move(storage.database));
+  ctx->commit = system.spawn<commit_actor>(host, ctx, std::move(storage.database), log_state.committed);
   ctx->tracker = system.spawn<session_tracker_actor>(host, ctx);
   ctx->broadcast = system.spawn<broadcast_actor>(host, ctx, log_state, applied);
   ctx->election = system.spawn<election_actor>(host, ctx);

@@ -297,10 +297,17 @@ void observer::on_checkpoint(const node& n, zxid_t zxid, bool installed) {
 }
 
 void observer::on_crash(const node& n, bool power) {
-  if (power) nodes_.at(n.id).power_lost = true;
+  if (!power) return;
+  auto& v = nodes_.at(n.id);
+  v.power_lost = true;
+  v.served = 0;  // the commit point is not synced
 }
 
-void observer::on_damage(node_id id) { nodes_.at(id).damaged = nodes_.at(id).spoiled = true; }
+void observer::on_damage(node_id id) {
+  auto& v = nodes_.at(id);
+  v.damaged = v.spoiled = true;
+  v.served = 0;
+}
 
 void observer::on_wipe(node_id id) {
   auto& v = nodes_.at(id);
@@ -443,6 +450,8 @@ void observer::after_step(const node& n, std::size_t part) {
     auto now = n.processor->database().zxid();
     bool due = now != v.delivered && counter_of(now) % compared_every == 0;
     if (now != v.delivered) check_delivery(n, v, now);
+    if (n.processor->read_only()) check_read_only(n, v);
+    v.served = std::max(v.served, now);
     // A checkpoint was taken of it: what a restart makes of that must be the same.
     bool saved = std::exchange(v.unsaved, n.processor->database().delta_size()) > 0 && v.unsaved == 0;
     if (due || saved) compare_tree(n);
@@ -496,6 +505,11 @@ void observer::check_delivery(const node& n, node_view& v, zxid_t now) {
   if (v.position != position_after(now) || (v.position && committed_[v.position - 1].zxid != now))
     breach("delivery_durable", n, "delivers " + z(now) + ", which is not on its disk");
   v.delivered = now, v.position = position_after(now);
+}
+
+void observer::check_read_only(const node& n, const node_view& v) {
+  if (v.delivered < v.served)
+    breach("read_only_restart", n, "serves read-only clients at " + z(v.delivered) + ", but had served " + z(v.served));
 }
 
 void observer::check_decision(const node& n, node_view& v) {

@@ -97,6 +97,7 @@ class observer {
     std::map<epoch_t, std::set<zxid_t>> closed;  ///< where NewLeader said that its history ends
     zxid_t installed = 0, checkpoint = 0;
     zxid_t delivered = 0;         ///< of its commit processor, since its start
+    zxid_t served = 0;            ///< the most that it delivered, across restarts; a power cut or corruption resets it
     std::size_t position = 0;     ///< of what comes next, in committed_
     zxid_t decided = 0;           ///< commit decision that was looked at
     zab::membership went_by;      ///< at the end of the last step: a step may decide, then change it
@@ -115,6 +116,7 @@ class observer {
   void breach(const char* check, const node&, const std::string& what);
   void apply(const node&, image&, const zab::persist_op&);
   void check_delivery(const node&, node_view&, zxid_t now);
+  void check_read_only(const node&, const node_view&);
   void check_decision(const node&, node_view&);
   void check_accusations(const node&, node_view&);
   void check_failed_writes(const node&, node_view&);

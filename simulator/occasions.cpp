@@ -93,6 +93,11 @@ void faults::maroon() {
   marooned_ = nodes_.any_node(chance);
   for (auto other : nodes_.ids()) nodes_.links().cut(marooned_, other);
   world_.after(chance.between(3'000'000, 6'000'000), [this] { marooned_ = 0; });
+  if (!crash_.in_use() || recovering_ == marooned_ || !nodes_.at(marooned_).up || !chance.one_in(2)) return;
+  fired("marooned node restarted");
+  nodes_.crash(marooned_, power(chance));
+  nodes_.at(marooned_).restart_planned = true;
+  restart_later(marooned_, 100);
 }
 
 /// The wiped node and one that lags are a quorum by number, and together they lack what was committed. Somebody else

@@ -58,7 +58,8 @@ broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* ho
                                  zxid_t applied)
     : io::pinned_actor(cfg, host),
       ctx_(std::move(ctx)),
-      peer_(zab_settings_of(ctx_->config, ctx_->monotonic_ms()), log, applied) {}
+      peer_(zab_settings_of(ctx_->config, ctx_->monotonic_ms()), log, applied),
+      commit_point_(log.committed) {}
 
 caf::behavior broadcast_actor::make_behavior() {
   stop_node_on_exception(this, ctx_, "broadcast");
@@ -150,6 +151,7 @@ caf::behavior broadcast_actor::make_behavior() {
       [this](boxed<msg::tick>&) {
         peer_.tick(ctx_->monotonic_ms(), effects_);
         dispatch();
+        record_commit_point();
         update_stats();
       },
   };
@@ -203,6 +205,7 @@ void broadcast_actor::dispatch() {
     send(ctx_->links, box(std::move(out)));
   }
   if (!e.local.empty()) {
+    if (ctx_->config.read_only_mode) record_commit_point();
     for (auto& op : e.local)
       if (auto* r = std::get_if<zab::role_change>(&op)) announce(*r);
     send(ctx_->commit, box(msg::local{std::move(e.local)}));
@@ -216,6 +219,18 @@ void broadcast_actor::dispatch() {
   if (e.rest) send(ctx_->election, box(msg::rest{}));
   if (e.look) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch(), e.heir}));
   e.clear();
+}
+
+/// With read-only-mode, the commit point must be in the page cache before any client sees the transaction, so this actor
+/// writes it itself: the log writer may be in the middle of a sync. Without that mode, it only guards against truncation,
+/// so the log writer gets it once per tick and this thread stays away from the file system.
+void broadcast_actor::record_commit_point() {
+  if (peer_.delivered() <= commit_point_) return;
+  commit_point_ = peer_.delivered();
+  if (ctx_->config.read_only_mode)
+    ctx_->around->note_commit_point(commit_point_);
+  else
+    send(ctx_->log_writer, box(msg::commit_point{commit_point_}));
 }
 
 void broadcast_actor::announce_members(const zab::membership& now) {

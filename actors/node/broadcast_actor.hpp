@@ -5,7 +5,8 @@
 ///         links); msg::proposals and msg::forwards (commit); msg::tree_sums (commit); msg::touched (session tracker); msg::durable and
 ///         msg::log_read_done and msg::records_read (log writer or reader); msg::snapshot_chunk and msg::installed (checkpointer); msg::hand_over
 ///         (supervisor); msg::tick
-/// Sends   msg::peer_send, msg::drop_link -> peer links; msg::persist, msg::log_read, msg::find_records -> log writer; msg::local,
+/// Sends   msg::peer_send, msg::drop_link -> peer links; msg::persist, msg::log_read, msg::find_records,
+///         msg::commit_point -> log writer; msg::local,
 ///         msg::replaced -> commit; msg::snapshot_read, msg::install -> checkpointer; msg::touched, msg::role ->
 ///         session tracker; msg::role -> gateway, supervisor, checkpointer; msg::look, msg::rest, msg::established ->
 ///         election; msg::members -> election, peer links, commit; msg::handed_over -> supervisor
@@ -35,6 +36,7 @@ class broadcast_actor : public io::pinned_actor {
  private:
   void submit_gathered();
   void dispatch();
+  void record_commit_point();
   void announce(const zab::role_change&);
   void announce_members(const zab::membership&);
   void count_proposals(const std::vector<zab::persist_op>&);
@@ -49,6 +51,7 @@ class broadcast_actor : public io::pinned_actor {
   bool belongs_ = true;                           ///< to the ensemble, as far as we know
   std::vector<commit::prepared> gathered_;        ///< waits for the log writer
   std::uint64_t in_flight_ = 0;  ///< token of what the log writer was given last; 0: it has nothing of ours
+  zxid_t commit_point_;          ///< the last one that was recorded
 };
 
 }  // namespace troupe::actors

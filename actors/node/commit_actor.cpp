@@ -42,8 +42,9 @@ std::string random_bytes() {
   return {bytes.begin(), bytes.end()};
 }
 
-commit::settings commit_settings_of(const node_config& c) {
+commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   commit::settings s;
+  s.committed_at_start = committed;
   s.self = c.id;
   s.tick_ms = static_cast<std::int32_t>(c.tick_ms);
   s.min_session_timeout_ms = static_cast<std::int32_t>(c.min_session_timeout_ms);
@@ -88,10 +89,10 @@ constexpr std::int64_t level_log_ms = 10'000;
 }  // namespace
 
 commit_actor::commit_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx,
-                           std::unique_ptr<tree::database> db)
+                           std::unique_ptr<tree::database> db, zxid_t committed)
     : io::pinned_actor(cfg, host),
       ctx_(std::move(ctx)),
-      processor_(commit_settings_of(ctx_->config), std::move(db), ctx_->wall_ms(), ctx_->types),
+      processor_(commit_settings_of(ctx_->config, committed), std::move(db), ctx_->wall_ms(), ctx_->types),
       releases_(roll_call_of(ctx_->config)),
       checkpoints_(limits_of(ctx_->config)) {}
 

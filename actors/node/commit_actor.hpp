@@ -28,7 +28,9 @@ namespace troupe::actors {
 
 class commit_actor : public io::pinned_actor {
  public:
-  commit_actor(caf::actor_config&, caf::execution_unit* host, context_ptr, std::unique_ptr<tree::database>);
+  /// `committed`: the commit point at the start, up to which the broadcast actor replays the log.
+  commit_actor(caf::actor_config&, caf::execution_unit* host, context_ptr, std::unique_ptr<tree::database>,
+               zxid_t committed = 0);
   caf::behavior make_behavior() override;
   const char* name() const override { return "commit"; }
 

@@ -84,6 +84,7 @@ caf::behavior log_writer::make_behavior() {
         flush();  // our own log reaches as far as what we say of others
         ctx_->around->note_reached(m->list);
       },
+      [this](boxed<msg::commit_point>& m) { ctx_->around->note_commit_point(m->zxid); },
       [this](boxed<msg::checkpointed>& m) {
         checkpoint_ = m->zxid, keep_after_ = m->keep_after;
         trim();

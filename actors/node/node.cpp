@@ -179,7 +179,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     ctx->log_writer = system.spawn<log_writer, caf::detached>(ctx, std::move(storage.log), applied);
     ctx->checkpointer = system.spawn<checkpointer, caf::detached>(ctx, std::move(storage.state));
     ctx->notifier = system.spawn<watch_notifier_actor, caf::lazy_init>(host, ctx);
-    ctx->commit = system.spawn<commit_actor, caf::lazy_init>(host, ctx, std::move(storage.database));
+    ctx->commit =
+        system.spawn<commit_actor, caf::lazy_init>(host, ctx, std::move(storage.database), log_state.committed);
     ctx->tracker = system.spawn<session_tracker_actor, caf::lazy_init>(host, ctx);
     ctx->broadcast = system.spawn<broadcast_actor, caf::lazy_init>(host, ctx, log_state, applied);
     ctx->election = system.spawn<election_actor, caf::lazy_init>(host, ctx);

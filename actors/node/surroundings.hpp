@@ -9,6 +9,7 @@
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "persistence/directory/older_copies.hpp"
+#include "persistence/log/commit_point.hpp"
 #include "persistence/repair/healing.hpp"
 #include "schema/levels.hpp"
 
@@ -35,11 +36,14 @@ class surroundings {
   virtual void note_epoch() const {}
   /// How far the voters have come: for the next start.
   virtual void note_reached(const std::vector<zab::reach>&) const {}
+  /// The commit point, for the next start. In one node, always the same actor calls this.
+  virtual void note_commit_point(zxid_t) const {}
 };
 
 class real_surroundings final : public surroundings {
  public:
-  explicit real_surroundings(std::filesystem::path data_dir) : data_dir_(std::move(data_dir)) {}
+  explicit real_surroundings(std::filesystem::path data_dir)
+      : data_dir_(std::move(data_dir)), commit_point_(data_dir_) {}
   std::int64_t monotonic_us() const override {
     using namespace std::chrono;
     return duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count();
@@ -57,9 +61,11 @@ class real_surroundings final : public surroundings {
     if (persistence::is_copy(data_dir_)) persistence::mark_original(data_dir_);
   }
   void note_reached(const std::vector<zab::reach>& all) const override { persistence::write_reached(data_dir_, all); }
+  void note_commit_point(zxid_t zxid) const override { commit_point_.write(zxid); }
 
  private:
   std::filesystem::path data_dir_;
+  mutable persistence::commit_point_writer commit_point_;
 };
 
 }  // namespace troupe::actors

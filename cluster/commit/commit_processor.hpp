@@ -53,6 +53,7 @@ struct settings {
   std::string nonce_secret{};     ///< nobody else's, another one in each life of the node
   /// Connections stay so long without a leader, and what they ask waits for the next one. 0: they are closed at once.
   std::int64_t patience_without_leader_ms = 0;
+  zxid_t committed_at_start = 0;         ///< no read-only client is served before the log is replayed up to here
   std::int64_t read_only_after_ms = 0;   ///< without a leader, those who are content to read are served then. 0: never
   bool local_sessions = false;           ///< new sessions are known to their node only
   bool upgrades_local_sessions = false;  ///< until they create an ephemeral znode; else they can't

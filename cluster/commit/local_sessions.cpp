@@ -83,7 +83,7 @@ void commit_processor::impl::pass_time(std::int64_t wall_ms, effects& fx) {
   if (passed_ms > late_tick_ms) stood_still_ms = uptime_ms;
   if (between_leaders) wait_for_leader(fx);
   if (current == role::looking && !between_leaders && cfg.read_only_after_ms > 0)
-    read_only = uptime_ms - since_ms >= cfg.read_only_after_ms;
+    read_only = uptime_ms - since_ms >= cfg.read_only_after_ms && db->zxid() >= cfg.committed_at_start;
   for (auto next = local.begin(); next != local.end();) {
     auto at = next++;
     if (uptime_ms - at->second.heard_ms <= at->second.timeout_ms + cfg.tick_ms) continue;

@@ -67,7 +67,9 @@ void commit_processor::impl::on_connect(connection& client, std::string_view fra
   const bool knows_password = session::password_fits(request->session, request->password);
   // It may be overdue before this is answered, or, if it has seen more than we have, before it has found another node.
   if (request->session != 0 && knows_password) heard_of(request->session);
-  if (request->last_zxid_seen > db->zxid() && !cfg.alone) return close(client, fx);
+  // A standalone node has applied its whole log only once it leads.
+  const bool has_everything = cfg.alone && current == role::leading;
+  if (request->last_zxid_seen > db->zxid() && !has_everything) return close(client, fx);
   if (request->last_zxid_seen > db->zxid()) {
     // Nobody else can have what the client has seen: it would come back for ever.
     fx.log.push_back(

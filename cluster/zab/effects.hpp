@@ -71,6 +71,7 @@ struct log_state {
   std::vector<reach> reached{};  ///< the last effects::reached that was kept
   zxid_t origin =
       0;  ///< where the log ended when the node first started among others (persistence/directory/origin.hpp)
+  zxid_t committed = 0;  ///< the log is committed at least up to this record (persistence/log/commit_point.hpp)
 };
 
 struct role_change {

@@ -22,12 +22,14 @@ log_window::log_window(node_id self, const log_state& found, zxid_t applied, std
       chunk_bytes_(chunk_bytes),
       last_(found.last),
       durable_(found.last),
-      committed_(applied),
+      committed_(std::max(applied, found.committed)),
       delivered_(applied),
       window_after_(found.last) {
   if (found.base > found.last || applied < found.base || applied > found.last)
     throw std::runtime_error("the log (after " + std::to_string(found.base) + ", up to " + std::to_string(found.last) +
                              ") does not fit the checkpoint at " + std::to_string(applied));
+  assert_that(committed_ <= last_, "the commit point is in the log",
+              {{"commit point", committed_}, {"end of the log", last_}});
 }
 
 // ---- what changes the log on disk

@@ -45,7 +45,7 @@ struct peer_state {
         copied(found.copied),
         reached(found.reached),
         members(settings.ensemble, found.members) {
-    members.committed(applied);
+    members.committed(log.committed());
     reset_patience();
   }
 

@@ -32,7 +32,7 @@ struct zab_peer::impl {
   /// The end of every step: what became deliverable, and the end of the conversation if that was its last.
   void settle(std::int64_t now_ms, effects& fx) {
     if (!self.ended) {
-      self.log.deliver(fx);
+      if (!mends.under_way()) self.log.deliver(fx);  // corrupt records below the commit point cannot be read yet
       if (leading) leading->maybe_serve(now_ms, fx);
       if (learning) learning->maybe_serve(fx);
       if (leading) leading->finish_handing_over(fx);

@@ -1,35 +1,16 @@
 #include "persistence/directory/older_copies.hpp"
 
-#include "base/crc32c.hpp"
 #include "base/stored_number.hpp"
+#include "persistence/store/hint_file.hpp"
 
 namespace troupe::persistence {
 
 namespace {
 
-constexpr std::size_t crc_bytes = sizeof(std::uint32_t);
-constexpr std::size_t hint_header_bytes = crc_bytes + sizeof(std::uint16_t);
 constexpr std::size_t reach_bytes = sizeof(node_id) + sizeof(zxid_t);
-constexpr std::size_t longest_hint = hint_header_bytes + 256 * reach_bytes;
 
 std::filesystem::path original_of(const std::filesystem::path& directory) { return directory / "log" / "original"; }
 std::filesystem::path reached_of(const std::filesystem::path& directory) { return directory / "log" / "reached"; }
-
-void write_hint(file& to, const std::string& content) {
-  const auto rest = stored_form(static_cast<std::uint16_t>(content.size())) + content;
-  to.write_at(stored_form(crc32c(rest)) + rest, 0);
-}
-
-/// Empty if it is missing or damaged.
-std::string read_hint(const std::filesystem::path& name, medium& on) {
-  const auto from = on.open(name, medium::mode::read);
-  const auto bytes = from ? from->read_at(longest_hint, 0) : std::string();
-  if (bytes.size() < hint_header_bytes) return {};
-  const auto length = number_at<std::uint16_t>(bytes, crc_bytes);
-  const auto rest = std::string_view(bytes).substr(crc_bytes, sizeof length + length);
-  if (crc32c(rest) != number_at<std::uint32_t>(bytes, 0)) return {};
-  return std::string(rest.substr(sizeof length));
-}
 
 }  // namespace
 

@@ -7,7 +7,7 @@
 ///   DIR/log/reached    for each voter u8 id, i64 zxid: cluster/zab/voters_reach.hpp. It tells of others whose disk was put back
 ///                      to a snapshot, which keeps the times of files.
 ///
-/// Both begin with u32 CRC32C of the rest, and u16 its length; little-endian. One that is missing or damaged says nothing.
+/// Both are hint files (persistence/store/hint_file.hpp): one that is missing or corrupt says nothing.
 /// `reached` is written with each round of pings and never synced: after a power failure it says less.
 
 #include <filesystem>

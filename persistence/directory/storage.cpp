@@ -1,10 +1,14 @@
 #include "persistence/directory/storage.hpp"
 
+#include <algorithm>
+#include <array>
+
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/origin.hpp"
+#include "persistence/log/commit_point.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/repair/healing.hpp"
 #include "persistence/store/file_io.hpp"
@@ -65,6 +69,23 @@ void look_for_copy(const storage_settings& s, medium& on, storage& out) {
   if (!out.copied) mark_original(s.directory, on);
 }
 
+void load_commit_point(const storage_settings& s, medium& on, storage& out) {
+  out.committed = out.state->zxid();
+  const auto point = read_commit_point(s.directory, on);
+  if (point <= out.committed) return;
+  // Only the record itself proves that the log before it is the committed history. A log that has lost its last write
+  // may end in records that this write had truncated.
+  const bool awaits_repair = std::find(out.damaged.begin(), out.damaged.end(), point) != out.damaged.end();
+  if (awaits_repair || out.log->find(std::array{point}, 1).missing.empty()) {
+    out.committed = point;
+    return;
+  }
+  if (!out.warning.empty()) out.warning += "; ";
+  out.warning += commit_point_path(s.directory).string() + ": transaction " + zxid_text(point) +
+                 " was committed, but cannot be read from the transaction log, which ends at " +
+                 zxid_text(out.log->state().last) + "; ignoring this commit point. Check the disk for errors";
+}
+
 zab::log_state state_of(const storage& s) {
   auto out = s.log->state();
   out.lost = s.lost;
@@ -73,6 +94,7 @@ zab::log_state state_of(const storage& s) {
   out.copied = s.copied;
   out.reached = s.reached;
   out.origin = s.origin;
+  out.committed = s.committed;
   return out;
 }
 
@@ -107,6 +129,7 @@ storage open_storage(const storage_settings& s) {
   identify_parts(s.directory, s.ensemble, s.self);
   look_for_copy(s, system_medium(), out);
   out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last);
+  load_commit_point(s, system_medium(), out);
   out.is_new = !out.lost && !out.copied && is_marked_new(s.directory);
   if (s.ballast) create_ballast(s.directory, s.min_free_bytes);
   return out;

@@ -11,6 +11,7 @@
 ///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)
 ///   DIR/log/identity, DIR/state/identity   whose these are (data_directory.hpp)
 ///   DIR/log/original, DIR/log/reached   what tells an older copy (older_copies.hpp)
+///   DIR/log/committed   the commit point (commit_point.hpp)
 ///   DIR/damaged/, DIR/recovering, DIR/suspect   after damage (healing.hpp)
 ///   DIR/ballast     64 MiB that are freed when the disk is full, so that a node can still be repaired
 
@@ -51,6 +52,7 @@ struct storage {
   zxid_t origin = 0;                         ///< zab::log_state
   std::vector<zab::reach> reached;           ///< of the voters: zab::log_state
   std::vector<zxid_t> damaged;               ///< records that it has to get from others: zab::log_state
+  zxid_t committed = 0;                      ///< the commit point: zab::log_state
   std::shared_ptr<void> lock;                ///< released last
 };
 
@@ -64,6 +66,9 @@ void open_stores(const storage_settings&, medium&, storage&);
 
 /// The part behind that: fills in `copied` and `reached`. A copy stays one until its node has entered an epoch.
 void look_for_copy(const storage_settings&, medium&, storage&);
+
+/// Fills in `committed`, once the stores are open and `damaged` is known. It is never below the checkpoint.
+void load_commit_point(const storage_settings&, medium&, storage&);
 
 /// The log's state with what the machines have to know of damage.
 zab::log_state state_of(const storage&);

@@ -119,6 +119,7 @@ persistence::storage open_storage(disk& d, const persistence::storage_settings& 
     if (!medium.exists(s.directory / part / "data.mdb")) medium.sync_directory(s.directory);
   persistence::open_stores_or_heal(s, medium, out);
   persistence::look_for_copy(s, medium, out);
+  persistence::load_commit_point(s, medium, out);
   return out;
 }
 

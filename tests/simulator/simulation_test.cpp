@@ -156,6 +156,7 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "logged in by SASL",
                                 "refused: wrong password",
                                 "node marooned",
+                                "marooned node restarted",
                                 "refused: no quorum",
                                 "session opened without a quorum",
                                 "session re-attached without a quorum",

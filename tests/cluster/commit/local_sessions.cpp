@@ -212,3 +212,32 @@ TEST_CASE("a leader closes no session for a request that has none") {
   CHECK(fx.proposals[0].txn.empty());
   CHECK(fx.proposals[0].reply.error == err::marshalling_error);
 }
+
+TEST_CASE("a standalone node that does not lead yet does not expire the session of a client that has seen more") {
+  auto standalone = with_readers();
+  standalone.alone = true;
+  ensemble e(1, standalone);
+  e.role(1, commit::role::looking);
+  pass(e, search_ms);
+  REQUIRE(e.at(1).read_only());
+
+  client ahead(e);
+  CHECK_FALSE(connect(ahead, true, 0xabc, make_zxid(2, 1)));
+  CHECK(ahead.ended());
+  CHECK(e.warnings.empty());
+}
+
+TEST_CASE("read-only clients are served only after the log is replayed up to the commit point") {
+  const auto serves_readers = [](bool replayed) {
+    auto restarted = with_readers();
+    restarted.committed_at_start = make_zxid(1, 1);
+    ensemble e(1, restarted);
+    if (replayed) client(e).connect();
+    REQUIRE((e.at(1).database().zxid() >= restarted.committed_at_start) == replayed);
+    e.role(1, commit::role::looking);
+    pass(e, search_ms);
+    return e.at(1).read_only();
+  };
+  CHECK_FALSE(serves_readers(false));
+  CHECK(serves_readers(true));
+}
