@@ -30,7 +30,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} followers of {{ $labels.job }} have everything: one is missing"
-          action: "A node is down, cut off or catching up. The next one may cost the quorum."
+          action: "A node is down, cut off, catching up or lagging. The next one may cost the quorum."
       - alert: TroupeDiskNearlyFull
         expr: troupe_disk_free_bytes < 2 * troupe_disk_reserve_bytes
         labels: {severity: critical}

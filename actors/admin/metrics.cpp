@@ -204,6 +204,8 @@ class collector {
     gauge("synced_non_voting_followers", 0, "Always 0: those are observers");
     gauge("synced_observers", stats_.synced_observers.load(), "Observers that have everything");
     gauge("pending_syncs", stats_.pending_syncs.load(), "Learners that are catching up");
+    own(kind::gauge, "lagging_learners", stats_.lagging_learners.load(),
+        "Followers and observers that serve clients, but lag by more than sync-timeout");
     own(kind::counter, "tree_differences", stats_.tree_differences.load(),
         "Trees of nodes that differed from the others at the same zxid");
     counter("digest_mismatches_count", stats_.tree_differences.load(), "The same as troupe_tree_differences");

@@ -61,7 +61,7 @@ struct node_stats {
   // ---- notifier
   relaxed<std::uint64_t> watch_count, watched_paths, watching_connections;
   // ---- broadcast
-  relaxed<std::uint64_t> learners, synced_followers, synced_observers, pending_syncs;
+  relaxed<std::uint64_t> learners, synced_followers, synced_observers, pending_syncs, lagging_learners;
   relaxed<std::uint64_t> proposal_count;
   relaxed<std::int64_t> proposal_size_last{-1}, proposal_size_min{-1}, proposal_size_max{-1};  ///< bytes; -1: none yet
   relaxed<std::uint64_t> tree_differences;  ///< of a node's tree from that of the others at the same zxid

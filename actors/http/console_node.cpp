@@ -23,6 +23,7 @@ bool has_leader(const node_stats& stats) { return stats.role != node_stats::role
 const char* state_of(zab::learner_position::doing what) {
   using doing = zab::learner_position::doing;
   if (what == doing::in_step) return "in step";
+  if (what == doing::lagging) return "lagging";
   return what == doing::copying ? "copying" : "catching up";
 }
 

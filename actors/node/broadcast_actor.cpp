@@ -279,6 +279,7 @@ void broadcast_actor::update_stats() {
   s.learners = peer_.learners();
   s.synced_followers = peer_.synced_followers();
   s.synced_observers = peer_.synced_observers();
+  s.lagging_learners = peer_.lagging_learners();
   s.pending_syncs = s.learners - s.synced_followers - s.synced_observers;
 }
 

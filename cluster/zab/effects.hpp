@@ -126,7 +126,7 @@ struct find_records {  ///< -> on_records_read
 
 /// What a leader knows of a learner, for those who look at the ensemble.
 struct learner_position {
-  enum class doing : std::uint8_t { catching_up, copying, in_step };
+  enum class doing : std::uint8_t { catching_up, copying, in_step, lagging };
   node_id id = 0;
   doing what = doing::catching_up;
   zxid_t logged = 0;  ///< on its disk

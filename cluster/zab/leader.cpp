@@ -34,8 +34,13 @@ const learner_progress* leader::find(node_id id) const {
 
 std::size_t leader::synced(bool voters) const {
   return static_cast<std::size_t>(std::count_if(learners_.begin(), learners_.end(), [&](auto& entry) {
-    return entry.second.voter == voters && entry.second.at == stage::synced;
+    return entry.second.voter == voters && entry.second.at == stage::synced && !entry.second.lagging;
   }));
+}
+
+std::size_t leader::lagging_learners() const {
+  return static_cast<std::size_t>(
+      std::count_if(learners_.begin(), learners_.end(), [](auto& entry) { return entry.second.lagging; }));
 }
 
 // ---- what comes from whom
@@ -190,6 +195,7 @@ void leader::tick(std::int64_t now_ms, effects& fx) {
   if (reported_ == discovery_verdict::waits_for_callers) check_ack_epochs(now_ms, fx);
   give_up_handing_over(now_ms);
   drop_the_stuck(now_ms, fx);
+  update_lagging(now_ms, fx);
   if (!self_.ended && now_ms - pinged_ms_ >= self_.settings.ping_ms) send_pings(now_ms, fx);
 }
 
@@ -210,6 +216,29 @@ void leader::drop_the_stuck(std::int64_t now_ms, effects& fx) {
       stuck.emplace_back(id, "no progress within init_timeout_ms");
   }
   for (auto& [id, why] : stuck) drop(id, why, fx);
+}
+
+/// A learner on a slow connection keeps acknowledging, so it is never dropped as stuck, however late its data is. It lags
+/// once it lacks a transaction that was committed sync_timeout_ms ago. It is in sync again at half that lag, so that a
+/// learner near the limit does not flap. Its acknowledgements count for commits all along.
+void leader::update_lagging(std::int64_t now_ms, effects& fx) {
+  if (phase_ != phase::serving) return;
+  commits_.record(now_ms, self_.log.committed());
+  for (auto& [id, learner] : learners_) {
+    if (!learner.up_to_date) continue;
+    const auto limit_ms = self_.settings.sync_timeout_ms / (learner.lagging ? 2 : 1);
+    const auto due = commits_.committed_at(now_ms - limit_ms);
+    const bool lags = learner.acked < due;
+    if (lags == learner.lagging) continue;
+    learner.lagging = lags;
+    const auto name = "node " + std::to_string(id);
+    if (lags)
+      fx.log.push_back(name + " is lagging: it has acknowledged " + hexadecimal(learner.acked) + ", but " +
+                       hexadecimal(due) + " was committed at least " + std::to_string(limit_ms) +
+                       " ms ago (sync-timeout). Its clients read stale data; check its network connection and disk");
+    else
+      fx.log.push_back(name + " is in sync again");
+  }
 }
 
 // ---- from the prospective to the serving leader, and its end

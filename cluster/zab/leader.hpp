@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "cluster/zab/commit_timeline.hpp"
 #include "cluster/zab/learner_progress.hpp"
 #include "cluster/zab/peer_state.hpp"
 
@@ -40,6 +41,7 @@ class leader {
   std::size_t learners() const { return learners_.size(); }
   std::size_t synced_followers() const { return synced(true); }
   std::size_t synced_observers() const { return synced(false); }
+  std::size_t lagging_learners() const;
   std::size_t pending() const;
 
  private:
@@ -79,6 +81,7 @@ class leader {
   std::int64_t patience_ms(const learner_progress&) const;
   std::int64_t gives_up_ms() const;
   void drop_the_stuck(std::int64_t now_ms, effects&);
+  void update_lagging(std::int64_t now_ms, effects&);
 
   // ---- succession.cpp
   void give_up_handing_over(std::int64_t now_ms);
@@ -132,6 +135,7 @@ class leader {
   std::map<node_id, learner_progress> learners_;
   std::deque<unconfirmed_reply> unconfirmed_;
   tree_comparison trees_;
+  commit_timeline commits_{self_.settings.ping_ms, self_.settings.sync_timeout_ms};
   node_id heir_ = 0;  ///< whom we hand over to: we propose nothing more
   std::int64_t handing_until_ms_ = 0;
   zxid_t ended_change_ = 0;              ///< beginMembers whose end the preparer was given

@@ -56,6 +56,7 @@ struct learner_progress {
   } checkpoint;
 
   bool up_to_date = false;  ///< it was sent UpToDate: it serves clients
+  bool lagging = false;     ///< it serves, but does not count as in sync: see leader::update_lagging
 
   // ---- pings, by their serials
   std::uint64_t answered_ping = 0;   ///< the last one that it answered since its AckEpoch

@@ -79,7 +79,8 @@ void leader::tell_positions(effects& fx) const {
   auto& all = fx.positions.emplace();
   for (const auto& [id, learner] : learners_) {
     const auto behind = learner.at == stage::copying ? doing::copying : doing::catching_up;
-    all.push_back({id, learner.up_to_date ? doing::in_step : behind, learner.acked});
+    const auto serving = learner.lagging ? doing::lagging : doing::in_step;
+    all.push_back({id, learner.up_to_date ? serving : behind, learner.acked});
   }
 }
 
@@ -89,7 +90,7 @@ void leader::tell_who_is_in_step(effects& fx) {
   std::bitset<256> now;
   now.set(self_.id());
   for (auto& [id, learner] : learners_)
-    if (learner.up_to_date) now.set(id);
+    if (learner.up_to_date && !learner.lagging) now.set(id);
   if (now == told_in_step_) return;
   told_in_step_ = now;
   in_step list;

@@ -278,6 +278,7 @@ const membership& zab_peer::members() const { return impl_->self.ensemble(); }
 std::size_t zab_peer::learners() const { return impl_->leading ? impl_->leading->learners() : 0; }
 std::size_t zab_peer::synced_followers() const { return impl_->leading ? impl_->leading->synced_followers() : 0; }
 std::size_t zab_peer::synced_observers() const { return impl_->leading ? impl_->leading->synced_observers() : 0; }
+std::size_t zab_peer::lagging_learners() const { return impl_->leading ? impl_->leading->lagging_learners() : 0; }
 std::size_t zab_peer::pending() const { return impl_->leading ? impl_->leading->pending() : 0; }
 
 }  // namespace troupe::zab

@@ -98,6 +98,7 @@ class zab_peer {
   std::size_t learners() const;          ///< leading: connected
   std::size_t synced_followers() const;  ///< leading
   std::size_t synced_observers() const;  ///< leading
+  std::size_t lagging_learners() const;  ///< leading: they serve, but do not count as synced
   std::size_t pending() const;           ///< leading: proposed, not committed
 
  private:

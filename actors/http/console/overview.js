@@ -80,6 +80,9 @@ function stateOf(member, node) {
   if (member.id === node.leader) return "leads";
   if (member.state === "self") return node.leader ? "follows" : make("span", { class: "said bad" }, "has no leader");
   if (member.state === "in step") return member.behind ? `follows, ${member.behind} transactions behind` : "follows";
+  if (member.state === "lagging") {
+    return make("span", { class: "said bad" }, member.behind ? `lagging by ${member.behind} transactions` : "lagging");
+  }
   if (member.state === "copying") return make("span", { class: "said bad" }, "copies the leader's tree");
   if (member.state === "catching up") return make("span", { class: "said bad" }, "catches up");
   return "runs";

@@ -152,3 +152,51 @@ TEST_CASE(
   n.hear(other_follower, 2, ack{make_zxid(2, 2)});
   CHECK(n.told_here() == lines{"deliver"});
 }
+
+TEST_CASE("a follower that acknowledges late is reported as lagging, once, until its lag is below half the limit") {
+  leader_of_three leader;
+  const auto step_ms = zab_settings{}.ping_ms;
+  const auto steps_of_limit = static_cast<int>(zab_settings{}.sync_timeout_ms / step_ms);
+  std::vector<std::string> logged;
+  std::vector<node_id> in_sync;
+  auto state = learner_position::doing::in_step;
+  zxid_t slow_acked = leader_of_three::first;
+  // Each step commits one transaction. The slow follower acknowledges, but stays `lag` steps behind.
+  const auto run = [&](int steps, int lag) {
+    for (int step = 0; step < steps; ++step) {
+      leader.now_ms += step_ms;
+      leader.propose(self, 1);
+      leader.disk();
+      leader.hear(follower, 2, ack{leader.peer.last_logged()});
+      slow_acked = std::max(slow_acked, leader.peer.last_logged() - lag);
+      leader.hear(other_follower, 2, ack{slow_acked});
+      leader.peer.tick(leader.now_ms, leader.fx);
+      logged.insert(logged.end(), leader.fx.log.begin(), leader.fx.log.end());
+      for (auto& op : leader.fx.local)
+        if (auto* told = std::get_if<in_step>(&op)) in_sync = told->nodes;
+      REQUIRE(leader.fx.positions);
+      state = leader.fx.positions->back().what;
+    }
+  };
+
+  run(3 * steps_of_limit, steps_of_limit);
+  CHECK(leader.peer.synced_followers() == 2);
+  CHECK(logged.empty());
+
+  run(steps_of_limit, steps_of_limit + 1);
+  run(steps_of_limit, steps_of_limit / 2 + 1);
+  CHECK(leader.peer.synced_followers() == 1);
+  CHECK(leader.peer.lagging_learners() == 1);
+  CHECK(state == learner_position::doing::lagging);
+  CHECK(in_sync == std::vector<node_id>{self, follower});
+  REQUIRE(logged.size() == 1);
+  CHECK(logged[0].starts_with("node 3 is lagging"));
+
+  run(steps_of_limit, steps_of_limit / 2);
+  CHECK(leader.peer.synced_followers() == 2);
+  CHECK(leader.peer.lagging_learners() == 0);
+  CHECK(state == learner_position::doing::in_step);
+  CHECK(in_sync == std::vector<node_id>{self, follower, other_follower});
+  REQUIRE(logged.size() == 2);
+  CHECK(logged[1] == "node 3 is in sync again");
+}

@@ -1,0 +1,79 @@
+"""A follower on a slow connection is reported as lagging, and as in sync once it has caught up."""
+
+import json
+import re
+import urllib.request
+
+import harness
+from harness import wait_until
+from slow_proxy import SlowProxy
+
+SLOW = 1
+FAST = (2, 3)
+
+
+class LaggingFollower(harness.EnsembleTest):
+    processes = True
+    settings = {"ballast": "false"}
+
+    def put_proxy_between(self, caller, callee):
+        with open(self.ensemble.path(caller, "node.conf"), "r+") as file:
+            text = file.read()
+            port = re.search(r'id = %d, address = "127.0.0.1:(\d+)"' % callee, text).group(1)
+            proxy = SlowProxy(("127.0.0.1", int(port)))
+            self.addCleanup(proxy.close)
+            file.seek(0)
+            file.write(text.replace('"127.0.0.1:%s"' % port, '"%s:%d"' % proxy.address))
+            file.truncate()
+        return proxy
+
+    def setUp(self):
+        self.ensemble.down()
+        self.proxies = [self.put_proxy_between(*pair) for node in FAST for pair in ((node, SLOW), (SLOW, node))]
+        for node in FAST:
+            self.ensemble.restart(node)
+        self.leader = self.ensemble.wait_for_leader()
+        self.ensemble.restart(SLOW)
+        wait_until(lambda: self.state_in_console() == "in step", "the slow node follows")
+
+    def limit_bandwidth(self, bytes_per_s):
+        for proxy in self.proxies:
+            proxy.bytes_per_s = bytes_per_s
+
+    def metric(self, name):
+        text = harness.four_letter_word(self.ensemble.address(self.leader), "mntr")
+        return int(re.search(r"^zk_%s\t(\d+)" % name, text, re.M).group(1))
+
+    def state_in_console(self):
+        url = "http://127.0.0.1:%s/console/api/overview" % self.ensemble.setting(self.leader, "http-port")
+        with urllib.request.urlopen(url, timeout=harness.PATIENCE_S) as answer:
+            return next(member["state"] for member in json.load(answer)["members"] if member["id"] == SLOW)
+
+    def times_logged(self, text):
+        with open(self.ensemble.path(self.leader, "log"), encoding="utf-8") as file:
+            return file.read().count(text)
+
+    def test_a_follower_on_a_slow_connection_is_reported_as_lagging_until_it_catches_up(self):
+        writer = self.client(self.leader)
+        path = self.place(writer)
+        self.limit_bandwidth(30_000)
+        for _ in range(300):  # 100 seconds of that bandwidth
+            writer.set(path, b"x" * 10_000)
+
+        wait_until(lambda: self.metric("synced_followers") == 1, "the slow node does not count as in sync")
+        self.assertEqual(self.metric("lagging_learners"), 1)
+        self.assertEqual(self.metric("learners"), 2)
+        wait_until(lambda: self.state_in_console() == "lagging", "the console shows the lag")
+        self.ensemble.tool("lead", "--node=%d" % SLOW, "--dir=" + self.ensemble.directory, check=False)
+        self.assertEqual(self.times_logged("refused a change of the ensemble: node %d " % SLOW), 1)
+        self.assertEqual(self.ensemble.leader(), self.leader)
+
+        self.limit_bandwidth(None)
+        wait_until(lambda: self.metric("synced_followers") == 2, "the slow node is in sync")
+        self.assertEqual(self.metric("lagging_learners"), 0)
+        wait_until(lambda: self.times_logged("node %d is in sync again" % SLOW) == 1, "the recovery is logged")
+        self.assertEqual(self.times_logged("node %d is lagging" % SLOW), 1)
+
+
+if __name__ == "__main__":
+    harness.main()
