@@ -69,6 +69,9 @@ struct receiving {
 struct drop_link {
   node_id peer;
 };  ///< broadcast -> links
+struct client_address {
+  endpoint where;
+};  ///< port mover -> links, backup keeper: this node serves clients there from now on
 
 // ---- election
 struct look {

@@ -84,7 +84,7 @@ json server_stats(const admin_context& c) {
                   {"data_dir_size", s.state_size.load()},
                   {"log_dir_size", s.log_size.load()},
                   {"provider_null", false},
-                  {"server_state", gateway::mode_of(c.numbers.opts, s)},
+                  {"server_state", gateway::mode_of(s)},
                   {"last_processed_zxid", s.zxid.load()},
                   {"outstanding_requests", clients.outstanding.load()},
                   {"avg_latency", gateway::average_latency_ms(clients)},
@@ -96,7 +96,7 @@ json server_stats(const admin_context& c) {
   json answer = {
       {"version", gateway::version_text()}, {"read_only", s.read_only.load()}, {"server_stats", std::move(numbers)}};
   answer["client_response"] = sizes_of(clients.responses);
-  if (gateway::leads_others(c.numbers.opts, s)) {
+  if (gateway::leads_others(s)) {
     answer["proposal_stats"] = {{"last_buffer_size", s.proposal_size_last.load()},
                                 {"min_buffer_size", s.proposal_size_min.load()},
                                 {"max_buffer_size", s.proposal_size_max.load()}};
@@ -156,7 +156,7 @@ json voting_view(const admin_context& c) {
 }
 
 json leader(const admin_context& c) {
-  if (c.config.alone()) return {{"error", "server is not initialized"}};
+  if (c.numbers.stats.members.is_standalone()) return {{"error", "server is not initialized"}};
   const auto id = c.numbers.stats.leader.load();
   std::string host;
   for (const auto& m : c.numbers.stats.members.get().members) {
@@ -269,9 +269,9 @@ const std::vector<command>& commands() {
        }},
       {{"zabstate", "zabs"},
        [](const context& c, const text&) {
-         const bool alone = c.config.alone();
+         const bool alone = c.numbers.stats.members.is_standalone();
          const char* phase = c.numbers.stats.read_only ? "ELECTION" : "BROADCAST";
-         return json{{"voting", !alone && !c.config.observer()}, {"zabstate", alone ? "" : phase}};
+         return json{{"voting", !alone && !c.numbers.stats.members.is_observer()}, {"zabstate", alone ? "" : phase}};
        }},
   };
   return all;

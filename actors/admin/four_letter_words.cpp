@@ -25,8 +25,8 @@ bool serving(const word_context& w) { return w.stats.role != node_stats::role_is
 std::string numbers(const word_context& w) {
   auto& s = w.stats;
   // A leader's epoch begins with a zxid of its own, before the first transaction.
-  const auto zxid = leads_others(w.opts, w.stats) ? std::max(s.zxid.load(), make_zxid(static_cast<epoch_t>(s.epoch), 0))
-                                                  : s.zxid.load();
+  const auto zxid =
+      leads_others(w.stats) ? std::max(s.zxid.load(), make_zxid(static_cast<epoch_t>(s.epoch), 0)) : s.zxid.load();
   const auto clients = s.clients();
   auto out = fmt::format(
       "Latency min/avg/max: {}/{:.4f}/{}\nReceived: {}\nSent: {}\nConnections: {}\nOutstanding: {}\nZxid: {:#x}\nMode: "
@@ -34,8 +34,8 @@ std::string numbers(const word_context& w) {
       "Node count: {}\n",
       least_latency_ms(clients), average_latency_ms(clients), clients.latency_max_us / 1000,
       clients.packets_received.load(), clients.packets_sent.load(), s.connections.load(), clients.outstanding.load(),
-      zxid, mode_of(w.opts, w.stats), s.node_count.load());
-  if (leads_others(w.opts, w.stats))
+      zxid, mode_of(w.stats), s.node_count.load());
+  if (leads_others(w.stats))
     out += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", s.proposal_size_last.load(),
                        s.proposal_size_min.load(), s.proposal_size_max.load());
   return out;

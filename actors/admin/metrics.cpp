@@ -22,7 +22,7 @@ double ms(std::uint64_t us) { return static_cast<double>(us) / 1000.0; }
 std::string peer_state(const metrics_source& from) {
   if (from.stats.role == node_stats::role_is::looking) return "looking - election";
   if (from.stats.role == node_stats::role_is::leading) return "leading - broadcast";
-  return from.opts.following_mode == "observer" ? "observing - broadcast" : "following - broadcast";
+  return from.stats.members.is_observer() ? "observing - broadcast" : "following - broadcast";
 }
 
 summary summary_of(std::string name, const latency_summary& times, std::string_view help) {
@@ -82,7 +82,7 @@ class collector {
     about_the_tree();
     about_the_disk();
     if (stats_.backups.wanted) about_backups();
-    if (leads_others(from_.opts, stats_)) about_learners();
+    if (leads_others(stats_)) about_learners();
     about_operations();
     summaries();
     return std::move(result_);
@@ -108,8 +108,8 @@ class collector {
 
   void about_the_node() {
     add(kind::text, "version", version_text(), "what it speaks, and its release");
-    add(kind::text, "server_state", mode_of(from_.opts, stats_), "its role");
-    if (!from_.opts.alone()) {
+    add(kind::text, "server_state", mode_of(stats_), "its role");
+    if (!stats_.members.is_standalone()) {
       add(kind::text, "peer_state", peer_state(from_), "its role and phase");
       gauge("quorum_size", stats_.voters.load(), "Voters of the ensemble");
     }
@@ -277,16 +277,15 @@ std::string metrics_text(const metrics_source& from) {
   return out;
 }
 
-const std::string& mode_of(const options& opts, const node_stats& stats) {
-  static const std::string read_only = "read-only";
-  static const std::string looking = "looking";
-  if (stats.read_only) return read_only;
-  if (stats.role == node_stats::role_is::looking) return looking;
-  return stats.role == node_stats::role_is::leading ? opts.leading_mode : opts.following_mode;
+std::string mode_of(const node_stats& stats) {
+  if (stats.read_only) return "read-only";
+  if (stats.role == node_stats::role_is::looking) return "looking";
+  if (stats.role == node_stats::role_is::leading) return stats.members.is_standalone() ? "standalone" : "leader";
+  return stats.members.is_observer() ? "observer" : "follower";
 }
 
-bool leads_others(const options& opts, const node_stats& stats) {
-  return stats.role == node_stats::role_is::leading && !opts.alone();
+bool leads_others(const node_stats& stats) {
+  return stats.role == node_stats::role_is::leading && !stats.members.is_standalone();
 }
 
 double average_latency_ms(const client_numbers& clients) {

@@ -56,9 +56,9 @@ std::string metrics_text(const metrics_source&);
 // ---- what else tells of the node's role
 
 /// "leader", "follower", "observer" or "standalone".
-const std::string& mode_of(const options&, const node_stats&);
+std::string mode_of(const node_stats&);
 /// One that is alone leads, too, but answers as ZooKeeper's standalone server.
-bool leads_others(const options&, const node_stats&);
+bool leads_others(const node_stats&);
 double average_latency_ms(const client_numbers&);
 std::uint64_t least_latency_ms(const client_numbers&);
 

@@ -22,7 +22,7 @@ constexpr std::int64_t start_again_after_ms = 5000;
 constexpr std::size_t longest_line = 64 << 10;
 
 const char* role_text(const node_context& ctx) {
-  if (ctx.config.alone()) return "alone";
+  if (ctx.stats.members.is_standalone()) return "alone";
   switch (static_cast<node_stats::role_is>(ctx.stats.role)) {
     case node_stats::role_is::leading:
       return "leading";
@@ -33,7 +33,9 @@ const char* role_text(const node_context& ctx) {
   }
 }
 
-std::vector<std::string> command_of(const node_config& c) {
+std::vector<std::string> command_of(node_config c, const endpoint& clients) {
+  c.client_address = clients.host;
+  c.client_port = clients.port;
   std::vector<std::string> out{"troupe",
                                "backup",
                                "serve",
@@ -55,26 +57,33 @@ std::array<int, 2> new_pipe() {
 }  // namespace
 
 backup_keeper::backup_keeper(caf::actor_config& cfg, context_ptr ctx)
-    : io::event_based_actor(cfg), ctx_(std::move(ctx)), lag_(ctx_->config.backup.log_every_ms) {}
+    : io::event_based_actor(cfg),
+      ctx_(std::move(ctx)),
+      clients_(ctx_->config.clients()),
+      lag_(ctx_->config.backup.log_every_ms) {}
 
 backup_keeper::~backup_keeper() { close_pipes(); }
 
 caf::behavior backup_keeper::make_behavior() {
   return {[this](boxed<msg::tick>&) {
-    if (process_ == 0 && ctx_->monotonic_ms() >= start_again_ms_) start();
-    if (process_ == 0) return;
-    listen();
-    tell();
-    hold_log();
-    watch_lag();
-  }};
+            if (process_ == 0 && ctx_->monotonic_ms() >= start_again_ms_) start();
+            if (process_ == 0) return;
+            listen();
+            tell();
+            hold_log();
+            watch_lag();
+          },
+          [this](boxed<msg::client_address>& m) {
+            clients_ = m->where;
+            if (to_ >= 0) ::close(std::exchange(to_, -1));  // the process ends, and the next one gets the new address
+          }};
 }
 
 void backup_keeper::start() {
   start_again_ms_ = ctx_->monotonic_ms() + start_again_after_ms;
   const auto in = new_pipe();
   const auto out = new_pipe();
-  auto words = command_of(ctx_->config);
+  auto words = command_of(ctx_->config, clients_);
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
   for (auto& word : words) arguments.push_back(word.data());

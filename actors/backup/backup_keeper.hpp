@@ -2,7 +2,8 @@
 /// The backup keeper: has a process do what the key `backup` says, `troupe backup serve` (tools/commands/backup_service.hpp), so that
 /// a target that is slow, full or gone costs the node nothing.
 ///
-/// Takes   msg::tick, once a second: tells the process our role and what is committed, and takes what it says
+/// Takes   msg::tick, once a second: tells the process our role and what is committed, and takes what it says;
+///         msg::client_address (port mover)
 /// Sends   msg::backed_up -> log writer, at each tick
 /// Dies    with the node. The process ends by itself when its standard input does; if it ends before, it is started again.
 ///
@@ -34,6 +35,7 @@ class backup_keeper : public io::event_based_actor {
   void close_pipes();
 
   context_ptr ctx_;
+  endpoint clients_;   ///< where the process reaches this node
   pid_t process_ = 0;  ///< 0: none
   int to_ = -1, from_ = -1;
   std::string received_;

@@ -40,6 +40,16 @@ void gateway_actor::accept_all() {
   }
 }
 
+/// The port has moved. Established connections stay.
+void gateway_actor::replace_listener(io::listener next) {
+  if (listening_) {
+    accept_all();  // closing the socket would reset the connections in its queue
+    loop_.unwatch(listener_.fd.get());
+    loop_.watch(next.fd.get(), EPOLLIN, this);
+  }
+  listener_ = std::move(next);
+}
+
 /// A connection that stays in the queue keeps the listener ready: the loop would spin.
 void gateway_actor::accept_at_next_tick() {
   loop_.modify(listener_.fd.get(), 0);

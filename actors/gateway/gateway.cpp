@@ -72,6 +72,7 @@ caf::behavior gateway_actor::make_behavior() {
       [this](boxed<msg::tick>& t) { on_tick(t->now_ms); },
       [this](boxed<msg::role>& r) { on_role(r->what); },
       [this](boxed<adopted>& a) { adopt(*a); },
+      [this](boxed<io::listener>& l) { replace_listener(std::move(*l)); },
       [this](boxed<departed>& d) { on_departed(*d); },
       [this](boxed<msg::report>& r) { on_report(*r); },
       [this](boxed<survey>& s) { on_survey(std::move(s)); },

@@ -4,7 +4,8 @@
 /// Owns    the listening socket, the connections, their buffers.
 /// Takes   gateway::start (the wiring): accept, and where requests go; delivery_batch (watch notifier); msg::role
 ///         (broadcast), for the four-letter words; msg::tick (the I/O thread), for deadlines
-///         msg::report (tracker, notifier): the answer to a four-letter word that they know; adopted (TLS, HTTP)
+///         msg::report (tracker, notifier): the answer to a four-letter word that they know; adopted (TLS, HTTP);
+///         io::listener (port mover), which replaces its own
 ///         from another gateway of the port: adopted, departed, survey
 /// Sends   request_batch -> commit: one for all that a wake-up brought; msg::drained -> notifier: a piece that was marked
 ///         `paced` is out, but for half of pause_output; msg::report -> commit
@@ -113,6 +114,7 @@ class gateway_actor final : public io::pinned_actor,
   // ---- acceptor.cpp: the life of connections
   void on_ready(int, std::uint32_t) override;
   void accept_all();
+  void replace_listener(io::listener);
   void refuse_for_lack_of_descriptors();
   void accept_at_next_tick();
   /// Why no further connection is taken from there. Empty: it is.

@@ -59,10 +59,8 @@ struct options {
   std::size_t max_output_total = std::size_t{1} << 30;
 
   // ---- four-letter words
-  std::vector<std::string> words{"*"};                               ///< answered; "*": all we have
-  std::string conf;                                                  ///< answer to `conf`: lines of key=value
-  std::string leading_mode = "leader", following_mode = "follower";  ///< or "standalone", "observer"
-  bool alone() const { return leading_mode == "standalone"; }
+  std::vector<std::string> words{"*"};  ///< answered; "*": all we have
+  std::string conf;                     ///< answer to `conf`: lines of key=value
 };
 
 }  // namespace troupe::gateway

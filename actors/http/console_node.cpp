@@ -58,11 +58,11 @@ json overview_of(const admin_context& c) {
   json node = {{"id", c.config.id},
                {"ensemble", c.config.ensemble},
                {"version", gateway::version_text()},
-               {"state", gateway::mode_of(c.numbers.opts, stats)},
+               {"state", gateway::mode_of(stats)},
                {"leader", has_leader(stats) ? stats.leader.load() : 0},
                {"epoch", stats.epoch.load()},
                {"zxid", id_text(stats.zxid)},
-               {"clients_at", endpoint{c.config.client_address, c.config.client_port}.text()},
+               {"clients_at", stats.members.own_addresses().clients.text()},
                {"data_dir", c.config.data_dir.string()}};
   json members = json::array();
   const auto others = stats.others.get();

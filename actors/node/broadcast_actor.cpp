@@ -235,6 +235,7 @@ void broadcast_actor::record_commit_point() {
 
 void broadcast_actor::announce_members(const zab::membership& now) {
   for (auto* to : {&ctx_->election, &ctx_->links, &ctx_->commit, &ctx_->supervisor}) send(*to, box(msg::members{now}));
+  if (ctx_->port_mover) send(ctx_->port_mover, box(msg::members{now}));
   if (!now.former.empty()) return;
   if (now.identity.id != 0) {
     if (std::exchange(ensemble_id_, now.identity.id) != now.identity.id)
@@ -256,6 +257,7 @@ void broadcast_actor::announce(const zab::role_change& r) {
   send(ctx_->gateway, box(msg::role{r}));
   send(ctx_->supervisor, box(msg::role{r}));
   send(ctx_->checkpointer, box(msg::role{r}));
+  if (ctx_->port_mover) send(ctx_->port_mover, box(msg::role{r}));
   if (r.role != commit::role::looking) send(ctx_->election, box(msg::established{r.epoch}));
 }
 

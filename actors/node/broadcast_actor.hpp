@@ -9,7 +9,7 @@
 ///         msg::commit_point -> log writer; msg::local,
 ///         msg::replaced -> commit; msg::snapshot_read, msg::install -> checkpointer; msg::touched, msg::role ->
 ///         session tracker; msg::role -> gateway, supervisor, checkpointer; msg::look, msg::rest, msg::established ->
-///         election; msg::members -> election, peer links, commit; msg::handed_over -> supervisor
+///         election; msg::members -> election, peer links, commit, port mover; msg::handed_over -> supervisor
 /// Dies    with the node.
 /// Batches: proposals gather while our own disk syncs, since they could not be on it before the next sync anyway. That
 /// makes one append, one frame to each peer and one ack of what would be many. Invariant: what may be said only once

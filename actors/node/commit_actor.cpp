@@ -209,7 +209,7 @@ void commit_actor::on_members(const zab::membership& now) {
   for (auto& m : now.members) ids.push_back(m.id);
   releases_.set_members(ids);
   ctx_->stats.voters = now.voters();
-  ctx_->stats.members.set(now);
+  ctx_->stats.members.set(now, ctx_->config.id);
   raise_level();
   dispatch();
 }

@@ -32,6 +32,7 @@ struct node_context {
   caf::actor actor_gateway;             ///< null: no actor port
   caf::actor feed, node_actors;         ///< null: the configuration names no actors
   caf::actor backup_keeper;             ///< null: it names no backups
+  caf::actor port_mover;                ///< null: no peer port. Not supervised: a name lookup may block it
   caf::actor log_reader;                ///< null: the log writer reads by itself
   /// Of the ports that `gateway` and `actor_gateway` belong to, those on the second I/O thread and further ones (io-threads).
   std::vector<caf::actor> more_gateways, more_actor_gateways;
@@ -57,6 +58,7 @@ struct node_context {
   void forget_actors() {
     for (auto* a : others()) *a = nullptr;
     supervisor = nullptr;
+    port_mover = nullptr;
   }
 };
 

@@ -42,12 +42,23 @@ std::string warning_of_open_links(const node_config& config, const std::vector<s
   return "whoever reaches the port for peers may speak as a node of this ensemble: give all nodes a " + what;
 }
 
+io::listener open_client_port(const node_config& config) {
+  auto port = io::listen_on(config.client_address, config.client_port, listen_backlog);
+  spdlog::info("listening for clients at " + text_of(port));
+  return port;
+}
+
+io::listener open_peer_port(const node_config& config) {
+  auto port = io::listen_on(config.peer_address->host, config.peer_address->port, listen_backlog);
+  spdlog::info("listening for peers at " + text_of(port));
+  if (const auto warning = warning_of_loopback(config, port.addresses()); !warning.empty()) spdlog::warn(warning);
+  if (const auto warning = warning_of_open_links(config, port.addresses()); !warning.empty()) spdlog::warn(warning);
+  return port;
+}
+
 node_ports open_ports(const node_config& config) {
   node_ports ports;
-  if (config.client_port != 0) {
-    ports.clients = io::listen_on(config.client_address, config.client_port, listen_backlog);
-    spdlog::info("listening for clients at " + text_of(ports.clients));
-  }
+  if (config.client_port != 0) ports.clients = open_client_port(config);
   if (config.secure_client_port != 0) {
     ports.secure_clients = io::listen_on(config.secure_client_address, config.secure_client_port, listen_backlog);
     spdlog::info("listening for clients that speak TLS at " + text_of(ports.secure_clients));
@@ -60,13 +71,7 @@ node_ports open_ports(const node_config& config) {
     ports.secure_actors = io::listen_on(config.actor_address, config.secure_actor_port, listen_backlog);
     spdlog::info("listening for clients that are actors and speak TLS at " + text_of(ports.secure_actors));
   }
-  if (config.peer_address) {
-    ports.peers = io::listen_on(config.peer_address->host, config.peer_address->port, listen_backlog);
-    spdlog::info("listening for peers at " + text_of(ports.peers));
-    const auto warning = warning_of_loopback(config, ports.peers.addresses());
-    if (!warning.empty()) spdlog::warn(warning);
-    if (const auto open = warning_of_open_links(config, ports.peers.addresses()); !open.empty()) spdlog::warn(open);
-  }
+  if (config.peer_address) ports.peers = open_peer_port(config);
   return ports;
 }
 

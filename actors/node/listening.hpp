@@ -14,11 +14,14 @@ struct node_ports {
   io::listener secure_clients;  ///< without a descriptor if there is no secure port
   io::listener actors;          ///< without a descriptor if there is no actor port
   io::listener secure_actors;   ///< likewise
-  io::listener peers;           ///< likewise for a node that is alone
+  io::listener peers;           ///< likewise for a node without `members`
 };
 
 /// Opens them, and says where. Throws as io::listen_on does.
 node_ports open_ports(const node_config&);
+/// The same for one of the two ports that a reconfiguration can move.
+io::listener open_client_port(const node_config&);
+io::listener open_peer_port(const node_config&);
 
 /// What to warn of when the peers' port listens at these addresses (numeric) only: Debian has a machine's own name mean 127.0.1.1,
 /// where no member on another machine ever reaches it. Empty: nothing.

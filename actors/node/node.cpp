@@ -30,6 +30,7 @@
 #include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
 #include "actors/node/node_tls.hpp"
+#include "actors/node/port_mover.hpp"
 #include "actors/node/service_manager.hpp"
 #include "actors/node/session_tracker_actor.hpp"
 #include "actors/node/signals.hpp"
@@ -55,6 +56,8 @@ constexpr std::int64_t session_tick_ms = 100;
 constexpr std::int64_t disk_tick_ms = 1000;
 /// The keeper of backups says how far the ensemble is.
 constexpr std::int64_t backup_tick_ms = 500;
+/// The port mover retries an address that it could not open.
+constexpr std::int64_t port_tick_ms = 1000;
 /// Those who may never end have so long for it, once the node has.
 constexpr int stragglers_end_ms = 3000;
 
@@ -80,8 +83,6 @@ gateway::options gateway_of(const node_config& c) {
   o.slow_request_ms = c.slow_request_ms;
   o.words = c.four_letter_words;
   o.conf = conf_text(c);
-  if (c.alone()) o.leading_mode = "standalone";
-  if (c.observer()) o.following_mode = "observer";
   fit_to_memory(o, c.memory_bytes, c.serves_actors() ? 2 : 1);
   return o;
 }
@@ -127,7 +128,8 @@ void end_at_once(const std::exception& e) {
 }  // namespace
 
 int run_node(const node_config& given, caf::actor_system_config& caf_config) {
-  auto config = given;
+  auto config = with_start_addresses(given);
+  const auto client_address = persistence::read_client_address(config.data_dir);
   if (const auto known_members = persistence::read_known_members(config.data_dir)) {
     warn_of_stale_members(given, *known_members);
     config.take_members(*known_members);
@@ -160,12 +162,14 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
   auto ctx = std::make_shared<node_context>(config, std::make_unique<real_surroundings>(config.data_dir));
   ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
   ctx->stats.of_clients.resize(loops.size());
+  ctx->stats.members.set(config.membership(), config.id);
+  ctx->stats.members.set_own_addresses({config.clients(), config.peer_address});
   auto* runs_types = new node_executor(system, types->known, ctx->stats);
   types->how.reset(runs_types);
   ctx->types = types;
   int code = 0;
 
-  // Actors that run code of others, which may never return: actors of one's own, their keeper, and the resolver.
+  // Actors that run code of others, which may never return: actors of one's own, their keeper, the resolver and the port mover.
   auto stragglers = std::make_shared<std::atomic<int>>(0);
   auto may_straggle = [&](const caf::actor& a) {
     ++*stragglers;
@@ -187,6 +191,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     node_tls tls(*ctx);
     if (!config.audit_file.empty()) ctx->audit = std::make_unique<audit::trail>(config.audit_file, config.audit_form);
     auto links = links_of(config);
+    for (auto& m : given.members) links.configured.push_back({m.id, m.address.host, m.address.port});
     links.certificates = tls.of_links();
     links.ensemble_level = level;
     links.mark = persistence::read_mark(config.data_dir);
@@ -216,6 +221,11 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     }
     ctx->stats.backups.wanted = config.backup.on();
     if (config.backup.on()) ctx->backup_keeper = system.spawn<backup_keeper, caf::detached>(ctx);
+    if (config.peer_address) {
+      ctx->port_mover = system.spawn<port_mover, caf::detached>(ctx, given, client_address);
+      may_straggle(ctx->port_mover);
+      loop.subscribe_tick(ctx->port_mover, port_tick_ms);
+    }
     ctx->supervisor = system.spawn<supervisor>(host, ctx, [&](int c) { code = c, loop.stop(); });
 
     for (auto& a : {ctx->election, ctx->broadcast}) loop.subscribe_tick(a, zab_tick_ms);
@@ -239,6 +249,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
                   ctx->actor_gateway, tls.of_http()});
     loop.run();
     web = nullptr;
+    if (ctx->port_mover) caf::anon_send_exit(ctx->port_mover, caf::exit_reason::user_shutdown);
   } catch (const std::exception& e) {
     end_at_once(e);
   }

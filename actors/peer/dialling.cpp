@@ -55,6 +55,13 @@ void peer_links::on_ready(int, std::uint32_t) {
     drop(**std::find_if(links_.begin(), links_.end(), silent), "too many others have not said who they are");
 }
 
+/// The port has moved. Established links stay.
+void peer_links::replace_listener(io::listener next) {
+  if (started_ && listener_.fd) loop_.unwatch(listener_.fd.get());
+  listener_ = std::move(next);
+  if (started_) loop_.watch(listener_.fd.get(), EPOLLIN, this);
+}
+
 link& peer_links::adopt(io::descriptor fd, node_id expected, link::phase phase) {
   io::no_delay(fd.get());
   auto timeout = static_cast<unsigned>(options_.timeout_ms);
@@ -73,13 +80,28 @@ bool peer_links::watch(link& l, std::uint32_t events) {
   return false;
 }
 
+/// Without a leader, this node's membership may be older than its file, or the peer may have failed to move. So the dials alternate
+/// between the peer's address in the membership and the one in the file.
+void peer_links::choose_address(peer_state& p) {
+  if (p.dial_open) return;  // the same address again, without TLS
+  const auto* configured = in_file(p.who.id);
+  const bool differs = configured != nullptr && (configured->host != p.who.host || configured->port != p.who.port);
+  p.dials_configured = differs && !p.dials_configured && is_leaderless(loop_.now_ms());
+}
+
+const member& peer_links::address_to_dial(const peer_state& p) const {
+  return p.dials_configured ? *in_file(p.who.id) : p.who;
+}
+
 /// Where names cannot be resolved now, at once or at all, a peer is dialled where it was last.
 void peer_links::dial(peer_state& p) {
   if (p.resolving) {
-    if (!p.addresses.empty()) connect_to(p, {});
+    if (!p.target().addresses.empty()) connect_to(p, {});
     return;
   }
-  io::resolve what{p.who.id, p.who.host, p.who.port};
+  choose_address(p);
+  const auto& to = address_to_dial(p);
+  io::resolve what{to.id, to.host, to.port};
   if (auto r = io::look_up(what, true); !r.addresses.empty()) return connect_to(p, r);
   if (!resolver_) resolver_ = io::spawn_resolver(system());
   p.resolving = true, p.dial_at_ms = loop_.now_ms() + options_.max_backoff_ms;
@@ -87,20 +109,22 @@ void peer_links::dial(peer_state& p) {
 }
 
 void peer_links::connect_to(peer_state& p, const io::resolved& r) {
-  if (!r.addresses.empty()) p.addresses = r.addresses;
+  auto& target = p.target();
+  const auto& to = address_to_dial(p);
+  if (!r.addresses.empty()) target.addresses = r.addresses;
   if (p.up || p.dialling) return;
   auto failed = [&](const std::string& why) {
     p.trouble = why;
-    if (may_log()) spdlog::info(fmt::format("link to node {} ({}:{}): {}", p.who.id, p.who.host, p.who.port, why));
+    if (may_log()) spdlog::info(fmt::format("link to node {} ({}:{}): {}", to.id, to.host, to.port, why));
     dial_later(p, p.dial_backoff_ms);
   };
-  if (p.addresses.empty()) return failed(r.error);
-  auto& [where, size] = p.addresses[p.dials++ % p.addresses.size()];
+  if (target.addresses.empty()) return failed(r.error);
+  auto& [where, size] = target.addresses[target.dials++ % target.addresses.size()];
   io::descriptor fd(::socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd || (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&where), size) != 0 && errno != EINPROGRESS))
     return failed(std::strerror(errno));
   auto& l = adopt(std::move(fd), p.who.id, link::phase::connecting);
-  l.address = fmt::format("{}:{}", p.who.host, p.who.port);
+  l.address = fmt::format("{}:{}", to.host, to.port);
   p.dialling = &l;
   watch(l, EPOLLOUT);
 }
@@ -117,7 +141,9 @@ void peer_links::establish(link& l, node_id from) {
     drop(*p.up, fmt::format("a newer one, from {}, takes its place; if that goes on, two nodes have the id {}",
                             l.address, from));
   if (p.dialling == &l) p.dialling = nullptr;
-  p.up = &l, p.dial_backoff_ms = 0, p.dials = 0;
+  p.up = &l;
+  p.dial_backoff_ms = 0;
+  p.target().dials = 0;
   l.peer = from, l.state = link::phase::up;
   ++stats_.links_up;
   spdlog::info(fmt::format("link with node {} ({}) is up{}", from, l.address, l.secured ? ", with TLS" : ""));
@@ -144,7 +170,7 @@ void peer_links::drop(link& l, std::string why) {
       stats_.events.add(recent_event::kind::node, 0, fmt::format("lost its link with node {}: {}", l.peer, why));
       report(l.peer, false);
     }
-    if (!p->stranger) {
+    if (!p->stranger || in_file(l.peer) != nullptr) {
       // Two nodes with the same id take the link from each other for ever: not at full speed. Only a link that lived much
       // longer than we had waited for it makes the next wait short again.
       auto& backoff_ms = was == link::phase::up ? p->link_backoff_ms : p->dial_backoff_ms;

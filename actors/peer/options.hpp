@@ -37,9 +37,10 @@ struct options {
   commit::release_level release{known_level};
   level_t ensemble_level = first_level;  ///< at start
   std::vector<member> members;           ///< at start; we ourselves may be among them
-  endpoint clients{};                    ///< where we serve clients, for the others to know; port 0: nobody is told
-  std::string secret;                    ///< of the ensemble; empty: whoever knows its name is taken for a node
-  bool secret_required = true;           ///< false: also a node that has none is let in, while it is being given to all
+  std::vector<member> configured;  ///< as the configuration file lists them: also dialled while there is no leader
+  endpoint clients{};              ///< where we serve clients, for the others to know; port 0: nobody is told
+  std::string secret;              ///< of the ensemble; empty: whoever knows its name is taken for a node
+  bool secret_required = true;     ///< false: also a node that has none is let in, while it is being given to all
   std::shared_ptr<const tls::live_certificates>
       certificates{};        ///< of this node and the ensemble's authority; null: no TLS
   bool tls_required = true;  ///< false: also with nodes that do not speak it, while it is being brought to all
@@ -48,7 +49,7 @@ struct options {
   std::int64_t timeout_ms = 3'000;            ///< silence after which a link is closed; more than 2 heartbeats
   std::int64_t handshake_timeout_ms = 3'000;  ///< from accept or dial until both Hellos
   std::int64_t report_ms = 30'000;            ///< without a leader, the log says so often who is missing
-  std::int64_t call_all_after_ms = 1'000;     ///< without a leader, those are dialled then who should have called
+  std::int64_t call_all_after_ms = 1'000;     ///< a member that should have called and has not is dialled then
   std::int64_t min_backoff_ms = 20, max_backoff_ms = 1'000;  ///< between dials: doubles, less up to half at random
 
   std::size_t max_frame = std::size_t{64} << 20;    ///< bytes; a peer that sends more is cut off

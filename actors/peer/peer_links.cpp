@@ -22,6 +22,8 @@ peer_links::peer_links(caf::actor_config& cfg, io::io_thread* loop, io::listener
                            std::to_string(options_.heartbeat_ms) + " ms");
   for (auto& m : options_.members)
     if (m.id != options_.self) peers_.push_back({m});
+  for (auto& m : options_.configured)
+    if (m.id != options_.self && !find(m.id)) peers_.push_back({.who = m, .stranger = true});
 }
 
 caf::behavior peer_links::make_behavior() {
@@ -43,6 +45,8 @@ caf::behavior peer_links::make_behavior() {
       [this](boxed<io::resolved>& r) {
         if (auto* p = find(static_cast<node_id>(r->tag))) p->resolving = false, connect_to(*p, *r);
       },
+      [this](boxed<io::listener>& l) { replace_listener(std::move(*l)); },
+      [this](boxed<msg::client_address>& m) { options_.clients = m->where; },
       [this](boxed<tls::shaken>& s) { on_shaken(*s); },
       [this](boxed<start>& s) { begin(*s); },
       [this](const start& s) { begin(s); },
@@ -74,7 +78,7 @@ void peer_links::begin(const start& s) {
         [links = caf::actor_cast<caf::actor>(this)](tls::shaken s) { caf::anon_send(links, box(std::move(s))); });
   if (listener_.fd) loop_.watch(listener_.fd.get(), EPOLLIN, this);
   for (auto& p : peers_)
-    if (p.who.id < options_.self) dial(p);
+    if (!p.stranger && p.who.id < options_.self) dial(p);
 }
 
 void peer_links::send_frames(const msg::peer_send& m) {
@@ -127,13 +131,27 @@ void peer_links::on_tick(std::int64_t now_ms) {
   if (led_ms_ == 0 || stats_.role != node_stats::role_is::looking) led_ms_ = now_ms;
   tell_who_is_missing(now_ms);
   if (std::exchange(accept_later_, false)) loop_.modify(listener_.fd.get(), EPOLLIN);
-  for (auto& p : peers_)
+  for (auto& p : peers_) {
+    if (p.up || p.linked_ms == 0) p.linked_ms = now_ms;
     if (is_ours_to_dial(p, now_ms) && !p.up && !p.dialling && now_ms >= p.dial_at_ms) dial(p);
+  }
 }
 
 /// The larger id calls the smaller one. One that does not call may not know of us, or not where we are now.
 bool peer_links::is_ours_to_dial(const peer_state& p, std::int64_t now_ms) const {
-  return !p.stranger && (p.who.id < options_.self || is_stranger_ || now_ms - led_ms_ > options_.call_all_after_ms);
+  if (p.stranger) return is_leaderless(now_ms) && in_file(p.who.id) != nullptr;
+  return p.who.id < options_.self || is_stranger_ || now_ms - p.linked_ms > options_.call_all_after_ms;
+}
+
+/// For longer than an election takes.
+bool peer_links::is_leaderless(std::int64_t now_ms) const {
+  return led_ms_ != 0 && now_ms - led_ms_ > options_.call_all_after_ms;
+}
+
+const member* peer_links::in_file(node_id id) const {
+  const auto& all = options_.configured;
+  const auto found = std::find_if(all.begin(), all.end(), [&](auto& m) { return m.id == id; });
+  return found == all.end() ? nullptr : &*found;
 }
 
 void peer_links::on_members(const zab::membership& now) {
@@ -145,12 +163,13 @@ void peer_links::on_members(const zab::membership& now) {
     if (m.id == options_.self) continue;
     auto* known = find(m.id);
     if (!known) known = &peers_.emplace_back();
-    if (known->who.host != m.address.host || known->who.port != m.address.port) known->addresses.clear();
+    if (known->who.host != m.address.host || known->who.port != m.address.port) known->listed = {};
     known->who = options_.members.back();
     known->stranger = false;
   }
   for (auto& p : peers_) p.stranger = !now.find(p.who.id);
-  std::erase_if(peers_, [](auto& p) { return p.stranger && !p.up && !p.dialling && !p.resolving; });
+  std::erase_if(peers_,
+                [&](auto& p) { return p.stranger && !in_file(p.who.id) && !p.up && !p.dialling && !p.resolving; });
 }
 
 void peer_links::tell_who_is_missing(std::int64_t now_ms) {

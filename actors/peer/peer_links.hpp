@@ -6,7 +6,8 @@
 /// Takes   peer::start (the wiring): listen, dial, and who gets what; msg::peer_send, msg::drop_link (election,
 /// broadcast);
 ///         msg::ensemble_level (commit): who knows less is refused from now on; msg::members (broadcast): whom we dial, and where;
-///         msg::tick (the I/O thread): heartbeats, silence, dials; io::resolved (the resolver)
+///         msg::tick (the I/O thread): heartbeats, silence, dials; io::resolved (the resolver);
+///         io::listener, which replaces its own, and msg::client_address (port mover)
 /// Sends   msg::peer_frames -> election or broadcast, by channel; msg::link_state -> both; msg::receiving -> broadcast;
 ///         msg::peer_release -> commit
 /// Dies    with the node, closing every link.
@@ -41,7 +42,7 @@ struct start {
 
 class peer_links final : public io::pinned_actor, public io::turn_hook, public io::fd_handler, public link_owner {
  public:
-  /// `loop` and `stats` outlive the actor. A node that is alone gives a listener without a descriptor. Throws
+  /// `loop` and `stats` outlive the actor. A node without a peer port gives a listener without a descriptor. Throws
   /// std::logic_error for options that contradict each other.
   peer_links(caf::actor_config&, io::io_thread* loop, io::listener, options, node_stats* stats);
 
@@ -50,19 +51,29 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   const char* name() const override { return "peer links"; }
 
  private:
+  /// What is known of one host and port of a peer.
+  struct dial_target {
+    std::vector<io::address> addresses{};  ///< of its name, when that was last resolved
+    std::size_t dials = 0;                 ///< since the last link: each tries another one of its addresses
+  };
+
   struct peer_state {
     member who;
     link* up = nullptr;
     link* dialling = nullptr;
     bool resolving = false;
     std::int64_t dial_at_ms = 0;
-    std::int64_t dial_backoff_ms = 0;      ///< after dials that fail in a row
-    std::int64_t link_backoff_ms = 0;      ///< after links that break soon in a row
-    std::size_t dials = 0;                 ///< since the last link: each tries another one of its addresses
-    std::vector<io::address> addresses{};  ///< of its name, when that was last resolved
-    std::string trouble{};                 ///< why there is no link, as far as we know
-    bool stranger = false;                 ///< it is no member: it calls us
-    bool dial_open = false;                ///< the next time: it does not speak TLS yet
+    std::int64_t linked_ms = 0;        ///< the last tick with a link, or the first tick with this peer
+    std::int64_t dial_backoff_ms = 0;  ///< after dials that fail in a row
+    std::int64_t link_backoff_ms = 0;  ///< after links that break soon in a row
+    dial_target listed{};              ///< its address in the membership
+    dial_target configured{};          ///< its address in the configuration file
+    bool dials_configured = false;     ///< the present or the last dial goes there
+    std::string trouble{};             ///< why there is no link, as far as we know
+    bool stranger = false;             ///< it is not a member: it calls us, unless the file lists it
+    bool dial_open = false;            ///< the next time: it does not speak TLS yet
+
+    dial_target& target() { return dials_configured ? configured : listed; }
   };
 
   // ---- peer_links.cpp: the actor, what goes out
@@ -78,9 +89,14 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   void on_level(level_t);
   void on_members(const zab::membership&);
   bool is_ours_to_dial(const peer_state&, std::int64_t now_ms) const;
+  bool is_leaderless(std::int64_t now_ms) const;
+  const member* in_file(node_id) const;
 
   // ---- dialling.cpp: how links come and go
   void on_ready(int, std::uint32_t) override;
+  void replace_listener(io::listener);
+  void choose_address(peer_state&);
+  const member& address_to_dial(const peer_state&) const;
   void dial(peer_state&);
   void connect_to(peer_state&, const io::resolved&);
   void dial_later(peer_state&, std::int64_t& backoff_ms);

@@ -74,6 +74,9 @@ std::string peer_links::wrong_with_certificate(const link& l, node_id from) cons
         "node {} is no member; make it an observer first, by `troupe member add {} HOST:PORT --observer`", from, from);
   }
   if (l.secured->is_for(who->host)) return {};
+  // The member may have moved while this node was down, and only the file knows its new host.
+  const auto* configured = in_file(from);
+  if (configured != nullptr && is_leaderless(loop_.now_ms()) && l.secured->is_for(configured->host)) return {};
   return fmt::format("node {} is {} in members, and its certificate is for {} (link-certificate)", from, who->host,
                      l.secured->names_of_other_end());
 }

@@ -113,6 +113,7 @@ void commit_processor::found_ensemble(const zab::ensemble_identity& identity, ef
 void commit_processor::on_members(const zab::membership& now) {
   auto& self = *impl_;
   self.preparing.ensemble.members = now;
+  self.cfg.alone = now.members.size() == 1 && now.find(self.cfg.self) != nullptr;
   const auto* config = self.db->find(members::config_path);
   const auto in_tree = config ? self.db->data_of(*config) : std::string_view();
   const auto has_no_address = [](const zab::member& member) { return member.address.port == 0; };

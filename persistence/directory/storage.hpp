@@ -6,6 +6,7 @@
 ///                   one that needs a newer release
 ///   DIR/not-alone   there if the node was one of several voters: no start without the others' consent (origin.hpp)
 ///   DIR/members     the ensemble's id and members (known_members.hpp)
+///   DIR/client-address   whether a reconfiguration has moved the client port (client_address.hpp)
 ///   DIR/new         the node has never belonged to one (data_directory.hpp)
 ///   DIR/log/        LMDB: records by zxid, epochs; journal  (journaled_log.hpp)
 ///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/known_members.hpp"
@@ -167,7 +168,7 @@ ensemble read_ensemble(const fs::path& directory) {
     const auto at = node_directory(directory, id);
     auto read = load_configuration(at / "node.conf", caf);
     if (!read.errors.empty()) throw usage_error(lines(read.errors));
-    result.push_back({at, std::move(read.config)});
+    result.push_back({at, with_known_addresses(read.config)});
   }
   const std::size_t expected = std::max<std::size_t>(1, result.front().config.members.size());
   if (result.size() < expected) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <thread>
 
+#include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
 #include "actors/zkclient/client.hpp"
 #include "cluster/members/member_change.hpp"
@@ -66,7 +67,7 @@ client_options connection_to(const ensemble_place& p) {
     node_actor_config caf;
     const auto read = load_configuration(p.config_file, caf);
     if (!read.errors.empty()) throw usage_error(read.errors.front());
-    if (out.servers.empty()) out.servers = own_address(read.config);
+    if (out.servers.empty()) out.servers = own_address(with_known_addresses(read.config));
     prove_by(read.config, out);
   }
   if (out.servers.empty())
@@ -271,7 +272,7 @@ run_command add_member(CLI::App& app) {
   };
   const auto add_address = [&](CLI::App* to) {
     to->add_option("address", options->address, "where the other nodes reach it")->type_name("HOST:PORT")->required();
-    to->add_option("--clients", options->clients, "where it serves clients, unless it says so itself")
+    to->add_option("--clients", options->clients, "where it serves clients from now on (default: as before)")
         ->type_name("HOST:PORT");
   };
   const auto add_vote = [&](CLI::App* to) {
@@ -290,11 +291,10 @@ run_command add_member(CLI::App& app) {
   auto* removing = add_one("remove", "Takes a node out. It may be stopped then.", true);
   auto* promoting = add_one("promote", "Gives an observer a vote.", true);
   add_vote(promoting);
-  auto* moving =
-      add_one("address",
-              "Tells where a node is from now on. Stop it, move its data or begin without any, and start it\n"
-              "there.",
-              true);
+  auto* moving = add_one("address",
+                         "Changes the address of a node. A running node moves to another port by itself. For another\n"
+                         "machine, stop the node, move its data or begin without any, and start it there.",
+                         true);
   add_address(moving);
   return [=] {
     if (*listing) return list_members(*options);

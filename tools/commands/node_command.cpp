@@ -17,6 +17,7 @@
 #include <thread>
 #include <vector>
 
+#include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/processors.hpp"
 #include "actors/config/zoo_cfg.hpp"
@@ -173,9 +174,10 @@ int node_command(const node_options& options) {
     print_configuration(std::cout, loaded.config, caf);
     return std::cout.flush() ? 0 : 1;
   }
-  wait_for_own_names(loaded.config);
   wait_for_predecessor(loaded.config);
-  const auto obstacles = preflight(loaded.config);
+  const auto starting = with_start_addresses(loaded.config);
+  wait_for_own_names(starting);
+  const auto obstacles = preflight(starting);
   for (const auto& e : obstacles) complain(e);
   if (!obstacles.empty()) return 2;
   const auto& directory = loaded.config.data_dir;

@@ -96,9 +96,8 @@ TEST_CASE("cons tells of the last reply: its operation, its xid and when it was"
 }
 
 TEST_CASE("a node that is alone answers as ZooKeeper's standalone server") {
-  gateway::options o;
-  o.leading_mode = "standalone";
-  gateway_fixture f(o);
+  gateway_fixture f;
+  f.stats.members.set({{zab::member{1}}}, 1);
   f.lead();
   f.stats.zxid = 7;
   const auto srvr = ask(f, "srvr"), mntr = ask(f, "mntr");
