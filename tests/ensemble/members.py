@@ -1,56 +1,15 @@
 """An ensemble changes while it serves: three nodes become five, move, and are three again, under constant writes, its leaders
 included, by `troupe member` and by a ZooKeeper client's reconfig."""
 
-import base64
-import hashlib
-import os
 import re
 import shutil
 import subprocess
 import unittest
 
 import harness
+from changing import PASSWORD, Changing
 from kazoo.exceptions import BadArgumentsError, BadVersionError, NewConfigNoQuorumError, NoAuthError
 from workload import Workload
-
-PASSWORD = "super:secret"
-HASH = "super:" + base64.b64encode(hashlib.sha1(PASSWORD.encode()).digest()).decode()
-
-
-class Changing(harness.Ensemble):
-    """Of three nodes at first, with ports and addresses for five."""
-
-    def _up(self, settings):
-        self.base_port = harness.free_ports(5)
-        self.up("--set=super-digest=\"%s\"" % HASH)
-        return ",".join("127.0.0.1:%d" % (self.base_port + i) for i in range(5))
-
-    def peer_port(self, node):
-        return self.base_port + 500 + node - 1
-
-    def make(self, node, members):
-        """Its configuration, as a person writes it after those of the others; it has no data."""
-        with open(self.path(1, "node.conf")) as f:
-            text = f.read()
-        shutil.rmtree(os.path.dirname(self.path(node, "node.conf")), ignore_errors=True)
-        os.makedirs(os.path.dirname(self.path(node, "node.conf")))
-        lines = "".join("  {id = %d, address = \"127.0.0.1:%d\"},\n" % (n, self.peer_port(n)) for n in {*members, node})
-        text = re.sub(r"(?s)members = \[.*?\n\]", "members = [\n%s]" % lines, text)
-        for key, port in (("client-port", 0), ("actor-port", 1000), ("http-port", 1500)):
-            text = re.sub(r"(?m)^%s = .*$" % key, "%s = %d" % (key, self.base_port + port + node - 1), text)
-        text = re.sub(r"(?m)^peer-address = .*\n", "", text)  # node 1 may have moved
-        with open(self.path(node, "node.conf"), "w") as f:
-            f.write(re.sub(r"(?m)^id = .*$", "id = %d" % node, text))
-
-    def member(self, *words, check=True):
-        return self.tool("member", *words, "--config-file=" + self.path(self.serving(), "node.conf"), check=check)
-
-    def serving(self):
-        return harness.wait_until(lambda: next((n for n in self.nodes if self.runs(n) and self.mode(n)), 0), "a node serves")
-
-    def stop(self, node):
-        os.kill(self.pid(node), 15)
-        harness.wait_until(lambda: not self.runs(node), "node %d has ended" % node)
 
 
 @harness.needs_processes

@@ -1,9 +1,10 @@
 """Three nodes of an earlier release (TROUPE_FORMER) become nodes of this one (TROUPE), one by one, while clients write.
 
-No acknowledged write, no session, ephemeral or watch is lost, and all trees are equal. ./dev upgrade runs it.
+No acknowledged write, no session, ephemeral or watch is lost, all trees are equal, and the ensemble gets one identity. ./dev upgrade runs it.
 """
 
 import os
+import re
 import struct
 import sys
 import unittest
@@ -15,12 +16,23 @@ from workload import Workload, check_trees_are_equal  # noqa: E402
 
 FORMER = os.environ.get("TROUPE_FORMER", "")
 TODAY = harness.EXECUTABLE
+LEVEL_OF_IDENTITY = 5
 
 
 def levels(ensemble, node):
     """What the node says of levels; nothing if its release knows none."""
     lines = harness.four_letter_word(ensemble.address(node), "mntr").splitlines()
     return {line.split()[0]: int(line.split()[1]) for line in lines if "_level\t" in line}
+
+
+def identity(ensemble, node):
+    """The ensemble id in the node's data directory; None if it has none."""
+    try:
+        with open(ensemble.path(node, "data/members")) as members:
+            found = re.search(r"(?m)^ensemble=([0-9a-f]+)$", members.read())
+    except FileNotFoundError:
+        return None
+    return found and int(found.group(1), 16)
 
 
 class Watcher:
@@ -82,14 +94,22 @@ class RollingUpgrade(harness.EnsembleTest):
             work.wait_for_progress()
             self.install(1, TODAY)
             self.assertEqual(levels(self.ensemble, 1)["zk_ensemble_level"], former_level)
+            if former_level < LEVEL_OF_IDENTITY:
+                self.assertEqual([identity(self.ensemble, n) for n in (1, 2, 3)], [None] * 3)
             self.install(3, TODAY)
             harness.wait_until(lambda: all(levels(self.ensemble, n).get("zk_ensemble_level") ==
                                            levels(self.ensemble, n).get("zk_known_level", 0) for n in (1, 2, 3)),
                                "every node is at the level of this release")
+            self.assertGreaterEqual(levels(self.ensemble, 1)["zk_ensemble_level"], LEVEL_OF_IDENTITY)
+            harness.wait_until(lambda: all(identity(self.ensemble, n) for n in (1, 2, 3)), "every node has an identity")
+            founded = identity(self.ensemble, 1)
+            work.wait_for_progress()
+            self.install(self.ensemble.wait_for_leader(), TODAY)  # the next leader keeps it
             work.wait_for_progress()
         work.check_writers()
         work.report("rolling upgrade")
         work.check(check_trees_are_equal(self))
+        self.assertEqual([identity(self.ensemble, n) for n in (1, 2, 3)], [founded] * 3)
 
         client = self.client()
         self.assertEqual(client.get("/mine")[1].ephemeralOwner, self.watcher.session)

@@ -1,0 +1,97 @@
+"""One node becomes three and one again. All nodes restart at each stage, with the configuration files that they were first given."""
+
+import harness
+from changing import ChangingTest
+
+
+class ByTool(ChangingTest):
+    def join(self, node, role):
+        self.ensemble.add(node, *(["--observer"] if role == "observer" else []))
+
+    def promote(self, node):
+        self.ensemble.member("promote", str(node))
+
+    def leave(self, *nodes):
+        for node in nodes:
+            self.ensemble.member("remove", str(node))
+
+    def check_stage(self, voters, observers=()):
+        """The roles follow the membership at once, and again after a crash of all nodes."""
+        e = self.ensemble
+        nodes = sorted((*voters, *observers))
+        roles = ["standalone"] if len(nodes) == 1 else ["follower"] * (len(voters) - 1) + ["leader"]
+
+        def have_their_roles():
+            return sorted(map(e.mode, voters)) == roles and all(e.mode(node) == "observer" for node in observers)
+
+        harness.wait_until(have_their_roles, "voters %s are %s, and %s observe" % (voters, roles, observers))
+        self.written.append("/stage-%d" % len(self.written))
+        self.create(nodes[-1], self.written[-1])
+        for node in e.nodes:
+            if e.runs(node):
+                e.kill(node)
+        e.start(*nodes)
+        harness.wait_until(have_their_roles, "after a restart voters %s are %s, and %s observe" % (voters, roles, observers))
+        self.check_one_tree(nodes, *self.written)
+        self.assertEqual(e.ids(), nodes)
+
+    def setUp(self):
+        self.begin(1)
+        self.written = []
+
+    def test_by_way_of_two_voters_back_to_the_first_node(self):
+        self.check_stage((1,))
+        self.join(2, "participant")
+        self.check_stage((1, 2))
+        self.join(3, "participant")
+        self.check_stage((1, 2, 3))
+        self.leave(3)
+        self.check_stage((1, 2))
+        self.leave(2)
+        self.check_stage((1,))
+
+    def test_by_way_of_an_observer_to_another_node_whose_file_lists_three(self):
+        self.join(2, "observer")
+        self.check_stage((1,), observers=(2,))
+        self.join(3, "observer")
+        self.promote(2)
+        self.promote(3)
+        self.check_stage((1, 2, 3))
+        self.ensemble.tool("lead", "--node=1", "--dir=" + self.ensemble.directory)
+        self.leave(1, 2)
+        self.check_stage((3,))
+
+
+class ByReconfig(ByTool):
+    def change(self, **request):
+        self.reconfig(self.ensemble.serving(), **request)
+
+    def join(self, node, role):
+        e = self.ensemble
+        e.make(node, e.ids())
+        e.start(node)
+        self.check_one_tree((1, node))
+        self.change(joining="server.%d=%s:1:%s" % (node, e.peer_address(node), role))
+
+    def promote(self, node):
+        self.change(joining="server.%d=%s:1:participant" % (node, self.ensemble.peer_address(node)))
+
+    def leave(self, *nodes):
+        self.change(leaving=",".join(map(str, nodes)))
+
+
+class WithTls(ChangingTest):
+    def test_a_single_node_with_a_link_certificate_grows(self):
+        e = self.begin(1)
+        e.tool("certs", "--dir=" + e.directory + "/certs", "127.0.0.1")
+        e.stop(1)
+        e.configure(1, {"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../certs/ca.pem"'})
+        e.start(1)
+        self.create(1, "/before")
+        e.add(2)
+        self.check_one_tree((1, 2), "/before")
+        self.assertRegex(e.log(1), r"link with node 2 .* is up, with TLS")
+
+
+if __name__ == "__main__":
+    harness.main()
