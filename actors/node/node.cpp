@@ -38,6 +38,7 @@
 #include "actors/node/watch_notifier_actor.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "actors/peer/secret.hpp"
+#include "cluster/zab/member_history.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "persistence/directory/storage.hpp"
@@ -108,6 +109,13 @@ peer::options links_of(const node_config& c) {
   o.heartbeat_ms = c.link_heartbeat_ms;
   o.timeout_ms = c.link_timeout_ms;
   return o;
+}
+
+/// The links say their first Hello before the broadcast actor has announced the membership.
+std::uint64_t ensemble_id_at_start(const node_config& c, const zab::log_state& log, zxid_t applied) {
+  zab::member_history history(c.membership(), log.members);
+  history.committed(applied);
+  return history.now().binding_id;
 }
 
 /// Whether the links need look-ups: they have none for addresses.
@@ -194,6 +202,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     for (auto& m : given.members) links.configured.push_back({m.id, m.address.host, m.address.port});
     links.certificates = tls.of_links();
     links.ensemble_level = level;
+    links.ensemble_id = ensemble_id_at_start(config, log_state, applied);
     links.mark = persistence::read_mark(config.data_dir);
     links.fresh = applied == 0 && log_state.last == 0 && links.mark.empty();
     links.joined = [directory = config.data_dir](const std::string& mark) { persistence::write_mark(directory, mark); };

@@ -11,7 +11,8 @@ namespace troupe::persistence {
 namespace {
 
 constexpr auto members_file = "members";
-constexpr std::string_view id_key = "ensemble=";
+/// A comment: earlier releases parse this file before they check the level, and must get as far as that check.
+constexpr std::string_view id_key = "# ensemble=";
 constexpr std::size_t longest_list = std::size_t{1} << 20;
 
 }  // namespace
@@ -20,9 +21,7 @@ std::optional<zab::membership> read_known_members(const std::filesystem::path& d
   const auto name = directory / members_file;
   const auto fd = open_file(name, O_RDONLY, true);
   if (!fd) return std::nullopt;
-  auto text = read_at(fd, name, longest_list, 0);
-  if (text.starts_with(id_key)) text.erase(0, text.find('\n'));  // The id is here for operators: the log has it.
-  auto list = members::parse_lines(text);
+  auto list = members::parse_lines(read_at(fd, name, longest_list, 0));
   if (!list.error.empty())
     throw storage_error(name.string() + ": " + list.error + "; correct it, or copy it from another node");
   return zab::membership{std::move(list.members), {}, list.version};

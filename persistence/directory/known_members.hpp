@@ -1,5 +1,5 @@
 #pragma once
-/// DIR/members: a line `ensemble=ID` if the ensemble has an identity, then the members in ZooKeeper's lines. A copy of what the log says, for
+/// DIR/members: a comment `# ensemble=ID` if the ensemble has an identity, then the members in ZooKeeper's lines. A copy of what the log says, for
 /// the next start, which has to know before it opens the log whether the node may decide alone, and for people.
 
 #include <filesystem>

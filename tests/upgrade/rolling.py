@@ -29,7 +29,7 @@ def identity(ensemble, node):
     """The ensemble id in the node's data directory; None if it has none."""
     try:
         with open(ensemble.path(node, "data/members")) as members:
-            found = re.search(r"(?m)^ensemble=([0-9a-f]+)$", members.read())
+            found = re.search(r"(?m)^# ensemble=([0-9a-f]+)$", members.read())
     except FileNotFoundError:
         return None
     return found and int(found.group(1), 16)
