@@ -144,6 +144,7 @@ add_subdirectory(ensemble)
 add_subdirectory(package)
 add_subdirectory(fuzz)
 add_subdirectory(simulator)
+add_subdirectory(model)
 add_subdirectory(bugs)
 add_subdirectory(chaos)
 add_subdirectory(recipes)  # behind chaos, whose log_dump it needs
