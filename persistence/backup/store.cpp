@@ -62,10 +62,16 @@ class pieces {
 std::string file_of(const manifest& m) { return m.name + ".backup"; }
 std::string described_by(const manifest& m) { return m.name + ".json"; }
 
-/// "00000003-0000000300000abc.json"
-bool describes_backup(std::string_view file) {
-  constexpr std::size_t name_length = 8 + 1 + 16;
-  return file.size() == name_length + 5 && file.ends_with(".json") && file[8] == '-';
+/// True for "00000003-0000000300000abc" with this suffix. Anybody may have put other files into the backup repository, and a
+/// name ends up in the operator's shell commands, so only names of exactly this form are ever read or removed.
+bool is_backup_name(std::string_view file, std::string_view suffix) {
+  constexpr std::size_t epoch_digits = 8;
+  constexpr std::size_t name_length = epoch_digits + 1 + 16;
+  if (file.size() != name_length + suffix.size() || !file.ends_with(suffix) || file[epoch_digits] != '-') return false;
+  const auto is_hexadecimal = [](std::string_view text) {
+    return text.find_first_not_of("0123456789abcdef") == text.npos;
+  };
+  return is_hexadecimal(file.substr(0, epoch_digits)) && is_hexadecimal(file.substr(epoch_digits + 1, 16));
 }
 
 /// The names of the first base backup in each of the last `count` periods that have one. `bases`: the oldest first.
@@ -201,9 +207,9 @@ contents store::list() {
   const std::set<std::string> there(names.begin(), names.end());
   for (const auto& name : there) {
     if (const auto piece = parse_log_name(name)) out.log.push_back(*piece);
-    if (name.ends_with(".backup") && !there.contains(fs::path(name).replace_extension(".json").string()))
+    if (is_backup_name(name, ".backup") && !there.contains(fs::path(name).replace_extension(".json").string()))
       out.unfinished.push_back(name);
-    if (!describes_backup(name)) continue;
+    if (!is_backup_name(name, ".json")) continue;
     try {
       auto at = known_.find(name);
       if (at == known_.end()) {

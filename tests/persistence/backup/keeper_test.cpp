@@ -5,6 +5,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <fstream>
+
 #include "persistence/backup/restoring.hpp"
 #include "persistence/directory/storage.hpp"
 #include "schema/flat_message.hpp"
@@ -135,6 +137,18 @@ TEST_CASE_FIXTURE(kept_node, "a base backup is taken though the checkpoint is ah
   create();  // both are still in the journal
   node.state->write(node.database->take_delta());
   CHECK(kept.take(data.path, told, now_ms).last == last());
+}
+
+TEST_CASE_FIXTURE(kept_node, "files with foreign names in the backup repository are neither read nor removed") {
+  kept.take(data.path, last(), now_ms);
+  const std::vector<std::string> foreign{"*.backup", "$(touch x).backup", "00000000-$(touch${IFS}xy).json"};
+  const std::string interrupted = "00000000-0000000000000001.backup";
+  for (const auto& name : foreign) std::ofstream(backups.path / name) << "foreign";
+  std::ofstream(backups.path / interrupted) << "incomplete";
+  CHECK(kept.list().problems.empty());
+  kept.prune(1, 0, now_ms, 0);
+  for (const auto& name : foreign) CHECK(std::filesystem::exists(backups.path / name));
+  CHECK_FALSE(std::filesystem::exists(backups.path / interrupted));
 }
 
 TEST_CASE_FIXTURE(kept_node, "a base backup tells the level of its rows") {
