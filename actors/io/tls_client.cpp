@@ -38,7 +38,7 @@ std::shared_ptr<SSL_CTX> tls_client_context(const std::string& authorities, cons
   if (certificate.empty()) return context;
   if (SSL_CTX_use_certificate_chain_file(c, certificate.c_str()) != 1) refuse(certificate, "certificate in PEM form");
   const auto& with_key = key.empty() ? certificate : key;
-  if (SSL_CTX_use_PrivateKey_file(c, with_key.c_str(), SSL_FILETYPE_PEM) != 1)
+  if (SSL_CTX_use_PrivateKey_file(c, with_key.c_str(), SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(c) != 1)
     refuse(with_key, "key of that certificate");
   return context;
 }

@@ -85,7 +85,8 @@ loaded load(const settings& s, other_end who) {
   if (SSL_CTX_use_certificate_chain_file(c, s.certificate.c_str()) != 1)
     fail(s.certificate, "holds no good certificate: " + io::last_tls_complaint());
   check_readable(s.key, "key");
-  if (SSL_CTX_use_PrivateKey_file(c, s.key.c_str(), SSL_FILETYPE_PEM) != 1) {
+  // OpenSSL compares a key only with a certificate of the same type: an RSA key beside an EC certificate loads without an error.
+  if (SSL_CTX_use_PrivateKey_file(c, s.key.c_str(), SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(c) != 1) {
     const auto why = io::last_tls_complaint();
     fail(s.key, "holds no key of that certificate without a password (`openssl pkey` takes one away): " + why);
   }

@@ -360,10 +360,12 @@ tls-certificate = "{certificate}"
         self.ours.make("other")
         subprocess.run(["openssl", "pkey", "-in", self.dir / "node.key", "-aes128", "-passout", "pass:x", "-out", self.dir / "locked.key"],
                        check=True)
+        subprocess.run(["openssl", "genpkey", "-quiet", "-algorithm", "RSA", "-out", self.dir / "rsa.key"], check=True)
         for files, why in (('', "'tls-certificate' is missing"),
                            ('tls-certificate = "none.pem"\n', "none.pem: cannot be read: No such file"),
                            ('tls-certificate = "keystore.jks"\n', "keytool -importkeystore"),
                            ('tls-certificate = "node.pem"\ntls-key = "other.key"\n', "other.key: holds no key of that certificate"),
+                           ('tls-certificate = "node.pem"\ntls-key = "rsa.key"\n', "rsa.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "locked.key"\n', "without a password"),
                            ('tls-certificate = "node.pem"\ntls-client-certificates = "want"\n', "'tls-authorities' is missing")):
             with self.subTest(why=why):
