@@ -178,6 +178,7 @@ discovery_quorum leader::discovery_facts(std::int64_t now_ms) const {
   for (const auto& [id, learner] : learners_)
     if (learner.voter && learner.at == stage::epoch_acked) facts.voters.push_back(learner.answer);
   facts.at_origin = self_.at_origin();
+  facts.log_is_empty = self_.log.last() == 0;
   facts.callers_awaited = now_ms >= self_.settings.callers_expected_until_ms;
   facts.auto_bootstrap = self_.settings.auto_bootstrap;
   return facts;
@@ -194,10 +195,7 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
     if (std::exchange(reported_, verdict) != verdict) report_waiting(verdict, facts, fx);
     return;
   }
-  // These learners cannot have promised a later epoch and forgotten that with their data.
-  for (auto& [id, learner] : learners_)
-    learner.witnessed = verdict == discovery_verdict::every_voter ||
-                        (verdict == discovery_verdict::new_voters && learner.answer.marked_new);
+  for (auto& [id, learner] : learners_) learner.witnessed = facts.spares_witnesses(learner.answer);
 
   if (self_.lacks_what_is_committed(fx)) return;
 

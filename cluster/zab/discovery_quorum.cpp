@@ -47,8 +47,10 @@ discovery_verdict bootstrap_verdict(const discovery_quorum& facts, const answers
   if (std::ranges::any_of(present, &discovery_answer::lists_other_voters)) return members_differ;
 
   if (complete) {
-    // A leader with a history at its origin got it from the operator, or was allowed to bootstrap before and was interrupted.
-    if (facts.leader.marked_new || has_history(facts.leader)) return every_voter;
+    // The operator asked for the bootstrap by giving the leader its data, or by marking the nodes as new.
+    if (facts.leader.marked_new || (has_history(facts.leader) && !facts.log_is_empty)) return every_voter;
+    const auto is_accounted_for = [](const auto& answer) { return answer.marked_new || has_history(answer); };
+    if (std::ranges::all_of(present, is_accounted_for)) return every_voter;  // An interrupted bootstrap goes on.
     if (!facts.auto_bootstrap) return bootstrap_not_allowed;
     return facts.callers_awaited ? every_voter : waits_for_callers;
   }
@@ -63,6 +65,8 @@ discovery_verdict verdict_of(const discovery_quorum& facts, const answers& prese
   const auto& members = facts.members;
   if (!members.quorum(ids_of(present, [](const auto&) { return true; }))) return too_few_voters;
   if (facts.leader.lacks_announced_members) return ensemble_exists;
+  // Until the founding record arrives, only the configuration files say who votes.
+  if (facts.log_is_empty && std::ranges::any_of(present, &discovery_answer::lists_other_voters)) return members_differ;
 
   const bool complete = every_voter_is_in(members, present);
   // The leader's own acknowledgements will count, so it must remember its own promises.
@@ -80,6 +84,14 @@ discovery_verdict verdict_of(const discovery_quorum& facts, const answers& prese
 
 bool could_have_committed_alone(const membership& members, const std::vector<node_id>& voters) {
   return membership{members.members}.quorum(voters) || membership{members.former}.quorum(voters);
+}
+
+bool discovery_quorum::spares_witnesses(const discovery_answer& voter) const {
+  const auto decided = verdict();
+  if (decided == discovery_verdict::new_voters) return voter.marked_new;
+  auto forgetful = ids_of(voters, [](const auto& answer) { return !is_intact(answer); });
+  if (!is_intact(leader)) forgetful.push_back(leader.id);
+  return decided == discovery_verdict::every_voter && could_have_committed_alone(members, forgetful);
 }
 
 discovery_verdict discovery_quorum::verdict() const {

@@ -63,11 +63,15 @@ struct discovery_quorum {
   std::vector<discovery_answer> voters;  ///< The other voters that have answered.
   /// The leader's log holds nothing that was written together with others: it is empty, restored, imported or standalone data.
   bool at_origin = false;
+  bool log_is_empty = false;
   /// The leader has listened for long enough that running members of an existing ensemble would have called.
   bool callers_awaited = true;
   bool auto_bootstrap = true;
 
   discovery_verdict verdict() const;
+  /// For a verdict that enters the epoch: whether this voter may count without a round of witnesses (synchronization.cpp). Answers
+  /// can be older than the voter's loss of data, so only voters for whom no witnesses could be found are spared.
+  bool spares_witnesses(const discovery_answer&) const;
 };
 
 }  // namespace troupe::zab

@@ -130,3 +130,31 @@ TEST_CASE("during a change of members the voters without data must be a quorum o
   facts.members = between({{{1}, {2}, {3}}}, facts.members.members);
   CHECK(facts.verdict() == writes_may_be_lost);
 }
+
+TEST_CASE("a leader that has entered an epoch but has an empty log is held to the rules of a bootstrap") {
+  const auto verdict = [](std::string_view voters) {
+    auto facts = voters_like(voters);
+    facts.at_origin = true;
+    facts.log_is_empty = true;
+    facts.auto_bootstrap = false;
+    return facts.verdict();
+  };
+  CHECK(verdict("IBB") == bootstrap_not_allowed);
+  CHECK(verdict("INN") == every_voter);
+  CHECK(verdict("II-") == quorum);
+  CHECK(verdict("IID") == members_differ);
+}
+
+TEST_CASE("a forgetful voter needs witnesses whenever there can be any") {
+  const auto spared = [](std::string_view voters, bool at_origin) {
+    auto facts = voters_like(voters);
+    facts.at_origin = at_origin;
+    return facts.spares_witnesses(facts.voters.back());
+  };
+  CHECK_FALSE(spared("IIB", false));
+  CHECK_FALSE(spared("IIC", false));
+  CHECK_FALSE(spared("NNNB-", true));
+  CHECK(spared("CCC", false));
+  CHECK(spared("BBB", true));
+  CHECK(spared("NN-", true));
+}
