@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/admin/reports.hpp"
 #include "actors/io/boxed.hpp"
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/roll_call.hpp"
@@ -24,6 +25,10 @@
 #include "persistence/store/log_store.hpp"
 
 namespace troupe {
+
+namespace admin {
+struct four_letter_word;
+}
 
 namespace msg {
 
@@ -232,17 +237,16 @@ struct outcome {
   std::string body;  ///< the answer, or what is wrong
 };                   ///< node actors -> commit
 
-// ---- four-letter words
-/// gateway -> commit -> tracker (dump) or notifier (the others) -> gateway, each with what it knows.
+// ---- four-letter words, admin commands and the console
+/// A query that each actor on its way fills in. It starts at the first gateway or at the HTTP port, and returns there.
+/// Its way is commit, then the tracker (dump) or the notifier (watches); or, for connections, each gateway of the port.
 struct report {
+  admin::report data{};
+  caf::actor reply_to{};  ///< null: the first gateway prints `word` on the connection `asked_by`
   conn_id asked_by = 0;
-  std::string word;
-  std::vector<std::pair<conn_id, session_id>> sessions;  ///< of this node's connections
-  std::string text;                                      ///< of the answer, so far
-
-  // No word, but the question who watches a znode: HTTP -> commit -> notifier -> `answer_to`.
-  caf::actor answer_to;
-  std::string path;
+  const admin::four_letter_word* word = nullptr;           ///< a row of a constant table
+  std::vector<std::pair<conn_id, session_id>> sessions{};  ///< commit -> notifier: of this node's connections
+  std::size_t gateways_asked = 0;                          ///< apart from the first
 };
 
 /// Anyone -> supervisor: the node must stop, and why.

@@ -104,6 +104,7 @@ if(TARGET test_actors_extension)
   target_sources(test_actors_extension PRIVATE persistence/disk_faults.cpp)
   set_source_files_properties(persistence/disk_faults.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # it defines what others call
 endif()
+set_property(TEST actors/admin APPEND PROPERTY ENVIRONMENT TROUPE_SOURCE=${CMAKE_SOURCE_DIR})  # it reads docs/monitoring.md
 troupe_unit_test(actors/recipes troupe_recipes)
 troupe_unit_test(tools/shell troupe_cli)
 

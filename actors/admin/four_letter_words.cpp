@@ -1,114 +1,24 @@
 #include "actors/admin/four_letter_words.hpp"
 
 #include <spdlog/fmt/fmt.h>
-#include <sys/utsname.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <ctime>
+#include <map>
 
 #include "actors/admin/metrics.hpp"
 #include "cluster/commit/operation_table.hpp"
-#include "cluster/members/member_lines.hpp"
 
-namespace troupe::gateway {
+namespace troupe::admin {
 
 namespace {
 
-constexpr std::array<std::string_view, 18> known{"ruok", "srvr", "stat", "mntr", "isro", "conf",
-                                                 "cons", "crst", "srst", "envi", "dirs", "wchs",
-                                                 "dump", "wchc", "wchp", "gtmk", "stmk", "hash"};
+std::string session_text(session_id id) { return fmt::format("{:#x}", static_cast<std::uint64_t>(id)); }
 
-bool serving(const word_context& w) { return w.stats.role != node_stats::role_is::looking || w.stats.read_only; }
-
-std::string numbers(const word_context& w) {
-  auto& s = w.stats;
-  // A leader's epoch begins with a zxid of its own, before the first transaction.
-  const auto zxid =
-      leads_others(w.stats) ? std::max(s.zxid.load(), make_zxid(static_cast<epoch_t>(s.epoch), 0)) : s.zxid.load();
-  const auto clients = s.clients();
-  auto out = fmt::format(
-      "Latency min/avg/max: {}/{:.4f}/{}\nReceived: {}\nSent: {}\nConnections: {}\nOutstanding: {}\nZxid: {:#x}\nMode: "
-      "{}\n"
-      "Node count: {}\n",
-      least_latency_ms(clients), average_latency_ms(clients), clients.latency_max_us / 1000,
-      clients.packets_received.load(), clients.packets_sent.load(), s.connections.load(), clients.outstanding.load(),
-      zxid, mode_of(w.stats), s.node_count.load());
-  if (leads_others(w.stats))
-    out += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", s.proposal_size_last.load(),
-                       s.proposal_size_min.load(), s.proposal_size_max.load());
-  return out;
-}
-
-std::string version_line(const word_context& w) {
-  const auto* more = w.stats.read_only ? "READ-ONLY mode; serving only read-only clients\n" : "";
-  return "Zookeeper version: " + version_text() + "\n" + more;
-}
-
-std::string brief(const connection_facts& c) {
-  return fmt::format(" /{}:{}[{}](queued={},recved={},sent={}", c.peer.address, c.peer.port, c.session ? 1 : 0,
-                     c.unanswered, c.stats.received, c.stats.sent);
-}
-
-/// Without the closing bracket.
-std::string details(const connection_facts& c) {
-  auto& s = c.stats;
-  auto out = brief(c);
-  if (c.session)
-    out += fmt::format(
-        ",sid={:#x},lop={},est={},to={},lcxid={:#x},lzxid={:#x},lresp={},llat={},minlat={},avglat={},maxlat={}",
-        static_cast<std::uint64_t>(c.session), commit::about(s.last_op).word, c.established_ms, c.timeout_ms,
-        static_cast<std::uint32_t>(s.last_xid), s.last_zxid, s.last_response_ms, s.latency_last_us / 1000,
-        s.latency_count ? s.latency_min_us / 1000 : 0, s.latency_count ? s.latency_sum_us / s.latency_count / 1000 : 0,
-        s.latency_max_us / 1000);
-  return out;
-}
-
-std::string full(const connection_facts& c) { return details(c) + ")\n"; }
-
-/// For the node's own HTTP port: programs that read `cons` of ZooKeeper expect no further field.
-std::string with_unread(const connection_facts& c) { return fmt::format("{},unread={})\n", details(c), c.unsent); }
-
-std::string all(const word_context& w, std::string (*line)(const connection_facts&)) {
-  std::string out;
-  for (const auto& c : *w.connections) out += line(c);
-  return out;
-}
-
-/// kazoo's server_version() reads the version here.
-std::string environment() {
-  utsname u{};
-  ::uname(&u);
-  return fmt::format("Environment:\nzookeeper.version={}\nhost.name={}\nos.name={}\nos.arch={}\nos.version={}\n",
-                     version_text(), u.nodename, u.sysname, u.machine, u.release);
-}
-
-/// The configuration, with what only the running node knows.
-std::string configuration(const word_context& w) {
-  auto text = w.opts.conf;
-  auto put_behind = [&](std::string_view key, const std::string& more) {
-    const auto at = text.find(key);
-    const auto end = at == text.npos ? at : text.find('\n', at);
-    if (end != text.npos) text.insert(end + 1, more);
-  };
-  put_behind("dataDir=", fmt::format("dataDirSize={}\n", w.stats.state_size.load()));
-  put_behind("dataLogDir=", fmt::format("dataLogSize={}\n", w.stats.log_size.load()));
-  constexpr std::string_view heading = "membership: \n";
-  const auto now = w.stats.members.get();
-  if (const auto at = text.find(heading); at != text.npos && !now.members.empty())
-    text.replace(at + heading.size(), text.npos, members::to_config(now));
-  return text;
-}
-
-std::int64_t set_trace_mask(const word_context& w) {
-  w.stats.trace_mask = jute::reader(w.argument).i64();
-  return w.stats.trace_mask;
-}
-
-}  // namespace
-
-std::string date_text(std::int64_t wall_ms) {
+/// As Java prints a date: "Fri Dec 18 18:04:08 UTC 2026".
+std::string java_date(std::int64_t wall_ms) {
   const std::time_t seconds = wall_ms / 1000;
   std::tm parts{};
   ::localtime_r(&seconds, &parts);
@@ -116,38 +26,211 @@ std::string date_text(std::int64_t wall_ms) {
   return {text.data(), std::strftime(text.data(), text.size(), "%a %b %d %H:%M:%S %Z %Y", &parts)};
 }
 
-bool is_four_letter_word(std::string_view w) { return std::find(known.begin(), known.end(), w) != known.end(); }
+// ---- srvr, stat, cons
 
-bool needs_connections(std::string_view word) {
-  return word == "stat" || word == "cons" || word == "crst" || word == "srst";
+std::string version_lines(const node_view& node) {
+  const auto* read_only = node.stats.read_only ? "READ-ONLY mode; serving only read-only clients\n" : "";
+  return "Zookeeper version: " + version_text() + "\n" + read_only;
 }
 
-std::optional<std::string> answer(const std::string& word, const word_context& w) {
-  auto& allowed = w.opts.words;
-  auto refused = word + " is not executed because it is not in the whitelist.\n";
-  const bool is_allowed =
-      w.every_word || std::any_of(allowed.begin(), allowed.end(), [&](auto& a) { return a == "*" || a == word; });
-  if (!is_allowed) return refused;
-  if (word == "ruok") return "imok";
-  if (word == "envi") return environment();
-  if (word == "isro") return w.stats.read_only ? "ro" : serving(w) ? "rw" : "null";
-  if (word == "conf" && !w.opts.conf.empty()) return configuration(w);
-  if (!serving(w)) return "This ZooKeeper instance is not currently serving requests\n";
-  if (needs_connections(word) && w.connections == nullptr) return {};
-  auto& s = w.stats;
-  if (word == "srvr") return version_line(w) + numbers(w);
-  if (word == "stat")
-    return version_line(w) + "Clients:\n" + all(w, [](const connection_facts& c) { return brief(c) + ")\n"; }) + "\n" +
-           numbers(w);
-  if (word == "cons") return all(w, w.every_word ? with_unread : full) + "\n";
-  if (word == "mntr") return metrics_text({w.opts, s, w.now_ms, w.open_descriptors});
-  if (word == "dirs") return fmt::format("datadir_size: {}\nlogdir_size: {}\n", s.state_size.load(), s.log_size.load());
-  if (word == "gtmk") return std::to_string(s.trace_mask);
-  if (word == "stmk") return std::to_string(set_trace_mask(w));
-  if (word == "hash") return "";  // as of a ZooKeeper that keeps no digests
-  if (word == "srst") return s.reset(), "Server stats reset.\n";
-  if (word == "crst") return "Connection stats reset.\n";
-  return {};  // dump, wchs, wchc, wchp
+std::string server_lines(const node_view& node) {
+  const auto& stats = node.stats;
+  zxid_t zxid = stats.zxid;
+  // A leader's epoch begins with a zxid of its own, before the first transaction.
+  if (node.leads_ensemble()) zxid = std::max(zxid, make_zxid(static_cast<epoch_t>(stats.epoch), 0));
+  const auto clients = stats.clients();
+  auto out = fmt::format("Latency min/avg/max: {}/{:.4f}/{}\n", min_latency_ms(clients), average_latency_ms(clients),
+                         max_latency_ms(clients));
+  out += fmt::format("Received: {}\nSent: {}\n", clients.packets_received.load(), clients.packets_sent.load());
+  out += fmt::format("Connections: {}\nOutstanding: {}\n", stats.connections.load(), clients.outstanding.load());
+  out += fmt::format("Zxid: {:#x}\nMode: {}\nNode count: {}\n", zxid, node.mode(), stats.node_count.load());
+  if (node.leads_ensemble())
+    out += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", stats.proposal_size_last.load(),
+                       stats.proposal_size_min.load(), stats.proposal_size_max.load());
+  return out;
 }
 
-}  // namespace troupe::gateway
+std::string session_fields(const connection_report& conn) {
+  const auto& stats = conn.stats;
+  return fmt::format(
+      ",sid={},lop={},est={},to={},lcxid={:#x},lzxid={:#x},lresp={},llat={},minlat={},avglat={},maxlat={}",
+      session_text(conn.session), commit::about(stats.last_op).word, conn.established_ms, conn.timeout_ms,
+      static_cast<std::uint32_t>(stats.last_xid), stats.last_zxid, stats.last_response_ms, stats.last_latency_ms(),
+      stats.min_latency_ms(), stats.average_latency_ms(), stats.max_latency_ms());
+}
+
+std::string connection_lines(const std::vector<connection_report>& connections, bool with_sessions) {
+  std::string out;
+  for (const auto& conn : connections) {
+    const bool has_session = conn.session != 0;
+    out += fmt::format(" /{}:{}[{}](queued={},recved={},sent={}{})\n", conn.address, conn.port, has_session ? 1 : 0,
+                       conn.outstanding, conn.stats.received, conn.stats.sent,
+                       with_sessions && has_session ? session_fields(conn) : "");
+  }
+  return out + "\n";
+}
+
+std::string print_srvr(const word_input& in) { return version_lines(in.node) + server_lines(in.node); }
+
+std::string print_stat(const word_input& in) {
+  return version_lines(in.node) + "Clients:\n" + connection_lines(in.reported.connections, false) +
+         server_lines(in.node);
+}
+
+std::string print_cons(const word_input& in) { return connection_lines(in.reported.connections, true); }
+
+// ---- dump
+
+std::string dump_sessions(const sessions_report& sessions) {
+  std::string out = "SessionTracker dump:\n";
+  if (!sessions.leading) {
+    out += fmt::format("Global Sessions({}):\n", sessions.timeouts_ms.size());
+    for (const auto& [id, timeout_ms] : sessions.timeouts_ms)
+      out += fmt::format("{}\t{}ms\n", session_text(id), timeout_ms);
+    return out;
+  }
+  std::size_t count = 0;
+  for (const auto& [expires_ms, ids] : sessions.by_expiry_ms) count += ids.size();
+  out += fmt::format("Session Sets ({})/({}):\n", sessions.by_expiry_ms.size(), count);
+  for (const auto& [expires_ms, ids] : sessions.by_expiry_ms) {
+    out += fmt::format("{} expire at {}:\n", ids.size(), java_date(expires_ms));
+    for (const auto id : ids) out.append("\t").append(session_text(id)).append("\n");
+  }
+  return out;
+}
+
+std::string dump_ephemerals(const ephemerals_report& owners) {
+  auto out = fmt::format("ephemeral nodes dump:\nSessions with Ephemerals ({}):\n", owners.size());
+  for (const auto& [id, paths] : owners) {
+    out.append(session_text(id)).append(":\n");
+    for (const auto& path : paths) out.append("\t").append(path).append("\n");
+  }
+  return out;
+}
+
+std::string dump_connections(const std::vector<connection_report>& connections, std::int64_t now_ms) {
+  constexpr std::int64_t bucket_ms = 10'000;  // as in ZooKeeper
+  std::map<std::int64_t, std::vector<const connection_report*>> buckets;
+  for (const auto& conn : connections) buckets[(conn.expires_ms / bucket_ms + 1) * bucket_ms].push_back(&conn);
+  auto out = fmt::format("Connections dump:\nConnections Sets ({})/({}):\n", buckets.size(), connections.size());
+  using namespace std::chrono;
+  const auto wall_ms = duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+  for (const auto& [expires_ms, bucket] : buckets) {
+    out += fmt::format("{} expire at {}:\n", bucket.size(), java_date(wall_ms + expires_ms - now_ms));
+    for (const auto* conn : bucket)
+      out += fmt::format("\tip: /{}:{} sessionId: {}\n", conn->address, conn->port, session_text(conn->session));
+  }
+  return out;
+}
+
+std::string print_dump(const word_input& in) {
+  return dump_sessions(in.reported.sessions) + dump_ephemerals(in.reported.ephemerals) +
+         dump_connections(in.reported.connections, in.node.now_ms);
+}
+
+// ---- Watches
+
+std::string print_wchs(const word_input& in) {
+  const auto& totals = in.reported.watch_summary;
+  return fmt::format("{} connections watching {} paths\nTotal watches:{}\n", totals.connections, totals.paths,
+                     totals.watches);
+}
+
+std::string print_wchc(const word_input& in) {
+  auto& watches = in.reported.watches;
+  sort_by_session(watches);
+  std::string out;
+  for (std::size_t i = 0; i < watches.size(); ++i) {
+    if (i == 0 || watches[i].session != watches[i - 1].session)
+      out.append(session_text(watches[i].session)).append("\n");
+    out.append("\t").append(watches[i].path).append("\n");
+  }
+  return out + "\n";
+}
+
+std::string print_wchp(const word_input& in) {
+  auto& watches = in.reported.watches;
+  sort_by_path(watches);
+  std::string out;
+  for (std::size_t i = 0; i < watches.size(); ++i) {
+    if (i == 0 || watches[i].path != watches[i - 1].path) out.append(watches[i].path).append("\n");
+    out.append("\t").append(session_text(watches[i].session)).append("\n");
+  }
+  return out + "\n";
+}
+
+// ---- Other words
+
+std::string print_mntr(const word_input& in) {
+  std::string out;
+  for (const auto& [name, value] : monitor_entries(in.node))
+    out += fmt::format("zk_{}\t{}\n", name, scalar_text(value));
+  return out;
+}
+
+std::string print_envi(const word_input&) {
+  std::string out = "Environment:\n";
+  for (const auto& [key, value] : environment()) out += fmt::format("{}={}\n", key, value);
+  return out;
+}
+
+std::string print_isro(const word_input& in) {
+  if (in.node.stats.read_only) return "ro";
+  return in.node.has_leader() ? "rw" : "null";
+}
+
+std::string print_dirs(const word_input& in) {
+  const auto& stats = in.node.stats;
+  return fmt::format("datadir_size: {}\nlogdir_size: {}\n", stats.state_size.load(), stats.log_size.load());
+}
+
+std::string print_conf(const word_input& in) { return conf_text(in.node.current_conf()); }
+std::string print_trace_mask(const word_input& in) { return std::to_string(in.node.stats.trace_mask.load()); }
+std::string print_ruok(const word_input&) { return "imok"; }
+std::string print_crst(const word_input&) { return "Connection stats reset.\n"; }
+std::string print_srst(const word_input&) { return "Server stats reset.\n"; }
+/// Like a ZooKeeper that keeps no digests.
+std::string print_hash(const word_input&) { return {}; }
+
+constexpr four_letter_word word_table[]{
+    {.name = "conf", .print = print_conf, .works_without_leader = true},
+    {.name = "cons", .print = print_cons, .needs = query::connections},
+    {.name = "crst", .print = print_crst, .needs = query::reset_connection_stats},
+    {.name = "dirs", .print = print_dirs},
+    {.name = "dump", .print = print_dump, .needs = query::dump, .also_lists_connections = true, .shows_paths = true},
+    {.name = "envi", .print = print_envi, .works_without_leader = true},
+    {.name = "gtmk", .print = print_trace_mask},
+    {.name = "hash", .print = print_hash},
+    {.name = "isro", .print = print_isro, .works_without_leader = true},
+    {.name = "mntr", .print = print_mntr},
+    {.name = "ruok", .print = print_ruok, .works_without_leader = true},
+    {.name = "srst", .print = print_srst, .needs = query::reset_server_stats},
+    {.name = "srvr", .print = print_srvr},
+    {.name = "stat", .print = print_stat, .needs = query::connections},
+    {.name = "stmk", .print = print_trace_mask, .sets_trace_mask = true},
+    {.name = "wchc", .print = print_wchc, .needs = query::watches, .shows_paths = true},
+    {.name = "wchp", .print = print_wchp, .needs = query::watches, .shows_paths = true},
+    {.name = "wchs", .print = print_wchs, .needs = query::watch_summary},
+};
+
+}  // namespace
+
+const four_letter_word* find_word(std::string_view name) {
+  for (const auto& word : word_table) {
+    if (word.name == name) return &word;
+  }
+  return nullptr;
+}
+
+std::optional<std::string> refusal_of(const four_letter_word& word, const node_view& node) {
+  const auto allows = [&](const std::string& allowed) { return allowed == "*" || allowed == word.name; };
+  if (std::none_of(node.config.words.begin(), node.config.words.end(), allows))
+    return fmt::format("{} is not executed because it is not in the whitelist.\n", word.name);
+  if (word.shows_paths && node.config.hides_paths)
+    return fmt::format("{} is not executed because {}.\n", word.name, paths_hidden_reason);
+  if (!word.works_without_leader && !node.serves_clients())
+    return "This ZooKeeper instance is not currently serving requests\n";
+  return std::nullopt;
+}
+
+}  // namespace troupe::admin

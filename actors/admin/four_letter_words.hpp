@@ -1,38 +1,43 @@
 #pragma once
-/// ZooKeeper's four-letter words: text for operators and their tools, on the client port. The forms are ZooKeeper's
+/// ZooKeeper's four-letter words: text for operators and their tools, on the client port. The formats are ZooKeeper's
 /// (server/command/*.java), because tools parse them.
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "actors/admin/node_stats.hpp"
-#include "actors/gateway/connection.hpp"
-#include "actors/gateway/options.hpp"
+#include "actors/admin/node_view.hpp"
+#include "actors/admin/reports.hpp"
 
-namespace troupe::gateway {
+namespace troupe::admin {
 
-struct word_context {
-  const options& opts;
-  node_stats& stats;
-  std::int64_t now_ms;               ///< monotonic
-  std::string_view argument;         ///< of `stmk`: the mask, 8 bytes
-  std::size_t open_descriptors = 0;  ///< for `mntr`
-  bool every_word = false;           ///< asked by the node itself: whatever `opts.words` allows to others
-  const std::vector<connection_facts>* connections = nullptr;  ///< for those that need_connections
+inline constexpr std::size_t word_size = 4;
+
+/// What the answer to a word is printed from.
+struct word_input {
+  const node_view& node;
+  report& reported;  ///< the answers to the word's queries; printing may reorder its lists
 };
 
-/// True for every word ZooKeeper knows, whether we answer it or not: anything else is the length of a frame.
-bool is_four_letter_word(std::string_view);
+/// One row of the table in four_letter_words.cpp.
+struct four_letter_word {
+  std::string_view name;
+  std::string (*print)(const word_input&);
+  std::optional<query> needs{};         ///< what the actors are asked first
+  bool also_lists_connections = false;  ///< query::connections follows `needs`
+  bool shows_paths = false;
+  bool works_without_leader = false;
+  bool sets_trace_mask = false;  ///< the word is followed by the mask
 
-/// Those that tell of all connections, or change something about each.
-bool needs_connections(std::string_view word);
+  std::size_t argument_size() const { return sets_trace_mask ? sizeof(std::int64_t) : 0; }
+};
 
-/// The whole answer, after which the connection is closed. Nothing: it needs the connections, or other actors know it (msg::report).
-std::optional<std::string> answer(const std::string& word, const word_context&);
+/// Null if these bytes are not a word, and thus the length of a frame.
+const four_letter_word* find_word(std::string_view name);
 
-/// Milliseconds since 1970 as Java prints a date: "Fri Dec 18 18:04:08 UTC 2026".
-std::string date_text(std::int64_t wall_ms);
+/// The text by which the node refuses the word, if it does.
+std::optional<std::string> refusal_of(const four_letter_word&, const node_view&);
 
-}  // namespace troupe::gateway
+}  // namespace troupe::admin

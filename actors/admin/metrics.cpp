@@ -4,298 +4,426 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <chrono>
-#include <initializer_list>
+#include <concepts>
+#include <map>
+#include <type_traits>
 
 #include "schema/levels.hpp"
 
-namespace troupe::gateway {
+namespace troupe::admin {
 
 namespace {
 
 using kind = metric::kind;
+using input = const metric_input&;
 
-double ms(std::uint64_t us) { return static_cast<double>(us) / 1000.0; }
+// ---- Values
 
-std::string peer_state(const metrics_source& from) {
-  if (from.stats.role == node_stats::role_is::looking) return "looking - election";
-  if (from.stats.role == node_stats::role_is::leading) return "leading - broadcast";
-  return from.stats.members.is_observer() ? "observing - broadcast" : "following - broadcast";
+template <std::integral T>
+metric_value value_of(T number) {
+  using wide = std::conditional_t<std::is_signed_v<T>, std::int64_t, std::uint64_t>;
+  return scalar(static_cast<wide>(number));
 }
 
-summary summary_of(std::string name, const latency_summary& times, std::string_view help) {
-  summary result{std::move(name), help};
+template <class T>
+metric_value value_of(const relaxed<T>& number) {
+  return value_of(number.load());
+}
+
+metric_value value_of(double number) { return scalar(number); }
+
+metric_value value_of(std::string text) { return scalar(std::move(text)); }
+
+metric_value value_of(const latency_summary& times) {
+  const auto to_ms = [](std::uint64_t us) { return static_cast<double>(us) / 1000.0; };
+  summary result;
   result.count = times.count();
-  result.sum = ms(times.sum_us());
+  result.sum = to_ms(times.sum_us());
   result.average = result.count != 0 ? result.sum / static_cast<double>(result.count) : 0.0;
   result.min = times.min_us() / 1000;
   result.max = times.max_us() / 1000;
-  result.p50 = ms(times.percentile_us(0.5));
-  result.p95 = ms(times.percentile_us(0.95));
-  result.p99 = ms(times.percentile_us(0.99));
-  result.p999 = ms(times.percentile_us(0.999));
+  result.p50 = to_ms(times.percentile_us(0.5));
+  result.p95 = to_ms(times.percentile_us(0.95));
+  result.p99 = to_ms(times.percentile_us(0.99));
+  result.p999 = to_ms(times.percentile_us(0.999));
   return result;
 }
 
-/// ZooKeeper's names; several opcodes may be one operation to whoever counts them.
-struct counted_operation {
-  const char* name;
-  std::array<zk::op, 3> ops;  ///< `notification`, which no client sends, where there are fewer
-};
-constexpr std::array counted_operations{
-    counted_operation{"add_watch", {zk::op::add_watch}},
-    counted_operation{"check_watches", {zk::op::check_watches}},
-    counted_operation{"close_session", {zk::op::close_session}},
-    counted_operation{"create", {zk::op::create, zk::op::create2}},
-    counted_operation{"create_container", {zk::op::create_container}},
-    counted_operation{"create_session", {zk::op::create_session}},
-    counted_operation{"create_ttl", {zk::op::create_ttl}},
-    counted_operation{"delete", {zk::op::del}},
-    counted_operation{"exists", {zk::op::exists}},
-    counted_operation{"get_acl", {zk::op::get_acl}},
-    counted_operation{"get_all_children_number", {zk::op::get_all_children_number}},
-    counted_operation{"get_children", {zk::op::get_children, zk::op::get_children2}},
-    counted_operation{"get_data", {zk::op::get_data}},
-    counted_operation{"get_ephemerals", {zk::op::get_ephemerals}},
-    counted_operation{"multi", {zk::op::multi}},
-    counted_operation{"multi_read", {zk::op::multi_read}},
-    counted_operation{"ping", {zk::op::ping}},
-    counted_operation{"reconfig", {zk::op::reconfig}},
-    counted_operation{"remove_watches", {zk::op::remove_watches}},
-    counted_operation{"set_acl", {zk::op::set_acl}},
-    counted_operation{"set_data", {zk::op::set_data}},
-    counted_operation{"set_watches", {zk::op::set_watches, zk::op::set_watches2}},
-    counted_operation{"sync", {zk::op::sync}},
-    counted_operation{"who_am_i", {zk::op::who_am_i}},
-};
+std::string peer_state(const node_view& node) {
+  if (!node.has_leader()) return "looking - election";
+  if (node.leads()) return "leading - broadcast";
+  return node.stats.members.is_observer() ? "observing - broadcast" : "following - broadcast";
+}
 
-class collector {
- public:
-  explicit collector(const metrics_source& from) : from_(from), stats_(from.stats), clients_(from.stats.clients()) {}
+std::uint64_t descriptor_limit() {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  return limit.rlim_cur;
+}
 
-  node_metrics run() {
-    about_the_node();
-    about_clients();
-    if (stats_.certificate_ends_s != 0) about_certificates();
-    about_the_tree();
-    about_the_disk();
-    if (stats_.backups.wanted) about_backups();
-    if (leads_others(stats_)) about_learners();
-    about_operations();
-    summaries();
-    return std::move(result_);
-  }
+std::int64_t wall_clock_ms() {
+  using namespace std::chrono;
+  return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+}
 
- private:
-  template <class T>
-  void add(kind what, std::string name, const T& value, std::string_view help, bool own = false) {
-    result_.numbers.push_back({std::move(name), what, fmt::format("{}", value), help, own});
-  }
-  template <class T>
-  void gauge(std::string name, const T& value, std::string_view help) {
-    add(kind::gauge, std::move(name), value, help);
-  }
-  template <class T>
-  void counter(std::string name, const T& value, std::string_view help) {
-    add(kind::counter, std::move(name), value, help);
-  }
-  template <class T>
-  void own(kind what, std::string name, const T& value, std::string_view help) {
-    add(what, std::move(name), value, help, true);
-  }
+/// -1 if the time has passed.
+std::int64_t days_until(std::int64_t wall_s) {
+  constexpr std::int64_t day_s = 24 * 3600;
+  const auto left_s = wall_s - wall_clock_ms() / 1000;
+  return left_s < 0 ? -1 : left_s / day_s;
+}
 
-  void about_the_node() {
-    add(kind::text, "version", version_text(), "what it speaks, and its release");
-    add(kind::text, "server_state", mode_of(stats_), "its role");
-    if (!stats_.members.is_standalone()) {
-      add(kind::text, "peer_state", peer_state(from_), "its role and phase");
-      gauge("quorum_size", stats_.voters.load(), "Voters of the ensemble");
-    }
-    gauge("uptime", stats_.started_ms ? from_.now_ms - stats_.started_ms : 0, "Time since its start (ms)");
-    own(kind::gauge, "current_epoch", stats_.epoch.load(), "Grows with each new leader");
-    own(kind::gauge, "ensemble_level", stats_.ensemble_level.load(), "What all nodes of the ensemble may use");
-    own(kind::gauge, "known_level", known_level, "The highest level that this node knows");
-    counter("looking_count", stats_.looking_count.load(), "How often it had no leader");
-    gauge("open_file_descriptor_count", from_.open_descriptors, "Files and connections that it has open");
-    rlimit limit{};
-    ::getrlimit(RLIMIT_NOFILE, &limit);
-    gauge("max_file_descriptor_count", limit.rlim_cur, "How many it may have open");
-  }
+/// -1 for the time 0, which means never.
+std::int64_t age_ms(std::int64_t wall_ms) {
+  return wall_ms == 0 ? -1 : std::max<std::int64_t>(0, wall_clock_ms() - wall_ms);
+}
 
-  void about_clients() {
-    gauge("avg_latency", fmt::format("{:.4f}", average_latency_ms(clients_)), "Of all requests (ms)");
-    gauge("max_latency", clients_.latency_max_us / 1000, "Of the slowest request (ms)");
-    gauge("min_latency", least_latency_ms(clients_), "Of the fastest request (ms)");
-    counter("packets_received", clients_.packets_received.load(), "Requests");
-    counter("packets_sent", clients_.packets_sent.load(), "Replies and events");
-    counter("bytes_received_count", clients_.bytes_received.load(), "From clients");
-    counter("response_bytes", clients_.bytes_sent.load(), "To clients");
-    gauge("num_alive_connections", stats_.connections.load(), "Connections of clients");
-    gauge("outstanding_requests", clients_.outstanding.load(), "Without a reply yet");
-    counter("connection_rejected", stats_.connections_refused.load(), "Connections that were refused");
-    counter("connection_drop_count", stats_.connections_dropped.load(), "Closed for a bound or a bad frame");
-    counter("auth_failed_count", stats_.auth_failures.load(), "Credentials that were wrong");
-    gauge("last_client_response_size", clients_.responses.last.load(), "Bytes of the last reply");
-    gauge("max_client_response_size", clients_.responses.max.load(), "Bytes of the largest reply");
-    gauge("min_client_response_size", clients_.responses.min.load(), "Bytes of the smallest reply");
-  }
+// ---- Operations
 
-  void about_certificates() {
-    constexpr std::int64_t day_s = 24 * 3600;
-    const std::int64_t ends_s = stats_.certificate_ends_s;
-    using namespace std::chrono;
-    const auto now_s = duration_cast<seconds>(system_clock::now().time_since_epoch()).count();
-    const auto left_s = ends_s - now_s;
-    own(kind::gauge, "certificate_days_left", left_s < 0 ? -1 : left_s / day_s,
-        "Until the first certificate of this node ends; -1: it has");
-    own(kind::counter, "handshakes_refused", stats_.handshakes_refused.load(),
-        "Clients that showed no good certificate, or spoke no TLS");
-    counter("unsuccessful_handshake", stats_.handshakes_refused.load(), "The same as troupe_handshakes_refused");
+/// The NAME of the metric op_count_NAME; empty if the operation is not counted. The switch has no default, so that the
+/// compiler reports a new opcode.
+std::string_view counted_as(zk::op op) {
+  switch (op) {
+    case zk::op::add_watch:
+      return "add_watch";
+    case zk::op::check_watches:
+      return "check_watches";
+    case zk::op::close_session:
+      return "close_session";
+    case zk::op::create:
+    case zk::op::create2:
+      return "create";
+    case zk::op::create_container:
+      return "create_container";
+    case zk::op::create_session:
+      return "create_session";
+    case zk::op::create_ttl:
+      return "create_ttl";
+    case zk::op::del:
+      return "delete";
+    case zk::op::exists:
+      return "exists";
+    case zk::op::get_acl:
+      return "get_acl";
+    case zk::op::get_all_children_number:
+      return "get_all_children_number";
+    case zk::op::get_children:
+    case zk::op::get_children2:
+      return "get_children";
+    case zk::op::get_data:
+      return "get_data";
+    case zk::op::get_ephemerals:
+      return "get_ephemerals";
+    case zk::op::multi:
+      return "multi";
+    case zk::op::multi_read:
+      return "multi_read";
+    case zk::op::ping:
+      return "ping";
+    case zk::op::reconfig:
+      return "reconfig";
+    case zk::op::remove_watches:
+      return "remove_watches";
+    case zk::op::set_acl:
+      return "set_acl";
+    case zk::op::set_data:
+      return "set_data";
+    case zk::op::set_watches:
+    case zk::op::set_watches2:
+      return "set_watches";
+    case zk::op::sync:
+      return "sync";
+    case zk::op::who_am_i:
+      return "who_am_i";
+    case zk::op::ask:
+    case zk::op::auth:
+    case zk::op::call:
+    case zk::op::check:
+    case zk::op::delete_container:
+    case zk::op::error:
+    case zk::op::hand_over:
+    case zk::op::notification:
+    case zk::op::sasl:
+    case zk::op::subscribe:
+    case zk::op::unsubscribe:
+      break;
   }
+  return {};
+}
 
-  void about_the_tree() {
-    gauge("znode_count", stats_.node_count.load(), "Znodes");
-    gauge("ephemerals_count", stats_.ephemerals_count.load(), "Ephemeral znodes");
-    gauge("approximate_data_size", stats_.data_size.load(), "Bytes of paths and data");
-    gauge("watch_count", stats_.watch_count.load(), "Watches at this node");
-    gauge("global_sessions", stats_.sessions.load(), "Sessions of the ensemble");
-    counter("stale_sessions_expired", stats_.sessions_expired.load(), "Sessions that it has expired, as leader");
-    gauge("local_sessions", stats_.local_sessions.load(), "Sessions that only this node knows");
+metric operation_counter(const std::string& name, std::string_view help, const std::vector<zk::op>& ops) {
+  const auto count = [ops](input in) {
+    std::uint64_t sum = 0;
+    for (const auto op : ops) sum += in.clients.operations.of(op);
+    return value_of(sum);
+  };
+  return {"op_count_" + name, kind::counter, metric::origin::zookeeper, metric::scope::all, help, count};
+}
+
+void add_operation_counters(std::vector<metric>& table) {
+  std::map<std::string, std::vector<zk::op>> by_name;
+  std::vector<zk::op> counted;
+  for (auto code = static_cast<std::int32_t>(zk::op::close_session); code < operation_counts::opcode_limit; ++code) {
+    const auto op = static_cast<zk::op>(code);
+    const auto name = counted_as(op);
+    if (name.empty()) continue;
+    by_name[std::string(name)].push_back(op);
+    counted.push_back(op);
   }
+  for (const auto& [name, ops] : by_name)
+    table.push_back(operation_counter(name, "Requests of this operation that were answered", ops));
+  table.push_back(operation_counter("total", "Requests that were answered", counted));
+}
 
-  void about_the_disk() {
-    own(kind::gauge, "log_records", stats_.log_records.load(), "Transactions in the log");
-    own(kind::gauge, "log_base", stats_.log_base.load(), "The log goes back to this zxid");
-    own(kind::gauge, "log_size_bytes", stats_.log_size.load(), "Of the log");
-    own(kind::gauge, "state_size_bytes", stats_.state_size.load(), "Of the state on disk");
-    own(kind::gauge, "checkpoint_zxid", stats_.checkpoint_zxid.load(), "The state on disk is as of this zxid");
-    own(kind::counter, "checkpoint_count", stats_.checkpoints.load(), "Checkpoints written");
-    own(kind::gauge, "disk_free_bytes", stats_.disk_free.load(), "Free on the disk of data-dir");
-    own(kind::gauge, "disk_reserve_bytes", stats_.disk_reserve.load(),
-        "Below so much writes are refused (min-free-space)");
-    own(kind::counter, "scrubbed_bytes", stats_.scrubbed_log + stats_.scrubbed_state,
-        "Read again from disk, and found whole");
-    own(kind::gauge, "last_zxid", stats_.zxid.load(), "The last transaction that it has applied");
+// ---- The table
+
+std::vector<metric> make_metric_table() {
+  using enum metric::origin;
+  using enum metric::scope;
+  std::vector<metric> table{
+      // Role and process
+      {"version", kind::text, zookeeper, all, "what it speaks, and its release",
+       [](input) { return value_of(version_text()); }},
+      {"server_state", kind::text, zookeeper, all, "its role", [](input in) { return value_of(in.mode()); }},
+      {"peer_state", kind::text, zookeeper, ensemble, "its role and phase",
+       [](input in) { return value_of(peer_state(in)); }},
+      {"serving", kind::gauge, prometheus_only, all, "1 while it has a leader, or leads: it serves clients",
+       [](input in) { return value_of(in.has_leader()); }},
+      {"leading", kind::gauge, prometheus_only, all, "1 while it leads", [](input in) { return value_of(in.leads()); }},
+      {"quorum_size", kind::gauge, zookeeper, ensemble, "Voters of the ensemble",
+       [](input in) { return value_of(in.stats.voters); }},
+      {"uptime", kind::gauge, zookeeper, all, "Time since its start (ms)",
+       [](input in) { return value_of(in.stats.started_ms != 0 ? in.now_ms - in.stats.started_ms : 0); }},
+      {"current_epoch", kind::gauge, troupe, all, "Grows with each new leader",
+       [](input in) { return value_of(in.stats.epoch); }},
+      {"ensemble_level", kind::gauge, troupe, all, "What all nodes of the ensemble may use",
+       [](input in) { return value_of(in.stats.ensemble_level); },
+       "[upgrades](ensembles.md#to-install-another-release)"},
+      {"known_level", kind::gauge, troupe, all, "The highest level that this node knows",
+       [](input) { return value_of(known_level); }},
+      {"looking_count", kind::counter, zookeeper, all, "How often it had no leader",
+       [](input in) { return value_of(in.stats.looking_count); }},
+      {"open_file_descriptor_count", kind::gauge, zookeeper, all, "Files and connections that it has open",
+       [](input in) { return value_of(in.open_descriptors); }},
+      {"max_file_descriptor_count", kind::gauge, zookeeper, all, "How many it may have open",
+       [](input) { return value_of(descriptor_limit()); }},
+      // Clients
+      {"avg_latency", kind::gauge, zookeeper, all, "Of all requests (ms)",
+       [](input in) { return value_of(average_latency_ms(in.clients)); }},
+      {"max_latency", kind::gauge, zookeeper, all, "Of the slowest request (ms)",
+       [](input in) { return value_of(max_latency_ms(in.clients)); }},
+      {"min_latency", kind::gauge, zookeeper, all, "Of the fastest request (ms)",
+       [](input in) { return value_of(min_latency_ms(in.clients)); }},
+      {"packets_received", kind::counter, zookeeper, all, "Requests",
+       [](input in) { return value_of(in.clients.packets_received); }},
+      {"packets_sent", kind::counter, zookeeper, all, "Replies and events",
+       [](input in) { return value_of(in.clients.packets_sent); }},
+      {"bytes_received_count", kind::counter, zookeeper, all, "From clients",
+       [](input in) { return value_of(in.clients.bytes_received); }},
+      {"response_bytes", kind::counter, zookeeper, all, "To clients",
+       [](input in) { return value_of(in.clients.bytes_sent); }},
+      {"num_alive_connections", kind::gauge, zookeeper, all, "Connections of clients",
+       [](input in) { return value_of(in.stats.connections); }},
+      {"outstanding_requests", kind::gauge, zookeeper, all, "Without a reply yet",
+       [](input in) { return value_of(in.clients.outstanding); }},
+      {"connection_rejected", kind::counter, zookeeper, all, "Connections that were refused",
+       [](input in) { return value_of(in.stats.connections_refused); }},
+      {"connection_drop_count", kind::counter, zookeeper, all, "Closed for a bound or a bad frame",
+       [](input in) { return value_of(in.stats.connections_dropped); }, "[limits](clients.md#bounds)"},
+      {"auth_failed_count", kind::counter, zookeeper, all, "Credentials that were wrong",
+       [](input in) { return value_of(in.stats.auth_failures); }},
+      {"last_client_response_size", kind::gauge, zookeeper, all, "Bytes of the last reply",
+       [](input in) { return value_of(in.clients.responses.last); }},
+      {"max_client_response_size", kind::gauge, zookeeper, all, "Bytes of the largest reply",
+       [](input in) { return value_of(in.clients.responses.max); }},
+      {"min_client_response_size", kind::gauge, zookeeper, all, "Bytes of the smallest reply",
+       [](input in) { return value_of(in.clients.responses.min); }},
+      // TLS
+      {"certificate_days_left", kind::gauge, troupe, tls, "Until the first certificate of this node ends; -1: it has",
+       [](input in) { return value_of(days_until(in.stats.certificate_ends_s)); }, "[TLS](security.md)"},
+      {"handshakes_refused", kind::counter, troupe, tls, "Clients that showed no good certificate, or spoke no TLS",
+       [](input in) { return value_of(in.stats.handshakes_refused); }},
+      {"unsuccessful_handshake", kind::counter, zookeeper, tls, "The same as troupe_handshakes_refused",
+       [](input in) { return value_of(in.stats.handshakes_refused); }},
+      // Tree and sessions
+      {"znode_count", kind::gauge, zookeeper, all, "Znodes", [](input in) { return value_of(in.stats.node_count); }},
+      {"ephemerals_count", kind::gauge, zookeeper, all, "Ephemeral znodes",
+       [](input in) { return value_of(in.stats.ephemerals_count); }},
+      {"approximate_data_size", kind::gauge, zookeeper, all, "Bytes of paths and data",
+       [](input in) { return value_of(in.stats.data_size); }},
+      {"watch_count", kind::gauge, zookeeper, all, "Watches at this node",
+       [](input in) { return value_of(in.stats.watch_count); }},
+      {"global_sessions", kind::gauge, zookeeper, all, "Sessions of the ensemble",
+       [](input in) { return value_of(in.stats.sessions); }},
+      {"stale_sessions_expired", kind::counter, zookeeper, all, "Sessions that it has expired, as leader",
+       [](input in) { return value_of(in.stats.sessions_expired); }},
+      {"local_sessions", kind::gauge, zookeeper, all, "Sessions that only this node knows",
+       [](input in) { return value_of(in.stats.local_sessions); }},
+      // Disk
+      {"log_records", kind::gauge, troupe, all, "Transactions in the log",
+       [](input in) { return value_of(in.stats.log_records); }},
+      {"log_base", kind::gauge, troupe, all, "The log goes back to this zxid",
+       [](input in) { return value_of(in.stats.log_base); }},
+      {"log_size_bytes", kind::gauge, troupe, all, "Of the log", [](input in) { return value_of(in.stats.log_size); }},
+      {"state_size_bytes", kind::gauge, troupe, all, "Of the state on disk",
+       [](input in) { return value_of(in.stats.state_size); }},
+      {"checkpoint_zxid", kind::gauge, troupe, all, "The state on disk is as of this zxid",
+       [](input in) { return value_of(in.stats.checkpoint_zxid); }},
+      {"checkpoint_count", kind::counter, troupe, all, "Checkpoints written",
+       [](input in) { return value_of(in.stats.checkpoints); }},
+      {"disk_free_bytes", kind::gauge, troupe, all, "Free on the disk of data-dir",
+       [](input in) { return value_of(in.stats.disk_free); }},
+      {"disk_reserve_bytes", kind::gauge, troupe, all, "Below so much writes are refused (min-free-space)",
+       [](input in) { return value_of(in.stats.disk_reserve); }},
+      {"scrubbed_bytes", kind::counter, troupe, all, "Read again from disk, and found whole",
+       [](input in) { return value_of(in.stats.scrubbed_log + in.stats.scrubbed_state); }},
+      {"last_zxid", kind::gauge, troupe, all, "The last transaction that it has applied",
+       [](input in) { return value_of(in.stats.zxid); }},
+      // Backups
+      {"backup_age", kind::gauge, troupe, backups, "Of the newest base backup; -1: there is none",
+       [](input in) { return value_of(age_ms(in.stats.backups.base_ms)); }, "[backups](backup.md)"},
+      {"backup_proven_age", kind::gauge, troupe, backups, "Since a backup was last restored on trial; -1: never",
+       [](input in) { return value_of(age_ms(in.stats.backups.proven_ms)); }},
+      {"backup_failures", kind::counter, troupe, backups, "Tries that failed; each is tried again",
+       [](input in) { return value_of(in.stats.backups.failures); }},
+      {"backup_lag", kind::gauge, troupe, backups, "How long the oldest transaction has waited for the store",
+       [](input in) { return value_of(in.stats.backups.lag_ms); }},
+      {"backup_late", kind::gauge, troupe, backups, "1 while that is far more than log-every",
+       [](input in) { return value_of(in.stats.backups.late); }, "[backup status](backup.md#look-at-them)"},
+      {"backup_here", kind::gauge, troupe, backups, "1 where the backups are taken",
+       [](input in) { return value_of(in.stats.backups.ours); }},
+      // Leader
+      {"leader_uptime", kind::gauge, zookeeper, leader, "Time since it leads (ms)",
+       [](input in) { return value_of(in.now_ms - in.stats.leading_since_ms); }},
+      {"proposal_count", kind::counter, zookeeper, leader, "Transactions that it has proposed",
+       [](input in) { return value_of(in.stats.proposal_count); }},
+      {"learners", kind::gauge, zookeeper, leader, "Followers and observers that are connected",
+       [](input in) { return value_of(in.stats.learners); }},
+      {"synced_followers", kind::gauge, zookeeper, leader, "Followers that have everything",
+       [](input in) { return value_of(in.stats.synced_followers); }},
+      {"synced_non_voting_followers", kind::gauge, zookeeper, leader, "Always 0: those are observers",
+       [](input) { return value_of(0); }},
+      {"synced_observers", kind::gauge, zookeeper, leader, "Observers that have everything",
+       [](input in) { return value_of(in.stats.synced_observers); }},
+      {"pending_syncs", kind::gauge, zookeeper, leader, "Learners that are catching up",
+       [](input in) { return value_of(in.stats.pending_syncs); }},
+      {"lagging_learners", kind::gauge, troupe, leader,
+       "Followers and observers that serve clients, but lag by more than sync-timeout",
+       [](input in) { return value_of(in.stats.lagging_learners); }, "[lagging followers](#lagging-followers)"},
+      {"tree_differences", kind::counter, troupe, leader,
+       "Trees of nodes that differed from the others at the same zxid",
+       [](input in) { return value_of(in.stats.tree_differences); }, "[repair](disaster.md#what-heals-by-itself)"},
+      {"digest_mismatches_count", kind::counter, zookeeper, leader, "The same as troupe_tree_differences",
+       [](input in) { return value_of(in.stats.tree_differences); }},
+      {"last_proposal_size", kind::gauge, zookeeper, leader, "Bytes of the last transaction",
+       [](input in) { return value_of(in.stats.proposal_size_last); }},
+      {"max_proposal_size", kind::gauge, zookeeper, leader, "Bytes of the largest transaction",
+       [](input in) { return value_of(in.stats.proposal_size_max); }},
+      {"min_proposal_size", kind::gauge, zookeeper, leader, "Bytes of the smallest transaction",
+       [](input in) { return value_of(in.stats.proposal_size_min); }},
+  };
+  add_operation_counters(table);
+  const std::vector<metric> summaries{
+      {"readlatency", kind::summary, zookeeper, all, "Of reads, from the last byte to the reply (ms)",
+       [](input in) { return value_of(in.clients.reads); }},
+      {"updatelatency", kind::summary, zookeeper, all, "Of writes, from the last byte to the reply (ms)",
+       [](input in) { return value_of(in.clients.updates); }},
+      {"fsynctime", kind::summary, zookeeper, all, "Writes of the log, each a group of transactions (ms)",
+       [](input in) { return value_of(in.stats.log_writes); }},
+      {"snapshottime", kind::summary, zookeeper, all, "Writes of checkpoints (ms)",
+       [](input in) { return value_of(in.stats.checkpoint_writes); }},
+      {"election_time", kind::summary, zookeeper, all, "From the loss of a leader, or the start, until it serves (ms)",
+       [](input in) { return value_of(in.stats.without_leader); }},
+  };
+  table.insert(table.end(), summaries.begin(), summaries.end());
+  return table;
+}
+
+bool is_reported(metric::scope where, const node_view& node) {
+  switch (where) {
+    case metric::scope::all:
+      return true;
+    case metric::scope::ensemble:
+      return !node.stats.members.is_standalone();
+    case metric::scope::leader:
+      return node.leads_ensemble();
+    case metric::scope::tls:
+      return node.stats.certificate_ends_s != 0;
+    case metric::scope::backups:
+      return node.stats.backups.wanted;
   }
+  return false;
+}
 
-  void about_backups() {
-    const auto& backups = stats_.backups;
-    using namespace std::chrono;
-    const auto now_ms = duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
-    const auto age = [&](std::int64_t then_ms) {
-      return then_ms == 0 ? -1 : std::max<std::int64_t>(0, now_ms - then_ms);
-    };
-    own(kind::gauge, "backup_age", age(backups.base_ms), "Of the newest base backup; -1: there is none");
-    own(kind::gauge, "backup_proven_age", age(backups.proven_ms),
-        "Since a backup was last restored on trial; -1: never");
-    own(kind::counter, "backup_failures", backups.failures.load(), "Tries that failed; each is tried again");
-    own(kind::gauge, "backup_lag", backups.lag_ms.load(), "How long the oldest transaction has waited for the store");
-    own(kind::gauge, "backup_late", backups.late.load() ? 1 : 0, "1 while that is far more than log-every");
-    own(kind::gauge, "backup_here", backups.ours.load() ? 1 : 0, "1 where the backups are taken");
+void add_summary_entries(std::vector<monitor_entry>& entries, const std::string& name, const summary& times) {
+  entries.push_back({"avg_" + name, times.average});
+  entries.push_back({"min_" + name, times.min});
+  entries.push_back({"max_" + name, times.max});
+  entries.push_back({"cnt_" + name, times.count});
+  entries.push_back({"sum_" + name, static_cast<std::uint64_t>(times.sum)});
+  entries.push_back({"p50_" + name, static_cast<std::uint64_t>(times.p50)});
+  entries.push_back({"p95_" + name, static_cast<std::uint64_t>(times.p95)});
+  entries.push_back({"p99_" + name, static_cast<std::uint64_t>(times.p99)});
+  entries.push_back({"p999_" + name, static_cast<std::uint64_t>(times.p999)});
+}
+
+void add_request_type_entries(std::vector<monitor_entry>& entries, const request_type_stats& type) {
+  auto prefix = "request_type_" + type.name + "_";
+  for (char& letter : prefix) {
+    if (std::isalnum(static_cast<unsigned char>(letter)) == 0) letter = '_';
   }
-
-  void about_learners() {
-    gauge("leader_uptime", from_.now_ms - stats_.leading_since_ms, "Time since it leads (ms)");
-    counter("proposal_count", stats_.proposal_count.load(), "Transactions that it has proposed");
-    gauge("learners", stats_.learners.load(), "Followers and observers that are connected");
-    gauge("synced_followers", stats_.synced_followers.load(), "Followers that have everything");
-    gauge("synced_non_voting_followers", 0, "Always 0: those are observers");
-    gauge("synced_observers", stats_.synced_observers.load(), "Observers that have everything");
-    gauge("pending_syncs", stats_.pending_syncs.load(), "Learners that are catching up");
-    own(kind::gauge, "lagging_learners", stats_.lagging_learners.load(),
-        "Followers and observers that serve clients, but lag by more than sync-timeout");
-    own(kind::counter, "tree_differences", stats_.tree_differences.load(),
-        "Trees of nodes that differed from the others at the same zxid");
-    counter("digest_mismatches_count", stats_.tree_differences.load(), "The same as troupe_tree_differences");
-    gauge("last_proposal_size", stats_.proposal_size_last.load(), "Bytes of the last transaction");
-    gauge("max_proposal_size", stats_.proposal_size_max.load(), "Bytes of the largest transaction");
-    gauge("min_proposal_size", stats_.proposal_size_min.load(), "Bytes of the smallest transaction");
-  }
-
-  void about_operations() {
-    std::uint64_t total = 0;
-    for (const auto& operation : counted_operations) {
-      std::uint64_t count = 0;
-      for (const auto op : operation.ops) {
-        if (op != zk::op::notification) count += clients_.operations.of(op);
-      }
-      counter(std::string("op_count_") + operation.name, count, "Requests of this operation that were answered");
-      total += count;
-    }
-    counter("op_count_total", total, "Requests that were answered");
-  }
-
-  void summaries() {
-    auto add = [&](const char* name, const latency_summary& times, std::string_view help) {
-      result_.summaries.push_back(summary_of(name, times, help));
-    };
-    add("readlatency", clients_.reads, "Of reads, from the last byte to the reply (ms)");
-    add("updatelatency", clients_.updates, "Of writes, from the last byte to the reply (ms)");
-    add("fsynctime", stats_.log_writes, "Writes of the log, each a group of transactions (ms)");
-    add("snapshottime", stats_.checkpoint_writes, "Writes of checkpoints (ms)");
-    add("election_time", stats_.without_leader, "From the loss of a leader, or the start, until it serves (ms)");
-  }
-
-  const metrics_source& from_;
-  const node_stats& stats_;
-  const all_client_numbers clients_;
-  node_metrics result_;
-};
+  for (const auto& row : request_type_metric_table())
+    entries.push_back({prefix + std::string(row.suffix), (type.*row.source).load()});
+}
 
 }  // namespace
 
-node_metrics metrics_of(const metrics_source& from) { return collector(from).run(); }
+const std::vector<metric>& metric_table() {
+  static const auto table = make_metric_table();
+  return table;
+}
 
-std::string metrics_text(const metrics_source& from) {
-  std::string out;
-  auto line = [&](const std::string& name, const auto& value) { out += fmt::format("zk_{}\t{}\n", name, value); };
-  const auto all = metrics_of(from);
-  for (const auto& one : all.numbers) line(one.name, one.value);
-  for (const auto& one : all.summaries) {
-    line("avg_" + one.name, fmt::format("{:.4f}", one.average));
-    line("min_" + one.name, one.min);
-    line("max_" + one.name, one.max);
-    line("cnt_" + one.name, one.count);
-    line("sum_" + one.name, static_cast<std::uint64_t>(one.sum));
-    line("p50_" + one.name, static_cast<std::uint64_t>(one.p50));
-    line("p95_" + one.name, static_cast<std::uint64_t>(one.p95));
-    line("p99_" + one.name, static_cast<std::uint64_t>(one.p99));
-    line("p999_" + one.name, static_cast<std::uint64_t>(one.p999));
+const std::vector<request_type_metric>& request_type_metric_table() {
+  using stats = request_type_stats;
+  static const std::vector<request_type_metric> table{
+      {"calls", "troupe_request_type_calls_total", "Calls of a request type", &stats::calls},
+      {"failures", "troupe_request_type_failures_total", "Calls that failed", &stats::failures},
+      {"timeouts", "troupe_request_type_timeouts_total", "Calls that took too long", &stats::timeouts},
+      {"sum_microseconds", "troupe_request_type_seconds_total", "Time that everything else waited for them",
+       &stats::total_us, true},
+      {"max_microseconds", "", "Duration of the longest call", &stats::max_us, true},
+  };
+  return table;
+}
+
+std::string scalar_text(const scalar& value) {
+  if (const auto* fraction = std::get_if<double>(&value)) return fmt::format("{:.4f}", *fraction);
+  return std::visit([](const auto& other) { return fmt::format("{}", other); }, value);
+}
+
+std::vector<sample> sample_metrics(const node_view& node) {
+  const metric_input in(node);
+  std::vector<sample> samples;
+  for (const auto& row : metric_table()) {
+    if (is_reported(row.where, node)) samples.push_back({&row, row.source(in)});
   }
-  for (const auto& type : from.stats.request_types) {
-    auto name = "request_type_" + type.name;
-    std::replace_if(
-        name.begin(), name.end(), [](unsigned char c) { return !std::isalnum(c); }, '_');
-    line(name + "_calls", type.calls.load());
-    line(name + "_failures", type.failures.load());
-    line(name + "_timeouts", type.timeouts.load());
-    line(name + "_sum_microseconds", type.total_us.load());
-    line(name + "_max_microseconds", type.max_us.load());
+  return samples;
+}
+
+std::vector<monitor_entry> monitor_entries(const node_view& node) {
+  std::vector<monitor_entry> entries;
+  for (const auto& [row, value] : sample_metrics(node)) {
+    if (row->from == metric::origin::prometheus_only) continue;
+    if (const auto* times = std::get_if<summary>(&value)) {
+      add_summary_entries(entries, row->name, *times);
+    } else {
+      entries.push_back({row->name, std::get<scalar>(value)});
+    }
   }
-  return out;
+  for (const auto& type : node.stats.request_types) add_request_type_entries(entries, type);
+  return entries;
 }
 
-std::string mode_of(const node_stats& stats) {
-  if (stats.read_only) return "read-only";
-  if (stats.role == node_stats::role_is::looking) return "looking";
-  if (stats.role == node_stats::role_is::leading) return stats.members.is_standalone() ? "standalone" : "leader";
-  return stats.members.is_observer() ? "observer" : "follower";
-}
-
-bool leads_others(const node_stats& stats) {
-  return stats.role == node_stats::role_is::leading && !stats.members.is_standalone();
-}
-
-double average_latency_ms(const client_numbers& clients) {
-  return clients.latency_count ? ms(clients.latency_sum_us) / static_cast<double>(clients.latency_count) : 0;
-}
-
-std::uint64_t least_latency_ms(const client_numbers& clients) {
-  return clients.latency_count ? clients.latency_min_us / 1000 : 0;
-}
-
-std::string version_text() { return "3.9.0-troupe, built on " __DATE__; }
-
-}  // namespace troupe::gateway
+}  // namespace troupe::admin

@@ -1,68 +1,100 @@
 #pragma once
-/// The numbers of a node, by the names that ZooKeeper gave them, in one list: the four-letter word mntr prints it, and so does
-/// the HTTP port, for Prometheus and as JSON. A new number is one line in metrics.cpp.
+/// The metrics of a node. Each is one row of the table in metrics.cpp, from which `mntr`, /commands/monitor, /metrics,
+/// the console and the reference in docs/monitoring.md are made.
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
-#include "actors/admin/node_stats.hpp"
-#include "actors/gateway/options.hpp"
+#include "actors/admin/node_view.hpp"
 
-namespace troupe::gateway {
+namespace troupe::admin {
+
+/// A latency_summary at one moment, in milliseconds.
+struct summary {
+  std::uint64_t count = 0;
+  double sum = 0;
+  double average = 0;
+  std::uint64_t min = 0;
+  std::uint64_t max = 0;
+  double p50 = 0;
+  double p95 = 0;
+  double p99 = 0;
+  double p999 = 0;
+};
+
+/// A double is printed with four decimals.
+using scalar = std::variant<std::int64_t, std::uint64_t, double, std::string>;
+using metric_value = std::variant<scalar, summary>;
+
+std::string scalar_text(const scalar&);
+
+/// What the source of a metric may read.
+struct metric_input : node_view {
+  explicit metric_input(const node_view& node) : node_view(node), clients(node.stats.of_clients) {}
+  const all_client_numbers clients;
+};
 
 struct metric {
   enum class kind : std::uint8_t {
     text,
     gauge,
     counter,  ///< since the start, or since `srst`
+    summary,
   };
-  std::string name;  ///< without "zk_"
-  kind what;
-  std::string value;
-  std::string_view help;
-  bool own = false;  ///< ZooKeeper has none of this name
-};
+  enum class origin : std::uint8_t {
+    zookeeper,        ///< ZooKeeper has a metric of this name
+    troupe,           ///< Prometheus gets the name with the prefix "troupe_"
+    prometheus_only,  ///< the same, and no other output has it
+  };
+  /// Which nodes report the metric.
+  enum class scope : std::uint8_t { all, ensemble, leader, tls, backups };
 
-/// Times in milliseconds, as they were at one moment.
-struct summary {
   std::string name;
+  kind type;
+  origin from;
+  scope where;
   std::string_view help;
-  std::uint64_t count = 0;
-  double sum = 0, average = 0;
-  std::uint64_t min = 0, max = 0;
-  double p50 = 0, p95 = 0, p99 = 0, p999 = 0;
+  std::function<metric_value(const metric_input&)> source;
+  std::string_view see_also{};  ///< a Markdown link, for the manual
+
+  std::string prometheus_name() const { return from == origin::zookeeper ? name : "troupe_" + name; }
 };
 
-struct node_metrics {
-  std::vector<metric> numbers;
-  std::vector<summary> summaries;
+/// In the order of the output.
+const std::vector<metric>& metric_table();
+
+/// A metric that each request type has.
+struct request_type_metric {
+  std::string_view suffix;           ///< in `mntr`, after request_type_NAME_
+  std::string_view prometheus_name;  ///< a counter with the label `type`; empty: only `mntr` has the metric
+  std::string_view help;
+  const relaxed<std::uint64_t> request_type_stats::*source;
+  bool is_microseconds = false;  ///< Prometheus gets seconds
 };
 
-/// What is asked for them: of one port, with the numbers of all.
-struct metrics_source {
-  const options& opts;
-  const node_stats& stats;
-  std::int64_t now_ms;  ///< monotonic
-  std::size_t open_descriptors;
+const std::vector<request_type_metric>& request_type_metric_table();
+
+struct sample {
+  const metric* of;
+  metric_value value;
 };
 
-node_metrics metrics_of(const metrics_source&);
+/// The present values of the metrics that this node reports.
+std::vector<sample> sample_metrics(const node_view&);
 
-/// Lines of name, tab and value, as `mntr` has them, with the request types of one's own.
-std::string metrics_text(const metrics_source&);
+struct monitor_entry {
+  std::string name;  ///< without "zk_"
+  scalar value;
+};
 
-// ---- what else tells of the node's role
+/// The flat list of `mntr` and /commands/monitor, in which a summary is nine entries.
+std::vector<monitor_entry> monitor_entries(const node_view&);
 
-/// "leader", "follower", "observer" or "standalone".
-std::string mode_of(const node_stats&);
-/// One that is alone leads, too, but answers as ZooKeeper's standalone server.
-bool leads_others(const node_stats&);
-double average_latency_ms(const client_numbers&);
-std::uint64_t least_latency_ms(const client_numbers&);
+/// The Markdown tables of docs/monitoring.md.
+std::string metrics_reference();
 
-/// ZooKeeper 3.9 is what we speak: clients compare the number; what follows it is ours.
-std::string version_text();
-
-}  // namespace troupe::gateway
+}  // namespace troupe::admin

@@ -12,6 +12,9 @@ namespace troupe {
 
 class operation_counts {
  public:
+  /// Opcodes from here on, which are Troupe's own, share one counter.
+  static constexpr std::int32_t opcode_limit = 128;
+
   void add(zk::op op) {
     auto& count = counts_[place_of(op)];
     count.store(count.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
@@ -25,7 +28,7 @@ class operation_counts {
   std::uint64_t of(zk::op op) const { return counts_[place_of(op)].load(std::memory_order_relaxed); }
 
  private:
-  static constexpr std::size_t plain = 128, places = plain + 3;
+  static constexpr std::size_t plain = opcode_limit, places = plain + 3;
   static std::size_t place_of(zk::op op) {
     const auto number = static_cast<std::int32_t>(op);
     if (op == zk::op::create_session) return plain;

@@ -4,14 +4,13 @@
 
 #include <string_view>
 
-namespace troupe::http {
+#include "actors/admin/metrics.hpp"
+
+namespace troupe::admin {
 
 namespace {
 
-using gateway::metric;
-
-/// Within quotes.
-std::string escaped(std::string_view text) {
+std::string escape_label(std::string_view text) {
   std::string out;
   for (const char c : text) {
     if (c == '\\' || c == '"') out += '\\';
@@ -24,80 +23,69 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
-/// Prometheus' own rules want a counter to end in _total, and nothing but summaries in _count and the like. ZooKeeper's names do not
-/// follow them: those are left without a type.
-std::string_view type_of(const std::string& name, metric::kind what) {
-  if (what == metric::kind::counter) return name.ends_with("_total") ? "counter" : "untyped";
+/// Prometheus requires a counter to end in _total, and reserves _count and the like for summaries. A name that breaks
+/// these rules, as many of ZooKeeper's do, is left untyped.
+std::string_view prometheus_type(const std::string& name, metric::kind type) {
+  if (type == metric::kind::summary) return "summary";
+  if (type == metric::kind::counter) return name.ends_with("_total") ? "counter" : "untyped";
   for (const char* reserved : {"_total", "_count", "_sum", "_bucket"}) {
     if (name.ends_with(reserved)) return "untyped";
   }
   return "gauge";
 }
 
-class writer {
- public:
-  void head(const std::string& name, std::string_view type, std::string_view help) {
-    out_ += fmt::format("# HELP {} {}\n# TYPE {} {}\n", name, help, name, type);
-  }
-  template <class T>
-  void line(const std::string& name, const T& value) {
-    out_ += fmt::format("{} {}\n", name, value);
-  }
-  std::string take() { return std::move(out_); }
-
- private:
-  std::string out_;
-};
-
-void write_info(writer& out, const gateway::node_metrics& all) {
-  std::string labels;
-  for (const auto& one : all.numbers) {
-    if (one.what != metric::kind::text) continue;
-    labels += (labels.empty() ? "" : ",") + one.name + "=\"" + escaped(one.value) + "\"";
-  }
-  out.head("troupe_node_info", "gauge", "What kind of node this is; always 1");
-  out.line("troupe_node_info{" + labels + "}", 1);
+std::string help_and_type(std::string_view name, std::string_view type, std::string_view help) {
+  return fmt::format("# HELP {} {}\n# TYPE {} {}\n", name, help, name, type);
 }
 
-void write_request_types(writer& out, const node_stats& stats) {
-  if (stats.request_types.empty()) return;
-  auto each = [&](const std::string& name, std::string_view help, auto value) {
-    out.head(name, "counter", help);
-    for (const auto& type : stats.request_types) out.line(name + "{type=\"" + escaped(type.name) + "\"}", value(type));
-  };
-  each("troupe_request_type_calls_total", "Calls of a request type", [](auto& t) { return t.calls.load(); });
-  each("troupe_request_type_failures_total", "Calls that failed", [](auto& t) { return t.failures.load(); });
-  each("troupe_request_type_timeouts_total", "Calls that took too long", [](auto& t) { return t.timeouts.load(); });
-  each("troupe_request_type_seconds_total", "Time that everything else waited for them",
-       [](auto& t) { return static_cast<double>(t.total_us.load()) / 1e6; });
+/// Prometheus has no text values, so these metrics become labels.
+std::string node_info(const std::vector<sample>& samples) {
+  std::string labels;
+  for (const auto& [row, value] : samples) {
+    if (row->type != metric::kind::text) continue;
+    if (!labels.empty()) labels += ',';
+    labels += fmt::format("{}=\"{}\"", row->name, escape_label(scalar_text(std::get<scalar>(value))));
+  }
+  return help_and_type("troupe_node_info", "gauge", "What kind of node this is; always 1") +
+         fmt::format("troupe_node_info{{{}}} 1\n", labels);
+}
+
+std::string summary_lines(const std::string& name, const summary& times) {
+  std::string out;
+  for (const auto& [quantile, value] :
+       {std::pair{"0.5", times.p50}, {"0.95", times.p95}, {"0.99", times.p99}, {"0.999", times.p999}})
+    out += fmt::format("{}{{quantile=\"{}\"}} {}\n", name, quantile, value);
+  return out + fmt::format("{}_sum {}\n{}_count {}\n", name, times.sum, name, times.count);
+}
+
+std::string request_type_lines(const request_type_metric& row, const node_stats& stats) {
+  if (stats.request_types.empty() || row.prometheus_name.empty()) return {};
+  auto out = help_and_type(row.prometheus_name, "counter", row.help);
+  for (const auto& type : stats.request_types) {
+    const std::uint64_t value = type.*row.source;
+    const auto text = row.is_microseconds ? fmt::format("{}", static_cast<double>(value) / 1e6) : std::to_string(value);
+    out += fmt::format("{}{{type=\"{}\"}} {}\n", row.prometheus_name, escape_label(type.name), text);
+  }
+  return out;
 }
 
 }  // namespace
 
-std::string prometheus_text(const gateway::metrics_source& from) {
-  writer out;
-  const auto all = gateway::metrics_of(from);
-  write_info(out, all);
-  out.head("troupe_serving", "gauge", "1 while it has a leader, or leads: it serves clients");
-  out.line("troupe_serving", from.stats.role != node_stats::role_is::looking ? 1 : 0);
-  out.head("troupe_leading", "gauge", "1 while it leads");
-  out.line("troupe_leading", from.stats.role == node_stats::role_is::leading ? 1 : 0);
-  for (const auto& one : all.numbers) {
-    if (one.what == metric::kind::text) continue;
-    const auto name = (one.own ? "troupe_" : "") + one.name;
-    out.head(name, type_of(name, one.what), one.help);
-    out.line(name, one.value);
+std::string prometheus_text(const node_view& node) {
+  const auto samples = sample_metrics(node);
+  auto out = node_info(samples);
+  for (const auto& [row, value] : samples) {
+    if (row->type == metric::kind::text) continue;
+    const auto name = row->prometheus_name();
+    out += help_and_type(name, prometheus_type(name, row->type), row->help);
+    if (const auto* times = std::get_if<summary>(&value)) {
+      out += summary_lines(name, *times);
+    } else {
+      out += fmt::format("{} {}\n", name, scalar_text(std::get<scalar>(value)));
+    }
   }
-  for (const auto& one : all.summaries) {
-    out.head(one.name, "summary", one.help);
-    for (const auto& [share, value] :
-         {std::pair{"0.5", one.p50}, {"0.95", one.p95}, {"0.99", one.p99}, {"0.999", one.p999}})
-      out.line(one.name + "{quantile=\"" + share + "\"}", value);
-    out.line(one.name + "_sum", one.sum);
-    out.line(one.name + "_count", one.count);
-  }
-  write_request_types(out, from.stats);
-  return out.take();
+  for (const auto& row : request_type_metric_table()) out += request_type_lines(row, node.stats);
+  return out;
 }
 
-}  // namespace troupe::http
+}  // namespace troupe::admin

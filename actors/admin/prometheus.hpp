@@ -1,15 +1,14 @@
 #pragma once
-/// The numbers of a node in Prometheus' text format: ZooKeeper's by the names that ZooKeeper's own provider gives them, ours with
-/// "troupe_" before them.
+/// The metrics in Prometheus' text format. ZooKeeper's metrics have the names of ZooKeeper's own Prometheus provider.
 
 #include <string>
 
-#include "actors/admin/metrics.hpp"
+#include "actors/admin/node_view.hpp"
 
-namespace troupe::http {
+namespace troupe::admin {
 
-inline constexpr const char* prometheus_type = "text/plain; version=0.0.4; charset=utf-8";
+inline constexpr const char* prometheus_content_type = "text/plain; version=0.0.4; charset=utf-8";
 
-std::string prometheus_text(const gateway::metrics_source&);
+std::string prometheus_text(const node_view&);
 
-}  // namespace troupe::http
+}  // namespace troupe::admin

@@ -1,27 +1,115 @@
 #pragma once
-/// The parts of four-letter words that the actors behind the gateway know, in ZooKeeper's forms.
+/// What the actors of a node report about sessions, watches and connections. Four-letter words, admin commands and the
+/// console all print these structs.
 
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "cluster/session/session_tracker.hpp"
-#include "cluster/tree/database.hpp"
-#include "cluster/watch/watch_notifier.hpp"
+#include "schema/ids.hpp"
+#include "schema/zookeeper.hpp"
 
-namespace troupe::actors {
+namespace troupe::admin {
 
-/// `dump`, first part. A leader tells when sessions expire; on other nodes nobody knows it.
-std::string sessions_report(const session::session_tracker&, std::int64_t now_ms, std::int64_t wall_ms);
-/// `dump`, second part.
-std::string ephemerals_report(const tree::database&);
+enum class query : std::uint8_t {
+  // The commit actor answers these, with the session tracker or the watch notifier.
+  dump,           ///< fills `sessions` and `ephemerals`
+  watch_summary,  ///< fills `watch_summary`
+  watches,        ///< fills `watches`
+  watchers,       ///< fills `watchers`, for `path`
+  // The gateways of a port answer these.
+  connections,  ///< fills `connections`
+  reset_connection_stats,
+  reset_server_stats,
+};
 
-/// `wchs`, `wchc`, `wchp`: watches on data, of whom and on what. `sessions`: of the node's connections.
-std::string watches_report(const std::string& word, const watch::watch_notifier&,
-                           const std::vector<std::pair<conn_id, session_id>>& sessions);
+constexpr bool is_for_gateways(query what) {
+  return what == query::connections || what == query::reset_connection_stats || what == query::reset_server_stats;
+}
 
-/// Who watches one znode: a line with their number, then for the first hundred "SESSION KIND WATCHED-PATH".
-std::string watchers_report(const std::string& path, const watch::watch_notifier&,
-                            const std::vector<std::pair<conn_id, session_id>>& sessions);
+struct connection_stats {
+  std::uint64_t received = 0;
+  std::uint64_t sent = 0;
+  std::uint64_t latency_min_us = std::numeric_limits<std::uint64_t>::max();
+  std::uint64_t latency_max_us = 0;
+  std::uint64_t latency_sum_us = 0;
+  std::uint64_t latency_count = 0;
+  // Of the last request that was answered.
+  std::uint64_t latency_last_us = 0;
+  zk::op last_op = zk::op::create_session;
+  std::int32_t last_xid = 0;  ///< the fixed xids of pings and the like do not count
+  zxid_t last_zxid = 0;
+  std::int64_t last_response_ms = 0;  ///< monotonic
 
-}  // namespace troupe::actors
+  std::uint64_t last_latency_ms() const { return latency_last_us / 1000; }
+  std::uint64_t min_latency_ms() const { return latency_count != 0 ? latency_min_us / 1000 : 0; }
+  std::uint64_t average_latency_ms() const { return latency_count != 0 ? latency_sum_us / latency_count / 1000 : 0; }
+  std::uint64_t max_latency_ms() const { return latency_max_us / 1000; }
+};
+
+struct connection_report {
+  std::string address;
+  std::uint16_t port = 0;
+  session_id session = 0;  ///< 0: none yet
+  std::int32_t timeout_ms = 0;
+  std::int64_t established_ms = 0;  ///< wall clock
+  std::int64_t expires_ms = 0;      ///< monotonic: when it times out unless its client sends something
+  std::size_t outstanding = 0;      ///< requests without a reply
+  std::size_t unsent_bytes = 0;
+  connection_stats stats{};
+};
+
+struct sessions_report {
+  bool leading = false;                                          ///< only the leader knows when sessions expire
+  std::map<std::int64_t, std::vector<session_id>> by_expiry_ms;  ///< on the leader; wall clock
+  std::map<session_id, std::int32_t> timeouts_ms;                ///< on other nodes
+};
+
+/// Sorted paths, by owner.
+using ephemerals_report = std::map<session_id, std::vector<std::string>>;
+
+// `wchs`, `wchc` and `wchp` cover only data watches, as in ZooKeeper.
+struct watch_summary_report {
+  std::size_t connections = 0;
+  std::size_t paths = 0;
+  std::size_t watches = 0;
+};
+
+struct data_watch {
+  session_id session = 0;
+  std::string path;
+};
+
+/// The watches of all kinds, and the subscriptions, that cover one znode.
+struct watchers_report {
+  struct watcher {
+    session_id session = 0;
+    std::string kind;
+    std::string path;  ///< where the watch was set: the znode or an ancestor
+  };
+  static constexpr std::size_t max_listed = 100;
+  std::size_t count = 0;
+  std::vector<watcher> listed;
+};
+
+/// A query, and the answer as far as the actors have filled it in.
+struct report {
+  query what = query::dump;
+  std::string path{};
+
+  sessions_report sessions{};
+  ephemerals_report ephemerals{};
+  watch_summary_report watch_summary{};
+  std::vector<data_watch> watches{};  ///< unsorted
+  watchers_report watchers{};
+  std::vector<connection_report> connections{};
+};
+
+/// Both orders compare session ids as hexadecimal text, which is the order of the released output.
+void sort_by_session(std::vector<data_watch>&);
+void sort_by_path(std::vector<data_watch>&);
+
+}  // namespace troupe::admin

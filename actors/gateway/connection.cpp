@@ -1,9 +1,12 @@
 #include "actors/gateway/connection.hpp"
 
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace troupe::gateway {
 
@@ -23,6 +26,13 @@ std::int64_t connection::send_some() {
 std::string connection::why_broken() const {
   if (!secured || errno != EPROTO) return std::strerror(errno);
   return secured->was_closed() ? "its client closed it" : "TLS: " + secured->trouble();
+}
+
+bool connection::poll_output_progress() {
+  int in_flight = 0;  // the kernel's buffer holds megabytes, which is minutes on a slow link
+  if (::ioctl(fd.get(), SIOCOUTQ, &in_flight) != 0) return false;
+  const auto now_taken = sent - static_cast<std::uint64_t>(in_flight);
+  return std::exchange(taken, now_taken) != now_taken;
 }
 
 void connection::end_tls() {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/admin/reports.hpp"
 #include "actors/gateway/actor_translator.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
@@ -88,7 +89,6 @@ class connection final : public io::fd_handler {
   bool unheard = false;            ///< in the list of those whose pings may lie unread
   bool refused = false;            ///< closed for a bound or a bad frame
   bool only_word = false;          ///< beyond the bounds: it may ask a four-letter word, and nothing else
-  bool every_word = false;         ///< of the node itself: also those that are not answered to others; no list has it
   std::uint32_t events = 0;        ///< what epoll was last told
   caf::strong_actor_ptr paced_by;  ///< waits for msg::drained
   std::string in, out;
@@ -113,21 +113,23 @@ class connection final : public io::fd_handler {
   /// The end of its TLS came behind what was read last, so that the socket will not tell of it.
   bool has_unread_end() const { return secured && secured->has_more(); }
   void end_tls();
+  /// Asks the kernel whether the client has taken any output since the last call.
+  bool poll_output_progress();
+  /// As of the last poll_output_progress.
+  bool all_output_taken() const { return taken == sent && unsent() == 0; }
+
+  /// The first request is in the batch for the commit actor.
+  void open(session_id requested) {
+    state = phase::open;
+    opened = true;
+    asked_session = requested;
+  }
 
   std::size_t unsent() const { return out.size() - out_at; }
   std::size_t unanswered() const { return outstanding + held; }
   std::size_t expected_output() const { return unsent() + unanswered() * reply_bytes; }
 
-  // ---- for `cons` and `stat`
-  struct numbers {
-    std::uint64_t received = 0, sent = 0;
-    std::uint64_t latency_min_us = ~0ull, latency_max_us = 0, latency_sum_us = 0, latency_count = 0,
-                  latency_last_us = 0;
-    zk::op last_op = zk::op::create_session;  ///< of the last one answered, as are the next
-    std::int32_t last_xid = 0;                ///< that was a request's own
-    zxid_t last_zxid = 0;
-    std::int64_t last_response_ms = 0;  ///< monotonic
-  } stats;
+  admin::connection_stats stats;
   std::int64_t established_ms = 0;  ///< wall clock
   std::int64_t heard_ms = 0;        ///< monotonic: the last time that it sent anything
   session_id session = 0;
@@ -138,27 +140,6 @@ class connection final : public io::fd_handler {
 
  private:
   connection_owner& owner_;
-};
-
-/// What four-letter words tell of a connection.
-struct connection_facts {
-  explicit connection_facts(const connection& c)
-      : peer(c.peer),
-        session(c.session),
-        timeout_ms(c.timeout_ms),
-        established_ms(c.established_ms),
-        heard_ms(c.heard_ms),
-        unanswered(c.unanswered()),
-        unsent(c.unsent()),
-        stats(c.stats) {}
-
-  io::peer_name peer;
-  session_id session;
-  std::int32_t timeout_ms;
-  std::int64_t established_ms, heard_ms;
-  std::size_t unanswered;
-  std::size_t unsent;  ///< bytes that its client has not read
-  connection::numbers stats;
 };
 
 }  // namespace troupe::gateway

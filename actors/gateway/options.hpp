@@ -3,9 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
-#include <vector>
 
+#include "actors/admin/settings.hpp"
 #include "schema/zookeeper.hpp"
 
 namespace troupe::gateway {
@@ -58,9 +57,7 @@ struct options {
   /// Past it, whoever adds to more than `pause_output` is closed; past it by half, to more than a sixteenth of that.
   std::size_t max_output_total = std::size_t{1} << 30;
 
-  // ---- four-letter words
-  std::vector<std::string> words{"*"};  ///< answered; "*": all we have
-  std::string conf;                     ///< answer to `conf`: lines of key=value
+  admin::settings admin;  ///< for four-letter words
 };
 
 }  // namespace troupe::gateway

@@ -11,7 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/http/console_node.hpp"
+#include "actors/http/node_query.hpp"
+#include "actors/http/recent_changes.hpp"
 #include "cluster/commit/connection.hpp"
 #include "schema/jute.hpp"
 
@@ -135,13 +136,6 @@ const char* words_for(feed::change::kind what) {
   return "";
 }
 
-console_answer watchers_told(const watchers& found) {
-  json list = json::array();
-  for (const auto& one : found.first)
-    list.push_back({{"session", one.session}, {"kind", one.kind}, {"path", one.path}});
-  return answer_with({{"count", found.count}, {"watchers", std::move(list)}});
-}
-
 /// ZooKeeper's CreateRequest without its flags, for anybody.
 std::string create_body(const std::string& path, const std::string& data, std::int32_t flags) {
   std::string body;
@@ -204,7 +198,7 @@ console_answer searched(own_client& client, const std::string& path, const std::
 
 }  // namespace
 
-std::optional<console_answer> console_api::read(const console_request& request, const admin_context& context) {
+std::optional<console_answer> console_api::read(const console_request& request, const console_context& context) {
   if (request.what == "overview") {
     auto all = overview_of(context);
     all["certificate"] = request.who.certificate;
@@ -212,7 +206,7 @@ std::optional<console_answer> console_api::read(const console_request& request, 
   }
   if (request.what == "connections") return answer_with(clients_of(context));
   if (request.what == "ephemerals") return answer_with(ephemerals_of(context, request.parameter("session")));
-  if (request.what == "watchers") return watchers_told(context.ask_watchers(request.parameter("path")));
+  if (request.what == "watchers") return watchers(request, context);
   if (request.what == "children") return children(request);
   if (request.what == "znode") return znode(request);
   if (request.what == "changes") return changes(request, context);
@@ -281,7 +275,7 @@ console_answer console_api::znode(const console_request& request) {
 
 /// To those who may read the znode. Who made and deleted one that is gone is told to those who may read its parent, as its own changes
 /// would tell them.
-console_answer console_api::changes(const console_request& request, const admin_context& context) {
+console_answer console_api::changes(const console_request& request, const console_context& context) {
   const auto path = request.parameter("path");
   own_client::reply reply{};
   bool gone = false;
@@ -291,7 +285,7 @@ console_answer console_api::changes(const console_request& request, const admin_
     if (gone) reply = client.request(zk::op::get_data, path_body(parent_path(path)));
   });
   if (reply.error != zk::err::ok) return refusal(reply.error, path);
-  const auto found = context.read_log(path);
+  const auto found = changes_of(path, context.log_writer, context.node.stats);
   json list = json::array();
   for (const auto& transaction : found.list) {
     for (const auto& change : transaction.changes) {
@@ -307,6 +301,22 @@ console_answer console_api::changes(const console_request& request, const admin_
     }
   }
   return answer_with({{"changes", std::move(list)}, {"since", hexadecimal(found.since)}});
+}
+
+/// Under enforce-auth-schemes only a caller who may read the znode learns who watches it.
+console_answer console_api::watchers(const console_request& request, const console_context& context) {
+  const auto path = request.parameter("path");
+  if (context.node.config.hides_paths) {
+    auto error = zk::err::ok;
+    sessions_->with(request.who,
+                    [&](own_client& client) { error = client.request(zk::op::exists, path_body(path)).error; });
+    if (error != zk::err::ok) return refusal(error, path);
+  }
+  const auto found = query_node(context.commit, admin::query::watchers, path).watchers;
+  json list = json::array();
+  for (const auto& watcher : found.listed)
+    list.push_back({{"session", hexadecimal(watcher.session)}, {"kind", watcher.kind}, {"path", watcher.path}});
+  return answer_with({{"count", found.count}, {"watchers", std::move(list)}});
 }
 
 std::optional<console_answer> console_api::change(const console_request& request) {

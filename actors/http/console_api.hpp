@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/admin/admin_commands.hpp"
+#include "actors/http/console_node.hpp"
 #include "actors/http/signed_in.hpp"
 
 namespace troupe::http {
@@ -31,13 +31,14 @@ class console_api {
   explicit console_api(const std::unique_ptr<signed_in>& sessions) : sessions_(sessions) {}
 
   /// Nothing: there is nothing of that name.
-  std::optional<console_answer> read(const console_request&, const admin_context&);
+  std::optional<console_answer> read(const console_request&, const console_context&);
   std::optional<console_answer> change(const console_request&);
 
  private:
   console_answer children(const console_request&);
   console_answer znode(const console_request&);
-  console_answer changes(const console_request&, const admin_context&);
+  console_answer changes(const console_request&, const console_context&);
+  console_answer watchers(const console_request&, const console_context&);
   console_answer write(const console_request&, zk::op, const std::string& body);
 
   const std::unique_ptr<signed_in>& sessions_;

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <sstream>
 
+#include "actors/admin/admin_commands.hpp"
+#include "actors/admin/metrics.hpp"
+#include "actors/http/node_query.hpp"
 #include "actors/http/own_client.hpp"
 
 namespace troupe::http {
@@ -18,8 +20,6 @@ constexpr std::uint64_t most_ephemerals_listed = 100'000;  ///< requests wait wh
 
 std::string id_text(std::int64_t id) { return fmt::format("{:#x}", static_cast<std::uint64_t>(id)); }
 
-bool has_leader(const node_stats& stats) { return stats.role != node_stats::role_is::looking; }
-
 const char* state_of(zab::learner_position::doing what) {
   using doing = zab::learner_position::doing;
   if (what == doing::in_step) return "in step";
@@ -28,11 +28,11 @@ const char* state_of(zab::learner_position::doing what) {
 }
 
 /// Each node knows whom it reaches; only a leader knows how far they are.
-json member_of(const zab::member& who, const admin_context& c, const other_nodes::view& others) {
+json member_of(const zab::member& who, const console_context& c, const other_nodes::view& others) {
   json member = {{"id", who.id}, {"address", who.address.text()}, {"role", who.observer ? "observer" : "voter"}};
   if (who.id == c.config.id) {
     member["state"] = "self";
-    member["zxid"] = id_text(others.logged != 0 ? others.logged : c.numbers.stats.zxid.load());
+    member["zxid"] = id_text(others.logged != 0 ? others.logged : c.node.stats.zxid.load());
     return member;
   }
   const bool linked = others.linked.test(who.id);
@@ -47,19 +47,33 @@ json member_of(const zab::member& who, const admin_context& c, const other_nodes
   return member;
 }
 
-void need_clients(const node_stats& stats) {
-  if (!has_leader(stats) && !stats.read_only) throw no_answer("this node serves nobody");
+void require_serving(const admin::node_view& node) {
+  if (!node.serves_clients()) throw no_answer("this node serves nobody");
+}
+
+json metrics_json(const admin::node_view& node) {
+  json metrics = json::object();
+  for (const auto& [row, value] : admin::sample_metrics(node)) {
+    if (row->type == admin::metric::kind::text || row->from == admin::metric::origin::prometheus_only) continue;
+    if (const auto* times = std::get_if<admin::summary>(&value)) {
+      metrics[row->name] = {
+          {"count", times->count}, {"sum", times->sum}, {"p50", times->p50}, {"p99", times->p99}, {"max", times->max}};
+    } else {
+      metrics[row->name] = admin::scalar_json(std::get<admin::scalar>(value));
+    }
+  }
+  return metrics;
 }
 
 }  // namespace
 
-json overview_of(const admin_context& c) {
-  const auto& stats = c.numbers.stats;
+json overview_of(const console_context& c) {
+  const auto& stats = c.node.stats;
   json node = {{"id", c.config.id},
                {"ensemble", c.config.ensemble},
-               {"version", gateway::version_text()},
-               {"state", gateway::mode_of(stats)},
-               {"leader", has_leader(stats) ? stats.leader.load() : 0},
+               {"version", admin::version_text()},
+               {"state", c.node.mode()},
+               {"leader", c.node.has_leader() ? stats.leader.load() : 0},
                {"epoch", stats.epoch.load()},
                {"zxid", id_text(stats.zxid)},
                {"clients_at", stats.members.own_addresses().clients.text()},
@@ -67,45 +81,34 @@ json overview_of(const admin_context& c) {
   json members = json::array();
   const auto others = stats.others.get();
   for (const auto& who : stats.members.get().members) members.push_back(member_of(who, c, others));
-  json numbers = json::object();
-  const auto all = gateway::metrics_of(c.numbers);
-  for (const auto& one : all.numbers) {
-    if (one.what != gateway::metric::kind::text) numbers[one.name] = json::parse(one.value, nullptr, false);
-  }
-  for (const auto& one : all.summaries) {
-    numbers[one.name] = {{"count", one.count}, {"sum", one.sum}, {"p50", one.p50}, {"p99", one.p99}, {"max", one.max}};
-  }
-  return {{"node", std::move(node)}, {"members", std::move(members)}, {"numbers", std::move(numbers)}};
+  return {{"node", std::move(node)}, {"members", std::move(members)}, {"numbers", metrics_json(c.node)}};
 }
 
-json clients_of(const admin_context& c) {
-  need_clients(c.numbers.stats);
-  auto all = connections_of(c.ask("cons") + (c.ask_actor_port ? c.ask_actor_port("cons") : ""));
-  for (auto& one : all) {
-    if (one.contains("session_id")) one["session_id"] = id_text(one["session_id"].get<std::int64_t>());
-  }
-  return {{"connections", std::move(all)}};
-}
-
-json ephemerals_of(const admin_context& c, const std::string& session) {
-  need_clients(c.numbers.stats);
-  json owners = json::array();
-  if (c.numbers.stats.ephemerals_count > most_ephemerals_listed) return {{"owners", owners}, {"too_many", true}};
-  const std::size_t most_named = session.empty() ? 3 : 100;
-  std::istringstream lines(c.ask("dump"));
-  std::string line;
-  while (std::getline(lines, line) && !line.starts_with("Sessions with Ephemerals")) continue;
-  bool wanted = false;
-  while (std::getline(lines, line) && !line.starts_with("Connections dump")) {
-    if (!line.starts_with('\t')) {  // "0x...:"
-      const auto owner = line.substr(0, line.find(':'));
-      wanted = session.empty() || session == owner;
-      if (wanted) owners.push_back({{"session", owner}, {"count", 0}, {"paths", json::array()}});
-    } else if (wanted) {
-      auto& owner = owners.back();
-      owner["count"] = owner["count"].get<std::size_t>() + 1;
-      if (owner["paths"].size() < most_named) owner["paths"].push_back(line.substr(1));
+json clients_of(const console_context& c) {
+  require_serving(c.node);
+  json connections = json::array();
+  for (const auto& gateway : {c.gateway, c.actor_gateway}) {
+    if (!gateway) continue;
+    for (const auto& conn : query_node(gateway, admin::query::connections).connections) {
+      auto& entry = connections.emplace_back(admin::connection_json(conn));
+      if (conn.session != 0) entry["session_id"] = id_text(conn.session);
     }
+  }
+  return {{"connections", std::move(connections)}};
+}
+
+json ephemerals_of(const console_context& c, const std::string& session) {
+  json owners = json::array();
+  if (c.node.config.hides_paths) return {{"owners", owners}, {"hidden", true}};
+  require_serving(c.node);
+  if (c.node.stats.ephemerals_count > most_ephemerals_listed) return {{"owners", owners}, {"too_many", true}};
+  const std::size_t max_paths = session.empty() ? 3 : 100;
+  auto ephemerals = query_node(c.commit, admin::query::dump).ephemerals;
+  for (auto& [owner, paths] : ephemerals) {
+    if (!session.empty() && session != id_text(owner)) continue;
+    const auto count = paths.size();
+    paths.resize(std::min(count, max_paths));
+    owners.push_back({{"session", id_text(owner)}, {"count", count}, {"paths", paths}});
   }
   return {{"owners", std::move(owners)}};
 }

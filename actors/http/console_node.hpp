@@ -2,19 +2,31 @@
 /// What the console shows of the node, the ensemble and their clients: no more than the admin commands tell anybody at this port.
 /// 64-bit numbers are text, since a browser would round them.
 
+#include <caf/actor.hpp>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "actors/admin/admin_commands.hpp"
+#include "actors/admin/node_view.hpp"
+#include "actors/config/configuration.hpp"
 
 namespace troupe::http {
 
-nlohmann::ordered_json overview_of(const admin_context&);
+struct console_context {
+  const node_config& config;
+  admin::node_view node;
+  caf::actor gateway;
+  caf::actor actor_gateway;  ///< null if the node has no actor port
+  caf::actor commit;
+  caf::actor log_writer;
+};
+
+nlohmann::ordered_json overview_of(const console_context&);
 
 /// Of the client port and the actor port.
-nlohmann::ordered_json clients_of(const admin_context&);
+nlohmann::ordered_json clients_of(const console_context&);
 
 /// The ephemeral znodes of each session of the ensemble, or of the one that is named: how many, and the first ones.
-nlohmann::ordered_json ephemerals_of(const admin_context&, const std::string& session);
+/// Under enforce-auth-schemes the list is empty, and the answer has `hidden`.
+nlohmann::ordered_json ephemerals_of(const console_context&, const std::string& session);
 
 }  // namespace troupe::http

@@ -23,13 +23,12 @@ constexpr auto patience = std::chrono::seconds(10);
 constexpr std::size_t piece_size = 64 << 10;
 
 /// Our end of a connection of which the gateway has the other.
-io::descriptor connect_to(const caf::actor& gateway, const io::peer_name& who, bool every_word,
-                          const std::string& certificate = {}) {
+io::descriptor connect_to(const caf::actor& gateway, const io::peer_name& who, const std::string& certificate) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0)
     throw std::system_error(errno, std::generic_category(), "no connection to the node itself");
   io::descriptor ours(ends[0]);
-  caf::anon_send(gateway, box(gateway::adopted{io::descriptor(ends[1]), who, every_word, certificate}));
+  caf::anon_send(gateway, box(gateway::adopted{io::descriptor(ends[1]), who, certificate}));
   return ours;
 }
 
@@ -91,19 +90,9 @@ std::string framed(std::string_view body) {
 
 }  // namespace
 
-std::string ask_word(const caf::actor& gateway, const std::string& word) {
-  const auto deadline = steady::now() + patience;
-  const auto socket = connect_to(gateway, {"127.0.0.1", 0}, true);
-  send_all(socket, word, deadline);
-  std::string answer;
-  while (receive(socket, answer, piece_size, deadline) != 0) {
-  }
-  return answer;
-}
-
 own_client::own_client(const caf::actor& gateway, const io::peer_name& who, const std::string& certificate,
                        std::int32_t timeout_ms)
-    : socket_(connect_to(gateway, who, false, certificate)) {
+    : socket_(connect_to(gateway, who, certificate)) {
   const auto deadline = steady::now() + patience;
   std::string request;
   jute::writer w(request);

@@ -22,9 +22,6 @@ class no_answer : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// The whole answer to a four-letter word, also of one that `four-letter-words` does not allow to clients.
-std::string ask_word(const caf::actor& gateway, const std::string& word);
-
 class own_client {
  public:
   struct reply {

@@ -21,6 +21,7 @@
 #include "actors/http/browser_guard.hpp"
 #include "actors/http/console_api.hpp"
 #include "actors/http/console_files.hpp"
+#include "actors/http/node_query.hpp"
 #include "actors/http/own_client.hpp"
 #include "actors/http/signed_in.hpp"
 #include "actors/http/task_queue.hpp"
@@ -81,7 +82,8 @@ std::size_t open_descriptors() {
 
 std::string command_list() {
   std::string page = "<!doctype html><title>Commands</title>\n";
-  for (const auto& name : admin_commands()) page += "<a href=\"/commands/" + name + "\">" + name + "</a>\n<br/>\n";
+  for (const auto& name : admin::command_names())
+    page += "<a href=\"/commands/" + name + "\">" + name + "</a>\n<br/>\n";
   return page;
 }
 
@@ -193,17 +195,19 @@ struct server::impl {
     response.set_content(text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace), json_type);
   }
 
-  gateway::metrics_source numbers() const {
-    return {of_node.bounds, *of_node.stats, io::io_thread::clock_us() / 1000, open_descriptors()};
+  admin::node_view view() const {
+    return {of_node.settings, *of_node.stats, io::io_thread::clock_us() / 1000, open_descriptors()};
   }
 
-  admin_context context() {
-    admin_context all{config, numbers(), [this](const std::string& word) { return ask_word(of_node.gateway, word); }};
-    all.read_log = [this](const std::string& path) { return changes_of(path, of_node.log_writer, *of_node.stats); };
-    all.ask_watchers = [this](const std::string& path) { return watchers_of(path, of_node.commit); };
-    if (of_node.actor_gateway)
-      all.ask_actor_port = [this](const std::string& word) { return ask_word(of_node.actor_gateway, word); };
-    return all;
+  admin::command_context command_context() const {
+    const auto ask = [this](admin::query what) {
+      return query_node(admin::is_for_gateways(what) ? of_node.gateway : of_node.commit, what);
+    };
+    return {view(), config.id, ask, [this](std::int64_t mask) { of_node.stats->trace_mask = mask; }};
+  }
+
+  console_context context() const {
+    return {config, view(), of_node.gateway, of_node.actor_gateway, of_node.commit, of_node.log_writer};
   }
 
   /// Everything but what changes the tree. False: that, or nothing that is here.
@@ -213,7 +217,7 @@ struct server::impl {
     const bool reads = request.method == "GET" || request.method == "HEAD";
     if (reads && probes_and_numbers(path, response)) return true;
     const bool changes =
-        !reads || (path.starts_with(commands_prefix) && changes_something(path.substr(commands_prefix.size())));
+        !reads || (path.starts_with(commands_prefix) && admin::changes_state(path.substr(commands_prefix.size())));
     const request_origin from{request.get_header_value("Host"), request.get_header_value("Origin"),
                               request.get_header_value("Sec-Fetch-Site")};
     const auto why_not = guard.refusal(from, changes ? browser_guard::wish::change : browser_guard::wish::read);
@@ -221,8 +225,8 @@ struct server::impl {
     if (!reads) return false;
     if (path == "/commands" || path == "/commands/") return response.set_content(command_list(), "text/html"), true;
     if (path.starts_with(commands_prefix)) {
-      const auto done =
-          run_admin_command(path.substr(commands_prefix.size()), request.get_param_value("traceMask"), context());
+      const auto done = admin::run_command(path.substr(commands_prefix.size()), request.get_param_value("traceMask"),
+                                           command_context());
       response.status = done.status;
       return response.set_content(done.json, json_type), true;
     }
@@ -233,7 +237,7 @@ struct server::impl {
   /// For programs that call by whatever name, and that tell nothing of what is in the tree.
   bool probes_and_numbers(const std::string& path, httplib::Response& response) {
     if (path == "/metrics") {
-      response.set_content(prometheus_text(numbers()), prometheus_type);
+      response.set_content(admin::prometheus_text(view()), admin::prometheus_content_type);
     } else if (path == "/healthz") {
       const bool lives = loops_turn();
       response.status = lives ? 200 : 503;

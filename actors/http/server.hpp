@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "actors/admin/node_stats.hpp"
+#include "actors/admin/settings.hpp"
 #include "actors/config/configuration.hpp"
-#include "actors/gateway/options.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/tls/live_certificates.hpp"
 
@@ -28,8 +28,8 @@ class server {
 
   struct node {
     caf::actor gateway;
-    gateway::options bounds;
-    const node_stats* stats;
+    admin::settings settings;
+    node_stats* stats;
     std::vector<io::io_thread*> loops;  ///< that serve clients
     caf::actor log_writer;
     caf::actor commit;

@@ -8,7 +8,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/admin/reports.hpp"
+#include "actors/admin/report_sources.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/sasl_users.hpp"
 #include "actors/peer/secret.hpp"
@@ -170,8 +170,8 @@ caf::behavior commit_actor::make_behavior() {
         dispatch();
       },
       [this](boxed<msg::report>& m) {
-        if (m->word == "dump") {
-          m->text = ephemerals_report(processor_.database());
+        if (m->data.what == admin::query::dump) {
+          m->data.ephemerals = admin::report_ephemerals(processor_.database());
           return send(ctx_->tracker, std::move(m));
         }
         m->sessions = processor_.sessions_of_connections();

@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "actors/backup/backup_keeper.hpp"
-#include "actors/config/conf_text.hpp"
+#include "actors/config/conf_report.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/extension/feed.hpp"
 #include "actors/extension/node_actors.hpp"
@@ -82,8 +82,9 @@ gateway::options gateway_of(const node_config& c) {
   o.max_frame = c.max_request_bytes;
   o.max_outstanding_total = c.max_outstanding;
   o.slow_request_ms = c.slow_request_ms;
-  o.words = c.four_letter_words;
-  o.conf = conf_text(c);
+  o.admin.words = c.four_letter_words;
+  o.admin.hides_paths = !c.enforced_schemes.empty();
+  o.admin.conf = conf_report_of(c);
   fit_to_memory(o, c.memory_bytes, c.serves_actors() ? 2 : 1);
   return o;
 }
@@ -254,7 +255,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     if (ctx->node_actors) caf::anon_send(ctx->node_actors, box(msg::questions{}));  // its first message: it begins
     tls.serve(system, ports);
     if (web)
-      web->start({ctx->gateway, gateway_of(config), &ctx->stats, loops, ctx->log_writer, ctx->commit,
+      web->start({ctx->gateway, gateway_of(config).admin, &ctx->stats, loops, ctx->log_writer, ctx->commit,
                   ctx->actor_gateway, tls.of_http()});
     loop.run();
     web = nullptr;

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "actors/admin/reports.hpp"
+#include "actors/admin/report_sources.hpp"
 
 namespace troupe::actors {
 
@@ -31,8 +31,9 @@ caf::behavior session_tracker_actor::make_behavior() {
         on_tick(now);
       },
       [this](boxed<msg::report>& m) {
-        m->text = sessions_report(tracker_, ctx_->monotonic_ms(), ctx_->wall_ms()) + m->text;
-        send(ctx_->gateway, std::move(m));
+        m->data.sessions = admin::report_sessions(tracker_, ctx_->monotonic_ms(), ctx_->wall_ms());
+        const auto asker = m->reply_to ? m->reply_to : ctx_->gateway;
+        send(asker, std::move(m));
       },
       [this](boxed<msg::role>& m) {
         role_ = m->what.role;

@@ -4,7 +4,7 @@
 #include <caf/atom.hpp>
 #include <utility>
 
-#include "actors/admin/reports.hpp"
+#include "actors/admin/report_sources.hpp"
 #include "actors/gateway/connection_id.hpp"
 #include "actors/io/io_thread.hpp"
 
@@ -40,12 +40,9 @@ caf::behavior watch_notifier_actor::make_behavior() {
         dispatch(std::move(out));
       },
       [this](boxed<msg::report>& m) {
-        if (const auto asker = m->answer_to) {
-          m->text = watchers_report(m->path, notifier_, m->sessions);
-          return send(asker, std::move(m));
-        }
-        m->text = watches_report(m->word, notifier_, m->sessions);
-        send(ctx_->gateway, std::move(m));
+        admin::report_watches(m->data, notifier_, m->sessions);
+        const auto asker = m->reply_to ? m->reply_to : ctx_->gateway;
+        send(asker, std::move(m));
       },
       [this](turn_atom) {
         delivery_batch out;

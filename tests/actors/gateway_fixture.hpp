@@ -61,6 +61,15 @@ inline std::string frame(std::string_view body) {
   return out;
 }
 
+/// What the actors after the gateway would answer.
+inline void fill_sample_report(admin::report& data) {
+  if (data.what == admin::query::watch_summary) data.watch_summary = {2, 2, 3};
+  if (data.what == admin::query::watches) data.watches = {{0x9, "/b"}, {0x10, "/b"}, {0x10, "/a"}};
+  if (data.what != admin::query::dump) return;
+  data.sessions.timeouts_ms = {{0x10, 4000}};
+  data.ephemerals = {{0x10, {"/e"}}};
+}
+
 /// What the commit stub saw, and what it may be told to do.
 struct commit_log {
   std::mutex mutex;
@@ -84,7 +93,7 @@ struct echo_commit {
   caf::behavior make_behavior() {
     return {[this](boxed<request_batch>& b) { on_batch(*b); }, [this](std::uint64_t) { answer_held(); },
             [this](boxed<msg::report>& r) {
-              r->text = "what others know of " + r->word + "\n";
+              fill_sample_report(r->data);
               self_->send(gateway_, std::move(r));
             },
             [this](boxed<msg::drained>&) {

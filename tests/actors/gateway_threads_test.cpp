@@ -42,7 +42,7 @@ struct small_tree {
             },
             [this](std::uint64_t) { answer(); },
             [this](boxed<msg::report>& r) {
-              r->text = "what others know of " + r->word + "\n";
+              fill_sample_report(r->data);
               self_->send(ctx_->gateway, std::move(r));
             }};
   }
@@ -198,7 +198,7 @@ TEST_CASE("four-letter words tell of the connections of all threads, and reset t
   for (int i = 0; i < 6; ++i) clients.push_back(f.session());
   for (auto* word : {"cons", "stat"}) CHECK(count(f.ask(word), "recved=1,sent=1") == 6);
   CHECK(f.ask("srvr").find("\nConnections: 7\n") != std::string::npos);  // with the one that asks
-  CHECK(std::regex_search(f.ask("dump"), std::regex("^what others know of dump\nConnections dump:\nConnections Sets "
+  CHECK(std::regex_search(f.ask("dump"), std::regex("\n0x10:\n\t/e\nConnections dump:\nConnections Sets "
                                                     "\\(1\\)/\\(7\\):\n7 expire at")));
   CHECK(f.ask("mntr").find("zk_op_count_total\t6\n") != std::string::npos);
   CHECK(f.ask("crst") == "Connection stats reset.\n");

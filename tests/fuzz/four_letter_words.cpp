@@ -7,11 +7,7 @@
 namespace {
 
 using namespace troupe;
-using namespace troupe::gateway;
-
-struct nobody : connection_owner {
-  void on_connection_ready(connection&, std::uint32_t) override {}
-};
+using namespace troupe::admin;
 
 void read_stats(fuzz::input& in, node_stats& s) {
   auto packed = in.u8();
@@ -29,24 +25,27 @@ void fuzz_one(std::string_view bytes) {
   const std::string word(in.bytes(4));
   node_stats stats;
   read_stats(in, stats);
-  options opts;
-  if (auto conf = in.string(); !conf.empty()) opts.conf = conf;
-  if (auto allowed = in.string(); !allowed.empty()) opts.words = {std::string(allowed.substr(0, 4))};
-  nobody owner;
-  std::vector<connection_facts> open;
+  settings config;
+  config.conf.entries = {{"dataDir", std::string(in.string())}};
+  if (auto allowed = in.string(); !allowed.empty()) config.words = {std::string(allowed.substr(0, 4))};
+  report reported;
   for (auto n = in.u8() & 3; n; --n) {
-    connection c(owner, n, io::descriptor{}, io::peer_name{std::string(in.string()), in.u16()});
-    c.session = in.i64(), c.stats.last_op = static_cast<zk::op>(in.i32()), c.stats.latency_count = in.u8(),
-    c.stats.last_zxid = in.i64();
-    open.emplace_back(c);
+    auto& conn = reported.connections.emplace_back();
+    conn.address = in.string();
+    conn.port = in.u16();
+    conn.session = in.i64();
+    conn.stats.last_op = static_cast<zk::op>(in.i32());
+    conn.stats.latency_count = in.u8();
+    conn.stats.last_zxid = in.i64();
+    reported.watches.push_back({conn.session, conn.address});
   }
-  const std::string argument(8, static_cast<char>(in.u8()));
-  word_context w{opts, stats, 1000, argument, 7};
-  w.connections = &open;
-  // What is no word is the length of a frame, and never asked for.
-  if (!is_four_letter_word(word)) return;
-  const auto text = answer(word, w);
-  FUZZ_CHECK(!text || !text->empty() || word == "hash");
+  // What is not a word is the length of a frame, and is never asked for.
+  const auto* row = find_word(word);
+  if (!row) return;
+  const node_view node{config, stats, 1000, 7};
+  const auto refusal = refusal_of(*row, node);
+  const auto text = refusal ? *refusal : row->print({node, reported});
+  FUZZ_CHECK(!text.empty() || word == "hash");
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ meaning read(std::string_view stream) {
     bool fresh = out.frames.empty();
     const bool waits_for_argument = stream.starts_with("stmk") && stream.size() < 12;
     if (fresh && waits_for_argument) break;
-    if (fresh && gateway::is_four_letter_word(stream.substr(0, 4))) return out.word = true, out;
+    if (fresh && admin::find_word(stream.substr(0, 4))) return out.word = true, out;
     auto size = static_cast<std::uint32_t>(jute::reader(stream).i32());
     if (size > (fresh ? max_first_frame : max_frame)) return out.refused = true, out;
     if (stream.size() - 4 < size) break;

@@ -26,7 +26,11 @@ export function pathsOf({ paths, count }) {
     count > paths.length ? make("li", { class: "faint" }, `and ${count - paths.length} more`) : null);
 }
 
-export const too_many_ephemerals = "There are too many ephemeral znodes to list them here: find -ephemeral in troupe cli does.";
+// Why the node lists no ephemeral znodes; empty if there are none.
+export function whyNotListed({ hidden, too_many }) {
+  if (hidden) return "This node enforces authentication, and does not list ephemeral znodes here: find -ephemeral in troupe cli does.";
+  return too_many ? "There are too many ephemeral znodes to list them here: find -ephemeral in troupe cli does." : "";
+}
 
 // The first of those that have the field's text in them.
 function filtered(items, label, draw) {
@@ -47,8 +51,8 @@ async function connected() {
 }
 
 async function owning() {
-  const { owners, too_many } = await read("ephemerals");
-  if (!owners.length) return [remark(too_many ? too_many_ephemerals : "No session has any.")];
+  const { owners, ...reasons } = await read("ephemerals");
+  if (!owners.length) return [remark(whyNotListed(reasons) || "No session has any.")];
   const draw = (some) => table(["Session", "Znodes"], some.map((owner) => [sessionLink(owner.session), pathsOf(owner)]));
   return filtered(owners, "Find a session or a path", draw);
 }

@@ -1,7 +1,7 @@
 // What this node remembers: of itself, of slow requests, of one session.
 import { later, make, moment, remark, sessionLink } from "./dom.js";
 import { read, why } from "./api.js";
-import { connectionTable, pathsOf, too_many_ephemerals } from "./sessions.js";
+import { connectionTable, pathsOf, whyNotListed } from "./sessions.js";
 
 async function remembered(question, nothing) {
   const { node, events } = await why(question);
@@ -15,10 +15,10 @@ async function remembered(question, nothing) {
 }
 
 async function presence(session) {
-  const [{ connections }, { owners, too_many }] = await Promise.all([read("connections"), read("ephemerals", { session })]);
+  const [{ connections }, { owners, ...reasons }] = await Promise.all([read("connections"), read("ephemerals", { session })]);
   const own = connections.filter((c) => c.session_id === session);
   return [own.length ? connectionTable(own) : remark("It is not connected to this node."), make("h3", {}, "Its ephemeral znodes"),
-    owners.length ? pathsOf(owners[0]) : remark(too_many ? too_many_ephemerals : "None.")];
+    owners.length ? pathsOf(owners[0]) : remark(whyNotListed(reasons) || "None.")];
 }
 
 // As the node writes it, also where it was given in decimal. What is no number is left for the node to refuse.

@@ -135,16 +135,20 @@ TEST_CASE("the trace mask is kept for those who set it") {
 TEST_CASE("what other actors know of a word is asked of them, and dump ends with the connections") {
   gateway_fixture f;
   f.lead();
-  for (std::string word : {"wchs", "wchc", "wchp"}) CHECK(ask(f, word) == "what others know of " + word + "\n");
+  CHECK(ask(f, "wchs") == "2 connections watching 2 paths\nTotal watches:3\n");
+  CHECK(ask(f, "wchc") == "0x10\n\t/a\n\t/b\n0x9\n\t/b\n\n");
+  CHECK(ask(f, "wchp") == "/a\n\t0x10\n/b\n\t0x10\n\t0x9\n\n");
   CHECK(std::regex_match(ask(f, "dump"),
-                         std::regex("what others know of dump\nConnections dump:\nConnections Sets \\(1\\)/\\(1\\):\n"
+                         std::regex("SessionTracker dump:\nGlobal Sessions\\(1\\):\n0x10\t4000ms\n"
+                                    "ephemeral nodes dump:\nSessions with Ephemerals \\(1\\):\n0x10:\n\t/e\n"
+                                    "Connections dump:\nConnections Sets \\(1\\)/\\(1\\):\n"
                                     "1 expire at \\w+ \\w+ \\d\\d \\d\\d:\\d\\d:\\d\\d \\w+ \\d{4}:\n"
                                     "\tip: /127\\.0\\.0\\.1:\\d+ sessionId: 0x0\n")));
 }
 
 TEST_CASE("a word that is not allowed or not ours is refused in ZooKeeper's words, others close the connection") {
   gateway::options o;
-  o.words = {"ruok"};
+  o.admin.words = {"ruok"};
   gateway_fixture f(o);
   f.lead();
   CHECK(ask(f, "ruok") == "imok");
@@ -159,7 +163,7 @@ TEST_CASE("a four-letter word may be followed by a newline, as people type it") 
 
 TEST_CASE("conf answers what the node was given, and how much it has on its disk") {
   gateway::options o;
-  o.conf = "clientPort=2181\ndataDir=/x\ndataLogDir=/x\ntickTime=2000\n";
+  o.admin.conf.entries = {{"clientPort", 2181}, {"dataDir", "/x"}, {"dataLogDir", "/x"}, {"tickTime", 2000}};
   gateway_fixture f(o);
   f.lead();
   f.stats.state_size = 5;

@@ -7,11 +7,11 @@
 #include <sstream>
 
 using namespace troupe;
-using namespace troupe::http;
+using namespace troupe::admin;
 
 namespace {
 
-std::string text_of(const node_stats& stats) { return prometheus_text({gateway::options{}, stats, 5'000, 7}); }
+std::string text_of(const node_stats& stats) { return prometheus_text({settings{}, stats, 5'000, 7}); }
 
 }  // namespace
 

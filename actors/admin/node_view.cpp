@@ -1,0 +1,60 @@
+#include "actors/admin/node_view.hpp"
+
+#include <spdlog/fmt/fmt.h>
+#include <sys/utsname.h>
+
+#include "cluster/members/member_lines.hpp"
+
+namespace troupe::admin {
+
+std::string node_view::mode() const {
+  if (stats.read_only) return "read-only";
+  if (!has_leader()) return "looking";
+  if (leads()) return stats.members.is_standalone() ? "standalone" : "leader";
+  return stats.members.is_observer() ? "observer" : "follower";
+}
+
+conf_report node_view::current_conf() const {
+  conf_report conf;
+  for (const auto& entry : config.conf.entries) {
+    conf.entries.push_back(entry);
+    if (entry.key == "dataDir") conf.entries.push_back({"dataDirSize", static_cast<std::int64_t>(stats.state_size)});
+    if (entry.key == "dataLogDir") conf.entries.push_back({"dataLogSize", static_cast<std::int64_t>(stats.log_size)});
+  }
+  conf.members = config.conf.members;
+  if (auto current = stats.members.get(); conf.members && !current.members.empty()) conf.members = std::move(current);
+  return conf;
+}
+
+double average_latency_ms(const client_numbers& clients) {
+  const std::uint64_t count = clients.latency_count;
+  return count != 0 ? static_cast<double>(clients.latency_sum_us) / 1000.0 / static_cast<double>(count) : 0;
+}
+
+std::uint64_t min_latency_ms(const client_numbers& clients) {
+  return clients.latency_count != 0 ? clients.latency_min_us / 1000 : 0;
+}
+
+std::uint64_t max_latency_ms(const client_numbers& clients) { return clients.latency_max_us / 1000; }
+
+std::string version_text() { return "3.9.0-troupe, built on " __DATE__; }
+
+std::string conf_text(const conf_report& conf) {
+  std::string text;
+  for (const auto& entry : conf.entries)
+    std::visit([&](const auto& value) { text += fmt::format("{}={}\n", entry.key, value); }, entry.value);
+  if (conf.members) text += "membership: \n" + members::to_config(*conf.members);
+  return text;
+}
+
+std::vector<std::pair<std::string, std::string>> environment() {
+  utsname system{};
+  ::uname(&system);
+  return {{"zookeeper.version", version_text()},
+          {"host.name", system.nodename},
+          {"os.name", system.sysname},
+          {"os.arch", system.machine},
+          {"os.version", system.release}};
+}
+
+}  // namespace troupe::admin

@@ -1,0 +1,33 @@
+#pragma once
+/// The part of a node's configuration that four-letter words, admin commands and metrics need.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "cluster/members/membership.hpp"
+
+namespace troupe::admin {
+
+/// One line of `conf`.
+struct conf_entry {
+  std::string key;  ///< as in zoo.cfg
+  std::variant<std::int64_t, std::string> value;
+};
+
+/// The configuration in ZooKeeper's terms.
+struct conf_report {
+  std::vector<conf_entry> entries;
+  std::optional<zab::membership> members;  ///< a standalone node has none
+};
+
+struct settings {
+  std::vector<std::string> words{"*"};  ///< the four-letter words that are answered; "*" is all
+  /// Set by enforce-auth-schemes. Reports that list paths bypass the ACLs, so such a node refuses them.
+  bool hides_paths = false;
+  conf_report conf;  ///< as of the node's start
+};
+
+}  // namespace troupe::admin

@@ -1,0 +1,144 @@
+#include "actors/gateway/reply_writer.hpp"
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <cerrno>
+#include <utility>
+
+namespace troupe::gateway {
+
+namespace {
+
+using phase = connection::phase;
+
+constexpr std::size_t kept_output = 256 << 10;  ///< an empty buffer with more capacity than this is released
+constexpr const char* too_much_output = "does not read its replies";
+
+}  // namespace
+
+void reply_writer::deliver(const std::string& bytes, const items& delivered) {
+  if (port_.opts.spoken == protocol::actors) {
+    deliver_to_actor_clients(bytes, delivered);
+  } else {
+    deliver_to_zookeeper_clients(bytes, delivered);
+  }
+  flow_.publish_outstanding();
+}
+
+inline void reply_writer::on_output_added(connection& conn, std::size_t bytes) {
+  conn.largest = std::max(conn.largest, bytes);
+  flow_.add_output(bytes);
+  connections_.schedule_flush(conn);
+}
+
+inline void reply_writer::count_sent(connection& conn) {
+  port_.counters.packets_sent = port_.counters.packets_sent + 1;
+  ++conn.stats.sent;
+}
+
+void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const items& delivered) {
+  const auto now_us = io::io_thread::clock_us();
+  for (const auto& item : delivered) {
+    auto* conn = connections_.find(item.conn);
+    if (!conn || conn->state != phase::open) continue;  // closed meanwhile
+    const std::string_view frame{bytes.data() + item.at, item.size};
+    conn->out.append(frame);
+    on_output_added(*conn, frame.size());
+    if (!frame.empty()) count_sent(*conn);
+    if (item.is_reply) tracker_.on_reply(*conn, frame, now_us);
+    if (item.paced) conn->paced_by = port_.self.current_sender();
+    if (item.close) {
+      connections_.close_after_flush(*conn);
+    } else if (flow_.exceeds_output_limit(*conn)) {
+      flush(*conn);  // the socket may have room
+      conn = connections_.find(item.conn);
+      if (conn && flow_.exceeds_output_limit(*conn)) connections_.refuse(*conn, too_much_output);
+    }
+  }
+}
+
+/// What the delivery has for one actor client leaves in as few frames as possible.
+void reply_writer::deliver_to_actor_clients(const std::string& bytes, const items& delivered) {
+  const auto now_us = io::io_thread::clock_us();
+  for (const auto& item : delivered) {
+    auto* conn = connections_.find(item.conn);
+    if (!conn || conn->state != phase::open) continue;  // closed meanwhile
+    if (item.held) {
+      tracker_.on_reply_held(*conn, now_us);
+      continue;
+    }
+    const std::string_view frame{bytes.data() + item.at, item.size};
+    if (!frame.empty()) {
+      if (!conn->translator->anything()) collecting_.push_back(conn->id);
+      conn->translator->collect(frame);
+      count_sent(*conn);
+    }
+    if (item.is_reply) tracker_.on_reply(*conn, frame, now_us);
+    if (item.paced) conn->paced_by = port_.self.current_sender();
+    if (!item.close) continue;
+    write_collected_frames(*conn);
+    conn = connections_.find(item.conn);
+    if (conn && conn->state == phase::open) connections_.close_after_flush(*conn);
+  }
+  for (const auto id : collecting_) {
+    if (auto* conn = connections_.find(id)) write_collected_frames(*conn);
+  }
+  collecting_.clear();
+}
+
+void reply_writer::write_collected_frames(connection& conn) {
+  const auto id = conn.id;
+  while (conn.state == phase::open && conn.translator->anything()) {
+    const auto size_before = conn.out.size();
+    conn.translator->write_frame(conn.out);
+    on_output_added(conn, conn.out.size() - size_before);
+    if (!flow_.exceeds_output_limit(conn)) continue;
+    flush(conn);  // the socket may have room
+    if (!connections_.find(id)) return;
+    if (conn.state == phase::open && flow_.exceeds_output_limit(conn))
+      return connections_.refuse(conn, too_much_output);
+  }
+  conn.translator->forget_collected();  // those are views into a delivery that is about to be freed
+}
+
+void reply_writer::flush_scheduled() {
+  connections_.take_scheduled_flushes(flushing_);
+  for (const auto id : flushing_) {
+    auto* conn = connections_.find(id);
+    if (!conn) continue;
+    conn->dirty = false;
+    flush(*conn);
+  }
+  flushing_.clear();
+}
+
+void reply_writer::flush(connection& conn) {
+  while (conn.unsent() != 0) {
+    const auto sent = conn.send_some();
+    if (sent < 0) {
+      if (errno == EINTR) continue;
+      if (errno == EAGAIN || errno == EWOULDBLOCK) break;
+      conn.end = conn.why_broken();
+      return connections_.drop(conn);
+    }
+    flow_.remove_output(static_cast<std::size_t>(sent));
+    port_.counters.bytes_sent = port_.counters.bytes_sent + static_cast<std::uint64_t>(sent);
+  }
+  if (conn.unsent() == 0) {
+    conn.out.clear();
+    conn.out_at = 0;
+    conn.largest = 0;
+    if (conn.out.capacity() > kept_output) std::string().swap(conn.out);
+    if (conn.state == phase::closing) return connections_.linger(conn);
+  } else if (conn.out_at >= kept_output && conn.out_at >= conn.unsent()) {  // never moves more than was sent
+    const auto erased = conn.out_at / 8 * 8;  // frames for actor clients are built in place, and must stay aligned
+    conn.out.erase(0, erased);
+    conn.out_at -= erased;
+  }
+  if (conn.paced_by && conn.unsent() <= port_.opts.pause_output / 2)
+    port_.self.send(caf::actor_cast<caf::actor>(std::exchange(conn.paced_by, nullptr)), box(msg::drained{conn.id}));
+  connections_.update_events(conn);
+  if (conn.paused) reader_.resume(conn);
+}
+
+}  // namespace troupe::gateway
