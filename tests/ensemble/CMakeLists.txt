@@ -11,7 +11,7 @@ if(TARGET troupe)
   endforeach()
   troupe_python_test(ensemble request_types.py ${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_BINARY_DIR}/examples/request_type)
 
-  foreach(program operations watches sessions access bad_input link_secret link_tls four_letter_words http_port prometheus console zkcli shell curator
+  foreach(program operations watches sessions access disclosure bad_input link_secret link_tls four_letter_words http_port prometheus console zkcli shell curator
           synchronization crashes failover members growing moving_ports stale_files small_disk healing change_feed
           zookeeper_data read_only_restart lagging_follower)
     troupe_python_test(ensemble ${program}.py)
