@@ -13,7 +13,7 @@ add_library(troupe_io STATIC ${io_sources})
 troupe_position_independent(troupe_io)
 target_include_directories(troupe_io PUBLIC $<${TROUPE_TREE_INTERFACE}:${PROJECT_SOURCE_DIR}>)
 target_compile_features(troupe_io PUBLIC cxx_std_20)
-target_link_libraries(troupe_io PUBLIC caf::core Threads::Threads PRIVATE OpenSSL::SSL troupe_warnings)
+target_link_libraries(troupe_io PUBLIC troupe_base caf::core Threads::Threads PRIVATE OpenSSL::SSL troupe_warnings)
 
 # What a program needs to be a client.
 file(GLOB client_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/client/*.cpp)
@@ -59,7 +59,7 @@ include(http/console_files.cmake)
 add_library(troupe_actors STATIC ${sources} ${CMAKE_CURRENT_BINARY_DIR}/console_files.cpp)
 # httplib for all: its definitions are in the precompiled headers that others take.
 target_link_libraries(troupe_actors PUBLIC troupe_io troupe_zkclient troupe_schema spdlog::spdlog PkgConfig::httplib ${CMAKE_DL_LIBS}
-                      PRIVATE OpenSSL::SSL PkgConfig::systemd troupe_warnings)
+                      PRIVATE troupe_backup OpenSSL::SSL PkgConfig::systemd troupe_warnings)
 foreach(lib troupe_extension troupe_commit troupe_watch troupe_zab troupe_session troupe_persistence)
   if(TARGET ${lib})
     target_link_libraries(troupe_actors PUBLIC ${lib})

@@ -191,6 +191,12 @@ struct checkpointed {
 struct backed_up {
   zxid_t last = std::numeric_limits<zxid_t>::max();  ///< the backups still need the log after it
 };                                                   ///< backup keeper -> log writer
+struct progress_wanted {};                           ///< backup keeper -> commit
+struct progress {
+  commit::role role;
+  bool standalone;  ///< this node is the only member
+  zxid_t committed;
+};  ///< commit -> backup keeper, once for each progress_wanted
 struct snapshot_read {
   zab::read_snapshot what;
 };  ///< broadcast -> checkpointer

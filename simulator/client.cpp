@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "schema/jute.hpp"
+#include "schema/zookeeper_records.hpp"
 #include "simulator/history/client_codec.hpp"
 
 namespace troupe::sim {
@@ -72,8 +73,11 @@ void client::on_connected(conn_id c) {
   e.asked.zxid = last_zxid_;
   std::string frame;
   jute::writer w(frame);
-  w.i32(0), w.i64(last_zxid_), w.i32(wanted_timeout_ms_), w.i64(session_), w.buffer(password_),
-      w.boolean(content_to_read_);
+  zk::write(w, zk::connect_request{.last_zxid_seen = last_zxid_,
+                                   .timeout_ms = wanted_timeout_ms_,
+                                   .session = session_,
+                                   .password = password_,
+                                   .read_only = content_to_read_});
   ports_.send(conn_, std::move(frame));
 }
 

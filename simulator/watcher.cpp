@@ -4,6 +4,7 @@
 
 #include "persistence/store/log_store.hpp"
 #include "schema/jute.hpp"
+#include "schema/zookeeper_records.hpp"
 
 namespace troupe::sim {
 
@@ -106,7 +107,9 @@ void watcher::on_connected(conn_id c) {
   }
   std::string frame;
   jute::writer w(frame);
-  w.i32(0), w.i64(last_zxid_), w.i32(timeout_ms_), w.i64(session_), w.buffer(password_), w.boolean(false);
+  zk::write(w,
+            zk::connect_request{
+                .last_zxid_seen = last_zxid_, .timeout_ms = timeout_ms_, .session = session_, .password = password_});
   nodes_.doors().send(conn_, std::move(frame));
 }
 

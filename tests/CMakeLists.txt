@@ -84,6 +84,7 @@ function(troupe_python_test label file)
   endif()
 endfunction()
 
+troupe_unit_test(base troupe_base)
 troupe_unit_test(schema troupe_schema)
 troupe_unit_test(cluster/tree troupe_tree)
 troupe_unit_test(cluster/session troupe_session)

@@ -30,7 +30,6 @@ struct backup_stats {
   relaxed<bool> wanted;  ///< by the configuration
   relaxed<bool> ours;    ///< this node takes them
   relaxed<std::int64_t> base_ms, proven_ms;
-  relaxed<std::int64_t> kept;    ///< the last transaction that is safe; only where they are taken
   relaxed<std::int64_t> lag_ms;  ///< how long the one behind it has waited
   relaxed<bool> late;            ///< that is far more than the policy says
   relaxed<std::uint64_t> failures;

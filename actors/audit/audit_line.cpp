@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "schema/zookeeper_records.hpp"
+
 namespace troupe::audit {
 namespace {
 
@@ -34,19 +36,11 @@ std::string address_of(const tree::credentials& who) {
   return found == who.end() ? "" : found->name;
 }
 
-std::string letters_of(std::int32_t permissions) {
-  std::string text;
-  for (const auto& [bit, letter] :
-       {std::pair{zk::perm::create, 'c'}, std::pair{zk::perm::del, 'd'}, std::pair{zk::perm::read, 'r'},
-        std::pair{zk::perm::write, 'w'}, std::pair{zk::perm::admin, 'a'}})
-    if ((permissions & bit) != 0) text += letter;
-  return text;
-}
-
 std::string text_of(const zk::acl_list& acl) {
   std::string text;
   for (const auto& one : acl)
-    text += fmt::format("{}{}:{}:{}", text.empty() ? "" : ",", one.who.scheme, told(one.who), letters_of(one.perms));
+    text += fmt::format("{}{}:{}:{}", text.empty() ? "" : ",", one.who.scheme, told(one.who),
+                        zk::permissions_text(one.perms));
   return text;
 }
 

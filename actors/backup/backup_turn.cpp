@@ -4,7 +4,9 @@
 #include <random>
 #include <stdexcept>
 
-namespace troupe::tools {
+#include "base/clock.hpp"
+
+namespace troupe::backup_service {
 
 namespace {
 
@@ -15,13 +17,9 @@ constexpr std::int64_t leader_waits_ms = 10'000;
 /// A follower may have come meanwhile.
 constexpr std::int64_t leader_keeps_ms = 600'000;
 
-std::int64_t monotonic_ms() {
-  const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
-
 void require(zk::err e, const char* doing) {
-  if (e != zk::err::ok) throw std::runtime_error(std::string(path) + ": cannot be " + doing + ": " + text_of(e));
+  if (e != zk::err::ok)
+    throw std::runtime_error(std::string(path) + ": cannot be " + doing + ": " + zkclient::text_of(e));
 }
 
 }  // namespace
@@ -51,11 +49,11 @@ std::string backup_turn::problem() const {
 }
 
 void backup_turn::run() {
-  std::unique_ptr<client> connection;
+  std::unique_ptr<zkclient::client> connection;
   while (!stopping_) {
     try {
       if (!connection) {
-        connection = std::make_unique<client>(server_, std::vector<std::string>{});
+        connection = std::make_unique<zkclient::client>(server_, std::vector<std::string>{});
         token_ = name_ + " " + std::to_string(std::random_device{}()) + "\n";
       }
       look(*connection);
@@ -71,7 +69,7 @@ void backup_turn::run() {
   }
 }
 
-void backup_turn::look(client& at) {
+void backup_turn::look(zkclient::client& at) {
   std::string found;
   at.send(
       zk::op::get_data,
@@ -90,7 +88,7 @@ void backup_turn::look(client& at) {
   // The entry of this node's last session would go in the middle of our work.
   const bool left_behind = !found.empty() && !ours_ && !anothers_;
   if (left_behind) give_back(at);
-  const auto now = monotonic_ms();
+  const auto now = steady_clock_ms();
   if (!found.empty()) free_since_ms_ = 0;
   if (found.empty() && free_since_ms_ == 0) free_since_ms_ = now;
   std::string mine;
@@ -125,12 +123,12 @@ void backup_turn::look(client& at) {
           if (e == zk::err::node_exists) return;  // another node was faster
           require(e, "made");
           ours_ = true;
-          led_since_ms_ = leading_ ? monotonic_ms() : 0;
+          led_since_ms_ = leading_ ? steady_clock_ms() : 0;
         });
   at.wait();
 }
 
-void backup_turn::give_back(client& at) {
+void backup_turn::give_back(zkclient::client& at) {
   ours_ = false;
   at.send(
       zk::op::del,
@@ -142,4 +140,4 @@ void backup_turn::give_back(client& at) {
   at.wait();
 }
 
-}  // namespace troupe::tools
+}  // namespace troupe::backup_service

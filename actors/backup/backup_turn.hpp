@@ -13,7 +13,7 @@
 
 #include "actors/zkclient/client.hpp"
 
-namespace troupe::tools {
+namespace troupe::backup_service {
 
 class backup_turn {
  public:
@@ -37,8 +37,8 @@ class backup_turn {
 
  private:
   void run();
-  void look(client&);
-  void give_back(client&);
+  void look(zkclient::client&);
+  void give_back(zkclient::client&);
 
   std::string server_, name_, token_;
   std::atomic<bool> stopping_{false}, ours_{false}, anothers_{false}, leading_{false}, busy_{false};
@@ -50,4 +50,4 @@ class backup_turn {
   std::thread thread_;
 };
 
-}  // namespace troupe::tools
+}  // namespace troupe::backup_service

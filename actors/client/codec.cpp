@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "schema/client.capnp.h"
+#include "schema/zookeeper_records.hpp"
 
 namespace troupe::client {
 
@@ -24,12 +25,6 @@ void append_flat(jute::writer& w, capnp::MessageBuilder& message) {
 
 capnp::Text::Reader text_of(const std::string& s) { return {s.c_str(), s.size()}; }
 capnp::Data::Reader data_of(const std::string& s) { return {reinterpret_cast<const kj::byte*>(s.data()), s.size()}; }
-
-void read(jute::reader& r, zk::stat& s) {
-  s.czxid = r.i64(), s.mzxid = r.i64(), s.ctime = r.i64(), s.mtime = r.i64(), s.version = r.i32();
-  s.cversion = r.i32(), s.aversion = r.i32(), s.ephemeral_owner = r.i64(), s.data_length = r.i32();
-  s.num_children = r.i32(), s.pzxid = r.i64();
-}
 
 void write_header(jute::writer& w, zk::op op, bool done = false) {
   w.i32(done ? -1 : static_cast<std::int32_t>(op)), w.boolean(done), w.i32(-1);
@@ -157,13 +152,14 @@ void encode(jute::writer& w, const ask& q) {
 bool decode(const outcome& o, created& out) {
   jute::reader r(o.body);
   out.path = r.ustring(), out.zxid = o.zxid;
-  read(r, out.stat);
+  out.stat = zk::read_stat(r);
   return r.ok();
 }
 
 bool decode(const outcome& o, changed& out) {
   jute::reader r(o.body);
-  read(r, out.stat), out.zxid = o.zxid;
+  out.stat = zk::read_stat(r);
+  out.zxid = o.zxid;
   return r.ok();
 }
 
@@ -194,7 +190,7 @@ bool decode(const outcome& o, multi_result& out) {
         one.path = r.ustring();
         [[fallthrough]];
       case zk::op::set_data:
-        read(r, one.stat);
+        one.stat = zk::read_stat(r);
         break;
       case zk::op::del:
       case zk::op::check:
@@ -208,7 +204,7 @@ bool decode(const outcome& o, multi_result& out) {
 bool decode(const outcome& o, data& out) {
   jute::reader r(o.body);
   out.bytes = r.buffer(&out.null), out.zxid = o.zxid;
-  read(r, out.stat);
+  out.stat = zk::read_stat(r);
   return r.ok();
 }
 
@@ -216,21 +212,22 @@ bool decode(const outcome& o, existing& out) {
   out.zxid = o.zxid;
   if (o.code == static_cast<std::int32_t>(zk::err::no_node)) return true;
   jute::reader r(o.body);
-  read(r, out.stat.emplace());
+  out.stat = zk::read_stat(r);
   return r.ok();
 }
 
 bool decode(const outcome& o, children& out) {
   jute::reader r(o.body);
   out.names = read_sorted(r);
-  read(r, out.stat), out.zxid = o.zxid;
+  out.stat = zk::read_stat(r);
+  out.zxid = o.zxid;
   return r.ok();
 }
 
 bool decode(const outcome& o, acl_of& out) {
   jute::reader r(o.body);
   out.acl = zk::read_acl(r), out.zxid = o.zxid;
-  read(r, out.stat);
+  out.stat = zk::read_stat(r);
   return r.ok();
 }
 
@@ -262,7 +259,7 @@ bool decode(const outcome& o, multi_read_result& out) {
       one.error = static_cast<zk::err>(r.i32());
     } else if (type == zk::op::get_data) {
       one.bytes = r.buffer();
-      read(r, one.stat);
+      one.stat = zk::read_stat(r);
     } else if (type == zk::op::get_children) {
       one.names = read_sorted(r);
     } else {

@@ -9,6 +9,7 @@
 
 #include "actors/config/configuration_reader.hpp"
 #include "actors/config/configuration_source.hpp"
+#include "actors/config/key.hpp"
 #include "base/plain_text.hpp"
 
 namespace troupe {
@@ -42,6 +43,8 @@ std::string syntax_error(const caf::error& e, const std::string& name, const std
 }
 
 }  // namespace
+
+node_config::node_config() { keys::set_defaults(keys::node_keys(), *this); }
 
 std::string own_address(const node_config& c) {
   const auto& host = c.client_address;

@@ -2,10 +2,12 @@
 
 #include <caf/actor_system_config.hpp>
 #include <ostream>
+#include <sstream>
 
 #include "actors/config/configuration.hpp"
-#include "actors/config/configuration_fields.hpp"
 #include "actors/config/configuration_value.hpp"
+#include "actors/config/key.hpp"
+#include "actors/config/key_reference.hpp"
 
 namespace troupe {
 namespace {
@@ -16,15 +18,29 @@ bool printable(const std::string& key, const caf::config_value& value) {
   return (n == nullptr || *n >= 0) && key != "passphrase";
 }
 
+void print_comment(std::ostream& out, const std::string& markdown) {
+  constexpr std::size_t line_width = 120;
+  std::istringstream words(keys::without_markdown(markdown));
+  std::string line = ";";
+  for (std::string word; words >> word;) {
+    if (line.size() + 1 + word.size() > line_width) {
+      out << line << "\n";
+      line = ";";
+    }
+    line += " " + word;
+  }
+  out << line << "\n";
+}
+
 }  // namespace
 
 void print_configuration(std::ostream& out, const node_config& config, const node_actor_config& caf) {
   out << "[troupe]\n";
-  for (const auto& field : configuration_fields()) {
-    const std::string value = field.print(config);
-    out << "; " << field.meaning << "\n"
-        << (value.empty() ? "; " + field.key + " is not set" : field.key + " = " + value);
-    out << "\n";
+  for (const auto& row : keys::node_keys()) {
+    const bool default_needs_words = !row.set_default || row.derive;
+    print_comment(out, row.description + (default_needs_words ? " Default: " + row.default_text + "." : ""));
+    const std::string value = row.print(config);
+    out << (value.empty() ? "; " + row.name + " is not set" : row.name + " = " + value) << "\n";
   }
   for (const auto& [name, value] : caf.dump_content()) {
     const auto* group = caf::get_if<caf::config_value::dictionary>(&value);

@@ -8,9 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/config/configuration_fields.hpp"
 #include "actors/config/configuration_value.hpp"
-#include "actors/config/tls_fields.hpp"
+#include "actors/config/key.hpp"
 #include "base/plain_text.hpp"
 
 namespace troupe {
@@ -85,15 +84,14 @@ class reader {
   }
 
   void read_troupe(const dictionary& group) {
-    const auto& fields = configuration_fields();
     for (const auto& [key, value] : group) {
-      const auto at = std::find_if(fields.begin(), fields.end(), [&k = key](const auto& f) { return f.key == k; });
+      const auto* row = keys::find_key(keys::node_keys(), key);
       const std::string full = "troupe." + key;
-      if (at == fields.end()) {
+      if (row == nullptr) {
         std::set<std::string> known;
-        for (const auto& f : fields) known.insert(f.key);
+        for (const auto& other : keys::node_keys()) known.insert(other.name);
         wrong(full, "unknown key '" + key + "' in group 'troupe'" + did_you_mean(key, known));
-      } else if (const auto complaint = at->read(value, result_.config)) {
+      } else if (const auto complaint = row->parse(value, result_.config)) {
         wrong(full, "'" + key + "' must be " + *complaint + " (found " + value_text(value) + ")");
       } else {
         set_.insert(key);
@@ -134,21 +132,30 @@ class reader {
 
   void derive(const std::filesystem::path& directory) {
     auto& c = result_.config;
-    if (set_.count("min-session-timeout") == 0) c.min_session_timeout_ms = 2 * c.tick_ms;
-    if (set_.count("max-session-timeout") == 0) c.max_session_timeout_ms = 20 * c.tick_ms;
-    if (c.actor_address.empty()) c.actor_address = c.client_address;
-    if (c.secure_client_address.empty()) c.secure_client_address = c.client_address;
-    derive_tls(c, set_.count("tls-client-certificates") != 0);
-    if (set_.count("init-timeout") == 0) c.init_timeout_ms = 10 * c.tick_ms;
-    auto anchor = [&](std::filesystem::path& p) { p = std::filesystem::absolute(directory / p).lexically_normal(); };
-    for (auto* path : {&c.data_dir, &c.pid_file, &c.tls.certificate, &c.tls.key, &c.tls.authorities, &c.link_secret,
-                       &c.link_tls.certificate, &c.link_tls.key, &c.link_tls.authorities, &c.backup.to,
-                       &c.backup.key_file, &c.sasl_users}) {
-      if (!path->empty()) anchor(*path);
-    }
-    for (auto& p : c.plugins) anchor(p);
-    if (!c.audit_file.empty() && c.audit_file != "log") anchor(c.audit_file);
+    for (const auto& row : keys::node_keys())
+      if (row.derive && !set_.contains(row.name)) row.derive(c);
+    keys::make_paths_absolute(keys::node_keys(), c, directory);
+    c.link_tls.of_clients = tls::demand::need;  // peers always present certificates
     c.directory = std::filesystem::absolute(directory).lexically_normal();
+  }
+
+  void check_tls() {
+    const auto& c = result_.config;
+    const bool asks_clients = c.secure_client_port != 0 || c.secure_actor_port != 0;
+    const std::string port = c.secure_client_port != 0  ? "secure-client-port"
+                             : c.secure_actor_port != 0 ? "secure-actor-port"
+                                                        : "http-tls";
+    if (c.speaks_tls() && c.tls.certificate.empty()) {
+      wrong("troupe." + port, "'tls-certificate' is missing: '" + port + "' needs one");
+    } else if (asks_clients && c.tls.of_clients != tls::demand::none && c.tls.authorities.empty()) {
+      wrong("troupe." + port,
+            "'tls-authorities' is missing: say who signs the certificates of clients, or set "
+            "tls-client-certificates = \"none\"");
+    }
+    if (!c.link_tls.certificate.empty() && c.link_tls.authorities.empty())
+      wrong("troupe.link-certificate", "'link-authorities' is missing: say who signs the certificates of nodes");
+    if (c.link_tls.certificate.empty() && !c.link_tls.authorities.empty())
+      wrong("troupe.link-authorities", "'link-certificate' is missing: say which certificate this node shows");
   }
 
   /// What no key can tell alone. Only for a file whose keys are right, so that no error is a consequence of another.
@@ -169,7 +176,7 @@ class reader {
     if (c.client_port == 0 && c.secure_client_port == 0) {
       wrong("troupe.client-port", "'client-port' is 0 and there is no 'secure-client-port': nobody could connect");
     }
-    for (const auto& [key, what] : wrong_with_tls(c)) wrong("troupe." + key, what);
+    check_tls();
     if (c.secure_client_port != 0 && c.secure_client_port == c.client_port &&
         c.secure_client_address == c.client_address) {
       wrong("troupe.secure-client-port", "clients with and without TLS cannot share the address " +

@@ -1,13 +1,10 @@
 /// What can be known to fail before a node creates anything.
 
 #include <fcntl.h>
-#include <netdb.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
-#include <memory>
 #include <system_error>
 #include <thread>
 
@@ -15,6 +12,7 @@
 #include "actors/config/sasl_users.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/peer/secret.hpp"
+#include "base/socket_address.hpp"
 
 namespace troupe {
 namespace {
@@ -22,7 +20,7 @@ namespace {
 std::string text_of(int code) { return std::generic_category().message(code); }
 
 /// 0, or why these addresses cannot be listened on. Binds as the node itself will.
-int try_bind(const addrinfo* addresses) { return io::bind_all(addresses).empty() ? errno : 0; }
+int try_bind(const std::vector<socket_address>& addresses) { return io::bind_all(addresses).empty() ? errno : 0; }
 
 struct listening_place {
   endpoint where;
@@ -42,37 +40,26 @@ std::vector<listening_place> listening_places(const node_config& config) {
   return result;
 }
 
-struct found_addresses {
-  std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list{nullptr, ::freeaddrinfo};
-  std::string error;  ///< one line
-};
-
-found_addresses look_up(const listening_place& place) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_PASSIVE;
-  addrinfo* found = nullptr;
+host_addresses look_up(const listening_place& place) {
   const auto& [host, port] = place.where;
-  found_addresses result;
-  if (const int e = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found); e != 0) {
-    result.error = "the host of '" + std::string(place.key) + "' (" + host + ") is unknown: " + ::gai_strerror(e);
-  }
-  result.list.reset(found);
-  return result;
+  auto found = resolve_host(host, port);
+  if (!found.error.empty())
+    found.error = "the host of '" + std::string(place.key) + "' (" + host + ") is unknown: " + found.error;
+  return found;
 }
 
 void check_port(const listening_place& place, std::chrono::steady_clock::time_point deadline,
                 std::vector<std::string>& errors) {
   const auto& [where, key] = place;
-  const auto addresses = look_up(place);
-  if (!addresses.error.empty()) {
-    errors.push_back(addresses.error);
+  const auto found = look_up(place);
+  if (!found.error.empty()) {
+    errors.push_back(found.error);
     return;
   }
-  int failed = try_bind(addresses.list.get());
+  int failed = try_bind(found.addresses);
   while (failed == EADDRINUSE && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    failed = try_bind(addresses.list.get());
+    failed = try_bind(found.addresses);
   }
   if (failed == EADDRINUSE) {
     errors.push_back(where.text() + " ('" + key +

@@ -85,7 +85,7 @@ constexpr std::array switches{"audit.enable",
                               "ssl.quorum.ocsp",
                               "sslQuorum"};
 
-bool fits(std::string_view pattern, std::string_view key) {
+bool matches_pattern(std::string_view pattern, std::string_view key) {
   if (!pattern.ends_with('*')) return pattern == key;
   pattern.remove_suffix(1);
   return key.starts_with(pattern);
@@ -111,7 +111,7 @@ std::string plain_value(std::string_view key, const std::string& value) {
 zoo_cfg_rule rule_for(std::string_view key, std::string_view value) {
   if (is_shipped_scheme(key, value)) return {verdict::silent, {}};
   for (const auto& one : rules) {
-    if (!fits(one.key, key)) continue;
+    if (!matches_pattern(one.key, key)) continue;
     if (one.when == applies::unless_false && value == "false") return {verdict::silent, {}};
     return one.then;
   }

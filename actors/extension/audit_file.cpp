@@ -7,11 +7,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 #include <system_error>
 #include <utility>
+
+#include "base/hex.hpp"
 
 namespace troupe {
 
@@ -25,19 +26,10 @@ constexpr off_t block = 64;
 constexpr off_t block = 64 << 10;
 #endif
 
-std::string hex(std::int64_t n) {
-  char text[20] = "0x";
-  auto end = std::to_chars(text + 2, std::end(text), static_cast<std::uint64_t>(n), 16).ptr;
-  return {text, end};
-}
-
-std::int64_t number_of(const std::string& hex) {
-  std::uint64_t n = 0;
-  auto [end, failed] =
-      std::from_chars(hex.data() + std::min<std::size_t>(2, hex.size()), hex.data() + hex.size(), n, 16);
-  if (failed != std::errc{} || end != hex.data() + hex.size() || !hex.starts_with("0x"))
-    throw std::runtime_error("'" + hex + "' is no zxid");
-  return static_cast<std::int64_t>(n);
+std::int64_t number_of(const std::string& text) {
+  const auto number = parse_hex(text);
+  if (!number) throw std::runtime_error("'" + text + "' is no zxid");
+  return *number;
 }
 
 const char* type_of(feed::change::kind k) {
@@ -71,14 +63,14 @@ std::vector<std::string> audit_lines(const feed::transaction& t) {
   for (std::size_t i = 0; i < t.changes.size(); ++i) {
     auto& c = t.changes[i];
     nlohmann::ordered_json j;
-    j["zxid"] = hex(t.zxid), j["time"] = t.time_ms, j["session"] = hex(t.session), j["type"] = type_of(c.what);
+    j["zxid"] = to_hex(t.zxid), j["time"] = t.time_ms, j["session"] = to_hex(t.session), j["type"] = type_of(c.what);
     if (c.what == kind::session_opened || c.what == kind::session_closed)
-      j["of"] = hex(c.session);
+      j["of"] = to_hex(c.session);
     else
       j["path"] = c.path;
     if (c.what == kind::created || c.what == kind::data_changed || c.what == kind::acl_changed)
       j["version"] = c.version;
-    if (c.ephemeral_owner) j["owner"] = hex(c.ephemeral_owner);
+    if (c.ephemeral_owner) j["owner"] = to_hex(c.ephemeral_owner);
     if (i + 1 == t.changes.size()) j["last"] = true;
     out.push_back(line_of(j));
   }
@@ -147,7 +139,7 @@ void audit_file::append(const feed::batch& b) {
   std::string out;
   if (b.too_old) {
     nlohmann::ordered_json j;
-    j["type"] = "gap", j["after"] = hex(after_), j["first"] = hex(b.first);
+    j["type"] = "gap", j["after"] = to_hex(after_), j["first"] = to_hex(b.first);
     out = line_of(j);
     after_ = b.first, skip_ = 0;
   }

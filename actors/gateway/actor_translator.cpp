@@ -11,6 +11,7 @@
 
 #include "schema/client.capnp.h"
 #include "schema/jute.hpp"
+#include "schema/zookeeper_records.hpp"
 
 namespace troupe::gateway {
 
@@ -128,10 +129,13 @@ bool actor_translator::take_hello(Hello hello, conn_id conn, request_batch& out)
   if (oldest > newest_client_version) return refuse(versions("this node"));
   version_ = std::min(newest, newest_client_version);
   auto password = hello.getPassword();
-  append(out, conn, [&](auto& w) {  // ConnectRequest
-    w.i32(0), w.i64(hello.getLastZxidSeen()), w.i32(hello.getTimeoutMs()), w.i64(hello.getSession());
-    w.buffer({reinterpret_cast<const char*>(password.begin()), password.size()});
-    if (hello.getReadOnly() || hello.getLocal()) w.boolean(hello.getReadOnly());
+  append(out, conn, [&](auto& w) {
+    zk::write(w, zk::connect_request{.last_zxid_seen = hello.getLastZxidSeen(),
+                                     .timeout_ms = hello.getTimeoutMs(),
+                                     .session = hello.getSession(),
+                                     .password = {reinterpret_cast<const char*>(password.begin()), password.size()},
+                                     .has_read_only = hello.getReadOnly() || hello.getLocal(),
+                                     .read_only = hello.getReadOnly()});
     if (hello.getLocal()) w.boolean(true);
   });
   greeted_ = true;

@@ -1,6 +1,5 @@
 #include "actors/http/console_api.hpp"
 
-#include <kj/encoding.h>
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
@@ -13,8 +12,11 @@
 
 #include "actors/http/node_query.hpp"
 #include "actors/http/recent_changes.hpp"
+#include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "cluster/commit/connection.hpp"
 #include "schema/jute.hpp"
+#include "schema/zookeeper_records.hpp"
 
 namespace troupe::http {
 
@@ -67,55 +69,34 @@ console_answer refusal(zk::err error, const std::string& path) {
   }
 }
 
-std::string base64(std::string_view bytes) {
-  const kj::ArrayPtr<const kj::byte> view(reinterpret_cast<const kj::byte*>(bytes.data()), bytes.size());
-  const auto text = kj::encodeBase64(view);
-  return {text.cStr(), text.size()};
-}
-
 std::int64_t number_of(const std::string& text, std::int64_t otherwise) {
   std::int64_t number = 0;
   const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
   return failed == std::errc{} && end == text.data() + text.size() ? number : otherwise;
 }
 
-std::string hexadecimal(std::int64_t id) { return fmt::format("{:#x}", static_cast<std::uint64_t>(id)); }
-
 /// 64-bit numbers are text: a browser would round them.
-json stat_of(jute::reader& r) {
-  json stat;
-  stat["czxid"] = hexadecimal(r.i64());
-  stat["mzxid"] = hexadecimal(r.i64());
-  stat["ctime_ms"] = r.i64();
-  stat["mtime_ms"] = r.i64();
-  stat["version"] = r.i32();
-  stat["cversion"] = r.i32();
-  stat["aversion"] = r.i32();
-  const auto owner = r.i64();
-  stat["ephemeral_owner"] = owner == 0 ? json(nullptr) : json(hexadecimal(owner));
-  stat["data_length"] = r.i32();
-  stat["num_children"] = r.i32();
-  stat["pzxid"] = hexadecimal(r.i64());
-  return stat;
-}
-
-std::string permissions(std::int32_t allowed) {
-  std::string text;
-  for (const auto& [bit, letter] : {std::pair{zk::perm::create, 'c'},
-                                    {zk::perm::del, 'd'},
-                                    {zk::perm::read, 'r'},
-                                    {zk::perm::write, 'w'},
-                                    {zk::perm::admin, 'a'}}) {
-    if ((allowed & bit) != 0) text += letter;
-  }
-  return text;
+json stat_of(jute::reader& in) {
+  const auto stat = zk::read_stat(in);
+  return {{"czxid", to_hex(stat.czxid)},
+          {"mzxid", to_hex(stat.mzxid)},
+          {"ctime_ms", stat.ctime},
+          {"mtime_ms", stat.mtime},
+          {"version", stat.version},
+          {"cversion", stat.cversion},
+          {"aversion", stat.aversion},
+          {"ephemeral_owner", stat.ephemeral_owner == 0 ? json(nullptr) : json(to_hex(stat.ephemeral_owner))},
+          {"data_length", stat.data_length},
+          {"num_children", stat.num_children},
+          {"pzxid", to_hex(stat.pzxid)}};
 }
 
 json acl_of(std::string_view body) {
   jute::reader r(body);
   json list = json::array();
   for (const auto& one : zk::read_acl(r))
-    list.push_back({{"scheme", one.who.scheme}, {"id", one.who.name}, {"permissions", permissions(one.perms)}});
+    list.push_back(
+        {{"scheme", one.who.scheme}, {"id", one.who.name}, {"permissions", zk::permissions_text(one.perms)}});
   return list;
 }
 
@@ -186,11 +167,10 @@ console_answer searched(own_client& client, const std::string& path, const std::
         client.request(zk::op::exists, path_body((path == "/" ? path : path + "/") + std::string(*next)));
     if (child.error != zk::err::ok) continue;  // it has gone meanwhile
     jute::reader fields(child.body);
-    const auto stat = stat_of(fields);
-    const auto& owner = stat["ephemeral_owner"];
+    const auto stat = zk::read_stat(fields);
     items.push_back({{"name", *next},
-                     {"ephemeralOwner", owner.is_null() ? json("0") : owner},
-                     {"children", std::to_string(stat["num_children"].get<std::int64_t>())}});
+                     {"ephemeralOwner", stat.ephemeral_owner == 0 ? "0" : to_hex(stat.ephemeral_owner)},
+                     {"children", std::to_string(stat.num_children)}});
   }
   return answer_with(
       {{"items", std::move(items)}, {"more", next != found.end()}, {"total", std::to_string(found.size())}});
@@ -231,7 +211,7 @@ console_answer console_api::children(const console_request& request) {
       return;
     }
     jute::reader r(parent.body);
-    if (stat_of(r)["num_children"] <= most_searched) {
+    if (zk::read_stat(r).num_children <= most_searched) {
       answer = searched(client, path, containing, after, limit);
       return;
     }
@@ -262,7 +242,7 @@ console_answer console_api::znode(const console_request& request) {
   json answer = {{"path", path}};
   if (data.error == zk::err::ok) {
     jute::reader r(data.body);
-    answer["data"] = base64(r.buffer());
+    answer["data"] = to_base64(r.buffer());
     answer["stat"] = stat_of(r);
   } else {
     answer["hidden"] = true;
@@ -293,14 +273,14 @@ console_answer console_api::changes(const console_request& request, const consol
           change.what == feed::change::kind::created || change.what == feed::change::kind::deleted;
       if (gone && (change.path != path || !came_or_went)) continue;
       list.push_back({{"at_ms", transaction.time_ms},
-                      {"zxid", hexadecimal(transaction.zxid)},
-                      {"session", transaction.session == 0 ? json(nullptr) : json(hexadecimal(transaction.session))},
+                      {"zxid", to_hex(transaction.zxid)},
+                      {"session", transaction.session == 0 ? json(nullptr) : json(to_hex(transaction.session))},
                       {"what", words_for(change.what)},
                       {"path", change.path},
                       {"version", change.version}});
     }
   }
-  return answer_with({{"changes", std::move(list)}, {"since", hexadecimal(found.since)}});
+  return answer_with({{"changes", std::move(list)}, {"since", to_hex(found.since)}});
 }
 
 /// Under enforce-auth-schemes only a caller who may read the znode learns who watches it.

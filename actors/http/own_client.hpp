@@ -5,48 +5,21 @@
 
 #include <caf/actor.hpp>
 #include <cstdint>
-#include <stdexcept>
+#include <memory>
 #include <string>
-#include <string_view>
 
-#include "actors/io/descriptor.hpp"
 #include "actors/io/socket.hpp"
-#include "schema/ids.hpp"
-#include "schema/zookeeper.hpp"
+#include "actors/zkclient/client.hpp"
 
 namespace troupe::http {
 
+using own_client = zkclient::client;
 /// The node did not answer in time, or has closed the connection.
-class no_answer : public std::runtime_error {
- public:
-  using std::runtime_error::runtime_error;
-};
+using no_answer = zkclient::connection_lost;
 
-class own_client {
- public:
-  struct reply {
-    zk::err error;
-    std::string body;
-  };
-
-  /// Opens a session for somebody at that address. `certificate`: the subject of one that he has shown; empty: none.
-  own_client(const caf::actor& gateway, const io::peer_name& who, const std::string& certificate,
-             std::int32_t timeout_ms);
-  /// Closes it; does not wait.
-  ~own_client();
-  own_client(const own_client&) = delete;
-  own_client& operator=(const own_client&) = delete;
-
-  /// `credentials`: "user:password" for the scheme digest.
-  zk::err authenticate(std::string_view scheme, std::string_view credentials);
-  reply request(zk::op, std::string_view body);
-  void ping();  ///< throws no_answer if the session is over
-
- private:
-  reply exchange(std::int32_t xid, zk::op, std::string_view body);
-
-  io::descriptor socket_;
-  std::int32_t xid_ = 0;
-};
+/// Opens a session for the user at the address `who`. `certificate`: the subject of the user's certificate, or empty.
+/// Throws no_answer.
+std::unique_ptr<own_client> open_own_client(const caf::actor& gateway, const io::peer_name& who,
+                                            const std::string& certificate, std::int32_t timeout_ms);
 
 }  // namespace troupe::http

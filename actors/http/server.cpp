@@ -1,6 +1,5 @@
 #include "actors/http/server.hpp"
 
-#include <kj/encoding.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -27,6 +26,7 @@
 #include "actors/http/task_queue.hpp"
 #include "actors/http/web.hpp"
 #include "actors/io/socket.hpp"
+#include "base/base64.hpp"
 
 namespace troupe::http {
 
@@ -70,8 +70,7 @@ std::string address_of(const httplib::Request& request) {
 std::string digest_of(const httplib::Request& request) {
   const std::string basic = "Basic ", header = request.get_header_value("Authorization");
   if (!header.starts_with(basic)) return {};
-  const auto decoded = kj::decodeBase64(kj::arrayPtr(header.data() + basic.size(), header.size() - basic.size()));
-  return {reinterpret_cast<const char*>(decoded.begin()), decoded.size()};
+  return from_base64(header.substr(basic.size())).value_or("");
 }
 
 std::size_t open_descriptors() {

@@ -13,9 +13,8 @@ constexpr std::int32_t session_timeout_ms =
 }  // namespace
 
 std::unique_ptr<own_client> signed_in::open(const identity& who) const {
-  auto client =
-      std::make_unique<own_client>(gateway_, io::peer_name{who.address, 0}, who.certificate, session_timeout_ms);
-  if (!who.digest.empty() && client->authenticate("digest", who.digest) != zk::err::ok)
+  auto client = open_own_client(gateway_, io::peer_name{who.address, 0}, who.certificate, session_timeout_ms);
+  if (!who.digest.empty() && !client->add_identity({"digest", who.digest}))
     throw wrong_credentials("the node does not accept this identity: write it as user:password");
   return client;
 }

@@ -1,13 +1,13 @@
 #pragma once
 /// Names to addresses. getaddrinfo blocks, so names go to a thread of their own; addresses need none.
 
-#include <sys/socket.h>
-
 #include <caf/actor.hpp>
 #include <caf/fwd.hpp>
 #include <cstdint>
 #include <string>
 #include <vector>
+
+#include "base/socket_address.hpp"
 
 namespace troupe::io {
 
@@ -18,10 +18,7 @@ struct resolve {
   std::uint16_t port = 0;
 };
 
-struct address {
-  sockaddr_storage where{};
-  socklen_t size = 0;
-};
+using address = socket_address;
 
 /// Resolver -> asker.
 struct resolved {

@@ -1,13 +1,11 @@
 #include "actors/io/socket.hpp"
 
 #include <arpa/inet.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 
 #include <cerrno>
-#include <memory>
 #include <stdexcept>
 #include <system_error>
 
@@ -15,18 +13,18 @@ namespace troupe::io {
 
 namespace {
 
-bool is_all_addresses(const addrinfo& a) {
-  if (a.ai_family == AF_INET) {
-    const auto* where = reinterpret_cast<const sockaddr_in*>(a.ai_addr);
+bool is_all_addresses(const socket_address& a) {
+  if (a.family() == AF_INET) {
+    const auto* where = reinterpret_cast<const sockaddr_in*>(a.get());
     return where->sin_addr.s_addr == htonl(INADDR_ANY);
   }
-  const auto* where = reinterpret_cast<const sockaddr_in6*>(a.ai_addr);
-  return a.ai_family == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&where->sin6_addr);
+  const auto* where = reinterpret_cast<const sockaddr_in6*>(a.get());
+  return a.family() == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&where->sin6_addr);
 }
 
-std::uint16_t port_of(const addrinfo& a) {
-  return ntohs(a.ai_family == AF_INET ? reinterpret_cast<const sockaddr_in*>(a.ai_addr)->sin_port
-                                      : reinterpret_cast<const sockaddr_in6*>(a.ai_addr)->sin6_port);
+std::uint16_t port_of(const socket_address& a) {
+  return ntohs(a.family() == AF_INET ? reinterpret_cast<const sockaddr_in*>(a.get())->sin_port
+                                     : reinterpret_cast<const sockaddr_in6*>(a.get())->sin6_port);
 }
 
 descriptor bind_one(const sockaddr* where, socklen_t size, bool ipv4_too) {
@@ -69,19 +67,19 @@ descriptor watch_all(const std::vector<descriptor>& sockets) {
 
 }  // namespace
 
-std::vector<descriptor> bind_all(const addrinfo* addresses) {
+std::vector<descriptor> bind_all(const std::vector<socket_address>& addresses) {
   std::vector<descriptor> sockets;
   int failed = EADDRNOTAVAIL;
-  for (const auto* a = addresses; a != nullptr; a = a->ai_next) {
-    if (is_all_addresses(*a)) {
-      if (auto both = bind_both_families(port_of(*a))) {
+  for (const auto& address : addresses) {
+    if (is_all_addresses(address)) {
+      if (auto both = bind_both_families(port_of(address))) {
         sockets.clear();
         sockets.push_back(std::move(both));
         return sockets;
       }
       if (errno == EADDRINUSE) return {};
     }
-    if (auto fd = bind_one(a->ai_addr, a->ai_addrlen, false)) {
+    if (auto fd = bind_one(address.get(), address.size, false)) {
       sockets.push_back(std::move(fd));
     } else {
       failed = errno;
@@ -119,16 +117,10 @@ std::vector<std::string> listener::addresses() const {
 
 listener listen_on(const std::string& host, std::uint16_t port, int backlog) {
   const auto where = host + " port " + std::to_string(port);
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
-  addrinfo* found = nullptr;
-  if (const int e = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found); e != 0)
-    throw std::runtime_error("cannot resolve " + where + ": " + ::gai_strerror(e));
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> guard(found, &::freeaddrinfo);
-  addrinfo first = *found;
-  first.ai_next = nullptr;
-  auto sockets = bind_all(port == 0 ? &first : found);  // the kernel would choose another port for each
+  auto found = resolve_host(host, port);
+  if (found.addresses.empty()) throw std::runtime_error("cannot resolve " + where + ": " + found.error);
+  if (port == 0) found.addresses.resize(1);  // the kernel would choose another port for each
+  auto sockets = bind_all(found.addresses);
   bool good = !sockets.empty();
   for (const auto& one : sockets) good = good && ::listen(one.get(), backlog) == 0;
   listener out;

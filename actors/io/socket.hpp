@@ -8,8 +8,7 @@
 #include <vector>
 
 #include "actors/io/descriptor.hpp"
-
-struct addrinfo;
+#include "base/socket_address.hpp"
 
 namespace troupe::io {
 
@@ -33,7 +32,7 @@ struct listener {
 /// Non-blocking TCP sockets with SO_REUSEADDR, bound to all of these addresses that this machine has. None, and errno says why, if it
 /// has none or the port is taken at one of them: clients might find somebody else there. "0.0.0.0" and "::" are both all addresses,
 /// IPv6 beside IPv4, where the machine knows both.
-std::vector<descriptor> bind_all(const addrinfo* addresses);
+std::vector<descriptor> bind_all(const std::vector<socket_address>& addresses);
 
 /// Listens on TCP with SO_REUSEADDR. `host`: an address or a name (resolved here, which may block: for the start of a
 /// node only). Throws std::runtime_error or std::system_error that name host and port.

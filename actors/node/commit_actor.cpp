@@ -123,6 +123,7 @@ caf::behavior commit_actor::make_behavior() {
           } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
             processor_.on_end_of_member_change(end->transaction, effects_);
           } else if (auto* r = std::get_if<zab::role_change>(&op)) {
+            role_ = r->role;
             epoch_ = r->epoch;
             processor_.on_role(r->role, effects_, r->epoch);
             raise_level();
@@ -165,6 +166,9 @@ caf::behavior commit_actor::make_behavior() {
         feed_waits_ = m->after;
         tell_feed();
       },
+      [this](boxed<msg::progress_wanted>&) {
+        send(ctx_->backup_keeper, box(msg::progress{role_, standalone_, processor_.database().zxid()}));
+      },
       [this](boxed<msg::outcome>& m) {
         processor_.on_outcome(m->id, m->error, m->body, effects_);
         dispatch();
@@ -202,6 +206,7 @@ void commit_actor::on_release(const msg::peer_release& m) {
 
 void commit_actor::on_members(const zab::membership& now) {
   processor_.on_members(now);
+  standalone_ = now.members.size() == 1 && now.find(ctx_->config.id) != nullptr;
   // A node without a peer address has no members to write down.
   const bool needs_identity = now.identity.id == 0 && ctx_->config.peer_address;
   proposed_ensemble_id_ = needs_identity ? std::max<std::uint64_t>(ctx_->around->random_number(), 1) : 0;

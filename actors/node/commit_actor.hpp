@@ -9,6 +9,7 @@
 ///         msg::peer_release (links): which level the ensemble may have;
 ///         msg::states_wanted (notifier), answered in the stream;
 ///         msg::committed_wanted (feed); msg::outcome (node actors); msg::tick;
+///         msg::progress_wanted (backup keeper), answered by msg::progress;
 ///         msg::report (gateway), which goes on to the session tracker or the notifier
 /// Sends   stream_batch -> notifier: everything that clients get to see, in one stream; msg::proposals and
 ///         msg::forwards and msg::tree_sums -> broadcast; msg::session_changes and msg::touched -> session tracker; msg::checkpoint ->
@@ -53,6 +54,8 @@ class commit_actor : public io::pinned_actor {
   context_ptr ctx_;
   commit::commit_processor processor_;
   commit::effects effects_;
+  commit::role role_ = commit::role::looking;
+  bool standalone_ = ctx_->config.alone();
   epoch_t epoch_ = 0;  ///< of our role
   commit::roll_call releases_;
   std::uint64_t proposed_ensemble_id_ = 0;  ///< 0: the ensemble needs none from us

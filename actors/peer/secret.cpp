@@ -12,6 +12,8 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "base/hex.hpp"
+
 namespace troupe::peer {
 namespace {
 
@@ -25,16 +27,6 @@ std::string mac_of(std::string_view secret, std::string_view text) {
            reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac.data(), &size) == nullptr)
     throw std::runtime_error("OpenSSL makes no HMAC");
   return {reinterpret_cast<const char*>(mac.data()), size};
-}
-
-std::string hexadecimal_digits(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string result;
-  for (const char c : bytes) {
-    result += digits[static_cast<unsigned char>(c) >> 4];
-    result += digits[static_cast<unsigned char>(c) & 15];
-  }
-  return result;
 }
 
 }  // namespace
@@ -57,14 +49,14 @@ std::string prove(std::string_view secret, const proving& p) {
 }
 
 std::string operator_token(std::string_view secret, std::string_view ensemble) {
-  return hexadecimal_digits(mac_of(secret, "troupe operator of " + std::string(ensemble)));
+  return bytes_to_hex(mac_of(secret, "troupe operator of " + std::string(ensemble)));
 }
 
 bool is_equal(std::string_view proof, std::string_view expected) {
   return proof.size() == expected.size() && CRYPTO_memcmp(proof.data(), expected.data(), expected.size()) == 0;
 }
 
-std::string new_secret() { return hexadecimal_digits(draw_challenge() + draw_challenge()); }
+std::string new_secret() { return bytes_to_hex(draw_challenge() + draw_challenge()); }
 
 std::string read_secret(const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);

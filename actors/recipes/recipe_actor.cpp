@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "actors/client/replies.hpp"
+#include "base/hex.hpp"
 
 namespace troupe::recipes {
 
@@ -168,11 +169,9 @@ surroundings::number recipe_actor::after(std::chrono::milliseconds delay, std::f
 }
 
 std::string recipe_actor::token() {
-  static constexpr char digits[] = "0123456789abcdef";
   std::random_device random;
   std::string out;
-  for (int i = 0; i < 4; ++i)
-    for (auto [bits, n] = std::pair{random(), 0}; n < 8; ++n, bits >>= 4) out += digits[bits & 15];
+  for (int i = 0; i < 4; ++i) out += to_hex_digits(random(), 8);
   return out;
 }
 

@@ -1,6 +1,5 @@
 #include "actors/tls/distinguished_name.hpp"
 
-#include <fmt/format.h>
 #include <openssl/obj_mac.h>
 #include <openssl/objects.h>
 #include <openssl/x509.h>
@@ -10,6 +9,8 @@
 #include <memory>
 #include <string_view>
 #include <utility>
+
+#include "base/hex.hpp"
 
 namespace troupe::tls {
 namespace {
@@ -37,7 +38,7 @@ std::string hexadecimal_of(const ASN1_STRING* value) {
   const ASN1_TYPE whole{ASN1_STRING_type(value), {reinterpret_cast<char*>(const_cast<ASN1_STRING*>(value))}};
   const int size = i2d_ASN1_TYPE(&whole, &encoded);
   std::string text = "#";
-  for (int i = 0; i < size; ++i) text += fmt::format("{:02x}", encoded[i]);
+  for (int i = 0; i < size; ++i) text += to_hex_digits(encoded[i], 2);
   OPENSSL_free(encoded);
   return text;
 }

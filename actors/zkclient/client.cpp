@@ -1,6 +1,6 @@
 #include "actors/zkclient/client.hpp"
 
-#include <netdb.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -11,20 +11,20 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 #include <memory>
 #include <utility>
 
 #include "actors/io/tls_client.hpp"
+#include "base/socket_address.hpp"
+#include "schema/zookeeper_records.hpp"
 
-namespace troupe::tools {
+namespace troupe::zkclient {
 
 namespace {
 
-/// For an answer, and for a connection. A server that is there takes up a connection at once, and answers before it would
-/// expire a session.
-constexpr int patience_s = 15;
-constexpr int patience_to_connect_s = 5;
+constexpr int connect_timeout_s = 5;
 /// Requests that wait for their answers: enough to keep a server busy, and no more than it lets a client have.
 constexpr std::size_t most_waiting = 500;
 constexpr std::size_t send_at_once = 32 << 10;
@@ -49,11 +49,13 @@ client_options with_digests(const std::string& servers, const std::vector<std::s
   return result;
 }
 
-void set_patience(int fd, int seconds) {
-  const timeval patience{seconds, 0};
-  ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-  ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+void set_timeout(const io::descriptor& socket, int seconds) {
+  const timeval timeout{seconds, 0};
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
 }
+
+void empty_body(jute::writer&) {}
 
 }  // namespace
 
@@ -64,7 +66,7 @@ client::client(client_options options) : options_(std::move(options)) {
   std::string problems;
   for (const auto& server : split(options_.servers)) try {
       connect(server);
-      greet();
+      open_session();
       return;
     } catch (const connection_lost& e) {
       problems += (problems.empty() ? "" : "; ") + std::string(e.what());
@@ -72,12 +74,19 @@ client::client(client_options options) : options_(std::move(options)) {
   throw connection_lost(problems.empty() ? "no server is named" : problems);
 }
 
+client::client(io::descriptor socket, client_options options)
+    : options_(std::move(options)), socket_(std::move(socket)), server_(options_.servers) {
+  ::fcntl(socket_.get(), F_SETFL, ::fcntl(socket_.get(), F_GETFL) & ~O_NONBLOCK);
+  set_timeout(socket_, options_.reply_timeout_s);
+  open_session();
+}
+
 client::~client() {
-  if (fd_ < 0) return;
+  if (!socket_) return;
   try {
-    send(
-        zk::op::close_session, [](jute::writer&) {}, [](zk::err, jute::reader&) {});
-    wait();
+    send(zk::op::close_session, empty_body, [](zk::err, jute::reader&) {});
+    flush();
+    if (options_.wait_for_close) wait();
   } catch (const std::exception&) {  // the session ends by its timeout
   }
   leave();
@@ -85,8 +94,7 @@ client::~client() {
 
 void client::leave() {
   secured_ = nullptr;
-  if (fd_ >= 0) ::close(fd_);
-  fd_ = -1;
+  socket_.reset();
 }
 
 void client::lose(const std::string& why) {
@@ -105,22 +113,25 @@ void client::connect(const std::string& server) {
   auto host = server.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);  // IPv6
   server_ = server;
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const auto error = ::getaddrinfo(host.c_str(), server.c_str() + colon + 1, &hints, &found))
-    lose(::gai_strerror(error));
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> addresses(found, ::freeaddrinfo);
+  std::uint16_t port = 0;
+  const auto* end = server.data() + server.size();
+  const auto parsed = std::from_chars(server.data() + colon + 1, end, port);
+  if (parsed.ec != std::errc{} || parsed.ptr != end) lose("the port is not a number from 1 to 65535");
+  const auto found = resolve_host(host, port);
+  if (found.addresses.empty()) lose(found.error);
   int error = 0;
-  for (const auto* a = addresses.get(); a != nullptr; a = a->ai_next) {
-    fd_ = ::socket(a->ai_family, a->ai_socktype | SOCK_CLOEXEC, a->ai_protocol);
-    if (fd_ < 0) continue;
-    set_patience(fd_, patience_to_connect_s);
-    if (::connect(fd_, a->ai_addr, a->ai_addrlen) == 0) {
-      set_patience(fd_, patience_s);
+  for (const auto& address : found.addresses) {
+    socket_.reset(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+    if (!socket_) {
+      error = errno;
+      continue;
+    }
+    set_timeout(socket_, connect_timeout_s);
+    if (::connect(socket_.get(), address.get(), address.size) == 0) {
+      set_timeout(socket_, options_.reply_timeout_s);
       const int at_once = 1;
-      ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
-      if (!options_.tls.authorities.empty()) secure(host);
+      ::setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
+      if (!options_.tls.authorities.empty()) start_tls(host);
       return;
     }
     error = errno == EINPROGRESS ? ETIMEDOUT : errno;
@@ -129,62 +140,70 @@ void client::connect(const std::string& server) {
   lose(std::strerror(error));
 }
 
-void client::secure(const std::string& host) {
+void client::start_tls(const std::string& host) {
   const auto context = io::tls_client_context(options_.tls.authorities, options_.tls.certificate, {});
-  secured_ = std::make_unique<io::tls_stream>(*context, fd_, io::tls_stream::side::dials);
+  secured_ = std::make_unique<io::tls_stream>(*context, socket_.get(), io::tls_stream::side::dials);
   const auto now = secured_->shake_hands();  // the socket waits as long as it may
   if (now == io::tls_stream::progress::failed) lose(std::string(secured_->trouble()));
   if (now != io::tls_stream::progress::done) lose("does not answer: is this its port with TLS?");
   if (!secured_->is_for(host)) lose("its certificate is for " + secured_->names_of_other_end() + ", not for " + host);
 }
 
-void client::greet() {
+void client::open_session() {
   jute::writer w(unsent_);
   const auto frame = w.begin_frame();
-  w.i32(0);
-  w.i64(options_.session.last_zxid);
-  w.i32(options_.session_timeout_ms);
-  w.i64(options_.session.id);
-  w.buffer(options_.session.password);
-  w.boolean(options_.read_only);
+  zk::write(w, zk::connect_request{.last_zxid_seen = options_.session.last_zxid,
+                                   .timeout_ms = options_.session_timeout_ms,
+                                   .session = options_.session.id,
+                                   .password = options_.session.password,
+                                   .read_only = options_.read_only});
   w.end_frame(frame);
-  write_all(std::exchange(unsent_, {}));
-  const auto reply = read_frame();
-  jute::reader in(reply);
-  in.i32();
-  const auto timeout = in.i32();
-  if (timeout <= 0) {
+  flush();
+  const auto reply_frame = read_frame();
+  jute::reader in(reply_frame);
+  const auto response = zk::read_connect_response(in);
+  if (response.timeout_ms <= 0) {
     leave();
     throw session_ended(server_ + ": the session has ended");
   }
-  options_.session_timeout_ms = timeout;
-  options_.session.id = in.i64();
-  options_.session.password = in.buffer();
-  read_only_ = in.ok() && !in.at_end() && in.boolean();
+  options_.session_timeout_ms = response.timeout_ms;
+  options_.session.id = response.session;
+  options_.session.password = response.password;
+  read_only_ = response.read_only;
   for (const auto& one : std::exchange(options_.identities, {}))
     if (!add_identity(one)) throw std::runtime_error(server_ + ": refuses an identity of scheme " + one.scheme);
 }
 
-bool client::add_identity(const client_options::identity& who) {
+void client::queue_request(std::int32_t xid, zk::op op, const std::function<void(jute::writer&)>& body) {
   jute::writer w(unsent_);
   const auto frame = w.begin_frame();
-  w.i32(zk::xid_auth);
-  w.i32(static_cast<std::int32_t>(zk::op::auth));
-  w.i32(0);
-  w.ustring(who.scheme);
-  w.buffer(who.credentials);
+  w.i32(xid);
+  w.i32(static_cast<std::int32_t>(op));
+  body(w);
   w.end_frame(frame);
+}
+
+bool client::add_identity(const client_options::identity& who) {
+  queue_request(zk::xid_auth, zk::op::auth, [&](jute::writer& w) {
+    w.i32(0);  // AuthPacket.type, unused
+    w.ustring(who.scheme);
+    w.buffer(who.credentials);
+  });
   while (identity_answers_.empty()) take_frame();
   const auto error = identity_answers_.front();
   identity_answers_.pop_front();
   return error == zk::err::ok;
 }
 
-void client::write_all(std::string_view bytes) {
+void client::flush() {
+  if (unsent_.empty()) return;
+  const auto unsent = std::exchange(unsent_, {});
+  std::string_view bytes = unsent;
   last_sent_ = clock::now();
   while (!bytes.empty()) {
     const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
-    const auto n = secured_ ? secured_->write(&part, 1) : ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const auto n =
+        secured_ ? secured_->write(&part, 1) : ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
     if (n <= 0) lose(std::string("the connection broke: ") + std::strerror(errno));
@@ -199,7 +218,8 @@ void client::receive() {
 
 void client::receive_some() {
   std::array<char, receive_at_once> piece;
-  const auto n = secured_ ? secured_->read(piece.data(), piece.size()) : ::recv(fd_, piece.data(), piece.size(), 0);
+  const auto n =
+      secured_ ? secured_->read(piece.data(), piece.size()) : ::recv(socket_.get(), piece.data(), piece.size(), 0);
   if (n < 0 && errno == EINTR) {
     if (!options_.interrupted || !options_.interrupted()) return;
     leave();  // nobody takes the answers that are still to come
@@ -209,7 +229,7 @@ void client::receive_some() {
   if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
   if (n < 0)
     lose("does not answer: " +
-         (errno == EAGAIN ? "no word in " + std::to_string(patience_s) + " s" : std::strerror(errno)));
+         (errno == EAGAIN ? "no reply in " + std::to_string(options_.reply_timeout_s) + " s" : std::strerror(errno)));
   last_heard_ = clock::now();
   received_.erase(0, std::exchange(taken_, 0));
   received_.append(piece.data(), static_cast<std::size_t>(n));
@@ -230,7 +250,7 @@ std::string client::read_frame() {
 }
 
 void client::take_frame() {
-  if (!unsent_.empty()) write_all(std::exchange(unsent_, {}));
+  flush();
   const auto frame = read_frame();
   jute::reader in(frame);
   const auto xid = in.i32();
@@ -247,7 +267,10 @@ void client::take_frame() {
     return;
   }
   options_.session.last_zxid = std::max(options_.session.last_zxid, zxid);
-  if (xid == zk::xid_ping) return;
+  if (xid == zk::xid_ping) {
+    if (unanswered_pings_ != 0) --unanswered_pings_;
+    return;
+  }
   if (xid == zk::xid_auth) return identity_answers_.push_back(error);
   if (waiting_.empty()) lose("answers what nobody asked");
   const auto take = std::move(waiting_.front());
@@ -256,20 +279,37 @@ void client::take_frame() {
 }
 
 void client::send(zk::op op, const std::function<void(jute::writer&)>& body, answer then) {
-  if (fd_ < 0) throw connection_lost(server_ + ": the connection is gone");
+  if (!socket_) throw connection_lost(server_ + ": the connection is gone");
   while (waiting_.size() >= most_waiting) take_frame();
-  jute::writer w(unsent_);
-  const auto frame = w.begin_frame();
-  w.i32(++last_xid_);
-  w.i32(static_cast<std::int32_t>(op));
-  body(w);
-  w.end_frame(frame);
+  queue_request(++last_xid_, op, body);
   waiting_.push_back(std::move(then));
-  if (unsent_.size() > send_at_once) write_all(std::exchange(unsent_, {}));
+  if (unsent_.size() > send_at_once) flush();
 }
 
 void client::wait() {
   while (!waiting_.empty()) take_frame();
+}
+
+client::reply client::request(zk::op op, std::string_view body) {
+  reply result;
+  send(
+      op, [&](jute::writer& w) { w.out().append(body); },
+      [&](zk::err error, jute::reader& in) {
+        result = {error, std::string(in.rest())};
+      });
+  wait();
+  return result;
+}
+
+void client::send_ping() {
+  queue_request(zk::xid_ping, zk::op::ping, empty_body);
+  ++unanswered_pings_;
+  flush();
+}
+
+void client::ping() {
+  send_ping();
+  while (unanswered_pings_ != 0) take_frame();
 }
 
 bool client::idle(std::chrono::milliseconds most, int other) {
@@ -280,16 +320,9 @@ bool client::idle(std::chrono::milliseconds most, int other) {
     if (std::exchange(had_event_, false)) return false;
     const auto now = clock::now();
     if (now - last_heard_ > 2 * ping_after) lose("does not answer any more");
-    if (now - last_sent_ >= ping_after) {
-      jute::writer w(unsent_);
-      const auto frame = w.begin_frame();
-      w.i32(zk::xid_ping);
-      w.i32(static_cast<std::int32_t>(zk::op::ping));
-      w.end_frame(frame);
-      write_all(std::exchange(unsent_, {}));
-    }
+    if (now - last_sent_ >= ping_after) send_ping();
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(end, last_sent_ + ping_after) - now);
-    std::array<pollfd, 2> waited{{{fd_, POLLIN, 0}, {other, POLLIN, 0}}};
+    std::array<pollfd, 2> waited{{{socket_.get(), POLLIN, 0}, {other, POLLIN, 0}}};
     const int ready = ::poll(waited.data(), waited.size(), static_cast<int>(std::max<std::int64_t>(left.count(), 0)));
     if (ready < 0) return false;  // a signal
     if (waited[1].revents != 0) return true;
@@ -317,4 +350,4 @@ std::string text_of(zk::err e) {
   }
 }
 
-}  // namespace troupe::tools
+}  // namespace troupe::zkclient

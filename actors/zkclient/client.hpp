@@ -1,6 +1,6 @@
 #pragma once
-/// A client of ZooKeeper's protocol for commands: it sends many requests before it waits for answers. It works with every
-/// server of that protocol. An object is one connection; a session can outlive it, and go on with another one.
+/// A blocking client of ZooKeeper's protocol, which can send many requests before it waits for replies. It works with
+/// every server of that protocol. An object is one connection; its session can continue on another connection.
 
 #include <chrono>
 #include <cstdint>
@@ -12,11 +12,12 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/io/descriptor.hpp"
 #include "actors/io/tls_stream.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"
 
-namespace troupe::tools {
+namespace troupe::zkclient {
 
 /// The connection is gone, or there never was one. Of requests without an answer nobody knows whether they were carried out.
 struct connection_lost : std::runtime_error {
@@ -58,7 +59,10 @@ struct client_options {
   };
   tls_files tls;
   int session_timeout_ms = 30'000;
-  bool read_only = false;  ///< servers that have lost their quorum will do
+  /// A live server replies before it would expire the session.
+  int reply_timeout_s = 15;
+  bool wait_for_close = true;  ///< the destructor waits until the server has closed the session
+  bool read_only = false;      ///< servers that have lost their quorum will do
   session_ticket session;
   std::function<void(const watch_event&)> on_event;
   std::function<bool()> interrupted;  ///< asked when a signal came while an answer is waited for
@@ -70,6 +74,8 @@ class client {
   /// Throws std::runtime_error, here and later: what the connection said.
   client(const std::string& servers, const std::vector<std::string>& identities, client_options::tls_files = {});
   explicit client(client_options);
+  /// Uses a socket that is already connected. `options.servers` only names the server in errors.
+  client(io::descriptor socket, client_options options);
   ~client();  ///< ends the session, unless the connection is gone
   client(const client&) = delete;
   client& operator=(const client&) = delete;
@@ -78,6 +84,15 @@ class client {
   /// Answers come in the order of the requests, during later calls of this and of `wait`; they must not send.
   void send(zk::op, const std::function<void(jute::writer&)>& body, answer);
   void wait();  ///< until everything is answered
+
+  struct reply {
+    zk::err error = zk::err::ok;
+    std::string body;
+  };
+  /// Sends one request and waits for its reply.
+  reply request(zk::op, std::string_view body);
+  /// Waits for the reply, so a return shows that the session is alive.
+  void ping();
 
   /// For the rest of the connection, beside those it has. False: the server refuses it, and closes the connection.
   bool add_identity(const client_options::identity&);
@@ -95,10 +110,12 @@ class client {
   using clock = std::chrono::steady_clock;
 
   void connect(const std::string& server);
-  void secure(const std::string& host);
-  void greet();
+  void start_tls(const std::string& host);
+  void open_session();
+  void queue_request(std::int32_t xid, zk::op, const std::function<void(jute::writer&)>& body);
+  void send_ping();
   [[noreturn]] void lose(const std::string& why);
-  void write_all(std::string_view);
+  void flush();
   void receive();
   void receive_some();
   bool has_frame() const;
@@ -106,7 +123,7 @@ class client {
   void take_frame();
 
   client_options options_;
-  int fd_ = -1;
+  io::descriptor socket_;
   std::unique_ptr<io::tls_stream> secured_;  ///< null: it is open
   std::string server_;
   bool read_only_ = false;
@@ -115,6 +132,7 @@ class client {
   std::int32_t last_xid_ = 0;
   std::deque<answer> waiting_;
   std::deque<zk::err> identity_answers_;
+  std::size_t unanswered_pings_ = 0;
   bool had_event_ = false;
   clock::time_point last_sent_{}, last_heard_{};
 };
@@ -122,4 +140,4 @@ class client {
 /// What an error code means, for messages.
 std::string text_of(zk::err);
 
-}  // namespace troupe::tools
+}  // namespace troupe::zkclient

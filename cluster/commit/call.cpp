@@ -5,6 +5,7 @@
 
 #include <charconv>
 
+#include "base/base64.hpp"
 #include "cluster/commit/reply.hpp"
 #include "cluster/extension/form.hpp"
 #include "schema/client.capnp.h"
@@ -62,20 +63,6 @@ call_request decode_create(std::string_view body) {
   return out;
 }
 
-constexpr char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-std::string base64url(std::string_view s) {
-  std::string out;
-  out.reserve(s.size() * 4 / 3 + 3);
-  for (std::size_t i = 0; i < s.size(); i += 3) {
-    std::uint32_t bits = 0;
-    auto n = std::min<std::size_t>(3, s.size() - i);
-    for (std::size_t j = 0; j < 3; ++j) bits = bits << 8 | (j < n ? static_cast<unsigned char>(s[i + j]) : 0u);
-    for (std::size_t j = 0; j <= n; ++j) out.push_back(digits[bits >> (18 - 6 * j) & 63]);
-  }
-  return out;
-}
-
 }  // namespace
 
 call_request decode_call(zk::op op, std::string_view body) {
@@ -88,7 +75,7 @@ void write_call_reply(jute::writer& w, const call_reply_form& form, std::string_
     return;
   }
   bool as_it_is = form.text && extension::is_plain_text(reply, false);
-  w.ustring(form.path + "/" + (as_it_is ? std::string(reply) : base64url(reply)));
+  w.ustring(form.path + "/" + (as_it_is ? std::string(reply) : to_base64url(reply)));
   if (form.op == zk::op::create2) zk::write(w, zk::stat{});
 }
 

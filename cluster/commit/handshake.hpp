@@ -5,19 +5,12 @@
 #include <optional>
 #include <string_view>
 
-#include "schema/ids.hpp"
-#include "schema/jute.hpp"
+#include "schema/zookeeper_records.hpp"
 
 namespace troupe::commit {
 
-struct connect_request {
-  zxid_t last_zxid_seen = 0;
-  std::int32_t timeout_ms = 0;
-  session_id session = 0;
-  std::string_view password;
-  bool has_read_only = false;  ///< the trailing byte, which clients up to 3.3 and some others do not send
-  bool read_only = false;      ///< what it says: a node without a quorum will do
-  bool may_be_local = true;    ///< of its session. Actor clients choose, by one more byte
+struct connect_request : zk::connect_request {
+  bool may_be_local = true;  ///< of its session. Actor clients choose, by one more byte
 };
 
 /// Nothing if it is ill-formed.

@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <tuple>
 
+#include "base/base64.hpp"
 #include "cluster/tree/ip_prefix.hpp"
 
 namespace troupe::tree {
@@ -99,11 +100,9 @@ zk::id digest_id(std::string_view user_password) {
   unsigned size = 0;
   if (EVP_Digest(user_password.data(), user_password.size(), hash, &size, EVP_sha1(), nullptr) != 1)
     throw std::logic_error("OpenSSL has no SHA-1");
-  unsigned char text[EVP_MAX_MD_SIZE * 2];
-  const int n = EVP_EncodeBlock(text, hash, static_cast<int>(size));
   auto name = std::string(user_password.substr(0, user_password.find(':')));
   name += ':';
-  name.append(reinterpret_cast<const char*>(text), static_cast<std::size_t>(n));
+  name += to_base64({reinterpret_cast<const char*>(hash), size});
   return {"digest", std::move(name)};
 }
 

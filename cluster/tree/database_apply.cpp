@@ -1,6 +1,6 @@
-#include <cstdio>
 #include <stdexcept>
 
+#include "base/hex.hpp"
 #include "cluster/tree/database_impl.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
@@ -16,12 +16,6 @@ namespace {
 struct diverged : std::logic_error {
   using std::logic_error::logic_error;
 };
-
-std::string hex(zxid_t z) {
-  char text[24];
-  std::snprintf(text, sizeof text, "0x%llx", static_cast<unsigned long long>(z));
-  return text;
-}
 
 }  // namespace
 
@@ -55,7 +49,7 @@ void database::impl::create(std::string_view path, zxid_t zxid, std::int64_t tim
   const auto goes_by_itself = expires(r.getEphemeralOwner());
   if (const auto id = r.getEphemeralOwner(); id != 0 && !goes_by_itself) {
     const auto at = sessions.find(id);
-    if (at == sessions.end() || !at->second.open) throw diverged("its session " + hex(id) + " does not exist");
+    if (at == sessions.end() || !at->second.open) throw diverged("its session " + to_hex(id) + " does not exist");
     owner = &at->second;
   }
   const auto data = r.hasData() ? view(r.getData()) : std::string_view{};
@@ -183,9 +177,10 @@ void database::impl::open_session(wire::OpenSession::Reader r, applied_change& o
 
 void database::impl::close_session(session_id id, bool leaves_orphans, applied_change& out) {
   const auto at = sessions.find(id);
-  if (at == sessions.end() || !at->second.open) throw diverged("closes session " + hex(id) + ", which does not exist");
+  if (at == sessions.end() || !at->second.open)
+    throw diverged("closes session " + to_hex(id) + ", which does not exist");
   if (!at->second.ephemerals.empty() && !leaves_orphans)
-    throw diverged("closes session " + hex(id) + ", which still has " + path_of(*at->second.ephemerals.front()));
+    throw diverged("closes session " + to_hex(id) + ", which still has " + path_of(*at->second.ephemerals.front()));
 
   out.what = applied_change::kind::session_closed;
   out.session = id;
@@ -213,8 +208,8 @@ void database::impl::raise_level(level_t to) {
 }
 
 void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<applied_change>& out) {
-  if (zxid <= zxid_) throw std::logic_error("database: zxid " + hex(zxid) + " applied after " + hex(zxid_));
-  if (impl_->loading) throw std::logic_error("database: zxid " + hex(zxid) + " applied while loading");
+  if (zxid <= zxid_) throw std::logic_error("database: zxid " + to_hex(zxid) + " applied after " + to_hex(zxid_));
+  if (impl_->loading) throw std::logic_error("database: zxid " + to_hex(zxid) + " applied while loading");
   const auto time_ms = txn.getTimeMs();
   for (auto change : txn.getChanges()) {
     auto& done = out.emplace_back();
@@ -250,7 +245,7 @@ void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<app
                          ", which this version of Troupe is too old to know");
       }
     } catch (const std::logic_error& e) {
-      throw std::logic_error("the database and its log have diverged: zxid " + hex(zxid) + ", path '" +
+      throw std::logic_error("the database and its log have diverged: zxid " + to_hex(zxid) + ", path '" +
                              std::string(done.path) + "': " + e.what());
     }
   }

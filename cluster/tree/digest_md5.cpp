@@ -7,6 +7,8 @@
 #include <cctype>
 #include <stdexcept>
 
+#include "base/hex.hpp"
+
 namespace troupe::tree {
 
 namespace {
@@ -24,17 +26,6 @@ std::string digest(std::string_view text, const EVP_MD* by) {
 }
 
 std::string md5(std::string_view text) { return digest(text, EVP_md5()); }
-
-std::string hexadecimal(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string out;
-  for (auto byte : bytes) {
-    const auto value = static_cast<unsigned char>(byte);
-    out += digits[value >> 4];
-    out += digits[value & 15];
-  }
-  return out;
-}
 
 /// A text whose characters all are in ISO 8859-1 is hashed in that encoding.
 std::string latin_if_possible(std::string_view utf8) {
@@ -104,10 +95,10 @@ proofs expected(const fields& f, std::string_view password) {
   const auto secret = md5(user + ":" + latin_if_possible(value("realm")) + ":" + latin_if_possible(password));
   auto session = secret + ":" + value("nonce") + ":" + value("cnonce");
   if (f.contains("authzid")) session += ":" + value("authzid");
-  const auto key = hexadecimal(md5(session));
+  const auto key = bytes_to_hex(md5(session));
   const auto proof = [&](std::string_view method) {
-    const auto what = hexadecimal(md5(std::string(method) + ":" + value("digest-uri")));
-    return hexadecimal(md5(key + ":" + value("nonce") + ":" + value("nc") + ":" + value("cnonce") + ":auth:" + what));
+    const auto what = bytes_to_hex(md5(std::string(method) + ":" + value("digest-uri")));
+    return bytes_to_hex(md5(key + ":" + value("nonce") + ":" + value("nc") + ":" + value("cnonce") + ":auth:" + what));
   };
   return {proof("AUTHENTICATE"), proof("")};
 }
@@ -159,7 +150,7 @@ std::optional<digest_md5_response> respond_by_digest_md5(std::string_view challe
 }
 
 std::string nonce_of(std::string_view secret, std::uint64_t number) {
-  return hexadecimal(digest(std::string(secret) + ":" + std::to_string(number), EVP_sha256()));
+  return bytes_to_hex(digest(std::string(secret) + ":" + std::to_string(number), EVP_sha256()));
 }
 
 }  // namespace troupe::tree

@@ -2,23 +2,20 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <sstream>
+#include <system_error>
 #include <thread>
 
+#include "base/child_process.hpp"
 #include "persistence/backup/target.hpp"
 #include "persistence/store/file_io.hpp"
-
-extern char** environ;
 
 namespace troupe::backup {
 
@@ -58,24 +55,19 @@ std::string last_line(const std::string& text) {
 class child {
  public:
   child(const std::string& command, const fs::path& directory, const fs::path& output, const fs::path& errors) {
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t how;
-    posix_spawn_file_actions_init(&files);
-    posix_spawnattr_init(&how);
-    posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, output.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    posix_spawn_file_actions_addopen(&files, STDERR_FILENO, errors.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    posix_spawn_file_actions_addchdir_np(&files, directory.c_str());
-    sigset_t none;
-    ::sigemptyset(&none);
-    posix_spawnattr_setsigmask(&how, &none);
-    posix_spawnattr_setflags(&how, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
-    std::string shell = "sh", option = "-c", text = command;
-    const std::array<char*, 4> arguments{shell.data(), option.data(), text.data(), nullptr};
-    const int error = ::posix_spawn(&id_, "/bin/sh", &files, &how, arguments.data(), environ);
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&how);
-    if (error != 0) throw storage_error(std::string("cannot run a command: ") + std::strerror(error));
+    const auto output_file = persistence::open_file(output, O_WRONLY | O_CREAT | O_TRUNC);
+    const auto errors_file = persistence::open_file(errors, O_WRONLY | O_CREAT | O_TRUNC);
+    try {
+      id_ = spawn_process({.program = "/bin/sh",
+                           .arguments = {"sh", "-c", command},
+                           .input = spawn_options::null_device,
+                           .output = output_file.get(),
+                           .errors = errors_file.get(),
+                           .directory = directory.string(),
+                           .isolate = spawn_options::isolation::process_group});
+    } catch (const std::system_error& e) {
+      throw storage_error("cannot run a command: " + e.code().message());
+    }
   }
   ~child() {
     if (ended_) return;
@@ -162,9 +154,7 @@ class command_target : public target {
     }
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return content_of(output.file());
     const auto why = last_line(content_of(errors.file()));
-    throw storage_error(said + ": the command failed with " +
-                        (WIFEXITED(status) ? "exit code " + std::to_string(WEXITSTATUS(status))
-                                           : "signal " + std::to_string(WTERMSIG(status))) +
+    throw storage_error(said + ": the command failed with " + exit_status_text(status) +
                         (why.empty() ? "; it said nothing" : ": " + why));
   }
 

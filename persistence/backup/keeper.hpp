@@ -1,6 +1,6 @@
 #pragma once
 /// Keeps the backups of an ensemble up to date, beside one of its nodes: what the plan says is due is done. It knows nothing of
-/// processes and of whose turn it is: tools/commands/backup_service.cpp runs it, and so does the simulator.
+/// processes and of whose turn it is: actors/backup/backup_service.cpp runs it, and so does the simulator.
 
 #include <cstdint>
 #include <functional>

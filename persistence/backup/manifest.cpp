@@ -1,11 +1,11 @@
 #include "persistence/backup/manifest.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "base/hex.hpp"
 #include "cluster/tree/compact_row.hpp"
 #include "persistence/store/log_store.hpp"
 
@@ -18,35 +18,25 @@ constexpr int first_format = 1;
 constexpr int manifest_format = 2;
 
 zxid_t zxid_in(const nlohmann::json& from, const char* key) {
-  const auto text = from.at(key).get<std::string>();
-  std::uint64_t zxid = 0;
-  const auto* end = text.data() + text.size();
-  const bool marked = text.starts_with("0x");
-  const auto [at, error] = std::from_chars(text.data() + (marked ? 2 : 0), end, zxid, 16);
-  if (!marked || error != std::errc() || at != end || zxid > INT64_MAX)
-    throw std::runtime_error("its '" + std::string(key) + "' is no zxid");
-  return static_cast<zxid_t>(zxid);
+  const auto zxid = parse_hex(from.at(key).get<std::string>());
+  if (!zxid || *zxid < 0) throw std::runtime_error("its '" + std::string(key) + "' is no zxid");
+  return *zxid;
 }
 
-std::string hexadecimal(std::uint64_t n) {
-  char text[20];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(n));
-  return text;
-}
+constexpr std::size_t number_digits = 16;
 
-/// 16 digits.
 std::uint64_t hexadecimal_in(std::string_view text) {
-  std::uint64_t out = 0;
-  const auto [at, error] = std::from_chars(text.data(), text.data() + text.size(), out, 16);
-  if (text.size() != 16 || error != std::errc() || at != text.data() + text.size())
+  const auto number = parse_hex_digits(text);
+  if (text.size() != number_digits || !number)
     throw std::runtime_error("'" + std::string(text) + "' is no hexadecimal number of 16 digits");
-  return out;
+  return *number;
 }
 
 }  // namespace
 
 std::string log_piece::name() const {
-  return hexadecimal(static_cast<std::uint64_t>(after)) + "-" + hexadecimal(static_cast<std::uint64_t>(last)) + ".log";
+  return to_hex_digits(static_cast<std::uint64_t>(after), number_digits) + "-" +
+         to_hex_digits(static_cast<std::uint64_t>(last), number_digits) + ".log";
 }
 
 std::optional<log_piece> parse_log_name(std::string_view file) {
@@ -96,7 +86,7 @@ std::string to_json(const manifest& m) {
   out["last-time"] = m.last_ms;
   out["rows"] = m.rows;
   out["records"] = m.records;
-  out["digest"] = hexadecimal(m.digest);
+  out["digest"] = to_hex_digits(m.digest, number_digits);
   out["bytes"] = m.bytes;
   out["sha256"] = m.sha256;
   if (!m.key.empty()) out["key"] = m.key;

@@ -9,6 +9,8 @@
 #include <cstring>
 #include <stdexcept>
 
+#include "base/hex.hpp"
+
 namespace troupe::backup {
 
 namespace {
@@ -48,26 +50,6 @@ std::array<unsigned char, nonce_bytes> nonce_of(std::uint64_t number, bool last)
   return out;
 }
 
-int value_of(char digit) {
-  if (digit >= '0' && digit <= '9') return digit - '0';
-  if (digit >= 'a' && digit <= 'f') return digit - 'a' + 10;
-  if (digit >= 'A' && digit <= 'F') return digit - 'A' + 10;
-  return -1;
-}
-
-/// Empty if it is not made of hexadecimal digits.
-std::string from_hex(std::string_view text) {
-  std::string out;
-  if (text.size() % 2 != 0) return out;
-  for (std::size_t i = 0; i < text.size(); i += 2) {
-    const int high = value_of(text[i]);
-    const int low = value_of(text[i + 1]);
-    if (high < 0 || low < 0) return {};
-    out += static_cast<char>(high * 16 + low);
-  }
-  return out;
-}
-
 }  // namespace
 
 secret::secret(std::string_view content) {
@@ -78,19 +60,14 @@ secret::secret(std::string_view content) {
   if (content.starts_with("\xef\xbb\xbf")) content.remove_prefix(3);  // some editors mark UTF-8
   while (!content.empty() && std::string_view(" \t\r\n").find(content.back()) != std::string_view::npos)
     content.remove_suffix(1);
-  bytes_ = from_hex(content);
+  bytes_ = hex_to_bytes(content).value_or("");
   if (bytes_.size() != key_bytes)
     throw std::runtime_error("is no key: it must hold 64 hexadecimal digits, as `openssl rand -hex 32` makes them");
 }
 
 std::string secret::id() const {
   const auto digest = derive(bytes_, "", "troupe backup id");
-  std::string out;
-  for (std::size_t i = 0; i < 4; ++i) {
-    out += "0123456789abcdef"[static_cast<unsigned char>(digest[i]) >> 4];
-    out += "0123456789abcdef"[static_cast<unsigned char>(digest[i]) & 15];
-  }
-  return out;
+  return bytes_to_hex(digest.substr(0, 4));
 }
 
 // ---- writing

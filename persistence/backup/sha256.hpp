@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/hex.hpp"
+
 namespace troupe::backup {
 
 class sha256 {
@@ -21,12 +23,7 @@ class sha256 {
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned size = 0;
     EVP_DigestFinal_ex(context_.get(), digest, &size);
-    std::string out;
-    for (unsigned i = 0; i < size; ++i) {
-      out += "0123456789abcdef"[digest[i] >> 4];
-      out += "0123456789abcdef"[digest[i] & 15];
-    }
-    return out;
+    return bytes_to_hex({reinterpret_cast<const char*>(digest), size});
   }
 
  private:

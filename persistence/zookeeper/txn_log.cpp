@@ -3,8 +3,8 @@
 #include <zlib.h>
 
 #include <algorithm>
-#include <cstdio>
 
+#include "base/hex.hpp"
 #include "schema/expiring.hpp"
 #include "schema/jute.hpp"
 
@@ -97,12 +97,6 @@ std::optional<std::string_view> entry_at(std::string_view log, std::size_t at) {
   return payload;
 }
 
-std::string in_hex(zxid_t z) {
-  char text[24];
-  std::snprintf(text, sizeof text, "0x%llx", static_cast<unsigned long long>(z));
-  return text;
-}
-
 }  // namespace
 
 logged_transaction read_transaction(std::string_view bytes) {
@@ -129,7 +123,7 @@ logged_transaction read_transaction(std::string_view bytes) {
   } else {
     out.changes.push_back(read_change(in, type, out.session));
   }
-  if (!in.ok()) throw damaged("the transaction " + in_hex(out.zxid) + " is too short for its type");
+  if (!in.ok()) throw damaged("the transaction " + to_hex(out.zxid) + " is too short for its type");
   return out;
 }
 

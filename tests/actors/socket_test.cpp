@@ -14,18 +14,9 @@ namespace {
 
 /// What a look-up finds for a name of two addresses.
 struct two_addresses {
-  two_addresses(const char* first, const char* second, std::uint16_t port) {
-    set(0, first, port), set(1, second, port);
-    list[0].ai_next = &list[1];
-  }
-  void set(int i, const char* address, std::uint16_t port) {
-    where[i].sin_family = AF_INET, where[i].sin_port = htons(port);
-    REQUIRE(::inet_pton(AF_INET, address, &where[i].sin_addr) == 1);
-    list[i].ai_family = AF_INET, list[i].ai_addrlen = sizeof where[i];
-    list[i].ai_addr = reinterpret_cast<sockaddr*>(&where[i]);
-  }
-  sockaddr_in where[2]{};
-  addrinfo list[2]{};
+  two_addresses(const char* first, const char* second, std::uint16_t port)
+      : list{resolve_host(first, port, true).addresses.at(0), resolve_host(second, port, true).addresses.at(0)} {}
+  std::vector<socket_address> list;
 };
 
 }  // namespace

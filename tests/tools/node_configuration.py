@@ -77,6 +77,12 @@ class NodeConfiguration(support.TestCase):
         listed = set(re.findall(r"^\| `([a-z-]+)`", table, re.M))
         self.assertEqual(listed, keys_of(support.run("node", "--print-config")[1]))
 
+    def test_the_reference_in_the_manual_is_current(self):
+        committed = (support.SOURCE / "docs/configuration.md").read_text()
+        page = self.write(re.sub(r"(?m)^\|.*\n", "", committed), "configuration.md")
+        self.assertEqual(support.run(f"--update-reference={page}"), (0, "", ""))
+        self.assertEqual(committed, page.read_text(), "run: troupe --update-reference=docs/configuration.md")
+
     def test_the_examples_of_the_manual_are_accepted(self):
         for page in ("configuration", "ensembles"):
             text = (support.SOURCE / "docs" / (page + ".md")).read_text()

@@ -1,19 +1,19 @@
 /// `troupe backup now|list|verify|prune`.
 
-#include <chrono>
 #include <iostream>
 #include <limits>
 #include <memory>
 
+#include "actors/backup/backup_service.hpp"
+#include "base/clock.hpp"
 #include "persistence/backup/plan.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "persistence/backup/taking.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/backup_place.hpp"
-#include "tools/commands/backup_service.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/probe.hpp"
 #include "tools/commands/progress_bar.hpp"
@@ -35,11 +35,6 @@ struct backup_options {
   std::int64_t keep_days = 0;
 };
 
-std::int64_t now_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
-
 std::string described(const backup::manifest& m, zxid_t end) {
   return m.name + " " + utc_text(m.taken_ms) + " " + m.source + ", " + zxid_text(m.checkpoint) + " to " +
          zxid_text(end) + ", " + std::to_string(m.bytes) + " bytes" + (m.key.empty() ? "" : ", key " + m.key);
@@ -58,7 +53,8 @@ int take_now(backup_options& o) {
   auto committed = std::numeric_limits<zxid_t>::max();
   const auto report = o.place.node ? probe(*o.place.node, probe_patience_ms) : std::nullopt;
   if (report) committed = report->zxid;
-  const auto m = with_progress("backup", [&](const auto& told) { return to.take(data, committed, now_ms(), told); });
+  const auto m =
+      with_progress("backup", [&](const auto& told) { return to.take(data, committed, system_clock_ms(), told); });
   std::cout << described(m, m.last) << "\n";
   return 0;
 }
@@ -86,7 +82,7 @@ int verify(const backup_options& o) {
             << (found.compared_with.empty() ? "" : "; " + found.compared_with + " leads to the same tree") << "\n";
   try {
     // The age of the proof stands for the newest.
-    if (m.name == all.bases.back().name) from.keep_proof({now_ms(), m.name, found.last});
+    if (m.name == all.bases.back().name) from.keep_proof({system_clock_ms(), m.name, found.last});
   } catch (const persistence::storage_error& e) {
     complain(std::string("the trial is not noted in the store: ") + e.what());
   }
@@ -101,15 +97,29 @@ int prune(const backup_options& o) {
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
   const auto period_ms = o.keep != 0 ? 0 : when.period_ms();
   auto in = open_store(c);
-  for (const auto& m : in.prune(keep, younger, now_ms(), period_ms)) std::cout << "removed " << m.name << "\n";
+  for (const auto& m : in.prune(keep, younger, system_clock_ms(), period_ms)) std::cout << "removed " << m.name << "\n";
   return 0;
+}
+
+/// Hidden from the help, because only a node runs it.
+CLI::App* add_service(CLI::App& app, backup_service::options& to) {
+  auto* command = app.add_subcommand("serve", "What a node runs for its key `backup`.");
+  command->group("");
+  command->add_option("--data", to.data)->required();
+  command->add_option("--server", to.server)->required();
+  command->add_option("--name", to.name)->required();
+  command->add_option("--reserve", to.reserve_bytes);
+  command
+      ->add_option_function<std::string>("--backup", [&to](const std::string& map) { to.config = parse_backup(map); })
+      ->required();
+  return command;
 }
 
 }  // namespace
 
 run_command add_backup(CLI::App& app) {
   auto options = std::make_shared<backup_options>();
-  auto service = std::make_shared<service_options>();
+  auto service = std::make_shared<backup_service::options>();
   auto* command = app.add_subcommand("backup", "Backups of a node's data, also while it runs.");
   command->require_subcommand(1);
   const auto add = [&](const char* name, const char* says) {
@@ -129,7 +139,7 @@ run_command add_backup(CLI::App& app) {
   pruning->add_option("--keep-days", options->keep_days, "and all that are not so old")->type_name("DAYS");
   auto* serving = add_service(*command, *service);
   return [=] {
-    if (*serving) return backup_service(*service);
+    if (*serving) backup_service::run(*service);
     complete(options->place);
     if (*now) return take_now(*options);
     if (*listing) return list(*options);

@@ -1,6 +1,7 @@
 #include "tools/commands/backup_place.hpp"
 
-#include "tools/commands/ensemble_directory.hpp"
+#include "actors/backup/backup_repository.hpp"
+#include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
 
@@ -33,18 +34,9 @@ void complete(backup_place& place) {
   place.node = loaded.config;
 }
 
-backup::store open_store(const backup_config& c, const std::filesystem::path& scratch,
-                         std::function<bool()> cancelled) {
-  std::optional<backup::secret> key;
-  if (!c.key_file.empty()) key = backup::read_secret(c.key_file);
-  backup::target_options options;
-  options.directory = c.to;
-  options.commands = {c.put, c.get, c.list, c.remove};
-  options.scratch = scratch;
-  options.patience_ms = c.patience_ms;
-  options.cancelled = std::move(cancelled);
+backup::store open_store(const backup_config& config) {
   try {
-    return {backup::open_target(options), std::move(key)};
+    return backup_service::open_repository(config, {}, was_told_to_stop);
   } catch (const std::invalid_argument& e) {
     throw usage_error(e.what());
   }

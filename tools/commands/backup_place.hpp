@@ -3,7 +3,6 @@
 
 #include <CLI/CLI.hpp>
 #include <filesystem>
-#include <functional>
 #include <optional>
 #include <string>
 
@@ -25,9 +24,8 @@ void add_place_options(CLI::App&, backup_place&, const char* directory_option);
 /// Reads the configuration file, if one is named. Throws usage_error.
 void complete(backup_place&);
 
-/// `scratch`: where files are made; empty: the usual place.
-backup::store open_store(const backup_config&, const std::filesystem::path& scratch = {},
-                         std::function<bool()> cancelled = was_told_to_stop);
+/// Ctrl-C cancels the repository's commands. Throws usage_error.
+backup::store open_store(const backup_config&);
 
 /// The newest that reaches to the moment, or the one that is named. Throws usage_error.
 backup::manifest wanted(const backup::contents&, const std::string& name, const backup::moment&);

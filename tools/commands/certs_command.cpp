@@ -20,7 +20,7 @@
 #include <stdexcept>
 
 #include "tools/commands/commands.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 
 namespace troupe::tools {

@@ -12,7 +12,7 @@
 #include "persistence/directory/storage.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/progress_bar.hpp"
 
 namespace troupe::tools {

@@ -110,30 +110,6 @@ bool is_zkcli(const std::string& program) {
   return name == "zkCli.sh" || name == "zkCli";
 }
 
-void describe(CLI::App& program) {
-  static std::string ignored;
-  static bool flag = false;
-  auto* app = program.add_subcommand(
-      "cli",
-      "A shell for the znodes of an ensemble, of Troupe or of ZooKeeper, with the commands of zkCli.\n"
-      "Behind the options stands a command; without one, they are typed, or come from standard input.");
-  app->add_option("--server", ignored, "where (localhost:2181)")->type_name("HOST:PORT,...");
-  app->add_option("--timeout", ignored, "of the session (30000)")->type_name("MS");
-  app->add_option("--auth", ignored, "an identity of scheme digest; repeatable")->type_name("USER:PASSWORD");
-  app->add_option("--tls-authorities", ignored, "the servers speak TLS: who signs their certificates")
-      ->type_name("FILE");
-  app->add_option("--tls-certificate", ignored, "to show them, with its key")->type_name("FILE");
-  app->add_flag("--json", flag, "one line of JSON for each command");
-  app->add_flag("--stop-at-error", flag, "a script ends at the first command that fails, with its exit code");
-  app->add_flag("--waitforconnection", flag, "waits for a server as long as the session's timeout");
-  app->add_flag("-r", flag, "a server without a quorum will do, which only reads");
-  std::string text = "Commands:\n";
-  for (const auto& one : commands())
-    text += std::string("  ") + one.name + " " + one.usage + "\n      " + one.help + "\n";
-  text += "A link to this executable with the name zkCli.sh runs scripts that call ZooKeeper's own shell.\n";
-  app->footer(text);
-}
-
 int cli_command(const words& given, bool like_zkcli) try {
   std::setlocale(LC_CTYPE, "");
   command_line_options options(given, like_zkcli);
@@ -159,3 +135,33 @@ int cli_command(const words& given, bool like_zkcli) try {
 }
 
 }  // namespace troupe::tools::cli
+
+namespace troupe::tools {
+
+/// Only for --help, the manual and completions. CLI11 cannot parse zkCli's options, so main() calls cli_command itself.
+run_command add_cli(CLI::App& program) {
+  static std::string ignored;
+  static bool flag = false;
+  auto* app = program.add_subcommand(
+      "cli",
+      "A shell for the znodes of an ensemble, of Troupe or of ZooKeeper, with the commands of zkCli.\n"
+      "Behind the options stands a command; without one, they are typed, or come from standard input.");
+  app->add_option("--server", ignored, "where (localhost:2181)")->type_name("HOST:PORT,...");
+  app->add_option("--timeout", ignored, "of the session (30000)")->type_name("MS");
+  app->add_option("--auth", ignored, "an identity of scheme digest; repeatable")->type_name("USER:PASSWORD");
+  app->add_option("--tls-authorities", ignored, "the servers speak TLS: who signs their certificates")
+      ->type_name("FILE");
+  app->add_option("--tls-certificate", ignored, "to show them, with its key")->type_name("FILE");
+  app->add_flag("--json", flag, "one line of JSON for each command");
+  app->add_flag("--stop-at-error", flag, "a script ends at the first command that fails, with its exit code");
+  app->add_flag("--waitforconnection", flag, "waits for a server as long as the session's timeout");
+  app->add_flag("-r", flag, "a server without a quorum will do, which only reads");
+  std::string text = "Commands:\n";
+  for (const auto& one : cli::commands())
+    text += std::string("  ") + one.name + " " + one.usage + "\n      " + one.help + "\n";
+  text += "A link to this executable with the name zkCli.sh runs scripts that call ZooKeeper's own shell.\n";
+  app->footer(text);
+  return []() -> int { throw usage_error("`cli` must be the first argument"); };
+}
+
+}  // namespace troupe::tools

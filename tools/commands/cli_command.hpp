@@ -1,14 +1,10 @@
 #pragma once
 /// `troupe cli`: a shell for ensembles, and what runs where a symbolic link calls the executable zkCli.sh.
 
-#include <CLI/App.hpp>
 #include <string>
 #include <vector>
 
 namespace troupe::tools::cli {
-
-/// For --help, the manual and completions: zkCli's options are not spelled as CLI11 reads them.
-void describe(CLI::App& program);
 
 /// `words`: behind `troupe cli`. Returns the exit code of the last command, or 2 if the options are wrong.
 int cli_command(const std::vector<std::string>& words, bool like_zkcli);

@@ -2,11 +2,14 @@
 
 #include <signal.h>
 
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <iostream>
+#include <memory>
 #include <thread>
 
 #include "tools/commands/commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/process.hpp"
 
@@ -45,8 +48,6 @@ void tell(const ensemble& nodes, int what) {
   }
 }
 
-}  // namespace
-
 int down_command(const std::filesystem::path& directory) {
   const ensemble nodes = read_ensemble(directory);
   const directory_lock lock(directory);
@@ -60,6 +61,15 @@ int down_command(const std::filesystem::path& directory) {
   }
   for (const auto& n : nodes) std::filesystem::remove(n.pid_file());
   return 0;
+}
+
+}  // namespace
+
+run_command add_down(CLI::App& app) {
+  auto directory = std::make_shared<std::filesystem::path>();
+  auto* command = app.add_subcommand("down", "Stops the nodes of a directory, gracefully.");
+  add_ensemble_directory_option(*command, *directory);
+  return [directory] { return down_command(std::filesystem::absolute(*directory).lexically_normal()); };
 }
 
 }  // namespace troupe::tools

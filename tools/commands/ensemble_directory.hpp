@@ -9,20 +9,14 @@
 
 #include <filesystem>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
 #include "actors/config/configuration.hpp"
+#include "tools/commands/commands.hpp"
 #include "tools/commands/process.hpp"
 
 namespace troupe::tools {
-
-/// The caller asked for something that cannot be: exit code 2. what() may have several lines.
-class usage_error : public std::runtime_error {
- public:
-  using std::runtime_error::runtime_error;
-};
 
 struct ensemble_node {
   std::filesystem::path directory;

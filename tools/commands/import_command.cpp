@@ -11,7 +11,7 @@
 #include "persistence/zookeeper/conversion.hpp"
 #include "persistence/zookeeper/files.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/progress_bar.hpp"
 #include "tools/commands/subtree.hpp"

@@ -2,8 +2,10 @@
 
 #include <cerrno>
 #include <fstream>
+#include <sstream>
 #include <system_error>
 
+#include "actors/config/key_reference.hpp"
 #include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
@@ -29,6 +31,14 @@ int write_manual(const CLI::App& app, const std::filesystem::path& directory) {
   good = good && write(directory / "bash-completion" / "completions" / "troupe", bash_completion(app));
   good = good && write(directory / "zsh" / "vendor-completions" / "_troupe", zsh_completion(app));
   return good ? 0 : 1;
+}
+
+int update_reference(const std::filesystem::path& page) {
+  const std::ifstream in(page);
+  if (!in) throw usage_error("cannot read " + page.string() + ": " + std::generic_category().message(errno));
+  std::ostringstream text;
+  text << in.rdbuf();
+  return write(page, keys::update_reference(text.str())) ? 0 : 1;
 }
 
 }  // namespace troupe::tools

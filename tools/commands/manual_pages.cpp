@@ -1,6 +1,6 @@
 #include <sstream>
 
-#include "actors/config/configuration_fields.hpp"
+#include "actors/config/key_reference.hpp"
 #include "tools/commands/manual.hpp"
 
 namespace troupe::tools {
@@ -60,6 +60,14 @@ void add_parts(std::ostream& out, const CLI::App& subcommand) {
   }
 }
 
+void add_keys(std::ostream& out, const std::vector<keys::key_help>& rows) {
+  for (const auto& row : rows) {
+    out << ".TP\n.B " << roff(row.name) << (row.default_value.empty() ? "" : " = " + roff(row.default_value)) << "\n"
+        << roff(row.description) << (row.default_value.empty() ? " Default: " + roff(row.default_text) + "." : "")
+        << "\n";
+  }
+}
+
 constexpr const char* exit_codes =
     ".SH EXIT STATUS\n"
     "0: done. 1: it did not work out. 2: the request, the configuration or the machine does not allow it.\n";
@@ -103,14 +111,12 @@ std::string configuration_page() {
          "Strings are "
          "quoted, durations carry a unit (500ms, 2s, 1min, 1h), sizes are strings (\"64MiB\"), lists stand in [...], "
          "maps in "
-         "{key = value}. Unknown keys and wrong values are refused.\n"
+         "{key = value}. Relative paths are relative to the directory of the file. "
+         "Unknown keys and wrong values are refused.\n"
          ".PP\n\\fBtroupe node \\-\\-config\\-file=\\fIFILE\\fB \\-\\-print\\-config\\fR shows what holds.\n.SH KEYS\n";
-  const node_config defaults;
-  for (const auto& field : configuration_fields()) {
-    const std::string value = field.print(defaults);
-    out << ".TP\n.B " << roff(field.key) << (value.empty() ? "" : " = " + roff(value)) << "\n"
-        << roff(field.meaning) << "\n";
-  }
+  add_keys(out, keys::node_key_help());
+  out << ".SH KEYS OF BACKUP\n";
+  add_keys(out, keys::backup_key_help());
   out << ".SH SEE ALSO\n.BR troupe (1),\n.BR troupe\\-node (1)\n";
   return out.str();
 }

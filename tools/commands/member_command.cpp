@@ -14,7 +14,7 @@
 #include "cluster/members/member_lines.hpp"
 #include "cluster/members/members_record.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 
 namespace troupe::tools {

@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <fstream>
 #include <iostream>
@@ -30,6 +31,14 @@
 
 namespace troupe::tools {
 namespace {
+
+struct node_options {
+  std::filesystem::path config_file;  ///< empty: none
+  std::filesystem::path zoo_cfg;      ///< ZooKeeper's configuration in its place; empty: none
+  std::vector<std::string> settings;  ///< KEY=VALUE for group troupe, in the place of the file's
+  bool print_config = false;
+  bool is_new = false;  ///< it has never belonged to an ensemble, nor have the others
+};
 
 constexpr std::size_t log_queue_lines = 8192;
 /// Descriptors that are neither connections of clients nor of peers: databases, handshakes, the I/O thread, some to spare.
@@ -153,8 +162,6 @@ int run(node_config& config, node_actor_config& caf) {
   return 1;
 }
 
-}  // namespace
-
 int node_command(const node_options& options) {
   node_actor_config caf;
   configuration_result loaded;
@@ -187,6 +194,34 @@ int node_command(const node_options& options) {
     persistence::mark_new(directory);
   }
   return run(loaded.config, caf);
+}
+
+}  // namespace
+
+run_command add_node(CLI::App& app) {
+  auto options = std::make_shared<node_options>();
+  auto* command = app.add_subcommand("node", "Runs one node in the foreground until SIGTERM or SIGINT.");
+  auto* config_file =
+      command->add_option("--config-file", options->config_file, "its configuration: an INI file with a group [troupe]")
+          ->type_name("FILE");
+  command
+      ->add_option(
+          "--zoo-cfg", options->zoo_cfg,
+          "ZooKeeper's configuration instead (zoo.cfg); with --print-config: the same as a configuration of Troupe")
+      ->type_name("FILE")
+      ->excludes(config_file);
+  command
+      ->add_option("--set", options->settings,
+                   "a line of group [troupe] in the place of the file's, such as id=2; repeatable")
+      ->type_name("KEY=VALUE")
+      ->allow_extra_args(false);
+  command->add_flag("--print-config", options->print_config,
+                    "prints every key with the value that holds (without a file: the defaults), and exits");
+
+  command->add_flag("--new", options->is_new,
+                    "this ensemble has never run: a majority of its nodes begins it, once each is started with this\n"
+                    "flag. Without it the first start needs all voters, since one without data may have lost them");
+  return [options] { return node_command(*options); };
 }
 
 }  // namespace troupe::tools

@@ -1,7 +1,6 @@
 #include "tools/commands/probe.hpp"
 
 #include <fcntl.h>
-#include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -10,9 +9,10 @@
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
-#include <memory>
 #include <sstream>
 #include <system_error>
+
+#include "base/socket_address.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -25,8 +25,9 @@ bool ready(int fd, short events, steady::time_point deadline) {
   return left > 0 && ::poll(&p, 1, static_cast<int>(left)) == 1;
 }
 
-std::optional<std::string> converse(int fd, const addrinfo& to, const std::string& word, steady::time_point deadline) {
-  if (::connect(fd, to.ai_addr, to.ai_addrlen) != 0) {
+std::optional<std::string> converse(int fd, const socket_address& to, const std::string& word,
+                                    steady::time_point deadline) {
+  if (::connect(fd, to.get(), to.size) != 0) {
     if (errno != EINPROGRESS || !ready(fd, POLLOUT, deadline)) return std::nullopt;
     int failed = 0;
     socklen_t size = sizeof failed;
@@ -70,15 +71,10 @@ std::optional<std::string> ask(const node_config& c, const std::string& word, in
   const std::string host = c.client_address == "0.0.0.0" ? "127.0.0.1"
                            : c.client_address == "::"    ? "::1"
                                                          : c.client_address;
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), std::to_string(c.client_port).c_str(), &hints, &found) != 0) return std::nullopt;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> addresses(found, ::freeaddrinfo);
-  for (const auto* a = addresses.get(); a != nullptr; a = a->ai_next) {
-    const int fd = ::socket(a->ai_family, a->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, a->ai_protocol);
+  for (const auto& address : resolve_host(host, c.client_port).addresses) {
+    const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) continue;
-    auto answer = converse(fd, *a, word, deadline);
+    auto answer = converse(fd, address, word, deadline);
     ::close(fd);
     if (answer) return answer;
   }

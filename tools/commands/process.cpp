@@ -11,6 +11,9 @@
 #include <system_error>
 #include <vector>
 
+#include "actors/io/descriptor.hpp"
+#include "base/child_process.hpp"
+
 namespace troupe::tools {
 namespace {
 
@@ -87,22 +90,6 @@ bool kill_pending(const fs::path& process) {
   return false;
 }
 
-/// The child's side of start_node: only async-signal-safe calls.
-[[noreturn]] void become_node(const char* program, char* const* arguments, int log) {
-  ::setsid();
-  const int nothing = ::open("/dev/null", O_RDONLY);
-  ::dup2(nothing, STDIN_FILENO);
-  ::dup2(log, STDOUT_FILENO);
-  ::dup2(log, STDERR_FILENO);
-  ::close_range(3, ~0U, 0);
-  sigset_t none;
-  ::sigemptyset(&none);
-  ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  for (const int s : {SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGPIPE}) ::signal(s, SIG_DFL);
-  ::execv(program, arguments);
-  ::_exit(127);
-}
-
 }  // namespace
 
 process_state state_of(pid_t pid, const fs::path& config_file) {
@@ -136,17 +123,15 @@ void write_pid(const fs::path& pid_file, pid_t pid) {
 }
 
 pid_t start_node(const fs::path& config_file, const fs::path& log) {
-  const std::string program = fs::read_symlink("/proc/self/exe").string();
-  std::string name = "troupe", node = "node", option = "--config-file=" + config_file.string();
-  char* const arguments[] = {name.data(), node.data(), option.data(), nullptr};
-  const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (out < 0) throw std::system_error(errno, std::generic_category(), "cannot write " + log.string());
-  const pid_t pid = ::fork();
-  if (pid == 0) become_node(program.c_str(), arguments, out);
-  const int failed = errno;
-  ::close(out);
-  if (pid < 0) throw std::system_error(failed, std::generic_category(), "cannot start a process");
-  return pid;
+  const io::descriptor log_file(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+  if (!log_file) throw std::system_error(errno, std::generic_category(), "cannot write " + log.string());
+  return spawn_process({.program = fs::read_symlink("/proc/self/exe").string(),
+                        .arguments = {"troupe", "node", "--config-file=" + config_file.string()},
+                        .input = spawn_options::null_device,
+                        .output = log_file.get(),
+                        .errors = log_file.get(),
+                        .isolate = spawn_options::isolation::session,
+                        .close_other_descriptors = true});
 }
 
 std::string tail(const fs::path& file, std::size_t lines) {

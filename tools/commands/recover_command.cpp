@@ -9,7 +9,7 @@
 #include "persistence/store/log_store.hpp"
 #include "persistence/store/memory_store.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/progress_bar.hpp"
 
 namespace troupe::tools {

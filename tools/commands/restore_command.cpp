@@ -9,6 +9,7 @@
 #include <memory>
 #include <random>
 
+#include "base/clock.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/stopped_directory.hpp"
@@ -16,7 +17,7 @@
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup_place.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/progress_bar.hpp"
 #include "tools/commands/subtree.hpp"

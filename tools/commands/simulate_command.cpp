@@ -2,9 +2,11 @@
 
 #include <unistd.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cmath>
 #include <iostream>
+#include <memory>
 #include <stdexcept>
 
 #include "simulator/campaign.hpp"
@@ -12,11 +14,18 @@
 #include "simulator/fault_kinds.hpp"
 #include "simulator/history/check.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/ensemble_directory.hpp"
 
 namespace troupe::tools {
 
 namespace {
+
+struct simulate_options {
+  std::string seeds = "1..1000";  ///< "a..b" or "a"
+  int jobs = 1;                   ///< processes
+  double minutes = 0;             ///< 0: until all seeds are done
+  std::vector<std::string> without, disable;
+  bool twice = false, trace = false, list = false;
+};
 
 constexpr std::size_t failures_explained = 3;
 
@@ -42,8 +51,7 @@ void require_known(const simulate_options& o) {
   }
 }
 
-}  // namespace
-
+/// Exit code 1: a seed failed.
 int simulate_command(const simulate_options& o) {
   if (o.list) return list_checks(), 0;
   require_known(o);
@@ -67,6 +75,30 @@ int simulate_command(const simulate_options& o) {
     std::cout << "seed " << r.findings[i].seed << " broke " << r.findings[i].check << "\n";
   if (r.seeds == 0) throw std::runtime_error("--minutes was over before the first seed: nothing was run");
   return r.findings.empty() ? 0 : 1;
+}
+
+}  // namespace
+
+run_command add_simulate(CLI::App& app) {
+  auto options = std::make_shared<simulate_options>();
+  auto* command = app.add_subcommand(
+      "simulate",
+      "Runs whole ensembles in this process on virtual time, with faults drawn from a seed, and checks\n"
+      "every step and all that clients saw. The same seed always does the same.");
+  auto* one_seed = command->add_option("--seed", options->seeds, "one seed")->type_name("S");
+  command->add_option("--seeds", options->seeds, "from A to B (1..1000)")->type_name("A..B")->excludes(one_seed);
+  command->add_option("--jobs", options->jobs, "processes (1)")->type_name("N");
+  command->add_option("--minutes", options->minutes, "takes no new seed after so many")->type_name("M");
+  command->add_option("--without", options->without, "leaves out a kind of fault; repeatable")
+      ->type_name("KIND")
+      ->allow_extra_args(false);
+  command->add_option("--disable", options->disable, "leaves out an invariant or rule; repeatable")
+      ->type_name("CHECK")
+      ->allow_extra_args(false);
+  command->add_flag("--twice", options->twice, "runs each seed twice and compares the traces");
+  command->add_flag("--trace", options->trace, "tells what happens, on stderr");
+  command->add_flag("--list", options->list, "names the invariants, the rules and the kinds of faults");
+  return [options] { return simulate_command(*options); };
 }
 
 }  // namespace troupe::tools

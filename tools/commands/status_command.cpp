@@ -1,12 +1,16 @@
 /// `troupe status`: one line for each node of an ensemble directory.
 
+#include <CLI/CLI.hpp>
 #include <cinttypes>
 #include <cstdio>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/hex.hpp"
 #include "tools/commands/commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/probe.hpp"
 
@@ -30,8 +34,6 @@ void print_backups(const node_report& from) {
     std::printf("backups are late: the transactions of the last %" PRId64 " s are not in the store\n",
                 *from.backup_late_ms / 1000);
 }
-
-}  // namespace
 
 int status_command(const std::filesystem::path& directory) {
   constexpr int timeout_ms = 1000;
@@ -57,14 +59,23 @@ int status_command(const std::filesystem::path& directory) {
     if (report->backup_age_ms && !known_to_be_late) knows_backups = report;
     serving.push_back(n.config.id);
     led = led || report->mode == "leader" || report->mode == "standalone";
-    char zxid[32];
-    std::snprintf(zxid, sizeof zxid, "0x%" PRIx64, static_cast<std::uint64_t>(report->zxid));
     std::printf("%-9s %-21s %8s %-12s %6" PRIu32 " %12s %9s  %s\n", n.name().c_str(), address.c_str(), pid.c_str(),
-                report->mode.c_str(), report->epoch, zxid,
+                report->mode.c_str(), report->epoch, to_hex(report->zxid).c_str(),
                 report->sessions ? std::to_string(*report->sessions).c_str() : "-", report->level.c_str());
   }
   if (knows_backups) print_backups(*knows_backups);
   return std::fflush(stdout) == 0 && led && nodes.front().config.membership().quorum(serving) ? 0 : 1;
+}
+
+}  // namespace
+
+run_command add_status(CLI::App& app) {
+  auto directory = std::make_shared<std::filesystem::path>();
+  auto* command = app.add_subcommand("status",
+                                     "Prints each node's role, epoch, zxid and sessions; exit code 1 unless\n"
+                                     "a quorum serves.");
+  add_ensemble_directory_option(*command, *directory);
+  return [directory] { return status_command(std::filesystem::absolute(*directory).lexically_normal()); };
 }
 
 }  // namespace troupe::tools

@@ -6,6 +6,7 @@
 
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
+#include "schema/zookeeper_records.hpp"
 
 namespace troupe::tools {
 
@@ -14,7 +15,7 @@ namespace {
 const zk::acl_list open_to_all{{zk::perm::all, {"world", "anyone"}}};
 
 std::runtime_error refused(const std::string& path, const std::string& doing, zk::err e) {
-  return std::runtime_error(path + ": cannot be " + doing + ": " + text_of(e));
+  return std::runtime_error(path + ": cannot be " + doing + ": " + zkclient::text_of(e));
 }
 
 std::string child_of(const std::string& parent, std::string_view name) {
@@ -35,7 +36,7 @@ create_mode create_mode_of(const znode_line& line) {
 }
 
 /// Without its children.
-void read_znode(client& from, const std::string& path, subtree& to) {
+void read_znode(zkclient::client& from, const std::string& path, subtree& to) {
   const auto path_only = [path](jute::writer& w) {
     w.ustring(path);
     w.boolean(false);
@@ -46,16 +47,12 @@ void read_znode(client& from, const std::string& path, subtree& to) {
     bool null = false;
     znode_line line{path, std::string(in.buffer(&null)), {}};
     if (null) line.data.reset();
-    constexpr std::size_t before_version = 32;  // czxid, mzxid, ctime, mtime
-    for (std::size_t i = 0; i < before_version / 8; ++i) in.i64();
-    const auto version = in.i32();
-    in.i32();
-    const auto aversion = in.i32();
-    if (in.i64() != 0) {
+    const auto stat = zk::read_stat(in);
+    if (stat.ephemeral_owner != 0) {
       ++to.ephemerals;
       return;
     }
-    to.versions[path] = {version, aversion};
+    to.versions[path] = {stat.version, stat.aversion};
     to.znodes.emplace(path, std::move(line));
   });
   from.send(
@@ -73,7 +70,7 @@ void read_znode(client& from, const std::string& path, subtree& to) {
 }
 
 /// `found`: its children.
-void read_below(client& from, const std::string& path, subtree& to, std::vector<std::string>& found) {
+void read_below(zkclient::client& from, const std::string& path, subtree& to, std::vector<std::string>& found) {
   read_znode(from, path, to);
   from.send(
       zk::op::get_children,
@@ -92,7 +89,7 @@ void read_below(client& from, const std::string& path, subtree& to, std::vector<
 }
 
 /// Empty if there is no such znode.
-subtree read_what_is_there(client& from, const std::string& top) {
+subtree read_what_is_there(zkclient::client& from, const std::string& top) {
   subtree out;
   for (std::vector<std::string> level{top}, next; !level.empty(); level = std::exchange(next, {})) {
     for (const auto& path : level) read_below(from, path, out, next);
@@ -103,14 +100,14 @@ subtree read_what_is_there(client& from, const std::string& top) {
 
 }  // namespace
 
-subtree read_subtree(client& from, const std::string& top) {
+subtree read_subtree(zkclient::client& from, const std::string& top) {
   auto out = read_what_is_there(from, top);
   if (!out.znodes.contains(top) && out.ephemerals == 0) throw std::runtime_error(top + ": there is no such znode");
   return out;
 }
 
-import_result write_znodes(client& to, const std::map<std::string, znode_line, tree::walk_order>& wanted, bool dry,
-                           const std::function<void(const std::string&)>& told) {
+import_result write_znodes(zkclient::client& to, const std::map<std::string, znode_line, tree::walk_order>& wanted,
+                           bool dry, const std::function<void(const std::string&)>& told) {
   auto all = wanted;
   for (const auto& [path, line] : wanted)
     for (auto above = std::string(tree::parent_of(path)); above.size() > 1 && !all.contains(above);
@@ -186,7 +183,7 @@ import_result write_znodes(client& to, const std::map<std::string, znode_line, t
   return out;
 }
 
-std::size_t remove_others(client& at, const std::string& top,
+std::size_t remove_others(zkclient::client& at, const std::string& top,
                           const std::map<std::string, znode_line, tree::walk_order>& wanted, bool dry,
                           const std::function<void(const std::string&)>& told) {
   const auto there = read_what_is_there(at, top);

@@ -20,7 +20,7 @@ struct subtree {
 
 /// `top` and all below it, without ephemerals and, for "/", without /zookeeper. What is deleted meanwhile is missing.
 /// Throws std::runtime_error for what may not be read.
-subtree read_subtree(client&, const std::string& top);
+subtree read_subtree(zkclient::client&, const std::string& top);
 
 struct import_result {
   std::size_t created = 0, changed = 0, same = 0;
@@ -28,11 +28,11 @@ struct import_result {
 
 /// Makes each znode as it is in `wanted`, creates parents that are missing, and touches no other. With `told`, says what
 /// it does; with `dry` it only says so.
-import_result write_znodes(client&, const std::map<std::string, znode_line, tree::walk_order>& wanted, bool dry,
-                           const std::function<void(const std::string&)>& told);
+import_result write_znodes(zkclient::client&, const std::map<std::string, znode_line, tree::walk_order>& wanted,
+                           bool dry, const std::function<void(const std::string&)>& told);
 
 /// Deletes what is below `top` and not in `wanted`; ephemerals stay. Returns how many.
-std::size_t remove_others(client&, const std::string& top,
+std::size_t remove_others(zkclient::client&, const std::string& top,
                           const std::map<std::string, znode_line, tree::walk_order>& wanted, bool dry,
                           const std::function<void(const std::string&)>& told);
 

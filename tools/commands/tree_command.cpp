@@ -7,7 +7,7 @@
 #include "cluster/tree/walk.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/history.hpp"
 #include "tools/commands/znode_line.hpp"

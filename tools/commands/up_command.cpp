@@ -2,12 +2,14 @@
 
 #include <sys/wait.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <chrono>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <system_error>
@@ -20,6 +22,16 @@
 
 namespace troupe::tools {
 namespace {
+
+struct up_options {
+  std::filesystem::path directory;
+  std::optional<int> nodes;            ///< default 3; on an existing directory it must agree
+  std::optional<int> base_port;        ///< default 2181; on an existing directory it must agree
+  std::optional<int> actor_base_port;  ///< default: base_port + 1000; 0: none
+  std::optional<int> peer_base_port;   ///< default: base_port + 500
+  bool next_free = false;              ///< a new ensemble takes the next base port whose ports are all free
+  std::vector<std::string> settings;   ///< KEY=VALUE for group troupe of a new ensemble's nodes
+};
 
 using namespace std::chrono_literals;
 using steady = std::chrono::steady_clock;
@@ -245,8 +257,6 @@ class starter {
   bool led_ = false;
 };
 
-}  // namespace
-
 int up_command(const up_options& options) {
   std::optional<free_ports_lock> ports;  // before the look at the directory, which whoever has it may be filling
   try {
@@ -275,6 +285,44 @@ int up_command(const up_options& options) {
   print_other_ports(std::cout, nodes);
   std::cout << connect_string(nodes) << std::endl;
   return std::cout && !any_failed ? 0 : 1;
+}
+
+}  // namespace
+
+run_command add_up(CLI::App& app) {
+  auto options = std::make_shared<up_options>();
+  auto* command =
+      app.add_subcommand("up",
+                         "Starts an ensemble on this machine in the background, waits until it serves, and\n"
+                         "prints its connect string as the last line. On an existing directory: starts what\n"
+                         "does not run, with the data that is there.");
+  command->add_option("--dir", options->directory, "where configuration, data, log and pid of each node are kept")
+      ->type_name("DIR")
+      ->required();
+  command->add_option("--nodes", options->nodes, "how many (a new ensemble: 3)")->type_name("N");
+  command
+      ->add_option("--base-port", options->base_port, "client port of node 1; the others follow (a new ensemble: 2181)")
+      ->type_name("P");
+  command
+      ->add_option("--actor-base-port", options->actor_base_port,
+                   "likewise for clients that are actors (a new ensemble: 1000 above --base-port; 0: they have none)")
+      ->type_name("P");
+  command
+      ->add_option("--peer-base-port", options->peer_base_port,
+                   "likewise for peers (a new ensemble: 500 above --base-port)")
+      ->type_name("P");
+  command->add_flag("--next-free", options->next_free,
+                    "a new ensemble takes the next base port whose ports are all free");
+  command
+      ->add_option("--set", options->settings,
+                   "for a new ensemble: a line of group [troupe], such as tick=500ms; repeatable")
+      ->type_name("KEY=VALUE")
+      ->allow_extra_args(false);
+  return [options] {
+    // The nodes get another working directory.
+    options->directory = std::filesystem::absolute(options->directory).lexically_normal();
+    return up_command(*options);
+  };
 }
 
 }  // namespace troupe::tools

@@ -2,9 +2,11 @@
 
 #include <httplib.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
@@ -14,6 +16,14 @@
 
 namespace troupe::tools {
 namespace {
+
+struct why_options {
+  std::string session;              ///< as clients and logs print it; empty: whatever happened
+  bool slow = false;                ///< in its place: requests that were slow
+  std::filesystem::path directory;  ///< of `troupe up`; empty: only `nodes`
+  std::vector<std::string> nodes;   ///< HOST:PORT, their HTTP ports; with https:// in front, those with TLS
+  std::string authorities;          ///< PEM file: who signs their certificates; empty: those whom this machine trusts
+};
 
 constexpr int why_patience_s = 5;
 
@@ -124,8 +134,7 @@ const char* nothing_known(const why_options& options) {
   return options.session.empty() ? "Nothing happened" : "Nobody knows of this session";
 }
 
-}  // namespace
-
+/// Exit code 1: nothing is known, or a node did not answer.
 int why_command(const why_options& options) {
   const auto question = question_of(options);
   std::vector<told_event> events;
@@ -146,6 +155,30 @@ int why_command(const why_options& options) {
   }
   if (events.empty() && all_answered) std::cout << nothing_known(options) << " in the last 15 minutes.\n";
   return std::cout.flush() && all_answered && !events.empty() ? 0 : 1;
+}
+
+}  // namespace
+
+run_command add_why(CLI::App& app) {
+  auto options = std::make_shared<why_options>();
+  auto* command =
+      app.add_subcommand("why",
+                         "Tells what happened to a session, or to requests that were slow, in the last 15\n"
+                         "minutes, as far as the nodes that are asked know it. Without either: what happened\n"
+                         "to the nodes, and which sessions expired or were cut off.");
+  command->add_option("session", options->session, "as clients and logs print it, such as 0x1000a2b3c4d0001")
+      ->type_name("SESSION");
+  command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");
+  command->add_option("--dir", options->directory, "asks the nodes of this directory of `troupe up`")->type_name("DIR");
+  command
+      ->add_option("--node", options->nodes,
+                   "asks the node with this HTTP port; https:// in front: with TLS; repeatable")
+      ->type_name("HOST:PORT")
+      ->allow_extra_args(false);
+  command->add_option("--tls-authorities", options->authorities, "of these nodes: who signs their certificates")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_AUTHORITIES");
+  return [options] { return why_command(*options); };
 }
 
 }  // namespace troupe::tools

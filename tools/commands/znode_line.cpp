@@ -1,13 +1,13 @@
 #include "tools/commands/znode_line.hpp"
 
-#include <openssl/evp.h>
-
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "base/base64.hpp"
 #include "cluster/tree/path.hpp"
 #include "persistence/store/log_store.hpp"
 #include "schema/expiring.hpp"
+#include "schema/zookeeper_records.hpp"
 
 namespace troupe::tools {
 
@@ -15,29 +15,12 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr std::string_view permission_letters = "cdrwa";
-constexpr std::int32_t permission_bits[] = {zk::perm::create, zk::perm::del, zk::perm::read, zk::perm::write,
-                                            zk::perm::admin};
 constexpr std::size_t longest_preview = 60;
 
-std::string to_base64(std::string_view bytes) {
-  std::string out((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  const auto size =
-      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                      reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
-  out.resize(static_cast<std::size_t>(size));
-  return out;
-}
-
-std::string from_base64(const std::string& text) {
-  std::string out(text.size() / 4 * 3, '\0');
-  const auto size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                    reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  if (size < 0 || text.size() % 4 != 0) throw std::runtime_error("its base64 is none");
-  // What fills the last group up counts as zeros.
-  const auto filled = text.empty() ? 0 : (text.back() == '=') + (text[text.size() - 2] == '=');
-  out.resize(static_cast<std::size_t>(size - filled));
-  return out;
+std::string decoded_data(const std::string& text) {
+  auto data = from_base64(text);
+  if (!data) throw std::runtime_error("the value of \"base64\" is not valid base64");
+  return std::move(*data);
 }
 
 std::string dumped(const json& line) { return line.dump(-1, ' ', false); }
@@ -54,10 +37,9 @@ bool is_text(const std::string& data) {
 std::int32_t permissions_of(const std::string& text) {
   std::int32_t out = 0;
   for (const char letter : text) {
-    const auto at = permission_letters.find(letter);
-    if (at == std::string_view::npos)
-      throw std::runtime_error("perms has '" + std::string(1, letter) + "'; known are cdrwa");
-    out |= permission_bits[at];
+    const auto bit = zk::parse_permission(letter);
+    if (!bit) throw std::runtime_error("perms has '" + std::string(1, letter) + "'; known are cdrwa");
+    out |= *bit;
   }
   return out;
 }
@@ -75,13 +57,6 @@ session_id expiry_of(const json& line) {
 
 }  // namespace
 
-std::string permissions_text(std::int32_t permissions) {
-  std::string out;
-  for (std::size_t i = 0; i < permission_letters.size(); ++i)
-    if ((permissions & permission_bits[i]) != 0) out += permission_letters[i];
-  return out;
-}
-
 zk::acl_list without_open_acl(zk::acl_list list) {
   if (list == zk::acl_list{{zk::perm::all, {"world", "anyone"}}}) list.clear();
   return list;
@@ -98,7 +73,7 @@ std::string json_of(const znode_line& line, const zk::stat* stat) {
     out["base64"] = to_base64(*line.data);
   for (const auto& entry : line.acl)
     out["acl"].push_back(
-        {{"scheme", entry.who.scheme}, {"id", entry.who.name}, {"perms", permissions_text(entry.perms)}});
+        {{"scheme", entry.who.scheme}, {"id", entry.who.name}, {"perms", zk::permissions_text(entry.perms)}});
   if (line.expiry == container_owner) out["container"] = true;
   if (is_ttl_owner(line.expiry)) out["ttl"] = ttl_of(line.expiry);
   if (stat != nullptr) {
@@ -123,7 +98,7 @@ znode_line parse_znode(std::string_view text) {
     out.path = in.at("path").get<std::string>();
     if (!tree::valid_path(out.path)) throw std::runtime_error("'" + out.path + "' is no valid path");
     if (in.contains("base64"))
-      out.data = from_base64(in.at("base64").get<std::string>());
+      out.data = decoded_data(in.at("base64").get<std::string>());
     else if (!in.at("data").is_null())
       out.data = in.at("data").get<std::string>();
     for (const auto& entry : in.value("acl", json::array()))
@@ -148,7 +123,7 @@ znode_line line_of(const tree::database& db, const std::string& path, const tree
 std::string acl_text(const zk::acl_list& list) {
   std::string out;
   for (const auto& entry : list)
-    out += (out.empty() ? "" : ",") + entry.who.scheme + ":" + entry.who.name + ":" + permissions_text(entry.perms);
+    out += (out.empty() ? "" : ",") + entry.who.scheme + ":" + entry.who.name + ":" + zk::permissions_text(entry.perms);
   return out.empty() ? "world:anyone:cdrwa" : out;
 }
 

@@ -32,8 +32,6 @@ znode_line line_of(const tree::database&, const std::string& path, const tree::z
 /// The open list becomes empty.
 zk::acl_list without_open_acl(zk::acl_list);
 
-/// As zkCli prints them: cdrwa.
-std::string permissions_text(std::int32_t);
 /// "digest:ann:...:cdrwa", several with commas between them.
 std::string acl_text(const zk::acl_list&);
 /// "persistent", "container" or "ttl 5000 ms".

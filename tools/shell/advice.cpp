@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "schema/zookeeper_records.hpp"
 #include "tools/shell/formats.hpp"
 #include "tools/shell/paths.hpp"
 
@@ -43,7 +44,7 @@ std::string who_may(const std::string& path, znodes& nodes) {
       std::string entries;
       for (const auto& entry : nodes.acl(place).first)
         entries += (entries.empty() ? "" : ", ") + entry.who.scheme + ":" + entry.who.name + ":" +
-                   permissions_text(entry.perms);
+                   zk::permissions_text(entry.perms);
       return "ACL of " + place + ": " + entries + ". " + text;
     } catch (const refusal& e) {  // of what is not there yet, the parent decides
       if (e.code != zk::err::no_node) return "Its ACL may not be seen either. " + text;

@@ -6,7 +6,9 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <system_error>
 
+#include "base/child_process.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/files.hpp"
 #include "tools/shell/json_forms.hpp"
@@ -36,12 +38,11 @@ std::string editor() {
 
 /// The session is kept alive meanwhile.
 void run_editor(shell& in, const std::string& file) {
-  const auto command = editor() + " \"$1\"";
-  const pid_t child = ::fork();
-  if (child < 0) throw command_error(std::string("cannot start an editor: ") + std::strerror(errno));
-  if (child == 0) {
-    ::execl("/bin/sh", "sh", "-c", command.c_str(), "sh", file.c_str(), nullptr);
-    ::_exit(127);
+  pid_t child = 0;
+  try {
+    child = spawn_process({.program = "/bin/sh", .arguments = {"sh", "-c", editor() + " \"$1\"", "sh", file}});
+  } catch (const std::system_error& e) {
+    throw command_error("cannot start an editor: " + e.code().message());
   }
   int status = 0;
   while (::waitpid(child, &status, WNOHANG) == 0) try {

@@ -1,21 +1,14 @@
 #include "tools/shell/formats.hpp"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <ctime>
 
-#include "tools/shell/arguments.hpp"
+#include "base/hex.hpp"
+#include "schema/zookeeper_records.hpp"
 
 namespace troupe::tools::cli {
-
-std::string hex(std::int64_t number) {
-  std::array<char, 24> text{};
-  std::snprintf(text.data(), text.size(), "0x%llx", static_cast<unsigned long long>(number));
-  return text.data();
-}
 
 std::string date_text(std::int64_t ms) {
   const auto seconds = static_cast<std::time_t>(ms / 1'000 - (ms % 1'000 < 0 ? 1 : 0));
@@ -27,10 +20,10 @@ std::string date_text(std::int64_t ms) {
 }
 
 std::string stat_text(const zk::stat& s) {
-  return "cZxid = " + hex(s.czxid) + "\nctime = " + date_text(s.ctime) + "\nmZxid = " + hex(s.mzxid) +
-         "\nmtime = " + date_text(s.mtime) + "\npZxid = " + hex(s.pzxid) +
+  return "cZxid = " + to_hex(s.czxid) + "\nctime = " + date_text(s.ctime) + "\nmZxid = " + to_hex(s.mzxid) +
+         "\nmtime = " + date_text(s.mtime) + "\npZxid = " + to_hex(s.pzxid) +
          "\ncversion = " + std::to_string(s.cversion) + "\ndataVersion = " + std::to_string(s.version) +
-         "\naclVersion = " + std::to_string(s.aversion) + "\nephemeralOwner = " + hex(s.ephemeral_owner) +
+         "\naclVersion = " + std::to_string(s.aversion) + "\nephemeralOwner = " + to_hex(s.ephemeral_owner) +
          "\ndataLength = " + std::to_string(s.data_length) + "\nnumChildren = " + std::to_string(s.num_children);
 }
 
@@ -43,21 +36,11 @@ std::string list_text(const std::vector<std::string>& names) {
   return text + "]";
 }
 
-std::string permissions_text(std::int32_t permissions) {
-  std::string text;
-  if (permissions & zk::perm::create) text += 'c';
-  if (permissions & zk::perm::del) text += 'd';
-  if (permissions & zk::perm::read) text += 'r';
-  if (permissions & zk::perm::write) text += 'w';
-  if (permissions & zk::perm::admin) text += 'a';
-  return text;
-}
-
 std::string acl_text(const zk::acl_list& list) {
   std::string text;
   for (const auto& entry : list) {
     if (!text.empty()) text += '\n';
-    text += "'" + entry.who.scheme + ",'" + entry.who.name + "\n: " + permissions_text(entry.perms);
+    text += "'" + entry.who.scheme + ",'" + entry.who.name + "\n: " + zk::permissions_text(entry.perms);
   }
   return text;
 }
@@ -76,12 +59,10 @@ zk::acl_list parse_acl(const std::string& text, std::vector<std::string>& compla
     }
     zk::acl acl{0, {entry.substr(0, first), entry.substr(first + 1, last - first - 1)}};
     for (const char c : entry.substr(last + 1)) {
-      constexpr std::string_view letters = "rwcda";  // in the order of their bits
-      const auto bit = letters.find(c);
-      if (bit == std::string_view::npos) {
-        complaints.push_back(std::string("Unknown perm type: ") + c);
+      if (const auto bit = zk::parse_permission(c)) {
+        acl.perms |= *bit;
       } else {
-        acl.perms |= 1 << bit;
+        complaints.push_back(std::string("Unknown perm type: ") + c);
       }
     }
     list.push_back(std::move(acl));
@@ -109,27 +90,6 @@ std::string hex_dump(std::string_view data) {
     text += std::string(3 * (16 - row.size()), ' ') + " |" + characters + std::string(16 - row.size(), ' ') + "|\n";
   }
   return text + frame;
-}
-
-std::string base64(std::string_view data) {
-  std::string text((data.size() + 2) / 3 * 4 + 1, '\0');
-  const int length =
-      ::EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
-                        reinterpret_cast<const unsigned char*>(data.data()), static_cast<int>(data.size()));
-  text.resize(static_cast<std::size_t>(length));
-  return text;
-}
-
-std::string from_base64(const std::string& text) {
-  std::string data(text.size() / 4 * 3 + 3, '\0');
-  const int length =
-      ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(data.data()),
-                        reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  if (length < 0) throw command_error("the data are no base64: '" + text.substr(0, 40) + "'");
-  std::size_t padding = 0;
-  while (padding < 2 && padding < text.size() && text[text.size() - 1 - padding] == '=') ++padding;
-  data.resize(static_cast<std::size_t>(length) - padding);
-  return data;
 }
 
 bool is_utf8(std::string_view text) {

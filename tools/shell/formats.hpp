@@ -10,13 +10,11 @@
 
 namespace troupe::tools::cli {
 
-std::string hex(std::int64_t);           ///< "0x1f"
 std::string date_text(std::int64_t ms);  ///< "Mon Dec 21 04:12:58 UTC 2026", in the local time zone
 std::string stat_text(const zk::stat&);  ///< eleven lines; the last one has no line end
 /// "[a, b, c]"
 std::string list_text(const std::vector<std::string>&);
 
-std::string permissions_text(std::int32_t);  ///< "cdrwa"
 /// Two lines for each entry.
 std::string acl_text(const zk::acl_list&);
 /// "scheme:id:perms,..."; what is not understood is left out, and said in `complaints`.
@@ -24,9 +22,6 @@ zk::acl_list parse_acl(const std::string& text, std::vector<std::string>& compla
 
 /// 16 bytes a line, as hexadecimal numbers and as text, in a frame.
 std::string hex_dump(std::string_view);
-std::string base64(std::string_view);
-/// Throws command_error.
-std::string from_base64(const std::string&);
 
 bool is_utf8(std::string_view);
 /// UTF-8 without control characters other than tabs and line ends: it may be written to a terminal.

@@ -1,5 +1,6 @@
 /// What only looks at a znode.
 
+#include "base/base64.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/files.hpp"
 #include "tools/shell/json_forms.hpp"
@@ -74,7 +75,7 @@ void get(shell& in, const arguments& given) {
   } else if (given.has("x")) {
     in.say(hex_dump(found.data));
   } else if (given.has("b")) {
-    in.say(base64(found.data));
+    in.say(to_base64(found.data));
   } else if (in.options().terminal && !is_text(found.data)) {
     // As it is, it might turn the terminal into something else.
     in.say(hex_dump(found.data));

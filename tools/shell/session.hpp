@@ -12,6 +12,14 @@
 
 namespace troupe::tools::cli {
 
+using zkclient::client;
+using zkclient::client_options;
+using zkclient::connection_lost;
+using zkclient::interrupted;
+using zkclient::session_ended;
+using zkclient::session_ticket;
+using zkclient::watch_event;
+
 /// A server's refusal of a request.
 struct refusal : std::runtime_error {
   refusal(zk::err, const std::string& path);  ///< `what()`: in zkCli's words

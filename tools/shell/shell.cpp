@@ -7,6 +7,7 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "base/hex.hpp"
 #include "tools/shell/advice.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/formats.hpp"
@@ -183,7 +184,7 @@ void shell::on_event(const watch_event& event) {
   if (take_events) return take_events(event);
   if (!print_watches) return;
   if (json_) {
-    say_json({{"event", event_name(event.type)}, {"path", event.path}, {"zxid", hex(event.zxid)}});
+    say_json({{"event", event_name(event.type)}, {"path", event.path}, {"zxid", to_hex(event.zxid)}});
   } else {
     std::cout << "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:" << event_name(event.type)
               << " path:" << event.path << "\n";

@@ -2,8 +2,7 @@
 
 #include <fnmatch.h>
 
-#include <charconv>
-
+#include "base/hex.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/json_forms.hpp"
 #include "tools/shell/paths.hpp"
@@ -17,7 +16,7 @@ namespace {
 std::string remark(const children& here) {
   if (here.error != zk::err::ok) return "  (may not be read)";
   std::string text;
-  if (here.stat.ephemeral_owner != 0) text = "  ephemeral, session " + hex(here.stat.ephemeral_owner);
+  if (here.stat.ephemeral_owner != 0) text = "  ephemeral, session " + to_hex(here.stat.ephemeral_owner);
   if (here.stat.data_length > 0)
     text += (text.empty() ? "  " : ", ") + std::to_string(here.stat.data_length) + " bytes";
   return text;
@@ -46,12 +45,9 @@ struct picture {
 };
 
 std::int64_t to_session(const std::string& text) {
-  const auto digits = text.starts_with("0x") ? text.substr(2) : text;
-  std::uint64_t id = 0;
-  const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), id, 16);
-  if (digits.empty() || read.ptr != digits.data() + digits.size())
-    throw command_error("-owner needs a session, such as 0x100004f2a0b0000, not '" + text + "'");
-  return static_cast<std::int64_t>(id);
+  const auto id = parse_hex_digits(text.starts_with("0x") ? text.substr(2) : text);
+  if (!id) throw command_error("-owner needs a session, such as 0x100004f2a0b0000, not '" + text + "'");
+  return static_cast<std::int64_t>(*id);
 }
 
 }  // namespace

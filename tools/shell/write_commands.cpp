@@ -1,5 +1,6 @@
 /// What changes one znode.
 
+#include "base/base64.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/files.hpp"
 #include "tools/shell/json_forms.hpp"
@@ -66,7 +67,11 @@ void set(shell& in, const arguments& given) {
   if (given.count() < version_at) throw command_error("set " + std::string(find_command("set")->usage));
   const auto& path = given[0];
   auto data = given.has("f") ? read_file(given.value("f")) : given[1];
-  if (given.has("b")) data = from_base64(data);
+  if (given.has("b")) {
+    auto decoded = from_base64(data);
+    if (!decoded) throw command_error("the data is not valid base64: '" + data.substr(0, 40) + "'");
+    data = std::move(*decoded);
+  }
   auto version = given.version();
   if (given.count() > version_at) {  // as in zkCli 3.4: set path data version
     constexpr std::int64_t most = std::numeric_limits<std::int32_t>::max();

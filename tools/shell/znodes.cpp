@@ -2,27 +2,12 @@
 
 #include <algorithm>
 
+#include "schema/zookeeper_records.hpp"
 #include "tools/shell/paths.hpp"
 
 namespace troupe::tools::cli {
 
 namespace {
-
-zk::stat read_stat(jute::reader& in) {
-  zk::stat s;
-  s.czxid = in.i64();
-  s.mzxid = in.i64();
-  s.ctime = in.i64();
-  s.mtime = in.i64();
-  s.version = in.i32();
-  s.cversion = in.i32();
-  s.aversion = in.i32();
-  s.ephemeral_owner = in.i64();
-  s.data_length = in.i32();
-  s.num_children = in.i32();
-  s.pzxid = in.i64();
-  return s;
-}
 
 std::vector<std::string> read_names(jute::reader& in) {
   std::vector<std::string> names;
@@ -36,14 +21,14 @@ children read_children(jute::reader& in) {
   children found;
   found.names = read_names(in);
   std::sort(found.names.begin(), found.names.end());
-  found.stat = read_stat(in);
+  found.stat = zk::read_stat(in);
   return found;
 }
 
 znode read_znode(jute::reader& in) {
   znode found;
   found.data = in.buffer(&found.null);
-  found.stat = read_stat(in);
+  found.stat = zk::read_stat(in);
   return found;
 }
 
@@ -76,7 +61,7 @@ std::optional<zk::stat> znodes::exists(const std::string& path, bool watch) {
     const auto reply = ask(zk::op::exists, path, [&](jute::writer& out) { out.boolean(watch); });
     remember(watches::kind::data);
     jute::reader in(reply);
-    return read_stat(in);
+    return zk::read_stat(in);
   } catch (const refusal& e) {
     if (e.code != zk::err::no_node) throw;
     remember(watches::kind::exists);
@@ -129,7 +114,7 @@ std::pair<zk::acl_list, zk::stat> znodes::acl(const std::string& path) {
   const auto reply = ask(zk::op::get_acl, path, nothing);
   jute::reader in(reply);
   auto list = zk::read_acl(in);
-  return {std::move(list), read_stat(in)};
+  return {std::move(list), zk::read_stat(in)};
 }
 
 std::string znodes::create(const creation& wanted) {
@@ -159,7 +144,7 @@ zk::stat znodes::set(const std::string& path, std::string_view data, std::int32_
     out.i32(version);
   });
   jute::reader in(reply);
-  return read_stat(in);
+  return zk::read_stat(in);
 }
 
 zk::stat znodes::set_acl(const std::string& path, const zk::acl_list& acl, std::int32_t version) {
@@ -168,7 +153,7 @@ zk::stat znodes::set_acl(const std::string& path, const zk::acl_list& acl, std::
     out.i32(version);
   });
   jute::reader in(reply);
-  return read_stat(in);
+  return zk::read_stat(in);
 }
 
 void znodes::remove(const std::string& path, std::int32_t version) {

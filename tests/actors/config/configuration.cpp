@@ -281,6 +281,40 @@ TEST_CASE("the configuration that is printed reads back as the same configuratio
   CHECK(contains(once.str(), "max-threads = 3\n"));
 }
 
+TEST_CASE("relative paths are relative to the file's directory, also in lists, maps and derived keys") {
+  const auto [c, errors] = parse(
+      "[troupe]\ndata-dir = \"d\"\ntls-certificate = \"a.pem\"\nplugins = [\"../p.so\"]\naudit = \"log\"\n"
+      "backup = {to = \"b\", key-file = \"/k\"}\n");
+  REQUIRE(errors.empty());
+  CHECK(c.tls.key == "/somewhere/a.pem");
+  CHECK(c.plugins == std::vector<fs::path>{"/p.so"});
+  CHECK(c.backup.to == "/somewhere/b");
+  CHECK(c.backup.key_file == "/k");
+  CHECK(c.audit_file == "log");
+  CHECK(c.pid_file.empty());
+}
+
+TEST_CASE("the keys of backup are checked like the keys of the node") {
+  CHECK(contains(complaint("backup = {to = \"b\", keep = 0}"), "a map whose 'keep' is a whole number from 1"));
+  CHECK(contains(complaint("backup = {to = \"b\", evry = 1h}"), "'evry' is unknown"));
+  CHECK(contains(complaint("backup = {put = \"cp\"}"), "either `to` or all of the commands"));
+}
+
+TEST_CASE("the backup process gets the node's backup settings unchanged") {
+  backup_config sent;
+  sent.put = "cp %p '/a b'/%f; echo \"\\\" # {x = [1]}\n";
+  sent.get = " B\xc3\xbcro ";
+  sent.list = "true";
+  sent.remove = "7";
+  sent.log_every_ms = 150;
+  sent.keep = 3;
+  const auto received = parse_backup(print_backup(sent));
+  CHECK(received.put == sent.put);
+  CHECK(received.get == sent.get);
+  CHECK(print_backup(received) == print_backup(sent));
+  CHECK_THROWS_AS(parse_backup("{to = "), std::invalid_argument);
+}
+
 TEST_CASE("a file that is not there is an error that names it") {
   node_actor_config caf;
   const auto result = load_configuration("/nonexistent/node.conf", caf);

@@ -39,8 +39,6 @@ TEST_CASE("data are shown as hexadecimal numbers and as base64") {
         "+--------+-------------------------------------------------+----------------+\n"
         "|00000000| 68 69 00 7e 7f                                  |hi.~.           |\n"
         "+--------+-------------------------------------------------+----------------+");
-  for (const std::string data : {"", "a", "ab", "abc", "abcd"}) CHECK(from_base64(base64(data)) == data);
-  CHECK_THROWS_AS(from_base64("no base64!"), command_error);
 }
 
 TEST_CASE("what a terminal would obey is no text") {

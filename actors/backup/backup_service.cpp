@@ -1,37 +1,31 @@
-#include "tools/commands/backup_service.hpp"
-#include "persistence/store/log_store.hpp"
+#include "actors/backup/backup_service.hpp"
 
 #include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <fstream>
 #include <iostream>
-#include <limits>
 #include <sstream>
 
+#include "actors/backup/backup_repository.hpp"
 #include "actors/backup/backup_turn.hpp"
+#include "base/clock.hpp"
 #include "persistence/backup/keeper.hpp"
 #include "persistence/backup/pacing.hpp"
 #include "persistence/directory/data_directory.hpp"
-#include "tools/commands/data_commands.hpp"
+#include "persistence/store/log_store.hpp"
 
-namespace troupe::tools {
+namespace troupe::backup_service {
 
 namespace {
 
 constexpr auto end_patience = std::chrono::seconds(2);
 constexpr std::int64_t turn_patience_ms = 120'000;
 constexpr std::int64_t warn_again_ms = std::int64_t{6} * 3600 * 1000;
-
-std::int64_t wall_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
 
 /// Linux lets even a process of low priority finish its time slice, of milliseconds, before a thread of the node that has woken up.
 /// So this one takes the processor from nobody when it wakes, and asks for the shortest slices, which Linux has since 6.12.
@@ -49,8 +43,8 @@ void take_short_slices() {
   if (::sched_getscheduler(0) != SCHED_IDLE) ::syscall(SYS_sched_setattr, 0, &wanted, 0);
 }
 
-/// The node comes first: at the processor, at the disk, and when memory ends.
-void be_modest() {
+/// The node has priority for CPU and disk, and the OOM killer takes this process first.
+void lower_priority() {
   ::setpriority(PRIO_PROCESS, 0, 15);
   take_short_slices();
   constexpr int whole_process = 1, idle_class = 3 << 13;  // linux/ioprio.h
@@ -59,9 +53,9 @@ void be_modest() {
 }
 
 /// What the node says, on standard input: "ROLE ZXID", once a second.
-class node_words {
+class node_reports {
  public:
-  node_words() : thread_([this] { read(); }) { thread_.detach(); }
+  node_reports() : thread_([this] { read(); }) { thread_.detach(); }
 
   struct state {
     std::string role;
@@ -107,10 +101,9 @@ void tell(const std::string& line) { std::cout << line << std::endl; }
 
 class worker {
  public:
-  worker(const service_options& o, const node_words& node, backup_turn& turn)
+  worker(const options& o, const node_reports& node, backup_turn& turn)
       : options_(o),
-        policy_{o.place.config.every_ms, o.place.config.every_transactions, o.place.config.log_every_ms,
-                o.place.config.prove_every_ms},
+        policy_{o.config.every_ms, o.config.every_transactions, o.config.log_every_ms, o.config.prove_every_ms},
         node_(node),
         turn_(turn) {}
 
@@ -120,7 +113,7 @@ class worker {
       warn_of_turn();
       return repeat(turn_.news());
     }
-    if (wall_ms() < again_ms_) return;
+    if (system_clock_ms() < again_ms_) return;
     turn_.busy(true);
     try {
       begin();
@@ -142,7 +135,7 @@ class worker {
   void fail(const std::string& why) {
     const auto pause = backup::pause_after(++failures_);
     ++all_failures_;
-    again_ms_ = wall_ms() + pause;
+    again_ms_ = system_clock_ms() + pause;
     if (why == last_failure_ && failures_ % 10 != 1) return;  // it is known
     last_failure_ = why;
     tell("warn " + why + " (tried again in " + std::to_string(pause / 1000) + " s)");
@@ -153,13 +146,13 @@ class worker {
     const auto scratch = options_.data / "spool";
     std::filesystem::remove_all(scratch);  // what a process that was killed has left
     std::filesystem::create_directories(scratch);
-    store_.emplace(open_store(options_.place.config, scratch, [this] { return must_stop(); }));
-    const auto& c = options_.place.config;
+    store_.emplace(open_repository(options_.config, scratch, [this] { return must_stop(); }));
+    const auto& c = options_.config;
     backup::keeper_settings settings;
     settings.when = policy_;
     settings.keep = c.keep;
     settings.keep_for_ms = c.keep_for_ms;
-    backup::keeper_surroundings around{wall_ms, tell};
+    backup::keeper_surroundings around{system_clock_ms, tell};
     around.go_on = [this] { go_on(); };
     around.leave_room = [this] { leave_room(); };
     around.rest = [this](bool hurried) { rest(hurried); };
@@ -202,7 +195,7 @@ class worker {
   /// A node that does not serve says so itself, and does not stay so for minutes.
   void warn_of_turn() {
     const auto problem = turn_.problem();
-    const auto now = wall_ms();
+    const auto now = system_clock_ms();
     if (problem.empty()) turn_again_ms_ = now + turn_patience_ms;
     if (now < turn_again_ms_) return;
     turn_again_ms_ = now + warn_again_ms;
@@ -240,9 +233,9 @@ class worker {
     for (std::string line; std::getline(lines, line);) tell(line);
   }
 
-  const service_options& options_;
+  const options& options_;
   backup::policy policy_;
-  const node_words& node_;
+  const node_reports& node_;
   backup_turn& turn_;
   std::optional<backup::store> store_;
   std::optional<backup::keeper> keeper_;
@@ -250,35 +243,16 @@ class worker {
   backup::courtesy courtesy_;
   unsigned failures_ = 0;
   std::uint64_t all_failures_ = 0;
-  std::int64_t again_ms_ = 0, age_again_ms_ = 0, turn_again_ms_ = wall_ms() + turn_patience_ms;
+  std::int64_t again_ms_ = 0, age_again_ms_ = 0, turn_again_ms_ = system_clock_ms() + turn_patience_ms;
   std::string last_failure_, told_;
   std::optional<bool> told_turn_;
 };
 
 }  // namespace
 
-CLI::App* add_service(CLI::App& app, service_options& to) {
-  auto* command = app.add_subcommand("serve", "What a node runs for its key `backup`.");
-  command->group("");
-  add_place_options(*command, to.place, "--to");
-  command->add_option("--data", to.data)->required();
-  command->add_option("--server", to.server)->required();
-  command->add_option("--name", to.name)->required();
-  command->add_option("--reserve", to.reserve_bytes);
-  auto& c = to.place.config;
-  command->add_option("--every", c.every_ms);
-  command->add_option("--every-transactions", c.every_transactions);
-  command->add_option("--log-every", c.log_every_ms);
-  command->add_option("--keep", c.keep);
-  command->add_option("--keep-for", c.keep_for_ms);
-  command->add_option("--prove-every", c.prove_every_ms);
-  command->add_option("--patience", c.patience_ms);
-  return command;
-}
-
-int backup_service(const service_options& o) {
-  be_modest();
-  node_words node;
+void run(const options& o) {
+  lower_priority();
+  node_reports node;
   backup_turn turn(o.server, o.name);
   worker w(o, node, turn);
   while (!node.ended()) {
@@ -289,4 +263,4 @@ int backup_service(const service_options& o) {
   std::_Exit(0);  // the session at the node ends with the node, or by its timeout
 }
 
-}  // namespace troupe::tools
+}  // namespace troupe::backup_service

@@ -1,0 +1,17 @@
+#pragma once
+/// Opens the backup repository that a configuration names.
+
+#include <filesystem>
+#include <functional>
+
+#include "actors/config/backup_config.hpp"
+#include "persistence/backup/store.hpp"
+
+namespace troupe::backup_service {
+
+/// `scratch`: where files are prepared; empty for the default. `cancelled` is polled while a command runs.
+/// Throws std::invalid_argument unless the configuration has either a directory or all four commands.
+backup::store open_repository(const backup_config&, const std::filesystem::path& scratch,
+                              std::function<bool()> cancelled);
+
+}  // namespace troupe::backup_service

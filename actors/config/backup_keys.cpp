@@ -1,0 +1,106 @@
+/// The keys of the map `backup`. After a change here, regenerate the reference: see README.md.
+
+#include <caf/expected.hpp>
+#include <stdexcept>
+
+#include "actors/config/backup_config.hpp"
+#include "actors/config/value_types.hpp"
+
+namespace troupe::keys {
+
+const table<backup_config>& backup_keys() {
+  using c = backup_config;
+  constexpr std::int64_t ten_years_ms = 3650 * day_ms;
+  constexpr string_value command{"a command, a string"};
+  // clang-format off
+  static const table<c> rows{
+      {"to", &c::to, directory_path, unset{},
+       "Directory of the backup repository. Set either `to` or all of `put`, `get`, `list` and `remove`."},
+      {"put", &c::put, command, unset{},
+       "Shell command that copies the local file %p to the repository file %f."},
+      {"get", &c::get, command, unset{},
+       "Shell command that copies the repository file %f to the local file %p."},
+      {"list", &c::list, command, unset{},
+       "Shell command that prints the names of all repository files, one per line."},
+      {"remove", &c::remove, command, unset{},
+       "Shell command that deletes the repository file %f."},
+      {"key-file", &c::key_file, file_path{}, unset{},
+       "File with the key that encrypts all backups (AES-256-GCM): `openssl rand -hex 32 > backup.key`. Keep a copy "
+       "elsewhere, because no backup can be read without the key."},
+      {"every", &c::every_ms, duration{second_ms, ten_years_ms}, day_ms,
+       "Interval between base backups."},
+      {"every-transactions", &c::every_transactions, integer{0, trillion}, 0,
+       "Number of transactions after which a base backup is taken, even if `every` has not elapsed. 0 disables this "
+       "trigger."},
+      {"log-every", &c::log_every_ms, duration{100, ten_years_ms}, 5 * second_ms,
+       "Interval at which the transaction log is archived."},
+      {"keep", &c::keep, integer{1, trillion}, 7,
+       "Number of newest base backups to retain, each with its archived log. Without `every-transactions`, the first "
+       "backup of each of the last `keep` periods of `every` is also retained, so that unscheduled backups do not "
+       "displace scheduled ones. The repository then holds up to twice `keep` backups."},
+      {"keep-for", &c::keep_for_ms, duration{0, ten_years_ms}, 0,
+       "Base backups younger than this are also retained, each with its archived log."},
+      {"prove-every", &c::prove_every_ms, duration{second_ms, ten_years_ms}, day_ms,
+       "Interval between restore tests."},
+      {"patience", &c::patience_ms, duration{second_ms, ten_years_ms}, hour_ms,
+       "Timeout of a repository command. A command that runs longer is killed and retried."},
+  };
+  // clang-format on
+  return rows;
+}
+
+problem backup_map::parse(const caf::config_value& value, backup_config& to) {
+  const std::string example = "a map such as {to = \"/backups\", every = 24h}";
+  const auto* map = caf::get_if<caf::config_value::dictionary>(&value);
+  if (map == nullptr) return example;
+  backup_config config;
+  for (const auto& [name, entry] : *map) {
+    const auto* row = find_key(backup_keys(), name);
+    if (row == nullptr) {
+      std::string known;
+      for (const auto& other : backup_keys()) known += (known.empty() ? "" : ", ") + other.name;
+      return "a map with the keys " + known + "; '" + name + "' is unknown";
+    }
+    if (const auto wrong = row->parse(entry, config)) return "a map whose '" + name + "' is " + *wrong;
+  }
+  const bool any_command = !config.put.empty() || !config.get.empty() || !config.list.empty() || !config.remove.empty();
+  const bool all_commands =
+      !config.put.empty() && !config.get.empty() && !config.list.empty() && !config.remove.empty();
+  if (config.to.empty() != any_command || any_command != all_commands)
+    return example + ", with either `to` or all of the commands put, get, list and remove";
+  to = std::move(config);
+  return {};
+}
+
+std::string backup_map::print(const backup_config& config) {
+  if (!config.on()) return {};
+  std::string entries;
+  for (const auto& row : backup_keys()) {
+    const auto value = row.print(config);
+    if (!value.empty()) entries += (entries.empty() ? "" : ", ") + row.name + " = " + value;
+  }
+  return "{" + entries + "}";
+}
+
+void backup_map::make_absolute(backup_config& config, const std::filesystem::path& directory) {
+  make_paths_absolute(backup_keys(), config, directory);
+}
+
+}  // namespace troupe::keys
+
+namespace troupe {
+
+backup_config::backup_config() { keys::set_defaults(keys::backup_keys(), *this); }
+
+std::string print_backup(const backup_config& config) { return keys::backup_map::print(config); }
+
+backup_config parse_backup(const std::string& text) {
+  const auto value = caf::config_value::parse(text);
+  if (!value) throw std::invalid_argument("syntax error in the value of 'backup': " + text);
+  backup_config config;
+  if (const auto wrong = keys::backup_map::parse(*value, config))
+    throw std::invalid_argument("'backup' must be " + *wrong);
+  return config;
+}
+
+}  // namespace troupe

@@ -1,0 +1,261 @@
+/// The keys of the group [troupe]. Each row is: name, member, type, default, description.
+/// After a change here, regenerate the reference: see README.md.
+
+#include "actors/config/value_types.hpp"
+#include "actors/gateway/connection_id.hpp"
+#include "actors/gateway/options.hpp"
+#include "schema/expiring.hpp"
+
+namespace troupe::keys {
+namespace {
+
+bool is_ensemble_name(std::string_view name) { return !name.empty() && name.size() <= 255; }
+bool is_four_letter_word(std::string_view word) { return word == "*" || word.size() == 4; }
+bool is_auth_scheme(std::string_view name) { return name == "digest" || name == "sasl" || name == "x509"; }
+bool is_certificate_subject(std::string_view name) { return name.find('=') != std::string_view::npos; }
+
+void require_certificates_if_ca_is_set(node_config& config) {
+  if (!config.tls.authorities.empty()) config.tls.of_clients = tls::demand::need;
+}
+
+table<node_config> make_node_keys() {
+  using c = node_config;
+  using pem = tls::settings;
+  using strings = std::vector<std::string>;
+  constexpr std::size_t pib = 1024 * tib;
+  // clang-format off
+  return {
+      // ---- identity
+      {"id", &c::id, integer{1, 255}, 1,
+       "Id of this node, from 1 to 255. It must be one of the ids in `members`."},
+      {"ensemble", &c::ensemble, string_value{"a string of 1 to 255 bytes", is_ensemble_name}, "troupe",
+       "Name of the ensemble. The node refuses a data directory that belongs to another ensemble."},
+      {"data-dir", &c::data_dir, directory_path, unset{"required"},
+       "Directory in which the node stores its data."},
+
+      // ---- client ports
+      {"client-address", &c::client_address, host_name, "127.0.0.1",
+       "Address on which to listen for clients. \"0.0.0.0\" means all addresses of the machine, including IPv6. A host "
+       "name means all addresses of that name."},
+      {"client-port", &c::client_port, port_number, 2181,
+       "Port for ZooKeeper clients without TLS. With 0, only TLS clients are served."},
+      {"secure-client-port", &c::secure_client_port, port_number, 0,
+       "Port for ZooKeeper clients that use [TLS](security.md#tls-for-clients). 0 disables the port."},
+      {"secure-client-address", &c::secure_client_address, host_name,
+       derived<c>{"`client-address`", [](c& config) { config.secure_client_address = config.client_address; }},
+       "Address on which `secure-client-port` listens."},
+      {"tls-certificate", nested(&c::tls, &pem::certificate), pem_file, unset{},
+       "PEM file with the node's certificate, followed by any intermediate certificates. Required if a port uses TLS."},
+      {"tls-key", nested(&c::tls, &pem::key), pem_file,
+       derived<c>{"`tls-certificate`", [](c& config) { config.tls.key = config.tls.certificate; }},
+       "PEM file with the private key of `tls-certificate`. The key must not have a password."},
+      {"tls-authorities", nested(&c::tls, &pem::authorities), pem_file, unset{},
+       "PEM file with the CA certificates that sign client certificates."},
+      key<c>{"tls-client-certificates", nested(&c::tls, &pem::of_clients),
+       choice<tls::demand>{{{"need", tls::demand::need}, {"want", tls::demand::want}, {"none", tls::demand::none}}},
+       derived<c>{"\"need\" if `tls-authorities` is set", require_certificates_if_ca_is_set},
+       "Whether TLS clients must present a certificate. \"need\" requires a certificate, \"want\" makes it optional, and "
+       "\"none\" does not ask for one."}.printed_if(&c::speaks_tls),
+      {"actor-port", &c::actor_port, port_number, 0,
+       "Port for actor clients (`schema/client.capnp`). 0 disables the port. The limits on connections and requests "
+       "apply separately to this port and to the client port."},
+      {"secure-actor-port", &c::secure_actor_port, port_number, 0,
+       "Port for actor clients that use [TLS](security.md#the-other-ports). 0 disables the port."},
+      {"actor-address", &c::actor_address, host_name,
+       derived<c>{"`client-address`", [](c& config) { config.actor_address = config.client_address; }},
+       "Address on which both actor ports listen."},
+
+      // ---- HTTP
+      {"http-port", &c::http_port, port_number, 0,
+       "Port for [metrics, admin commands, health probes and the console](monitoring.md#the-http-port). 0 disables the "
+       "port. `troupe up` gives each node an HTTP port."},
+      {"http-address", &c::http_address, host_name, "127.0.0.1",
+       "Address on which `http-port` listens."},
+      {"http-tls", &c::http_tls, boolean{}, false,
+       "If true, the HTTP port accepts only TLS connections, and presents `tls-certificate`."},
+      {"http-names", &c::http_names, string_list{"a list of names such as [\"zk1.example.org\"]"}, strings{},
+       "Host names by which browsers may reach this node, in addition to its addresses and the names in this file."},
+      {"console", &c::console, boolean{}, unset{"true if `http-address` is loopback"},
+       "Whether the HTTP port serves the [console](monitoring.md#the-console), a web page that shows the node and its "
+       "tree."},
+
+      // ---- peers
+      {"peer-address", &c::peer_address, host_and_port{}, unset{"this node's address in `members`"},
+       "The \"host:port\" on which to listen for peers. If the node's host name resolves to 127.0.1.1 on its own machine, "
+       "as on Debian, other nodes cannot connect: set \"0.0.0.0:2681\"."},
+      {"members", &c::members, member_list{}, unset{"none (standalone)"},
+       "Nodes of the ensemble, as a list of maps with the keys `id`, `address` (\"host:port\" for peers), `role` "
+       "(\"voter\", the default, or \"observer\"), `weight` (default 1) and `group`. With groups, a quorum is a majority "
+       "of the groups, each with a majority of its own voters."},
+      {"auto-bootstrap", &c::auto_bootstrap, boolean{}, true,
+       "If false, nodes without data [bootstrap](ensembles.md#bootstrap) a new ensemble only if they are started with "
+       "`--new`."},
+      {"link-secret", &c::link_secret, file_path{}, unset{},
+       "File with a [shared secret](security.md#links-between-nodes) by which the nodes authenticate each other."},
+      {"link-secret-required", &c::link_secret_required, boolean{}, true,
+       "If false, peers without the secret are also accepted. Use this while rolling out the secret node by node."},
+      {"link-certificate", nested(&c::link_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
+       "PEM file with this node's certificate for [TLS between nodes](security.md#links-between-nodes), followed by any "
+       "intermediate certificates."},
+      {"link-key", nested(&c::link_tls, &pem::key), pem_file,
+       derived<c>{"`link-certificate`", [](c& config) { config.link_tls.key = config.link_tls.certificate; }},
+       "PEM file with the private key of `link-certificate`. The key must not have a password."},
+      {"link-authorities", nested(&c::link_tls, &pem::authorities), pem_file, unset{},
+       "PEM file with the CA certificates that sign node certificates. Required with `link-certificate`."},
+      {"link-tls-required", &c::link_tls_required, boolean{}, true,
+       "If false, peers without TLS are also accepted. Use this while rolling out certificates node by node."},
+
+      // ---- timeouts
+      {"tick", &c::tick_ms, duration{10, 60 * second_ms}, 2 * second_ms,
+       "Granularity of session expiry, from 10ms to 60s."},
+      {"min-session-timeout", &c::min_session_timeout_ms, duration{1, day_ms}, ticks{2},
+       "Shortest session timeout that a client can negotiate."},
+      {"max-session-timeout", &c::max_session_timeout_ms, duration{1, day_ms}, ticks{20},
+       "Longest session timeout that a client can negotiate."},
+      {"container-check-interval", &c::container_check_interval_ms, duration{100, day_ms}, sweep_interval_ms,
+       "Interval at which the leader deletes emptied containers and znodes whose TTL has expired, up to 5,000 at a time. "
+       "ZooKeeper calls it `znode.container.checkIntervalMs`."},
+      {"init-timeout", &c::init_timeout_ms, duration{10, day_ms}, ticks{10},
+       "How long a learner may make no progress while it joins the leader. Installing a snapshot of the entire state may "
+       "take ten times as long."},
+      {"sync-timeout", &c::sync_timeout_ms, duration{10, day_ms}, 5 * second_ms,
+       "Time without a message after which a leader and a learner drop each other. It is also the lag at which a "
+       "learner is reported as [lagging](monitoring.md#lagging-followers)."},
+      {"ping-interval", &c::ping_interval_ms, duration{1, day_ms}, 500,
+       "Interval at which the leader pings its learners. It must be less than half of `sync-timeout`."},
+      {"election-finalize-wait", &c::election_finalize_ms, duration{1, 60 * second_ms}, 50,
+       "How long a node waits for a better vote after a quorum has agreed on a leader."},
+      {"link-heartbeat", &c::link_heartbeat_ms, duration{1, day_ms}, 500,
+       "Interval between heartbeats on an idle peer connection."},
+      {"link-timeout", &c::link_timeout_ms, duration{10, day_ms}, 3 * second_ms,
+       "Time without a message after which a peer connection is closed. It must be more than twice `link-heartbeat`."},
+
+      // ---- storage
+      {"snapshot-distance", &c::snapshot_distance, integer{1, trillion}, 100'000,
+       "Number of transactions between checkpoints."},
+      {"snapshot-distance-bytes", &c::snapshot_distance_bytes, byte_size{1, pib}, 64 * mib,
+       "Amount of transaction log after which a checkpoint is written, even if `snapshot-distance` has not been reached. "
+       "A checkpoint is also written whenever the tree has grown by 2 MiB."},
+      {"log-retain", &c::log_retain, integer{0, trillion}, 100'000,
+       "Number of transactions before the checkpoint that are retained for lagging nodes."},
+      {"log-retain-bytes", &c::log_retain_bytes, byte_size{0, pib}, gib,
+       "Maximum size of the transaction log retained for lagging nodes and for [archiving](backup.md)."},
+      {"map-size", &c::map_size_bytes, byte_size{16 * mib, 16 * tib}, 64 * gib,
+       "Initial address space (not disk space) of each of the node's two databases. It doubles when a database outgrows "
+       "it."},
+      {"min-free-space", &c::min_free_bytes, byte_size{0, pib}, 256 * mib,
+       "Free space below which a leader refuses writes. Trimmed parts of the transaction log count as free. A follower "
+       "continues until a write fails and then stops, so monitor the disks of all nodes. Below twice this value, "
+       "`log-retain` is treated as 0."},
+      {"scrub-rate", &c::scrub_bytes, byte_size{0, tib}, mib,
+       "Amount of the transaction log and of the checkpoint that is re-read each second, to detect "
+       "[corruption](disaster.md) while other nodes still have intact copies. \"0B\" disables scrubbing."},
+      {"ballast", &c::ballast, boolean{}, true,
+       "Whether to reserve 64 MiB in the file `ballast` in the data directory, which can be deleted when the disk is "
+       "full."},
+      {"memory", &c::memory_bytes, byte_size{64 * mib, pib}, unset{"the machine's memory, or the cgroup's limit"},
+       "Memory that the node may use. The limits on what clients can make the node hold are derived from it."},
+      {"backup", &c::backup, backup_map{}, unset{},
+       "Destination, schedule and retention of [backups](backup.md), as a map with the keys of `backup`. Set the same "
+       "value on all nodes."},
+
+      // ---- limits
+      {"max-client-connections", &c::max_client_connections, integer{0, 1'000'000}, 60,
+       "Maximum number of connections from one client address. 0 means no limit, which is what `troupe up` sets."},
+      {"max-connections", &c::max_connections, integer{1, 1'000'000}, 50'000,
+       "Maximum total number of client connections. The node lowers it to what `ulimit -n` allows."},
+      {"max-outstanding", &c::max_outstanding, integer{1, 100'000'000}, 20'000,
+       "Maximum number of requests in progress on this node. At the limit, the node stops reading from clients."},
+      {"max-request-size", &c::max_request_bytes, byte_size{kib, gateway::group_limit}, zk::max_frame,
+       "Maximum size of a client's request frame, up to \"16MiB\". ZooKeeper calls it `jute.maxbuffer`."},
+      {"max-identities", &c::max_identities, integer{1, 10'000}, 64,
+       "Maximum number of identities, of 64 bytes on average, that a connection can add with `addauth`. One more is "
+       "refused with AUTHFAILED, which closes the connection and is final for Java clients."},
+      {"slow-request", &c::slow_request_ms, duration{1, day_ms}, second_ms,
+       "Requests that take longer are reported in the server log, at most one per second."},
+      {"four-letter-words", &c::four_letter_words,
+       string_list{"a list of four-letter words such as [\"srvr\", \"mntr\"], or [\"*\"] for all", is_four_letter_word},
+       strings{"*"},
+       "Four-letter words that the node answers; \"*\" means all. `troupe up` needs srvr, and `troupe status` needs srvr "
+       "and mntr."},
+      {"max-ephemeral-bytes", &c::max_ephemeral_bytes, byte_size{kib, tib}, 16 * mib,
+       "Maximum total size of one session's ephemeral znodes, counting the path, the ACL and 64 bytes for each. Up to "
+       "16 MiB of them are deleted in the transaction that ends the session. From feature level 3, a session with more "
+       "ends first, and its znodes are deleted in the following seconds, a few thousand at a time, with their watch "
+       "events. Set the same value on all nodes, because the leader's value applies."},
+      {"enforce-quota", &c::enforces_quotas, boolean{}, false,
+       "If true, a write that exceeds a hard quota is refused with QUOTAEXCEEDED. Otherwise quotas only cause warnings in "
+       "the server log. Set the same value on all nodes, because the leader's value applies."},
+
+      // ---- authentication and audit
+      {"super-digest", &c::super_digest, super_digest{}, unset{},
+       "\"super:HASH\" of the superuser, whom no ACL restricts. As in ZooKeeper's superDigest, HASH is the base64 of the "
+       "SHA-1 of \"super:PASSWORD\": `printf super:PASSWORD | openssl sha1 -binary | base64`. The client authenticates "
+       "with `addauth digest super:PASSWORD`."},
+      {"enforce-auth-schemes", &c::enforced_schemes,
+       string_list{"a list of authentication schemes, \"digest\", \"sasl\" and \"x509\"", is_auth_scheme}, strings{},
+       "Any of \"digest\", \"sasl\" and \"x509\". If the list is not empty, a client that sends a request before it has "
+       "authenticated with one of these schemes is disconnected with SESSIONCLOSEDREQUIRESASLAUTH."},
+      {"sasl-users", &c::sasl_users, file_path{}, unset{"none (no SASL)"},
+       "JAAS file with the users of [SASL DIGEST-MD5](clients.md#who-is-who). The node reads the file at startup."},
+      {"sasl-super-user", &c::sasl_super_user, string_value{"the name of a user, a string"}, unset{},
+       "The user in `sasl-users` who is a superuser."},
+      {"x509-super-user", &c::x509_super_user,
+       string_value{"a name as whoAmI reports it, such as \"CN=admin,O=Example\"", is_certificate_subject}, unset{},
+       "Subject of the [client certificate](security.md#certificates-as-identities) whose owner is a superuser, such as "
+       "\"CN=admin\"."},
+      {"audit", &c::audit_file, file_path{"the path of a file, or \"log\"", "log"}, unset{},
+       "File for the [audit log](security.md#who-did-it) of writes, sign-ins and refusals. \"log\" means the server log."},
+      {"audit-format", &c::audit_form,
+       choice<audit::form>{{{"zookeeper", audit::form::zookeeper}, {"json", audit::form::json}}}, audit::form::zookeeper,
+       "Format of the audit log: \"zookeeper\" or \"json\"."},
+
+      // ---- sessions and upgrades
+      {"read-only-mode", &c::read_only_mode, boolean{}, false,
+       "If true, a node that has had no leader for one tick, and at least 2 seconds, serves "
+       "[read-only clients](clients.md#without-a-quorum)."},
+      {"local-sessions", &c::local_sessions, boolean{}, false,
+       "If true, a new session is known only to the node that it connects to."},
+      {"upgrade-local-sessions", &c::upgrades_local_sessions, boolean{}, true,
+       "If true, a local session becomes a global session before it creates an ephemeral znode. If false, local sessions "
+       "cannot create ephemeral znodes."},
+      {"max-level", &c::max_level, integer{0, 255}, 0,
+       "Highest feature level that the ensemble may reach during an [upgrade](ensembles.md#to-install-another-release). "
+       "With 0, the ensemble uses the highest level that all nodes support."},
+
+      // ---- extensions
+      {"plugins", &c::plugins, path_list{"a list of shared objects such as [\"libaudit.so\"]"}, unset{"[]"},
+       "Shared objects with [plug-ins](request-types.md) to load at startup."},
+      {"request-types", &c::request_types, request_type_list{}, unset{"[]"},
+       "Overrides for the limits of request types, as a list of maps with the keys `name`, `version`, `time`, "
+       "`operations`, `reads`, `request` and `reply`."},
+      {"actors", &c::actors, actor_list{}, unset{"[]"},
+       "Custom actors to run in this node, as a list of maps with the keys `name` and `type` and the options of that type "
+       "(`actors/extension/README.md`)."},
+
+      // ---- the process
+      {"io-threads", &c::io_threads, integer{1, gateway::max_io_threads},
+       unset{"1 on up to 4 CPUs, otherwise a quarter of the CPUs, at most 8"},
+       "Number of threads that read and write client connections, from 1 to 16. The default counts the CPUs that the "
+       "node's affinity and cgroup allow. More than one thread [helps](../tests/bench/README.md#many-cores) when one CPU "
+       "cannot keep up with the clients."},
+      {"host-actors-on-io-thread", &c::host_actors_on_io_thread, boolean{}, true,
+       "If false, the actors on the request path run on CAF's worker threads instead of the I/O thread."},
+      {"log-level", &c::log_level,
+       choice<std::string>{{{"trace", "trace"}, {"debug", "debug"}, {"info", "info"}, {"warn", "warn"}, {"error", "error"}}},
+       "info",
+       "Level of the server log: \"trace\", \"debug\", \"info\", \"warn\" or \"error\"."},
+      {"pid-file", &c::pid_file, file_path{}, unset{},
+       "File to which the node writes its process id at startup."},
+  };
+  // clang-format on
+}
+
+}  // namespace
+
+const table<node_config>& node_keys() {
+  static const auto rows = make_node_keys();
+  return rows;
+}
+
+}  // namespace troupe::keys

@@ -1,0 +1,17 @@
+#include "tools/commands/commands.hpp"
+
+#include <iostream>
+#include <sstream>
+
+namespace troupe::tools {
+
+std::string complaint(const std::string& what) {
+  std::istringstream lines(what);
+  std::string text;
+  for (std::string line; std::getline(lines, line);) text += "troupe: " + line + "\n";
+  return text;
+}
+
+void complain(const std::string& what) { std::cerr << complaint(what) << std::flush; }
+
+}  // namespace troupe::tools

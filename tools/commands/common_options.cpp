@@ -1,0 +1,49 @@
+#include "tools/commands/common_options.hpp"
+
+#include "base/hex.hpp"
+#include "cluster/tree/path.hpp"
+
+namespace troupe::tools {
+
+void add_ensemble_directory_option(CLI::App& command, std::filesystem::path& to) {
+  command.add_option("--dir", to, "the directory that was given to `troupe up`")->type_name("DIR")->required();
+}
+
+void add_data_option(CLI::App& command, std::filesystem::path& to) {
+  command.add_option("--data", to, "the data-dir of a stopped node")->type_name("DATA-DIR")->required();
+}
+
+CLI::Option* add_path_option(CLI::App& command, std::string& to, const std::string& says) {
+  const auto what_is_wrong = [](const std::string& path) {
+    return tree::valid_path(path) ? "" : "'" + path + "' is no path of a znode; one looks like /app/config";
+  };
+  return command.add_option("--path", to, says)->type_name("PATH")->check(what_is_wrong);
+}
+
+void add_server_options(CLI::App& command, server_options& to) {
+  command.add_option("--server", to.servers, "a running ensemble: its client ports")->type_name("HOST:PORT,...");
+  command
+      .add_option("--auth", to.identities,
+                  "who to be there, of scheme digest; repeatable. Or in the environment: TROUPE_AUTH")
+      ->type_name("USER:PASSWORD")
+      ->envname("TROUPE_AUTH")
+      ->allow_extra_args(false);
+  command.add_option("--tls-authorities", to.tls.authorities, "its ports speak TLS: who signs its certificates")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_AUTHORITIES");
+  command.add_option("--tls-certificate", to.tls.certificate, "to show there, with its key")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_CERTIFICATE");
+}
+
+zxid_t parse_zxid(const std::string& text) {
+  const auto zxid = parse_hex(text);
+  if (!zxid || *zxid < 0) throw usage_error("'" + text + "' is no zxid; one looks like 0x100000001");
+  return *zxid;
+}
+
+std::string counted(std::size_t n, const std::string& what) {
+  return std::to_string(n) + " " + what + (n == 1 ? "" : "s");
+}
+
+}  // namespace troupe::tools

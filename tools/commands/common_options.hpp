@@ -1,0 +1,42 @@
+#pragma once
+/// Options and small helpers that several subcommands share.
+
+#include <CLI/CLI.hpp>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "actors/zkclient/client.hpp"
+#include "schema/ids.hpp"
+#include "tools/commands/commands.hpp"
+
+namespace troupe::tools {
+
+using zkclient::client;
+using zkclient::client_options;
+using zkclient::text_of;
+
+/// --dir=DIR, an ensemble that `troupe up` has made. Required.
+void add_ensemble_directory_option(CLI::App&, std::filesystem::path&);
+
+/// --data=DATA-DIR, which must be there.
+void add_data_option(CLI::App&, std::filesystem::path&);
+
+/// --path=PATH, which is that of a znode.
+CLI::Option* add_path_option(CLI::App&, std::string&, const std::string& says);
+
+/// A running ensemble, and who one is there.
+struct server_options {
+  std::string servers;
+  std::vector<std::string> identities;
+  client_options::tls_files tls;
+};
+void add_server_options(CLI::App&, server_options&);
+
+/// "0x100000001", as everything here prints them. Throws usage_error.
+zxid_t parse_zxid(const std::string&);
+
+/// "1 znode", "2 znodes".
+std::string counted(std::size_t n, const std::string& what);
+
+}  // namespace troupe::tools
