@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/assertion.hpp"
+#include "base/hex.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
 
@@ -162,7 +163,7 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
   learner.progress_ms = now_ms;
   if (learner.answer.data == voter_data::outdated)
     fx.log.push_back("node " + std::to_string(learner.id) + " runs on older data: its log ends at " +
-                     hexadecimal(learner.last) + ", but it had acknowledged " + hexadecimal(reached));
+                     to_hex(learner.last) + ", but it had acknowledged " + to_hex(reached));
   if (phase_ != phase::collecting_ack_epochs) return start_sync(learner, now_ms, fx);
   // Whoever has a newer history must lead (ZOOKEEPER-1154). Observers' epochs do not count (ZOOKEEPER-2959).
   if (learner.voter && !answer.repeated &&

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/assertion.hpp"
+#include "base/hex.hpp"
 
 namespace troupe::zab {
 
@@ -85,7 +86,7 @@ void leader::compare_trees(effects& fx) {
   const auto found = trees_.judge(self_.id(), self_.sums, self_.ensemble());
   for (auto id : found.news)
     fx.alarms.push_back("the tree of node " + std::to_string(id) + " is not that of this node, at " +
-                        hexadecimal(trees_.differs_at(id)));
+                        to_hex(trees_.differs_at(id)));
   if (found.ours_is_wrong) {
     fx.fatal = "the tree of this node is not that of a majority";
     fx.set_aside = true;
@@ -233,8 +234,8 @@ void leader::update_lagging(std::int64_t now_ms, effects& fx) {
     learner.lagging = lags;
     const auto name = "node " + std::to_string(id);
     if (lags)
-      fx.log.push_back(name + " is lagging: it has acknowledged " + hexadecimal(learner.acked) + ", but " +
-                       hexadecimal(due) + " was committed at least " + std::to_string(limit_ms) +
+      fx.log.push_back(name + " is lagging: it has acknowledged " + to_hex(learner.acked) + ", but " + to_hex(due) +
+                       " was committed at least " + std::to_string(limit_ms) +
                        " ms ago (sync-timeout). Its clients read stale data; check its network connection and disk");
     else
       fx.log.push_back(name + " is in sync again");

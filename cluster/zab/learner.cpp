@@ -1,6 +1,7 @@
 /// What concerns the learner's whole life: what comes from its leader, what goes to it, when it is given up, and the end.
 
 #include "cluster/zab/learner.hpp"
+#include "base/hex.hpp"
 
 #include <algorithm>
 
@@ -47,7 +48,7 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
     return;
   }
   if (auto* body = std::get_if<differs>(&said.body)) {
-    fx.fatal = "the tree of this node is not that of a majority, at " + hexadecimal(body->zxid);
+    fx.fatal = "the tree of this node is not that of a majority, at " + to_hex(body->zxid);
     fx.set_aside = true;
     return;
   }

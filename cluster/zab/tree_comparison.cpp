@@ -1,8 +1,6 @@
 #include "cluster/zab/tree_comparison.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 
 namespace troupe::zab {
 
@@ -14,12 +12,6 @@ constexpr std::size_t most_sums = 512;
 bool everybody_has(zxid_t zxid) { return counter_of(zxid) % tree::tree_sum_every == 0; }
 
 }  // namespace
-
-std::string hexadecimal(zxid_t zxid) {
-  std::array<char, 16> digits{};
-  const auto end = std::to_chars(digits.begin(), digits.end(), static_cast<std::uint64_t>(zxid), 16).ptr;
-  return "0x" + std::string(digits.begin(), end);
-}
 
 void own_sums::add(const std::vector<tree::tree_sum>& more) {
   for (auto& one : more)

@@ -14,8 +14,6 @@
 
 namespace troupe::zab {
 
-std::string hexadecimal(zxid_t);
-
 /// Of one's own tree, at the last places.
 class own_sums {
  public:
