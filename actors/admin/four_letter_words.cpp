@@ -9,13 +9,12 @@
 #include <map>
 
 #include "actors/admin/metrics.hpp"
+#include "base/hex.hpp"
 #include "cluster/commit/operation_table.hpp"
 
 namespace troupe::admin {
 
 namespace {
-
-std::string session_text(session_id id) { return fmt::format("{:#x}", static_cast<std::uint64_t>(id)); }
 
 /// As Java prints a date: "Fri Dec 18 18:04:08 UTC 2026".
 std::string java_date(std::int64_t wall_ms) {
@@ -54,7 +53,7 @@ std::string session_fields(const connection_report& conn) {
   const auto& stats = conn.stats;
   return fmt::format(
       ",sid={},lop={},est={},to={},lcxid={:#x},lzxid={:#x},lresp={},llat={},minlat={},avglat={},maxlat={}",
-      session_text(conn.session), commit::about(stats.last_op).word, conn.established_ms, conn.timeout_ms,
+      to_hex(conn.session), commit::about(stats.last_op).word, conn.established_ms, conn.timeout_ms,
       static_cast<std::uint32_t>(stats.last_xid), stats.last_zxid, stats.last_response_ms, stats.last_latency_ms(),
       stats.min_latency_ms(), stats.average_latency_ms(), stats.max_latency_ms());
 }
@@ -85,8 +84,7 @@ std::string dump_sessions(const sessions_report& sessions) {
   std::string out = "SessionTracker dump:\n";
   if (!sessions.leading) {
     out += fmt::format("Global Sessions({}):\n", sessions.timeouts_ms.size());
-    for (const auto& [id, timeout_ms] : sessions.timeouts_ms)
-      out += fmt::format("{}\t{}ms\n", session_text(id), timeout_ms);
+    for (const auto& [id, timeout_ms] : sessions.timeouts_ms) out += fmt::format("{}\t{}ms\n", to_hex(id), timeout_ms);
     return out;
   }
   std::size_t count = 0;
@@ -94,7 +92,7 @@ std::string dump_sessions(const sessions_report& sessions) {
   out += fmt::format("Session Sets ({})/({}):\n", sessions.by_expiry_ms.size(), count);
   for (const auto& [expires_ms, ids] : sessions.by_expiry_ms) {
     out += fmt::format("{} expire at {}:\n", ids.size(), java_date(expires_ms));
-    for (const auto id : ids) out.append("\t").append(session_text(id)).append("\n");
+    for (const auto id : ids) out.append("\t").append(to_hex(id)).append("\n");
   }
   return out;
 }
@@ -102,7 +100,7 @@ std::string dump_sessions(const sessions_report& sessions) {
 std::string dump_ephemerals(const ephemerals_report& owners) {
   auto out = fmt::format("ephemeral nodes dump:\nSessions with Ephemerals ({}):\n", owners.size());
   for (const auto& [id, paths] : owners) {
-    out.append(session_text(id)).append(":\n");
+    out.append(to_hex(id)).append(":\n");
     for (const auto& path : paths) out.append("\t").append(path).append("\n");
   }
   return out;
@@ -118,7 +116,7 @@ std::string dump_connections(const std::vector<connection_report>& connections, 
   for (const auto& [expires_ms, bucket] : buckets) {
     out += fmt::format("{} expire at {}:\n", bucket.size(), java_date(wall_ms + expires_ms - now_ms));
     for (const auto* conn : bucket)
-      out += fmt::format("\tip: /{}:{} sessionId: {}\n", conn->address, conn->port, session_text(conn->session));
+      out += fmt::format("\tip: /{}:{} sessionId: {}\n", conn->address, conn->port, to_hex(conn->session));
   }
   return out;
 }
@@ -141,8 +139,7 @@ std::string print_wchc(const word_input& in) {
   sort_by_session(watches);
   std::string out;
   for (std::size_t i = 0; i < watches.size(); ++i) {
-    if (i == 0 || watches[i].session != watches[i - 1].session)
-      out.append(session_text(watches[i].session)).append("\n");
+    if (i == 0 || watches[i].session != watches[i - 1].session) out.append(to_hex(watches[i].session)).append("\n");
     out.append("\t").append(watches[i].path).append("\n");
   }
   return out + "\n";
@@ -154,7 +151,7 @@ std::string print_wchp(const word_input& in) {
   std::string out;
   for (std::size_t i = 0; i < watches.size(); ++i) {
     if (i == 0 || watches[i].path != watches[i - 1].path) out.append(watches[i].path).append("\n");
-    out.append("\t").append(session_text(watches[i].session)).append("\n");
+    out.append("\t").append(to_hex(watches[i].session)).append("\n");
   }
   return out + "\n";
 }

@@ -295,7 +295,7 @@ console_answer console_api::watchers(const console_request& request, const conso
   const auto found = query_node(context.commit, admin::query::watchers, path).watchers;
   json list = json::array();
   for (const auto& watcher : found.listed)
-    list.push_back({{"session", hexadecimal(watcher.session)}, {"kind", watcher.kind}, {"path", watcher.path}});
+    list.push_back({{"session", to_hex(watcher.session)}, {"kind", watcher.kind}, {"path", watcher.path}});
   return answer_with({{"count", found.count}, {"watchers", std::move(list)}});
 }
 

@@ -9,6 +9,7 @@
 #include "actors/admin/metrics.hpp"
 #include "actors/http/node_query.hpp"
 #include "actors/http/own_client.hpp"
+#include "base/hex.hpp"
 
 namespace troupe::http {
 
@@ -17,8 +18,6 @@ namespace {
 using json = nlohmann::ordered_json;
 
 constexpr std::uint64_t most_ephemerals_listed = 100'000;  ///< requests wait while the node lists them
-
-std::string id_text(std::int64_t id) { return fmt::format("{:#x}", static_cast<std::uint64_t>(id)); }
 
 const char* state_of(zab::learner_position::doing what) {
   using doing = zab::learner_position::doing;
@@ -32,7 +31,7 @@ json member_of(const zab::member& who, const console_context& c, const other_nod
   json member = {{"id", who.id}, {"address", who.address.text()}, {"role", who.observer ? "observer" : "voter"}};
   if (who.id == c.config.id) {
     member["state"] = "self";
-    member["zxid"] = id_text(others.logged != 0 ? others.logged : c.node.stats.zxid.load());
+    member["zxid"] = to_hex(others.logged != 0 ? others.logged : c.node.stats.zxid.load());
     return member;
   }
   const bool linked = others.linked.test(who.id);
@@ -41,7 +40,7 @@ json member_of(const zab::member& who, const console_context& c, const other_nod
       std::find_if(others.positions.begin(), others.positions.end(), [&](const auto& one) { return one.id == who.id; });
   if (!linked || position == others.positions.end()) return member;
   member["state"] = state_of(position->what);
-  member["zxid"] = id_text(position->logged);
+  member["zxid"] = to_hex(position->logged);
   // How many transactions a former epoch had is not known here.
   if (epoch_of(position->logged) == epoch_of(others.logged)) member["behind"] = others.logged - position->logged;
   return member;
@@ -75,7 +74,7 @@ json overview_of(const console_context& c) {
                {"state", c.node.mode()},
                {"leader", c.node.has_leader() ? stats.leader.load() : 0},
                {"epoch", stats.epoch.load()},
-               {"zxid", id_text(stats.zxid)},
+               {"zxid", to_hex(stats.zxid)},
                {"clients_at", stats.members.own_addresses().clients.text()},
                {"data_dir", c.config.data_dir.string()}};
   json members = json::array();
@@ -91,7 +90,7 @@ json clients_of(const console_context& c) {
     if (!gateway) continue;
     for (const auto& conn : query_node(gateway, admin::query::connections).connections) {
       auto& entry = connections.emplace_back(admin::connection_json(conn));
-      if (conn.session != 0) entry["session_id"] = id_text(conn.session);
+      if (conn.session != 0) entry["session_id"] = to_hex(conn.session);
     }
   }
   return {{"connections", std::move(connections)}};
@@ -105,10 +104,10 @@ json ephemerals_of(const console_context& c, const std::string& session) {
   const std::size_t max_paths = session.empty() ? 3 : 100;
   auto ephemerals = query_node(c.commit, admin::query::dump).ephemerals;
   for (auto& [owner, paths] : ephemerals) {
-    if (!session.empty() && session != id_text(owner)) continue;
+    if (!session.empty() && session != to_hex(owner)) continue;
     const auto count = paths.size();
     paths.resize(std::min(count, max_paths));
-    owners.push_back({{"session", id_text(owner)}, {"count", count}, {"paths", paths}});
+    owners.push_back({{"session", to_hex(owner)}, {"count", count}, {"paths", paths}});
   }
   return {{"owners", std::move(owners)}};
 }
