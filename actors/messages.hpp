@@ -218,7 +218,7 @@ struct installed {
 struct read_past_records {
   watch::past_records_wanted what;
   std::size_t max_bytes;                   ///< about
-};                                         ///< notifier, feed -> log writer: committed records
+};                                         ///< notifier -> commit; commit, feed -> log writer: committed records
 using past_records = watch::past_records;  ///< log writer or reader -> who asked
 struct states_wanted {
   std::vector<watch::state_wanted> list;

@@ -127,6 +127,7 @@ void subscriber::hang_up() {
 void subscriber::on_connected(conn_id c) {
   if (c != conn_) return;
   boot_ = nodes_.at(node_).boot;
+  applied_at_connect_ = nodes_.at(node_).up ? nodes_.at(node_).processor->database().zxid() : 0;
   if (!machine_.session().session) {  // the log will show whether one was opened
     history::entry e;
     e.at_us = world_.now_us(), e.client = id_, e.call = history_.entries.size() + 1;
@@ -168,9 +169,15 @@ void subscriber::answer(protocol::ticket who, const protocol::outcome& got) {
   if (got.code) world_.breach("protocol", name() + " is refused with error " + std::to_string(got.code));
   if (who == of_subscribe) subscriptions_.at(got.reference).begun = true;
   told_ = std::max(told_, got.zxid);
-  for (auto& [id, s] : subscriptions_)
-    if (s.begun) s.told = got.zxid, s.what.heard.push_back(told_subscription::answered{got.zxid});
+  for (auto& [id, s] : subscriptions_) {
+    if (!s.begun) continue;
+    s.told = got.zxid;
+    s.what.heard.push_back(told_subscription::answered{got.zxid});
+    s.what.windows.push_back(window());
+  }
 }
+
+decision_window subscriber::window() const { return {applied_at_connect_, nodes_.watch().last_committed()}; }
 
 void subscriber::tell(protocol::changes&& c) {
   world_.note(0x400, id_, static_cast<std::uint64_t>(c.zxid), c.list.size());
@@ -178,6 +185,7 @@ void subscriber::tell(protocol::changes&& c) {
   auto& s = subscriptions_.at(c.subscription);
   s.told = c.zxid;
   s.what.heard.push_back(std::move(c));
+  s.what.windows.push_back(window());
 }
 
 void subscriber::tell(protocol::state&& now) {
@@ -192,6 +200,7 @@ void subscriber::tell(protocol::state&& now) {
   }
   s.told = now.zxid;
   s.what.heard.push_back(std::move(now));
+  s.what.windows.push_back(window());
 }
 
 void subscriber::tell(protocol::subscription_ended&& e) {

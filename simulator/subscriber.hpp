@@ -32,6 +32,7 @@ class subscriber final : troupe::client::outside {
 
   void work();
   void ask();
+  decision_window window() const;  ///< of what it hears now
   void subscribe();
   /// Something happens to the machine; then what it has to say leaves.
   template <class F>
@@ -69,7 +70,8 @@ class subscriber final : troupe::client::outside {
   std::optional<gateway::actor_translator> translator_;  ///< of the connection
   conn_id conn_ = 0;
   node_id node_ = 0;
-  std::uint64_t boot_ = 0;  ///< of the node, when the connection stood
+  zxid_t applied_at_connect_ = 0;  ///< by its node
+  std::uint64_t boot_ = 0;         ///< of the node, when the connection stood
   bool working_ = true, gone_ = false, output_waits_ = false;
   zxid_t told_ = 0;  ///< by answers: everything up to here
   std::map<std::int64_t, subscription> subscriptions_;

@@ -59,6 +59,7 @@ void collect(const history::model& m, const told_subscription& s, const std::str
   if (!n) return;
   if (concerns(s, path) && readable(n->acl))
     out.push_back({path, s.with_data ? std::string(n->data) : "", n->czxid, n->mzxid, n->version, n->owner});
+  if (path.size() >= s.path.size() && !readable(n->acl)) return;  // nobody could list its children
   for (auto name : n->children) {
     auto child = path == "/" ? std::string() : path;
     collect(m, s, child.append("/").append(name), out);
@@ -68,7 +69,8 @@ void collect(const history::model& m, const told_subscription& s, const std::str
 /// Goes along with the log.
 class follower {
  public:
-  explicit follower(const told_subscription& s) : s_(s), told_(s.since > 0 ? s.since : nothing) {}
+  follower(const told_subscription& s, const read_history& access)
+      : s_(s), access_(access), told_(s.since > 0 ? s.since : nothing) {}
 
   std::string pass(const history::txn& t, const std::vector<changes::one>& all, const history::model& after) {
     for (; at_ < s_.heard.size() && heard_zxid() < t.zxid; ++at_)
@@ -90,11 +92,24 @@ class follower {
       }
     if (right.empty() || at_ == s_.heard.size()) return {};
     auto* got = next<changes>();
-    if (!got || got->zxid != t.zxid)
-      return "is not told of " + zxid_text(t.zxid) + " before it hears of " + zxid_text(heard_zxid());
+    if (got && got->zxid != t.zxid) got = nullptr;
+    const auto window = at_ < s_.windows.size() ? s_.windows[at_] : decision_window{};
+    const auto something_else = [&] { return "is told something else of " + zxid_text(t.zxid); };
+    std::size_t matched = 0;
+    for (const auto& change : right) {
+      if (got && matched < got->list.size() && fields(got->list[matched]) == fields(change)) {
+        if (!access_.may_send(s_.path, change.path, t.zxid, window))
+          return "is told of " + change.path + " at " + zxid_text(t.zxid) + ", which plain reads would refuse";
+        ++matched;
+      } else if (!access_.may_withhold(s_.path, change.path, t.zxid, window)) {
+        if (got) return something_else();
+        return "is not told of " + zxid_text(t.zxid) + " before it hears of " + zxid_text(heard_zxid());
+      }
+    }
+    if (!got) return {};
     ++at_;
     changed_ = t.zxid;
-    return same(got->list, right) && got->time_ms == t.time_ms ? "" : "is told something else of " + zxid_text(t.zxid);
+    return matched > 0 && matched == got->list.size() && got->time_ms == t.time_ms ? "" : something_else();
   }
 
   std::string finish() {
@@ -135,6 +150,7 @@ class follower {
   }
 
   const told_subscription& s_;
+  const read_history& access_;
   zxid_t told_;         ///< where it begins, or began anew; `nothing`: it has not begun
   zxid_t changed_ = 0;  ///< the last change that it heard of: no answer behind it may be older
   std::size_t at_ = 0;
@@ -143,8 +159,9 @@ class follower {
 }  // namespace
 
 std::string fault_of(const std::vector<const told_subscription*>& list, const std::vector<history::txn>& log) {
+  const read_history access(log);
   std::vector<follower> followers;
-  for (auto* s : list) followers.emplace_back(*s);
+  for (auto* s : list) followers.emplace_back(*s, access);
   const history::base_state empty;
   history::model m(empty);
   std::string fault;

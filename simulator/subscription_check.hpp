@@ -8,6 +8,7 @@
 
 #include "actors/client/values.hpp"
 #include "simulator/history/history.hpp"
+#include "simulator/read_history.hpp"
 
 namespace troupe::sim {
 
@@ -22,6 +23,7 @@ struct told_subscription {
   bool with_data = true;
   zxid_t since = 0;  ///< as in Subscribe
   std::vector<std::variant<answered, troupe::client::changes, troupe::client::state>> heard;
+  std::vector<decision_window> windows{};  ///< of each item of `heard`; empty if unknown
 };
 
 /// Says what is wrong with the first that was not told everything, once, in order, and nothing else. Empty: all were.

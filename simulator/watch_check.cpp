@@ -44,10 +44,18 @@ std::size_t first_from(const std::vector<told_event>& all, zxid_t zxid) {
   return static_cast<std::size_t>(at - all.begin());
 }
 
-std::string fault_of(const told_watch& w, const std::vector<told_event>& all) {
+std::string fault_of(const told_watch& w, const std::vector<told_event>& all, const read_history& access) {
   std::size_t next = 0;  // the event that is due
   bool begun = false, returned = false, may_lack = false;
   for (auto& h : w.heard) {
+    const auto is_due = [&] {
+      return next < all.size() && all[next].zxid == h.zxid && all[next].type == h.type && all[next].path == h.path;
+    };
+    const auto skip_withheld = [&] {
+      while (next < all.size() && all[next].zxid <= h.zxid && !is_due() &&
+             access.may_withhold("/", all[next].path, all[next].zxid, h.window))
+        ++next;
+    };
     switch (h.what) {
       case told_watch::kind::returned:
         returned = true;
@@ -55,6 +63,7 @@ std::string fault_of(const told_watch& w, const std::vector<told_event>& all) {
         break;
       case told_watch::kind::answered:
         if (!begun || may_lack) next = std::max(next, first_from(all, h.zxid + 1));
+        skip_withheld();
         if (next < all.size() && all[next].zxid <= h.zxid)
           return "is answered as of " + zxid_text(h.zxid) + ", but was not told of " + all[next].path + " at " +
                  zxid_text(all[next].zxid);
@@ -64,8 +73,10 @@ std::string fault_of(const told_watch& w, const std::vector<told_event>& all) {
         if (!begun) return "is told of a change before its watch stands";
         if (auto from = first_from(all, h.zxid); returned && (from < next || may_lack)) next = from;
         returned = false;  // from the beginning of that transaction on
-        const bool right =
-            next < all.size() && all[next].zxid == h.zxid && all[next].type == h.type && all[next].path == h.path;
+        if (!access.may_send("/", h.path, h.zxid, h.window))
+          return "is told of " + h.path + " at " + zxid_text(h.zxid) + ", which plain reads would refuse";
+        skip_withheld();
+        const bool right = is_due();
         if (!right && may_lack) {
           next = first_from(all, h.zxid) + 1;
           break;
@@ -85,8 +96,9 @@ std::string fault_of(const told_watch& w, const std::vector<told_event>& all) {
 
 std::string fault_of(const std::vector<const told_watch*>& list, const std::vector<history::txn>& log) {
   auto all = events_of(log);
+  const read_history access(log);
   for (auto* w : list)
-    if (auto fault = fault_of(*w, all); !fault.empty()) return "a persistent watch " + fault;
+    if (auto fault = fault_of(*w, all, access); !fault.empty()) return "a persistent watch " + fault;
   return {};
 }
 

@@ -1,12 +1,14 @@
 #pragma once
 /// What a persistent recursive watch of the whole tree promises over all connections of a session, held against the log that
 /// was committed: every change, in order, before any answer that shows it. After a return some may come again, from some
-/// transaction on; none may be missing unless the log of the node did not have them any more.
+/// transaction on; none may be missing unless the log of the node did not have them any more,
+/// or ACLs hide them (read_history.hpp).
 
 #include <string>
 #include <vector>
 
 #include "simulator/history/history.hpp"
+#include "simulator/read_history.hpp"
 
 namespace troupe::sim {
 
@@ -22,6 +24,7 @@ struct told_watch {
     zk::event type = zk::event::node_created;
     std::string path{};
     bool log_lacks = false;  ///< of `returned`: something may be missing
+    decision_window window{};
   };
   std::vector<item> heard;
 };

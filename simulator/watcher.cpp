@@ -99,6 +99,7 @@ void watcher::on_connected(conn_id c) {
   if (c != conn_) return;
   heard_us_ = world_.now_us();
   boot_ = nodes_.at(node_).boot;
+  applied_at_connect_ = nodes_.at(node_).up ? nodes_.at(node_).processor->database().zxid() : 0;
   if (!session_) {  // the log will show whether one was opened
     history::entry e;
     e.at_us = world_.now_us(), e.client = id_, e.call = history_.entries.size() + 1;
@@ -143,7 +144,7 @@ void watcher::on_frame(conn_id c, std::string_view frame) {
   r.i32();
   world_.note(0x410, id_, static_cast<std::uint64_t>(zxid), static_cast<std::uint64_t>(type));
   world_.count("persistent watch told of a change");
-  told_.back().heard.push_back({told_watch::kind::event, zxid, type, std::string(r.ustring())});
+  told_.back().heard.push_back({told_watch::kind::event, zxid, type, std::string(r.ustring()), false, window()});
 }
 
 void watcher::on_session(std::string_view response) {
@@ -190,7 +191,7 @@ void watcher::on_reply(std::int32_t xid, zxid_t zxid, zk::err error) {
   --waiting_;
   if (xid == zk::xid_set_watches) end_return();
   last_zxid_ = std::max(last_zxid_, zxid);
-  told_.back().heard.push_back({.what = told_watch::kind::answered, .zxid = zxid});
+  told_.back().heard.push_back({.what = told_watch::kind::answered, .zxid = zxid, .window = window()});
 }
 
 }  // namespace troupe::sim

@@ -36,6 +36,7 @@ class watcher {
   void send(std::int32_t xid, zk::op, std::string_view body = {});
   /// The log of its node lacks something since `since`. Unknown counts as yes.
   bool log_lacks(zxid_t since) const;
+  decision_window window() const { return {applied_at_connect_, nodes_.watch().last_committed()}; }
   std::string name() const { return "watcher " + std::to_string(id_); }
 
   world& world_;
@@ -47,6 +48,7 @@ class watcher {
   conn_id conn_ = 0;
   node_id node_ = 0;
   std::uint64_t boot_ = 0;
+  zxid_t applied_at_connect_ = 0;  ///< by its node
   bool working_ = true, gone_ = false, online_ = false, returning_ = false;
   session_id session_ = 0;
   std::string password_ = std::string(16, '\0');

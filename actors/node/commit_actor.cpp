@@ -162,6 +162,12 @@ caf::behavior commit_actor::make_behavior() {
         for (auto& w : m->list) processor_.on_state_wanted(w.conn, w.number, w.serial, effects_);
         dispatch();
       },
+      [this](boxed<msg::read_past_records>& m) { send(ctx_->log_writer, std::move(m)); },
+      [this](boxed<msg::past_records>& m) {
+        const auto next_read = processor_.add_acls(*m);
+        if (!next_read) return send(ctx_->notifier, std::move(m));
+        send(ctx_->log_writer, box(msg::read_past_records{*next_read, ctx_->config.chunk_bytes}));
+      },
       [this](boxed<msg::committed_wanted>& m) {
         feed_waits_ = m->after;
         tell_feed();

@@ -8,6 +8,7 @@
 ///         msg::space (log writer);
 ///         msg::peer_release (links): which level the ensemble may have;
 ///         msg::states_wanted (notifier), answered in the stream;
+///         msg::read_past_records (notifier), passed to the log writer, whose msg::past_records go back with their ACLs;
 ///         msg::committed_wanted (feed); msg::outcome (node actors); msg::tick;
 ///         msg::progress_wanted (backup keeper), answered by msg::progress;
 ///         msg::report (gateway), which goes on to the session tracker or the notifier

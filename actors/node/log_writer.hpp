@@ -2,7 +2,7 @@
 /// The log writer: owns the log environment, alone, on a thread of its own.
 ///
 /// Takes   msg::persist, msg::log_read, msg::find_records, msg::reached, msg::commit_point (broadcast);
-///         msg::read_past_records (notifier, feed);
+///         msg::read_past_records (commit, feed);
 ///         msg::checkpointed (checkpointer): older records may go; msg::backed_up (backup keeper); msg::read_over and
 ///         msg::log_scrubbed (log reader); msg::tick
 /// Sends   msg::durable, msg::log_read_done, msg::records_read -> broadcast; msg::past_records -> who asked for it; msg::space ->

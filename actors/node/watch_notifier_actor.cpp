@@ -84,7 +84,7 @@ void watch_notifier_actor::deal_out(delivery_batch&& out) {
 void watch_notifier_actor::dispatch(delivery_batch&& out) {
   deliver(std::move(out));
   auto wants = notifier_.take_wants();
-  for (auto& r : wants.reads) send(ctx_->log_writer, box(msg::read_past_records{r, ctx_->config.chunk_bytes}));
+  for (auto& r : wants.reads) send(ctx_->commit, box(msg::read_past_records{r, ctx_->config.chunk_bytes}));
   if (!wants.states.empty()) send(ctx_->commit, box(msg::states_wanted{std::move(wants.states)}));
   if (wants.turn) ask_for_turn();
 }

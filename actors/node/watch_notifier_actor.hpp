@@ -1,9 +1,9 @@
 #pragma once
 /// The watch notifier: owns the watch tables and the subscriptions, and is the only actor that talks to connections.
 ///
-/// Takes   stream_batch (commit), in the order in which things happened; msg::past_records (log writer): what a subscription
+/// Takes   stream_batch (commit), in the order in which things happened; msg::past_records (commit): what a subscription
 ///         missed; msg::drained (gateway): a connection that catches up may have more
-/// Sends   delivery_batch or msg::dealt_deliveries -> the gateways of both ports; msg::read_past_records -> log writer; msg::states_wanted -> commit
+/// Sends   delivery_batch or msg::dealt_deliveries -> the gateways of both ports; msg::read_past_records, msg::states_wanted -> commit
 /// Dies    with the node.
 /// Invariant: an event or a notification of a change leaves before any reply that shows it.
 

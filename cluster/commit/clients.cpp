@@ -31,11 +31,6 @@ void commit_processor::impl::tell_in_turn(connection& client, std::int32_t xid, 
   client.queue.push({waiting::kind::answered, {}, xid, std::move(frame)});
 }
 
-zxid_t commit_processor::impl::certainly_told(const connection& c) const {
-  auto* session = db->find_session(c.session);
-  return session ? past.certainly_told(session->timeout_ms, uptime_ms) : 0;
-}
-
 void commit_processor::impl::heard_of(session_id s) {
   if (s && (touched.empty() || touched.back() != s)) touched.push_back(s);
 }
@@ -162,7 +157,9 @@ bool commit_processor::impl::answer_locally(connection& client, const credential
   if (call || by == service::read) {
     reader_of_znodes who{client.id, *creds, client.session};
     who.members = configured_members;
-    if (op == zk::op::set_watches2) who.told = certainly_told(client);
+    if ((op == zk::op::add_watch || op == zk::op::set_watches2) &&
+        !std::exchange(client.may_have_persistent_watch, true))
+      ++persistent_watchers;
     call ? answer_call(client, *creds, xid, op, body, fx) : answer_read(*db, who, xid, op, body, fx.stream);
     if (cfg.audits && error_in_reply(std::string_view(fx.stream.bytes).substr(before)) == zk::err::no_auth)
       note_refusal(client, creds, op, body, zk::err::no_auth, fx);

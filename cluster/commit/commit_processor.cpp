@@ -25,6 +25,7 @@ void effects::clear() {
   stream.text.clear();
   stream.items.clear();
   stream.acls.clear();
+  stream.change_acls.clear();
   stream.creds.clear();
   stream.subscriptions.clear();
   stream.transactions.clear();
@@ -48,7 +49,7 @@ commit_processor::impl::impl(settings given, std::unique_ptr<tree::database> dat
       pending(static_cast<std::uint64_t>(boot_ms) << request_id_shift),
       next_session(session::first_session_id(given.self, boot_ms)),
       now_ms(boot_ms),
-      past(given.max_session_timeout_ms, 4 * std::int64_t{given.tick_ms}) {
+      acls(db->zxid(), given.max_tombstone_bytes) {
   preparing.ensemble.self = given.self;
   preparing.closing_bytes = given.closing_bytes;
 }
@@ -174,6 +175,10 @@ void commit_processor::on_state_wanted(conn_id conn, std::int64_t subscription, 
   impl_->state_wanted(conn, subscription, serial, fx);
 }
 
+std::optional<past_records_wanted> commit_processor::add_acls(past_records& past) {
+  return impl_->acls.add_acls(*impl_->db, past);
+}
+
 void commit_processor::on_outcome(std::uint64_t id, zk::err e, std::string_view body, effects& fx) {
   ++impl_->step;
   impl_->settle_question(id, e, body, fx);
@@ -191,7 +196,6 @@ void commit_processor::on_role(role next, effects& fx, epoch_t epoch) {
   self.current = next;
   self.read_only = false;
   self.since_ms = self.uptime_ms;
-  self.past.serves(next != role::looking, self.uptime_ms);
   if (next == role::leading)
     self.preparing.start(*self.db);
   else
@@ -208,6 +212,7 @@ void commit_processor::on_database(std::unique_ptr<tree::database> database, eff
   self.db = std::move(database);
   self.check_level();
   self.listed.clear();
+  self.acls.reset(self.db->zxid());
   self.db->for_each_session([&](session_id session, const tree::database::session_info& info) {
     fx.sessions.push_back({session, info.timeout_ms, true});
   });

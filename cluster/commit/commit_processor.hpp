@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "cluster/commit/audited.hpp"
+#include "cluster/commit/past_records.hpp"
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/stream.hpp"
 #include "cluster/extension/executor.hpp"
@@ -61,7 +62,8 @@ struct settings {
   bool alone = false;                    ///< no other node can have what this one lacks
   std::string operator_token{};          ///< who says it (scheme "operator") may do everything. Empty: nobody
   std::int64_t container_check_interval_ms = sweep_interval_ms;
-  std::size_t closing_bytes = std::size_t{16} << 20;  ///< preparation::closing_bytes
+  std::size_t closing_bytes = std::size_t{16} << 20;        ///< preparation::closing_bytes
+  std::size_t max_tombstone_bytes = std::size_t{16} << 20;  ///< of the ACLs of deleted znodes (acl_history.hpp)
 };
 
 /// What one step wants done. Reused by the caller: `clear` keeps the capacity.
@@ -120,6 +122,10 @@ class commit_processor {
   void on_replies(std::vector<reply_only>, effects&);
   /// The log does not reach back to where a subscription goes on from: it begins anew, with the state as it is now.
   void on_state_wanted(conn_id, std::int64_t subscription, std::uint64_t serial, effects&);
+  /// Adds to records from the log the ACLs that decide who may see them now. The watch notifier must get no others.
+  /// If a read is returned, the records are not ready: do that read and pass its result here, until none is returned.
+  /// Only one such sequence may be in progress.
+  [[nodiscard]] std::optional<past_records_wanted> add_acls(past_records&);
   /// The answer to a question, or its error, whose body is a text.
   void on_outcome(std::uint64_t id, zk::err, std::string_view body, effects&);
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The

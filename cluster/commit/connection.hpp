@@ -50,6 +50,7 @@ struct connection {
   std::size_t step_bytes = 0;  ///< of replies to reads in that step
   std::unordered_map<std::int64_t, subscription> subscriptions;  ///< by their numbers
   std::size_t subscription_path_bytes = 0;
+  bool may_have_persistent_watch = false;
   std::vector<std::string> early;  ///< frames that came while connecting, or between two leaders
   std::size_t early_bytes = 0;
 };

@@ -7,13 +7,13 @@
 #include <deque>
 #include <unordered_map>
 
+#include "cluster/commit/acl_history.hpp"
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/connection.hpp"
 #include "cluster/commit/handshake.hpp"
 #include "cluster/commit/name_windows.hpp"
 #include "cluster/commit/preparation.hpp"
 #include "cluster/commit/reply.hpp"
-#include "cluster/commit/service_record.hpp"
 #include "cluster/tree/digest_md5.hpp"
 
 namespace troupe::commit {
@@ -41,7 +41,6 @@ struct commit_processor::impl {
   void tell(connection&, std::int32_t xid, zk::err, effects&, bool last = false);
   /// The same behind those that the connection waits for.
   void tell_in_turn(connection&, std::int32_t xid, zk::err, effects&);
-  zxid_t certainly_told(const connection&) const;
   void heard_of(session_id);  ///< a client of another node, or one that is about to be attached here
   /// Leading: prepares a request at once, or keeps it while too much is pending.
   void prepare(const request_view&, const std::shared_ptr<const tree::credentials>&, std::int64_t now_ms, effects&);
@@ -165,8 +164,9 @@ struct commit_processor::impl {
   std::uint64_t step = 0;                                      ///< number of this one, of those that may answer reads
   std::int64_t now_ms = 0;                                     ///< of the last step that had a clock
   std::int64_t ticked_ms = now_ms;                             ///< of the last tick
-  service_record past;
-  std::uint64_t nonces = 0;  ///< that were given out
+  acl_history acls;
+  std::size_t persistent_watchers = 0;  ///< connections that may have a persistent watch
+  std::uint64_t nonces = 0;             ///< that were given out
   /// Data of /zookeeper/config as long as nobody has changed who belongs to the ensemble. Empty: they are in the tree.
   std::string configured_members;
 

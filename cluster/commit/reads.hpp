@@ -12,7 +12,6 @@ struct reader_of_znodes {
   conn_id conn = 0;
   std::span<const zk::id> creds;
   session_id session = 0;
-  zxid_t told = 0;  ///< of setWatches2: the client was certainly told everything up to here (service_record.hpp)
   std::string_view members{};  ///< data of /zookeeper/config that the tree does not have; empty: it has them
 };
 

@@ -1,11 +1,12 @@
 #pragma once
-/// The persistent watches that a client leaves again by setWatches2: of what happened since it was told last, it is told
-/// what these would have told it.
+/// The persistent watches that a client registers again with setWatches2 after a reconnect. The events that they missed
+/// are replayed from the transaction log.
 
+#include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <unordered_set>
 
 namespace troupe::commit {
@@ -16,25 +17,19 @@ struct text_hash {
 };
 
 struct returned_watches {
-  /// Of persistent watches: whether the client may know of the children. Who might when they changed stands nowhere, so
-  /// this is as of now.
-  std::unordered_map<std::string, bool, text_hash, std::equal_to<>> persistent;
+  std::unordered_set<std::string, text_hash, std::equal_to<>> persistent;
   std::unordered_set<std::string, text_hash, std::equal_to<>> persistent_recursive;
 
   bool empty() const { return persistent.empty() && persistent_recursive.empty(); }
 
-  /// Whether the client waited for what happened to this znode. A look-up for each level of its path.
-  bool wait_for(std::string_view path) const {
-    if (persistent.contains(path)) return true;
-    for (auto above = path; !persistent_recursive.empty(); above = above.substr(0, above.rfind('/'))) {
-      if (above.empty()) return persistent_recursive.contains(std::string_view{"/"});
-      if (persistent_recursive.contains(above)) return true;
-    }
-    return false;
-  }
-  bool wait_for_children_of(std::string_view path) const {
-    auto at = persistent.find(path);
-    return at != persistent.end() && at->second;
+  /// The size of the longest watched path that covers this znode, if there is one. Costs a look-up per level.
+  std::optional<std::size_t> watched_prefix(std::string_view path) const {
+    if (persistent.contains(path)) return path.size();
+    if (persistent_recursive.empty()) return {};
+    for (auto above = path; !above.empty(); above = above.substr(0, above.rfind('/')))
+      if (persistent_recursive.contains(above)) return above.size();
+    if (persistent_recursive.contains(std::string_view{"/"})) return 1;
+    return {};
   }
 };
 

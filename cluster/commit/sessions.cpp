@@ -40,6 +40,7 @@ void commit_processor::impl::forget(connection& client) {
   if (auto it = attached.find(client.session); it != attached.end() && it->second == client.id) attached.erase(it);
   subscriptions -= client.subscriptions.size();
   subscription_path_bytes -= client.subscription_path_bytes;
+  if (client.may_have_persistent_watch) --persistent_watchers;
   connections.erase(client.id);
 }
 
@@ -57,6 +58,7 @@ void commit_processor::impl::close_all(effects& fx) {
   attached.clear();
   touched.clear();
   subscriptions = subscription_path_bytes = 0;
+  persistent_watchers = 0;
 }
 
 void commit_processor::impl::on_connect(connection& client, std::string_view frame, std::int64_t now_ms, effects& fx) {

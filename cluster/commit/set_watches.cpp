@@ -1,7 +1,5 @@
 #include "cluster/commit/set_watches.hpp"
 
-#include <algorithm>
-
 #include "cluster/commit/reply.hpp"
 
 namespace troupe::commit {
@@ -68,14 +66,11 @@ void restore_one_shot(returning& r, jute::reader& body, zxid_t since) {
 }
 
 /// The two lists at the end of setWatches2.
-returned_watches persistent_ones(const reading& r, jute::reader body) {
+returned_watches persistent_ones(jute::reader body) {
   returned_watches out;
   body.i64();
   for (int i = 0; i < lists_of_set_watches; ++i) for_each_path(body, [](std::string_view) {});
-  for_each_path(body, [&](std::string_view path) {
-    auto* n = r.db.find(path);
-    out.persistent.emplace(path, n && r.may(*n, zk::perm::read));
-  });
+  for_each_path(body, [&](std::string_view path) { out.persistent.emplace(path); });
   for_each_path(body, [&](std::string_view path) { out.persistent_recursive.emplace(path); });
   return out;
 }
@@ -92,10 +87,11 @@ zk::err set_watches(reading& r, jute::reader& body) {
 
 zk::err set_watches2(reading& r, jute::reader& body) {
   if (auto e = check_lists(body, lists_of_set_watches2); e != zk::err::ok) return e;
-  auto lasting = persistent_ones(r, body);
+  auto lasting = persistent_ones(body);
   auto since = body.i64();
-  const auto told_until = std::max(since, r.who.told);
-  if (!lasting.empty() && since > 0 && told_until < r.db.zxid()) {
+  // The replay starts at the client's own zxid, although the client may have had later events already. Nothing else
+  // shows how far it got: its previous node may have lagged by any time while it kept the session alive.
+  if (!lasting.empty() && since > 0 && since < r.db.zxid()) {
     // First, so that everything else for this connection waits until it is told what it missed.
     auto& item = r.stream.items.emplace_back();
     item.what = stream_item::kind::subscribe;
@@ -103,12 +99,12 @@ zk::err set_watches2(reading& r, jute::reader& body) {
     item.zxid = r.db.zxid();
     item.index = static_cast<std::uint32_t>(r.stream.subscriptions.size());
     auto& told = r.stream.subscriptions.emplace_back();
-    told.since = told_until;
+    told.since = since;
     told.returned = std::make_shared<const returned_watches>(lasting);
   }
   returning one_shot{r.db, r.who, r.stream};
   restore_one_shot(one_shot, body, since);
-  for (auto& [path, readable] : lasting.persistent) r.leave_watch(watch_table::persistent, path);
+  for (auto& path : lasting.persistent) r.leave_watch(watch_table::persistent, path);
   for (auto& path : lasting.persistent_recursive) r.leave_watch(watch_table::persistent_recursive, path);
   return zk::err::ok;
 }

@@ -38,7 +38,6 @@ void commit_processor::impl::apply(const log_record& record, effects& fx) {
   auto before = db->zxid();
   applied.clear();
   db->apply(record.zxid, txn, applied);
-  past.applied(record.zxid, uptime_ms);
   if (counter_of(record.zxid) % tree::tree_sum_every == 0) fx.tree_sums.push_back({record.zxid, db->sum()});
   check_level();
   if (current == role::leading) preparing.applied();
@@ -76,12 +75,20 @@ void commit_processor::impl::leave_to_other_node(session_id session, node_id ori
 void commit_processor::impl::publish(const log_record& record, zxid_t before, effects& fx) {
   using kind = tree::applied_change::kind;
   auto zxid = record.zxid;
+  for (auto& change : applied) acls.on_applied(zxid, change);
   if (subscriptions) {
     auto& item = fx.stream.items.emplace_back();
     item.what = stream_item::kind::transaction;
     item.zxid = zxid;
     item.index = static_cast<std::uint32_t>(fx.stream.transactions.size());
-    fx.stream.transactions.push_back({before, record.payload});
+    applied_transaction transaction{before, record.payload};
+    for (std::uint32_t number = 0; number < applied.size(); ++number) {
+      const auto& change = applied[number];
+      if (change.what == kind::acl_changed && restricts_reading(change.acl)) transaction.restricts_reading = true;
+      if (change.what == kind::created || change.what == kind::deleted || change.what == kind::data_changed)
+        acls.collect(*db, {zxid, number, change.path, change.what == kind::deleted}, transaction.acls);
+    }
+    fx.stream.transactions.push_back(std::move(transaction));
   }
   for (auto& change : applied) {
     if (!listed.empty() && change.what == kind::created) listed.created(change.path);
@@ -96,6 +103,8 @@ void commit_processor::impl::publish(const log_record& record, zxid_t before, ef
         item.index = static_cast<std::uint32_t>(fx.stream.acls.size());
         fx.stream.acls.push_back(change.acl);
         fx.stream.acls.push_back(change.parent_acl);
+        if (persistent_watchers)
+          acls.collect(*db, {zxid, item.index, change.path, change.what == kind::deleted}, fx.stream.change_acls);
         break;
       }
       case kind::session_opened:

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/commit/path_acls.hpp"
 #include "cluster/commit/returned_watches.hpp"
 #include "cluster/tree/acl.hpp"
 #include "schema/bytes.hpp"
@@ -93,8 +94,10 @@ struct subscription {
 };
 
 struct applied_transaction {
-  zxid_t before = 0;     ///< the one in front of it
-  shared_bytes payload;  ///< records.capnp Transaction, flat
+  zxid_t before = 0;               ///< the one in front of it
+  shared_bytes payload;            ///< records.capnp Transaction, flat
+  commit::path_acls acls{};        ///< numbered like the transaction's changes
+  bool restricts_reading = false;  ///< it sets such an ACL, which outdates the `acls` of earlier transactions
 };
 
 struct stream_batch {
@@ -102,6 +105,7 @@ struct stream_batch {
   std::string text;   ///< paths
   std::vector<stream_item> items;
   std::vector<tree::acl_ref> acls;
+  commit::path_acls change_acls;  ///< for recursive watches; numbered by the `index` of each change
   std::vector<std::shared_ptr<const tree::credentials>> creds;
   std::vector<subscription> subscriptions;
   std::vector<applied_transaction> transactions;

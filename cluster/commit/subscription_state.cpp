@@ -24,18 +24,21 @@ struct collector {
   std::vector<item> items{};
   std::size_t bytes = 0;
 
+  bool may_read(const tree::znode& n) const { return tree::allowed(db.acl_of(n), zk::perm::read, creds); }
+
   /// False: too much.
   bool add(std::string path, const tree::znode& n) {
     bytes += bytes_of_a_znode + path.size();
-    if (tree::allowed(db.acl_of(n), zk::perm::read, creds)) {
+    if (may_read(n)) {
       if (with_data) bytes += db.data_of(n).size();
       items.push_back({std::move(path), &n});
     }
     return bytes <= max_state_bytes;
   }
-  /// Calls f(path, child) for each child until it says false.
+  /// Calls f(path, child) for each child until it says false. Like getChildren, this needs READ on the parent.
   template <class F>
   bool children(const std::string& path, const tree::znode& n, F f) {
+    if (!may_read(n)) return true;
     if (db.child_count(n) > max_state_bytes / bytes_of_a_znode) return false;
     bool fits = true;
     db.for_each_child(n, [&](std::string_view name) {

@@ -17,7 +17,8 @@ inline constexpr std::size_t max_state_bytes = std::size_t{32} << 20;
 /// A StatePart is cut after so much.
 inline constexpr std::size_t state_part_bytes = std::size_t{512} << 10;
 
-/// One part at least. Has what the caller may READ; parents before their children. Nothing: more than max_state_bytes.
+/// One part at least. Has what the caller could list and READ from the subscribed path down, parents before their
+/// children. Nothing: more than max_state_bytes.
 std::optional<std::vector<shared_bytes>> state_of(const tree::database&, std::span<const zk::id> creds,
                                                   const subscription&, bool too_old);
 /// The Notification that ends a subscription.

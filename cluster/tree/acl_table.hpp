@@ -21,6 +21,8 @@ class acl_table {
   void release(std::uint32_t id);
   acl_ref list_of(std::uint32_t id) const { return id == 0 ? acl_ref{} : entries_.at(id).list; }
 
+  bool empty() const { return entries_.empty(); }
+
   /// False: only known from a loaded znode, until it is loaded itself.
   bool knows(std::uint32_t id) const { return id == 0 || entries_.at(id).list; }
 

@@ -185,6 +185,7 @@ acl_ref database::acl_of(const znode& z) const { return impl_->acl_of(z); }
 std::int32_t database::creates_of(const znode& z) const { return z.creates(); }
 std::size_t database::child_count(const znode& z) const { return z.child_count(); }
 std::string database::path_of(const znode& z) const { return impl::path_of(z); }
+const znode* database::parent_of(const znode& z) const { return z.parent ? z.parent->self : nullptr; }
 
 void database::for_each_child(const znode& z, const std::function<void(std::string_view name)>& f) const {
   constexpr std::uint32_t ahead = 16;  // children lie anywhere in memory
@@ -276,6 +277,7 @@ level_t database::level() const { return impl_->level; }
 std::uint64_t database::sum() const { return impl_->sum; }
 std::size_t database::node_count() const { return impl_->node_count; }
 std::size_t database::ephemeral_count() const { return impl_->ephemeral_count; }
+bool database::has_acls() const { return !impl_->acls.empty(); }
 std::size_t database::data_size() const { return impl_->data_size; }
 
 }  // namespace troupe::tree

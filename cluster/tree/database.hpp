@@ -39,7 +39,7 @@ struct applied_change {
   kind what = kind::none;
   std::int32_t op = 0;     ///< Change.op
   std::string_view path;   ///< points into the transaction
-  zk::stat st;             ///< of the znode after the change (created, data_changed, acl_changed)
+  zk::stat st;             ///< of the znode after the change; of a deleted one as it was, if it had an ACL
   acl_ref acl;             ///< of the znode (deleted: as it was)
   acl_ref parent_acl;      ///< of its parent (created, deleted)
   session_id session = 0;  ///< session_opened, session_closed
@@ -92,6 +92,7 @@ class database {
   std::size_t child_count(const znode&) const;
   void for_each_child(const znode&, const std::function<void(std::string_view name)>&) const;
   std::string path_of(const znode&) const;
+  const znode* parent_of(const znode&) const;      ///< null for the root
   std::size_t descendants_of(const znode&) const;  ///< not counting itself
   /// Appends the jute vector<ustring> of the child names to `w` (hot path of getChildren).
   void write_children(const znode&, jute::writer& w) const;
@@ -126,6 +127,7 @@ class database {
 
   std::size_t node_count() const;  ///< the root counts once (ZooKeeper's "Node count" counts it twice)
   std::size_t ephemeral_count() const;
+  bool has_acls() const;  ///< false if no znode has been given an ACL other than world:anyone with all permissions
   std::size_t data_size() const;  ///< sum of path and data lengths, ZooKeeper's approximate_data_size
 
   // ---- changing

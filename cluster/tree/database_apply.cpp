@@ -39,7 +39,7 @@ struct database::impl::place {
 void database::impl::create(std::string_view path, zxid_t zxid, std::int64_t time_ms, wire::Create::Reader r,
                             applied_change& out) {
   const auto name = name_of(path);
-  auto* parent = find(parent_of(path));
+  auto* parent = find(tree::parent_of(path));
   if (!parent) throw diverged("its parent is missing");
   if (name.empty() || name.size() > znode::max_name)
     throw diverged("a name of " + std::to_string(name.size()) + " bytes");
@@ -89,6 +89,7 @@ void database::impl::remove(std::string_view path, zxid_t zxid, applied_change& 
 
   out.what = applied_change::kind::deleted;
   out.acl = acl_of(*z);
+  if (out.acl) out.st = stat_of(*z);
   out.parent_acl = acl_of(*parent);
 
   limited.add(path, {-1, -static_cast<std::int64_t>(z->data_size)});

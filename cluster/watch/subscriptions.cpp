@@ -23,12 +23,22 @@ void push(delivery_batch& out, conn_id conn, std::size_t at, std::size_t size, b
   out.items.push_back({conn, static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(size), is_reply, false, false});
 }
 
-bool may_read(const told_change& c, const line& l) {
-  static const tree::credentials nobody;
-  return !c.acl || tree::allowed(c.acl, zk::perm::read, l.creds ? *l.creds : nobody);
+std::span<const zk::id> credentials_of(const line& its_line) {
+  if (!its_line.creds) return {};
+  return *its_line.creds;
+}
+
+bool may_see(const told_change& change, std::size_t watched_path_size, const line& its_line) {
+  const auto who = credentials_of(its_line);
+  if (change.acl && !tree::allowed(change.acl, zk::perm::read, who)) return false;
+  return commit::may_read_down_from(watched_path_size, change.latest_acls, who);
 }
 
 }  // namespace
+
+std::size_t subscriptions::recent::bytes() const {
+  return payload.size() + acls.size() * sizeof(commit::path_acl) + bytes_of_an_entry;
+}
 
 line* subscriptions::find(conn_id id) {
   auto it = lines_.find(id);
@@ -57,11 +67,13 @@ void subscriptions::go_to(zxid_t position) {
 
 void subscriptions::remember(zxid_t zxid, const applied_transaction& applied) {
   go_to(applied.before);
-  recent_.push_back({zxid, applied.payload});
-  recent_bytes_ += applied.payload.size() + bytes_of_an_entry;
   if (!turns_.empty()) arrived_bytes_ += applied.payload.size() + bytes_of_an_entry;
+  // The ACLs kept with the recent transactions are outdated now. Records from the log come with the new ones.
+  if (applied.restricts_reading) return go_to(zxid);
+  recent_.push_back({zxid, applied.payload, applied.acls});
+  recent_bytes_ += recent_.back().bytes();
   for (; recent_bytes_ > limits_.recent_bytes; recent_.pop_front()) {
-    recent_bytes_ -= recent_.front().payload.size() + bytes_of_an_entry;
+    recent_bytes_ -= recent_.front().bytes();
     recent_after_ = recent_.front().zxid;
   }
   position_ = zxid;
@@ -70,7 +82,7 @@ void subscriptions::remember(zxid_t zxid, const applied_transaction& applied) {
 void subscriptions::transaction(zxid_t zxid, const applied_transaction& applied, delivery_batch& out) {
   remember(zxid, applied);
   if (!table_.size()) return;
-  transaction_changes changes(applied.payload);
+  transaction_changes changes(applied.payload, applied.acls);
   changes.zxid = zxid;
   touched_.clear();
   for (std::uint32_t i = 0; i < changes.list.size(); ++i)
@@ -98,7 +110,7 @@ void subscriptions::tell(subscriber& listener, const transaction_changes& change
                          const std::vector<std::uint32_t>& hits, built& last, delivery_batch& out) {
   std::vector<std::uint32_t> visible;
   for (auto i : hits)
-    if (may_read(changes.list[i], *listener.of)) visible.push_back(i);
+    if (may_see(changes.list[i], listener.path.size(), *listener.of)) visible.push_back(i);
   if (visible.empty()) return;
   auto at = out.bytes.size();
   if (last.size && last.with_data == listener.with_data && last.visible == visible) {
@@ -259,15 +271,19 @@ void subscriptions::tell_returned(const subscriber& listener, const transaction_
     push(out, listener.of->id, at, out.bytes.size() - at, false);
   };
   for (auto& change : changes.list) {
-    if (may_read(change, *listener.of) && listener.returned->wait_for(change.path)) tell_one(change.type, change.path);
+    const auto watched = listener.returned->watched_prefix(change.path);
+    if (watched && may_see(change, *watched, *listener.of)) tell_one(change.type, change.path);
     if (change.type == zk::event::node_data_changed) continue;
-    if (auto parent = tree::parent_of(change.path); listener.returned->wait_for_children_of(parent))
+    const auto parent = tree::parent_of(change.path);
+    if (listener.returned->persistent.contains(parent) &&
+        commit::may_read_at(parent.size(), change.latest_acls, credentials_of(*listener.of)))
       tell_one(zk::event::node_children_changed, parent);
   }
 }
 
-void subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payload, delivery_batch& out) {
-  transaction_changes changes(payload);
+void subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payload,
+                           std::span<const commit::path_acl> acls, delivery_batch& out) {
+  transaction_changes changes(payload, acls);
   changes.zxid = zxid;
   built last;
   std::vector<std::uint32_t> hits;
@@ -288,12 +304,14 @@ void subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payl
 
 std::size_t subscriptions::pump(line& its_line, delivery_batch& out) {
   std::span<const log_record> nothing;
-  return pump(its_line, out, nothing);
+  return pump(its_line, out, nothing, {});
 }
 
 /// `read`: what the log has right after l.told, if it has been read; it keeps what is for the next turn. Its notifications go out
 /// whatever the pace, so that nothing is read twice; the answers that are due between them go out between them.
-std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<const log_record>& read) {
+/// `acls`: one entry per record; it ends where `read` ends.
+std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<const log_record>& read,
+                                std::span<const commit::path_acls> acls) {
   auto counted = out.items.size();
   std::size_t looked_at = 0;
   auto keep_pace = [&] {
@@ -355,7 +373,7 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
     }
     if (!read.empty()) {
       looked_at += read.front().payload.size() + bytes_of_an_entry;
-      replay(its_line, read.front().zxid, read.front().payload, out);
+      replay(its_line, read.front().zxid, read.front().payload, acls[acls.size() - read.size()], out);
       keep_pace();
       read = read.subspan(1);
       continue;
@@ -368,7 +386,7 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
                                  [](zxid_t z, const recent& r) { return z < r.zxid; });
     if (next == recent_.end()) throw std::logic_error("subscriptions: recent transactions end before the position");
     looked_at += next->payload.size() + bytes_of_an_entry;
-    replay(its_line, next->zxid, next->payload, out);
+    replay(its_line, next->zxid, next->payload, next->acls, out);
     keep_pace();
   }
   read = {};
@@ -408,6 +426,7 @@ void subscriptions::on_past_records(past_records&& past, delivery_batch& out) {
   auto* its_line = find(past.what.conn);
   if (!its_line || its_line->reading != past.what.serial) return;
   while (!past.records.empty() && past.records.back().zxid > past.what.upto) past.records.pop_back();
+  past.acls.resize(past.records.size());
   // Nothing is left of what should be there: a checkpoint has taken its place.
   if (its_line->held && past.records.empty() && its_line->told == past.what.after)
     ask_for_states(*its_line, past.too_old ? past.base : past.what.upto);
@@ -439,7 +458,7 @@ std::size_t subscriptions::pump_read(line& its_line, delivery_batch& out) {
   const auto later = [](zxid_t zxid, const log_record& r) { return zxid < r.zxid; };
   const auto next = std::upper_bound(past.records.cbegin(), past.records.cend(), its_line.told, later);
   std::span<const log_record> rest(next, past.records.cend());
-  const auto looked_at = pump(its_line, out, rest);
+  const auto looked_at = pump(its_line, out, rest, past.acls);
   if (rest.empty()) return looked_at;
   its_line.reading = past.what.serial;
   read_ = std::move(past);

@@ -1,8 +1,9 @@
 #pragma once
 /// Subscriptions of actor clients: watches that lose nothing (client.capnp, Subscribe).
 ///
-/// Every transaction is told once and whole, in zxid order, to each subscription that it concerns, as far as the
-/// connection may READ. Live and from the log it is told out of the same record, so both tell the same.
+/// Every transaction is told once and whole, in zxid order, to each subscription that it concerns. Live and from the log
+/// it is told out of the same record. A change is left out unless the connection could READ the znode at that time, and
+/// the latest ACLs let it READ every znode from the subscribed path down to that znode (cluster/commit/acl_history.hpp).
 ///
 /// A connection whose subscriptions all know everything flows: notifications and whatever else the stream has for it go
 /// right out. A subscription that begins in the past (or with a state) holds its connection: what is told up to the
@@ -51,6 +52,7 @@ class subscriptions {
   bool hold(conn_id, std::string_view frame, bool is_reply, delivery_batch& out);
 
   // ---- catching up
+  /// The records must have passed commit_processor::add_acls.
   void on_past_records(past_records&&, delivery_batch& out);
   /// The gateway has passed on what the connection got. Harmless for one that is not there any more.
   void on_drained(conn_id, delivery_batch& out);
@@ -87,6 +89,9 @@ class subscriptions {
   struct recent {
     zxid_t zxid;
     shared_bytes payload;
+    commit::path_acls acls;
+
+    std::size_t bytes() const;
   };
 
   line* find(conn_id);
@@ -104,10 +109,10 @@ class subscriptions {
   void tell(subscriber&, const transaction_changes&, const std::vector<std::uint32_t>& hits, built&, delivery_batch&);
   /// The events that returned watches would have been told.
   void tell_returned(const subscriber&, const transaction_changes&, delivery_batch&);
-  void replay(line&, zxid_t, const shared_bytes& payload, delivery_batch&);
+  void replay(line&, zxid_t, const shared_bytes& payload, std::span<const commit::path_acl>, delivery_batch&);
   /// As far as it goes in a turn. Back with the bytes of the transactions that it looked at.
   std::size_t pump(line&, delivery_batch&);
-  std::size_t pump(line&, delivery_batch&, std::span<const log_record>& read);
+  std::size_t pump(line&, delivery_batch&, std::span<const log_record>& read, std::span<const commit::path_acls> acls);
   /// The same with what the log has brought for it.
   std::size_t pump_read(line&, delivery_batch&);
   void ask_for_states(line&, zxid_t gone);

@@ -15,11 +15,14 @@ tree::acl_ref acl_of(std::string_view bytes) {
 
 }  // namespace
 
-transaction_changes::transaction_changes(const shared_bytes& payload) : message_(payload) {
+transaction_changes::transaction_changes(const shared_bytes& payload, std::span<const commit::path_acl> latest_acls)
+    : message_(payload) {
   auto t = message_.get<wire::Transaction>();
   time_ms = t.getTimeMs();
+  std::uint32_t number = 0;
   for (auto c : t.getChanges()) {
     told_change out;
+    out.latest_acls = commit::acls_of_change(latest_acls, number++);
     switch (c.which()) {
       case wire::Change::CREATE: {
         auto n = c.getCreate();

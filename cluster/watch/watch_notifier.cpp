@@ -42,6 +42,13 @@ class read_filter {
   bool judged_ = false, verdict_ = false;
 };
 
+/// A recursive watch reveals names, so it needs the rights that listing them would need.
+bool may_list_down_from(std::string_view watched, std::span<const commit::path_acl> acls,
+                        const watch_registry::connection& watcher) {
+  static const tree::credentials nobody;
+  return commit::may_read_down_from(watched.size(), acls, watcher.creds ? *watcher.creds : nobody);
+}
+
 }  // namespace
 
 struct watch_notifier::impl {
@@ -101,10 +108,11 @@ struct watch_notifier::impl {
   }
 
   void fire(std::string_view path, bool data, bool child, zk::event what, zxid_t zxid, const tree::acl_ref& acl,
-            delivery_batch& out) {
+            std::span<const commit::path_acl> path_acls, delivery_batch& out) {
     event_frame frame(*this, out, what, zxid, path);
     read_filter filter(acl);
-    registry.fire(path, data, child, [&](const watch_registry::connection& c) {
+    registry.fire(path, data, child, [&](const watch_registry::connection& c, std::string_view watched) {
+      if (!path_acls.empty() && watched.size() < path.size() && !may_list_down_from(watched, path_acls, c)) return;
       if (filter.lets_pass(c.creds.get())) frame.deliver_to(c.id);
     });
   }
@@ -119,9 +127,11 @@ struct watch_notifier::impl {
                              std::to_string(in.acls.size()));
     auto path = in.path(i);
     auto deleted = i.event == zk::event::node_deleted;
-    if (data || deleted) fire(path, data, deleted, i.event, i.zxid, in.acls[i.index], out);
+    if (data || deleted)
+      fire(path, data, deleted, i.event, i.zxid, in.acls[i.index], commit::acls_of_change(in.change_acls, i.index),
+           out);
     if (child && i.event != zk::event::node_data_changed)
-      fire(parent_of(path), false, true, zk::event::node_children_changed, i.zxid, in.acls[i.index + 1], out);
+      fire(parent_of(path), false, true, zk::event::node_children_changed, i.zxid, in.acls[i.index + 1], {}, out);
   }
 
   void on_watch(conn_id conn, watch_table table, std::string_view path, delivery_batch& out) {

@@ -12,7 +12,8 @@
 /// of everything below it, so that it is never told NodeChildrenChanged (ZOOKEEPER-4475). One event at one path reaches a
 /// connection once, however many watches it has for it.
 /// Each event goes only to connections that may READ the changed znode (for NodeChildrenChanged: its parent);
-/// a watch that is held back so is used up all the same (CVE-2024-23944). The event's header carries the zxid of the
+/// a watch that is held back so is used up all the same (CVE-2024-23944). A recursive watch also needs READ on
+/// each znode from the watched one down to the changed one. The event's header carries the zxid of the
 /// transaction (ZOOKEEPER-4655), or, for events that setWatches finds, what the commit processor put there.
 ///
 /// Subscriptions of actor clients stand beside that (subscriptions.hpp): they last, and hold back what else a connection

@@ -84,22 +84,24 @@ class watch_registry {
   }
 
   /// An event at `path`, of what the data table (if `data`) or the child table (if `child`) waits for: calls
-  /// `fired(const connection&)` once for each connection that watches for it. Uses up one-shot watches. Recursive ones
-  /// are told of what the data table is told of. Costs a look-up for each level of the path if there are any.
+  /// `fired(const connection&, watched path)` once for each connection that watches for it, with the longest such path.
+  /// Uses up one-shot watches. Recursive ones are told of what the data table is told of. Costs a look-up for each level
+  /// of the path if there are any.
   template <class F>
   void fire(std::string_view path, bool data, bool child, F fired) {
     ++last_event_;
+    auto watched = path;
     auto tell = [&](std::uint32_t number) {
       auto& c = connections_[number];
-      if (std::exchange(c.last_event, last_event_) != last_event_) fired(std::as_const(c));
+      if (std::exchange(c.last_event, last_event_) != last_event_) fired(std::as_const(c), watched);
     };
     fire_once(path, data, child, tell);
     if (!any_lasting()) return;
     auto& table = paths_[lasting];
     if (auto at = table.find(path); at != path_table::none) table[at].watchers[0].for_each(tell);
     if (!data || !any(watch_table::persistent_recursive)) return;
-    for (auto above = path; !above.empty(); above = parent_of(above))
-      if (auto at = table.find(above); at != path_table::none) table[at].watchers[1].for_each(tell);
+    for (; !watched.empty(); watched = parent_of(watched))
+      if (auto at = table.find(watched); at != path_table::none) table[at].watchers[1].for_each(tell);
   }
 
  private:

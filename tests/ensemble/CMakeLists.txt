@@ -13,7 +13,7 @@ if(TARGET troupe)
 
   foreach(program operations watches sessions access disclosure bad_input link_secret link_tls four_letter_words http_port prometheus console zkcli shell curator
           synchronization crashes failover members growing moving_ports stale_files small_disk healing change_feed
-          zookeeper_data read_only_restart lagging_follower)
+          zookeeper_data read_only_restart lagging_follower replayed_watches)
     troupe_python_test(ensemble ${program}.py)
   endforeach()
   set_tests_properties(ensemble/crashes PROPERTIES COST 100)  # it waits for two minutes: first, beside all others

@@ -272,3 +272,35 @@ TEST_CASE("an update that always loses to others ends at its deadline") {
   CHECK_THROWS_AS(slower.update(path, lose), c::failure);
   CHECK(faster.get_data(path).bytes != "ours");
 }
+
+TEST_CASE("a subscription shows an anonymous client no more than plain reads do") {
+  const auto node = actor_ports().front();
+  client::blocking_client owner(node);
+  client::blocking_client stranger(node);
+  const zk::acl_list unreadable{{zk::perm::all & ~zk::perm::read, {"world", "anyone"}}};
+  const auto home = fresh_path("access");
+  owner.create(home, "");
+  owner.create(home + "/key", "password");
+  owner.set_acl(home + "/key", unreadable);
+  owner.create(home + "/vault", "", client::create_mode::persistent, unreadable);
+  owner.create(home + "/vault/name", "");
+  CHECK_THROWS_AS(stranger.get_data(home + "/key"), client::failure);
+  CHECK_THROWS_AS(stranger.get_children(home + "/vault"), client::failure);
+
+  auto from_log = stranger.subscribe(home, client::scope::subtree, 1);
+  auto from_state = stranger.subscribe(home, client::scope::subtree, 0);
+  owner.create(home + "/vault/later", "");
+  owner.create(home + "/end", "");
+  for (auto* feed : {&from_log, &from_state}) {
+    std::string paths;
+    while (!paths.ends_with("/end")) {
+      const auto event = feed->next(patience);
+      REQUIRE(event.has_value());
+      if (const auto* changes = std::get_if<client::changes>(&*event))
+        for (const auto& change : changes->list) paths += " " + change.path;
+      if (const auto* state = std::get_if<client::state>(&*event))
+        for (const auto& znode : state->list) paths += " " + znode.path;
+    }
+    CHECK(paths == " " + home + " " + home + "/end");
+  }
+}

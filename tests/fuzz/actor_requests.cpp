@@ -394,6 +394,10 @@ class machine {
       } else {
         h.too_old = true, h.base = node_.database().zxid();
       }
+      if (const auto next = node_.add_acls(h)) {
+        reads_.push_front(*next);
+        return true;
+      }
       notifier_.on_past_records(std::move(h), out);
     } else if (!states_.empty()) {
       auto s = states_.front();

@@ -46,6 +46,24 @@ TEST_CASE("a subscription that is told everything in its place is right, whereve
   CHECK(judge(-1, {answered{0}, created()}) == "");  // the rest may be on its way
 }
 
+TEST_CASE("the past of a locked znode may be withheld once it is locked, and must be from a later subscription") {
+  auto log = the_log();
+  log[2].changes[0] = {.what = history::change::kind::set_acl,
+                       .path = "/a",
+                       .data = {},
+                       .acl = {{zk::perm::write, {"world", "anyone"}}},
+                       .version = 1};
+  const auto judge_at = [&](decision_window window, decltype(told_subscription::heard) heard) {
+    told_subscription s{"/a", client::scope::subtree, true, 1, std::move(heard)};
+    s.windows.assign(s.heard.size(), window);
+    return fault_of({&s}, log);
+  };
+  CHECK(judge_at({2, 2}, {changed(), answered{2}}) == "");
+  CHECK(judge_at({2, 2}, {answered{2}}).find("is not told of") != std::string::npos);
+  CHECK(judge_at({2, 3}, {answered{2}}) == "");
+  CHECK(judge_at({4, 4}, {changed(), answered{4}}).ends_with("which plain reads would refuse"));
+}
+
 TEST_CASE("what a subscription is not told, or told wrong, is seen") {
   auto lost = "a subscription to /a is not told of ";
   CHECK(judge(-1, {answered{0}, created(), answered{2}, changed()}).starts_with(lost));

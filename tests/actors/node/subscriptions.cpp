@@ -82,6 +82,8 @@ struct subscription_fixture {
     s.subscriptions.push_back({1, "/a", subscription_scope::node, since, true, 77, {}, false});
     self->send(notifier, box(std::move(s)));
   }
+  /// The notifier's reads go through the commit actor.
+  void pass_on(const msg::read_past_records& read) { self->send(writer, box(msg::read_past_records{read})); }
   /// The next delivered frame: the zxid of its header, and the data that it tells; "reply" for a reply.
   std::pair<zxid_t, std::string> next() {
     while (frames.empty())
@@ -90,7 +92,9 @@ struct subscription_fixture {
             for (auto& i : d->items)
               if (!i.held) frames.push_back(d->bytes.substr(i.at, i.size));
           },
-          [&](boxed<msg::durable>&) {}, [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+          [&](boxed<msg::read_past_records>& m) { pass_on(*m); },
+          [&](boxed<msg::past_records>& m) { self->send(notifier, std::move(m)); }, [&](boxed<msg::durable>&) {},
+          [&](boxed<msg::fatal>& m) { FAIL(m->why); });
     auto f = std::move(frames.front());
     frames.pop_front();
     jute::reader r(std::string_view(f).substr(4));
@@ -170,6 +174,8 @@ TEST_CASE("a subscription for which the log begins too late asks the commit acto
   for (std::uint32_t i = 1; i <= 9; ++i) f.append(i, i), f.read(0, z(i));
   f.self->send(f.writer, box(msg::checkpointed{z(9)}));
   f.subscribe(actor_port_bit | 1, z(2), z(9));
+  f.self->receive([&](boxed<msg::read_past_records>& m) { f.pass_on(*m); });
+  f.self->receive([&](boxed<msg::past_records>& m) { f.self->send(f.notifier, std::move(m)); });
   watch::state_wanted asked;
   f.self->receive([&](boxed<msg::states_wanted>& m) { asked = m->list.at(0); });
   CHECK(asked.conn == (actor_port_bit | 1));
@@ -211,7 +217,6 @@ TEST_CASE("sockets are looked at between the turns of a connection that catches 
   const watch::subscription_limits limits{.recent_bytes = 0, .turn_bytes = 1};
   caf::anon_send_exit(f.notifier, caf::exit_reason::user_shutdown);
   f.self->wait_for(f.notifier);
-  f.ctx->log_writer = caf::actor_cast<caf::actor>(f.self);
   f.ctx->notifier = f.notifier = f.system.spawn<watch_notifier_actor>(&loop, f.ctx, limits);
   f.subscribe(actor_port_bit | 1, z(1), z(4));
   loop.turn();

@@ -185,11 +185,13 @@ TEST_CASE_FIXTURE(subscription_fixture, "a state has what the scope covers, pare
   CHECK(paths_of_state("/no", scope::subtree).empty());
 }
 
-TEST_CASE_FIXTURE(subscription_fixture, "a state leaves out what the caller may not READ, and shows what is below it") {
+TEST_CASE_FIXTURE(subscription_fixture, "a state leaves out what the caller may not READ or list") {
   c.call(op::create, create_body("/a"));
   c.call(op::create, create_body("/a/s", "x", 0, secret));
   c.call(op::create, create_body("/a/s/below", "x"));
-  CHECK(paths_of_state("/a", scope::subtree) == std::vector<std::string>{"/a", "/a/s/below"});
+  CHECK(paths_of_state("/a", scope::subtree) == std::vector<std::string>{"/a"});
+  CHECK(paths_of_state("/a/s", scope::children).empty());
+  CHECK(paths_of_state("/a/s/below", scope::subtree) == std::vector<std::string>{"/a/s/below"});
   CHECK(paths_of_state("/a", scope::children).empty());
   CHECK(paths_of_state("/a/s", scope::node).empty());
 }

@@ -59,7 +59,12 @@ TEST_CASE_FIXTURE(watching, "a persistent watch holds back what its connection m
   ask(op::add_watch, path_version("/a", recursive));
   write(op::create, create_body("/a", "", 0, {{zk::perm::all & ~zk::perm::read, {"world", "anyone"}}}));
   CHECK(set("/a").empty());
-  CHECK(create("/a/b") == lines{"created /a/b"});
+  CHECK(create("/a/b").empty());  // getChildren would not show this name
+  CHECK(create("/a/b/c").empty());
+  ask(op::add_watch, path_version("/a/b", recursive));
+  CHECK(set("/a/b/c") == lines{"changed /a/b/c"});
+  write(op::set_acl, body().str("/a").acl(open_acl).i32(-1));
+  CHECK(create("/a/d") == lines{"created /a/d"});
 }
 
 TEST_CASE_FIXTURE(watching, "a watch is found and removed by its kind, and is missing afterwards") {
@@ -157,6 +162,27 @@ TEST_CASE_FIXTURE(watching, "a client that comes back is told what its persisten
     });
     CHECK(told == lines{"changed /r", "created /x", "ok"});
   }
+}
+
+TEST_CASE_FIXTURE(watching,
+                  "a client gets every event after its own zxid, however long its session outlived that zxid") {
+  // Its previous node lagged for many session timeouts, and kept the session alive meanwhile.
+  const auto since = e.db().zxid();
+  lines expected;
+  for (int second = 0; second < 100; ++second) {
+    const auto path = "/" + std::to_string(second);
+    create(path);
+    expected.push_back("created " + path);
+    e.tick(1000);
+  }
+  expected.push_back("ok");
+  client back{e};
+  back.ask_again(c.session);
+  e.commit();
+  REQUIRE(back.take_session());
+  got.clear();
+  back.send(op::set_watches2, body().i64(since).paths({}).paths({}).paths({}).paths({}).paths({"/"}));
+  CHECK(take(back) == expected);
 }
 
 TEST_CASE_FIXTURE(watching, "what is no watch is refused") {

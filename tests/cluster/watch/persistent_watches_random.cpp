@@ -131,10 +131,6 @@ TEST_CASE("every change reaches whoever watches for it, once and in order, also 
         b.i64(since).paths({}).paths({}).paths({}).paths(list(r.expected.persistent)).paths(list(r.expected.recursive));
         reader->send(op::set_watches2, b);
         told.emplace_back("ok");
-        // Of the children of a znode that is gone nothing is told: who might know of them can't be said any more.
-        std::erase_if(told, [&](const std::string& line) {
-          return line.starts_with("children ") && line != "children /" && !r.expected.tree.count(line.substr(9));
-        });
       }
       REQUIRE(r.take(*reader) == told);
     }

@@ -32,7 +32,7 @@ using strings = std::vector<std::string>;
 inline const zk::acl_list secret = {{zk::perm::all & ~zk::perm::read, {"world", "anyone"}}};
 
 struct rig {
-  explicit rig(watch::subscription_limits l = {}) : notifier({}, l) {
+  explicit rig(watch::subscription_limits l = {}, commit::settings settings = {}) : notifier({}, l), e(1, settings) {
     e.on_stream = [this](node_id, stream_batch&& s) {
       delivery_batch out;
       notifier.step(std::move(s), out);
@@ -44,7 +44,13 @@ struct rig {
   // ---- the log
   zxid_t base = 0;
   std::size_t chunk_records = 3;
-  watch::past_records read(const watch::past_records_wanted& w) {
+  /// As the commit actor does it.
+  watch::past_records read(const watch::past_records_wanted& wanted) {
+    auto past = read_log(wanted);
+    while (const auto next = e.at(ensemble::leader).add_acls(past)) past = read_log(*next);
+    return past;
+  }
+  watch::past_records read_log(const watch::past_records_wanted& w) {
     watch::past_records h{w, {}, false, 0};
     ++reads;
     if (w.after < base) return h.too_old = true, h.base = base, h;

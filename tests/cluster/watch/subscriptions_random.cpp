@@ -29,10 +29,26 @@ struct oracle {
   };
   std::map<zxid_t, std::vector<change>> history;
   std::map<std::string, std::pair<std::string, bool>> tree;  ///< data, readable
+  /// Of each path the last zxid at which it was unreadable, and the zxid since which it has been unreadable.
+  std::map<std::string, zxid_t> last_locked, locked_since;
+
+  /// Whether an ACL between `top` and `path` may have hidden a change at `zxid`, live or in a later replay.
+  bool may_hide(const std::string& top, const std::string& path, zxid_t zxid) const {
+    return std::any_of(last_locked.begin(), last_locked.end(),
+                       [&](auto& one) { return one.second >= zxid && is_between(top, one.first, path); });
+  }
+  bool must_hide(const std::string& top, const std::string& path, zxid_t zxid) const {
+    return std::any_of(locked_since.begin(), locked_since.end(),
+                       [&](auto& one) { return one.second < zxid && is_between(top, one.first, path); });
+  }
+  static bool is_between(const std::string& top, const std::string& middle, const std::string& path) {
+    return middle.size() >= top.size() && covers(scope::subtree, middle, path);
+  }
 
   void apply(const log_record& r) {
     wire::flat_message m(r.payload);
     auto& out = history[r.zxid];
+    for (auto& [path, since] : locked_since) last_locked[path] = r.zxid;
     for (auto c : m.get<wire::Transaction>().getChanges()) {
       std::string path(wire::view(c.getPath()));
       auto data = [](auto of) { return std::string(wire::view(of.getData())); };
@@ -49,6 +65,12 @@ struct oracle {
       } else if (c.isSetAcl()) {
         tree[path].second = c.getSetAcl().getAcl().size() == 0;
       }
+      if (const auto node = tree.find(path); node != tree.end() && !node->second.second) {
+        locked_since.emplace(path, r.zxid);
+        last_locked[path] = r.zxid;
+      } else {
+        locked_since.erase(path);
+      }
     }
   }
 };
@@ -62,12 +84,16 @@ struct follower {
   bool leaving = false;         ///< it has unsubscribed: nobody promises it anything any more
   std::size_t states = 0, notifications = 0;
 
-  std::vector<std::string> expected(const oracle& o, zxid_t zxid) const {
+  /// What it must hear of a transaction, and those of the changes in `got` that it may hear.
+  std::vector<std::string> expected(const oracle& o, zxid_t zxid, const std::vector<std::string>& got = {}) const {
     std::vector<std::string> out;
     auto it = o.history.find(zxid);
     if (it == o.history.end()) return out;
-    for (auto& c : it->second)
-      if (c.readable && covers(where, path, c.path)) out.push_back(c.text);
+    for (auto& c : it->second) {
+      if (!c.readable || !covers(where, path, c.path) || o.must_hide(path, c.path, zxid)) continue;
+      const bool was_sent = out.size() < got.size() && got[out.size()] == c.text;
+      if (was_sent || !o.may_hide(path, c.path, zxid)) out.push_back(c.text);
+    }
     return out;
   }
   /// The next transaction after `told` that it must hear of, 0 if there is none up to `upto`.
@@ -114,7 +140,7 @@ struct world {
     switch (below(6)) {
       case 0:
       case 1:
-        return {op::create, create_body(p, data, 0, below(3) ? open_acl : secret)};
+        return {op::create, create_body(p, data, 0, below(6) ? open_acl : secret)};
       case 2:
         return {op::del, path_version(p)};
       default:
@@ -190,8 +216,14 @@ struct world {
       REQUIRE((n.first && n.last));
       REQUIRE(n.too_old == (s.told != 0));
       std::vector<std::string> expected;
-      for (auto& [path, node] : trees.at(n.zxid))
-        if (node.second && covers(s.where, s.path, path)) expected.push_back(path + "=" + node.first);
+      const auto& tree = trees.at(n.zxid);
+      for (const auto& znode : tree) {
+        const auto hides = [&](auto& other) {
+          return !other.second.second && oracle::is_between(s.path, other.first, znode.first);
+        };
+        if (covers(s.where, s.path, znode.first) && std::none_of(tree.begin(), tree.end(), hides))
+          expected.push_back(znode.first + "=" + znode.second.first);
+      }
       std::erase_if(got, [](auto& line) { return line.starts_with("/=") || line.starts_with("/zookeeper"); });
       std::sort(got.begin(), got.end()), std::sort(expected.begin(), expected.end());
       REQUIRE(got == expected);
@@ -204,8 +236,9 @@ struct world {
       CAPTURE(static_cast<int>(s.where));
       CAPTURE(got);
       CAPTURE(s.expected(all, s.next(all, n.zxid)));
-      REQUIRE(s.next(all, n.zxid) == n.zxid);  // none left out
-      REQUIRE(got == s.expected(all, n.zxid));
+      REQUIRE(s.next(all, n.zxid - 1) == 0);  // none left out
+      REQUIRE_FALSE(got.empty());
+      REQUIRE(got == s.expected(all, n.zxid, got));
       ++s.notifications;
     }
     s.told = n.zxid;

@@ -45,6 +45,7 @@ struct watching {
         for (auto& r : e.records)
           if (r.zxid > h.what.after && r.zxid <= h.what.upto && h.records.size() < 2) h.records.push_back(r);
       }
+      REQUIRE_FALSE(e.at(ensemble::leader).add_acls(h));  // the node has seen every deletion
       delivery_batch out;
       notifier.on_past_records(std::move(h), out);
       read(out);
