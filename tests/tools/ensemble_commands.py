@@ -186,6 +186,7 @@ class EnsembleCommands(support.TestCase):
         elsewhere = text
         for key, above in (("client-port", 0), ("actor-port", 1000), ("http-port", 1500)):
             elsewhere = elsewhere.replace(f"{key} = {self.base + above}\n", f"{key} = {other + above}\n")
+        elsewhere = elsewhere.replace(f':{self.base + 500}"', f':{other + 500}"')  # the peer port
         conf.write_text(elsewhere)
         self.assert_refused(support.run("node", f"--config-file={conf}"), f"in use by process {pid}")
         conf.write_text(text)
