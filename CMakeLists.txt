@@ -25,37 +25,8 @@ else()
   endif()
 endif()
 
-# For libraries that may become a part of shared ones: of plug-ins, of extensions of Python. By options and not by CMake's property,
-# which is another one for executables, so that these could not share a library's precompiled headers.
-function(troupe_position_independent name)
-  target_compile_options(${name} PRIVATE -fPIC -fno-semantic-interposition)
-endfunction()
-
-# Sanitizers are for the whole tree, so that no part links to another that was built without.
-set(TROUPE_SANITIZE "" CACHE STRING "For -fsanitize=: address,undefined or thread")
-if(TROUPE_SANITIZE)
-  # CAF's headers call members through null pointers in unevaluated ways, which -fsanitize=null takes for errors.
-  add_compile_options(-fsanitize=${TROUPE_SANITIZE} -fno-sanitize=null -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  add_link_options(-fsanitize=${TROUPE_SANITIZE})
-  # Instrumented, g++ 12 loses track of what std::variant and std::regex initialize (GCC bug 105562); other builds keep it.
-  add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-endif()
-
-option(TROUPE_FUZZ "Build libFuzzer programs: preset fuzz" OFF)
-if(TROUPE_FUZZ)
-  add_compile_definitions(TROUPE_FUZZ)  # cluster/tree/path_index.hpp
-endif()
-
-# Where ccache is installed, g++ compiles nothing twice, not in another clone either. Unless it is told so, ccache passes over all that
-# takes precompiled headers; ours hold only the system's. Those of clang name their folder, and so can't be shared.
-find_program(CCACHE ccache)
-if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
-  if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_SLOPPINESS=pch_defines,time_macros)
-    add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
-  endif()
-endif()
+include(cmake/sanitizers.cmake)
+include(cmake/ccache.cmake)
 
 # By pkg-config: the CMake package of Debian 12 asks for a libatomic that Debian does not install for g++.
 find_package(PkgConfig REQUIRED)
@@ -72,23 +43,20 @@ if(CMAKE_UNITY_BUILD)
   target_compile_options(troupe_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
 
-# In a precompiled header the standard library is no system header any more, and g++ 12 is wrong about its strings and vectors.
-set(precompiled_headers_are_no_system_headers
-    $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread>)
-
+include(cmake/folders.cmake)
 include(cmake/plugin.cmake)
 add_subdirectory(base)
 add_subdirectory(schema)
 add_subdirectory(cluster)
 if(PROJECT_IS_TOP_LEVEL)
   enable_testing()  # here, so that ctest works from the root of a build
+  find_package(spdlog REQUIRED)
   include(cmake/install_components.cmake)
   foreach(folder persistence actors simulator tools examples tests)
     add_subdirectory(${folder})
   endforeach()
   include(cmake/package.cmake)
   include(cmake/debian.cmake)
-  include(cmake/without_unit_tests.cmake)
 else()
   add_subdirectory(actors)
   include(cmake/package.cmake)

@@ -12,9 +12,8 @@ foreach(program config_reload/config_reload distributed_lock/distributed_lock le
         lock_with_kazoo/actor_worker node_actor/ask_tally service_discovery/service_discovery work_queue/work_queue)
   get_filename_component(name ${program} NAME)
   add_executable(${name} ${program}.cpp)
-  target_link_libraries(${name} PRIVATE troupe_recipes troupe_warnings)
-  troupe_position_independent(${name})  # as the library whose precompiled headers it takes
-  target_precompile_headers(${name} REUSE_FROM troupe_client)
+  target_link_libraries(${name} PRIVATE troupe_recipes)
+  troupe_compile(${name} HEADERS client PIC COLD)
 endforeach()
 
 add_subdirectory(request_type)

@@ -2,15 +2,27 @@
 find_package(CLI11 REQUIRED)
 add_subdirectory(shell)
 
-file(GLOB commands CONFIGURE_DEPENDS commands/*.cpp)
-add_executable(troupe main.cpp allocator.cpp ${commands})
-target_link_libraries(troupe PRIVATE troupe_actors troupe_backup troupe_cli troupe_zookeeper troupe_sim CLI11::CLI11 troupe_warnings)
+# main.cpp is compiled with the commands, so that the templates of CLI11 are compiled once.
+troupe_add_folder(troupe_commands STATIC tools/commands HEADERS node COLD)
+target_sources(troupe_commands PRIVATE main.cpp)
+set_source_files_properties(main.cpp PROPERTIES UNITY_GROUP tools_commands)
+target_compile_definitions(troupe_commands PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
+target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_cli troupe_zookeeper troupe_sim CLI11::CLI11)
+
+add_executable(troupe allocator.cpp)
+target_link_libraries(troupe PRIVATE troupe_commands troupe_warnings)
+# Of a template that several objects instantiate, the linker keeps the first copy. Hot code comes first, so that it does not call the
+# less optimized copies of cold code.
+get_property(hot_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)
+foreach(target troupe_commit troupe_tree troupe_zab troupe_watch troupe_session troupe_extension ${hot_targets} troupe_io troupe_backup
+        troupe_zookeeper troupe_client troupe_sim troupe_sim_disk troupe_history)
+  target_sources(troupe PRIVATE $<TARGET_OBJECTS:${target}>)
+endforeach()
 # Writes spend a sixth less CPU with it than with the C library's allocator. Sanitizers bring one of their own.
 if(NOT TROUPE_SANITIZE)
   pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
   target_link_libraries(troupe PRIVATE PkgConfig::jemalloc)
 endif()
-target_compile_definitions(troupe PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
 set(TROUPE_EXECUTABLE_DIRECTORY ${CMAKE_BINARY_DIR} CACHE PATH "Where the executable troupe is put")
 # Plug-ins (actors/extension/plugin.hpp) find in the executable what their types and exceptions share with it.
 set_target_properties(troupe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${TROUPE_EXECUTABLE_DIRECTORY} ENABLE_EXPORTS ON)

@@ -15,6 +15,10 @@ if(TARGET troupe AND TARGET troupe_history AND TARGET troupe_persistence AND TAR
   add_executable(chaos_log_dump log_dump.cpp)
   target_link_libraries(chaos_log_dump PRIVATE troupe_persistence troupe_history troupe_warnings)
 
+  set(programs chaos_proxy chaos_fault_shim chaos_client chaos_log_dump history_check)
+  add_custom_target(chaos_programs)
+  add_dependencies(chaos_programs ${programs})
+
   troupe_doctest(test_chaos test_headers SOURCES test/proxy_test.cpp proxy.cpp)
   target_include_directories(test_chaos PRIVATE ${CMAKE_SOURCE_DIR})
   add_test(NAME chaos_rig COMMAND test_chaos)
@@ -38,6 +42,10 @@ if(TARGET troupe AND TARGET troupe_history AND TARGET troupe_persistence AND TAR
         COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/run --runs 1 --seconds 15 --seed ${seed} --nemesis ${mix})
       set_tests_properties(chaos/${mix} PROPERTIES LABELS chaos TIMEOUT 900
         ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;CHAOS_BUILD=${CMAKE_BINARY_DIR}")
+      troupe_test_needs(chaos/${mix} ${programs})
+      if(NOT mix MATCHES "^(everything|lost-data|snapshots)$")  # ./dev test runs these, ./dev soak all
+        set_property(TEST chaos/${mix} APPEND PROPERTY LABELS soak)
+      endif()
     endforeach()
   endif()
 endif()

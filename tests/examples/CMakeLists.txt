@@ -2,4 +2,7 @@
 if(TARGET troupe AND TARGET config_reload)
   troupe_python_test(examples examples.py)
   set_property(TEST examples/examples APPEND PROPERTY ENVIRONMENT "EXAMPLES_BUILD=${CMAKE_BINARY_DIR}")
+  get_property(programs DIRECTORY ${PROJECT_SOURCE_DIR}/examples PROPERTY BUILDSYSTEM_TARGETS)
+  list(FILTER programs EXCLUDE REGEX "^troupe_headers")
+  troupe_test_needs(examples/examples ${programs} bank tally)
 endif()

@@ -35,7 +35,8 @@ else()
   add_executable(test_fuzz replay.cpp)
   set_target_properties(test_fuzz PROPERTIES UNITY_BUILD OFF)  # each fuzzer has its own fuzz_one
   target_compile_definitions(test_fuzz PRIVATE TROUPE_FUZZ_REPLAY)
-  target_link_libraries(test_fuzz PRIVATE troupe_warnings)
+  troupe_compile(test_fuzz HEADERS node COLD)
+  target_compile_options(test_fuzz PRIVATE ${troupe_skip_library_headers} $<$<BOOL:${troupe_skip_library_headers}>:-O0>)
   add_dependencies(unit_tests test_fuzz)
 endif()
 

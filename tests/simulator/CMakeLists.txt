@@ -18,12 +18,23 @@ set_tests_properties(history history_check/right history_check/stale_read PROPER
 add_dependencies(unit_tests test_history history_check)
 
 file(GLOB test_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-troupe_doctest(test_sim troupe_actors SOURCES ${test_sources} LINK troupe_sim)
+troupe_doctest(test_sim test_headers_actors SOURCES ${test_sources} LINK troupe_sim)
 add_test(NAME sim COMMAND test_sim)
 set_tests_properties(sim PROPERTIES LABELS simulation)
 
-# Six thousand seeds in every run of the tests; more by hand: troupe simulate --seeds 1..1000000 --jobs N. Alone: beside
-# it, even at the lowest priority, nodes of other tests stood still for seconds.
-add_test(NAME sim/seeds COMMAND troupe simulate --seeds 1..6000 --jobs 2)
-set_tests_properties(sim/seeds PROPERTIES LABELS simulation RUN_SERIAL ON TIMEOUT 900
-  PASS_REGULAR_EXPRESSION "6000 seeds [^\n]*; 0 failed")
+# Campaigns use all cores, and run alone: beside them, nodes of other tests stand still for seconds.
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+add_test(NAME sim/seeds COMMAND troupe simulate --seeds 1..1000 --jobs ${cores})
+set_tests_properties(sim/seeds PROPERTIES LABELS simulation PASS_REGULAR_EXPRESSION "1000 seeds [^\n]*; 0 failed")
+add_test(NAME sim/more_seeds COMMAND troupe simulate --seeds 1001..6000 --jobs ${cores})
+set_tests_properties(sim/more_seeds PROPERTIES LABELS "simulation;soak" PASS_REGULAR_EXPRESSION "5000 seeds [^\n]*; 0 failed")
+set_tests_properties(sim/seeds sim/more_seeds PROPERTIES RUN_SERIAL ON TIMEOUT 1800)
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS failed_seeds.txt)
+file(STRINGS failed_seeds.txt lines REGEX "^[0-9]")
+foreach(line IN LISTS lines)
+  if(line MATCHES "^([0-9]+)")  # not what follows a semicolon in a line
+    add_test(NAME sim/seed/${CMAKE_MATCH_1} COMMAND troupe simulate --seed ${CMAKE_MATCH_1})
+    set_tests_properties(sim/seed/${CMAKE_MATCH_1} PROPERTIES LABELS simulation TIMEOUT 300)
+  endif()
+endforeach()

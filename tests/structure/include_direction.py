@@ -1,47 +1,149 @@
-"""Include lines go one way: actors -> persistence -> cluster -> schema. Run as: include_direction.py ROOT"""
+"""Each folder of the product includes only the folders that the tables below allow. Run as: include_direction.py ROOT"""
+import graphlib
 import pathlib
 import re
 import sys
 
-# Each folder may include itself and what stands to its right.
-LAYERS = ["actors", "persistence", "cluster", "schema", "base"]
-# What nothing in cluster/ may touch: threads, clocks, random sources, sockets, files, CAF, LMDB.
+TOP_FOLDERS = ["base", "schema", "cluster", "persistence", "actors", "simulator", "tools", "include"]
+
+# The folders that each folder may include, beside itself, base and schema. A subfolder without a row belongs to the folder above it.
+# "x/*" stands for x and all folders in x. The table has no cycle.
+ALLOWED = {
+    "base": "",
+    "schema": "",
+
+    "cluster": "",
+    "cluster/tree": "",
+    "cluster/session": "",
+    "cluster/members": "cluster",
+    "cluster/extension": "cluster/tree",
+    "cluster/commit": "cluster cluster/tree cluster/session cluster/members cluster/extension",
+    "cluster/watch": "cluster cluster/tree cluster/commit",
+    "cluster/zab": "cluster cluster/tree cluster/members cluster/commit",
+
+    "persistence/store": "cluster cluster/tree cluster/zab",
+    "persistence/lmdb": "persistence/store",
+    "persistence/log": "cluster cluster/members cluster/zab persistence/store persistence/lmdb",
+    "persistence/checkpoint": "cluster/tree persistence/store persistence/lmdb",
+    "persistence/directory": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
+                             "persistence/checkpoint",
+    "persistence/repair": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
+                          "persistence/checkpoint persistence/directory",
+    "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "
+                          "persistence/directory",
+    "persistence/zookeeper": "cluster/tree persistence/store",
+
+    "actors/io": "",
+    "actors/tls": "actors/io",
+    "actors/zkclient": "actors/io",
+    "actors/client": "cluster/tree actors/io",
+    "actors/recipes": "actors/client",
+    "actors": "cluster/* persistence/store actors/io",
+    "actors/audit": "cluster/commit actors/io",
+    "actors/admin": "cluster/*",
+    "actors/gateway": "cluster/* actors actors/io actors/admin",
+    "actors/peer": "cluster/* actors actors/io actors/tls actors/admin",
+    "actors/config": "cluster/* actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer",
+    "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
+    "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
+    "actors/backup": "cluster/* persistence/* actors actors/io actors/zkclient actors/admin actors/config",
+    "actors/node": "cluster/* persistence/* actors actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
+                   "actors/config actors/extension actors/http actors/backup",
+
+    "simulator/history": "",
+    "simulator/disk": "persistence/*",
+    "simulator": "cluster/* persistence/* actors/* simulator/disk simulator/history",
+
+    "tools/shell": "actors/zkclient",
+    "tools/commands": "cluster/* persistence/* actors/* simulator/* tools/shell",
+    "tools": "tools/commands",
+
+    "include/troupe": "cluster/extension actors/client actors/recipes actors/extension",
+}
+
+# The includes that go against the table, and so close a cycle: the headers that a folder may include nevertheless.
+CYCLES = {
+    # system_medium() is declared with the interface that it implements.
+    "persistence/store": "persistence/lmdb/lmdb_env.hpp persistence/directory/data_directory.hpp",
+    # Opening the storage repairs it.
+    "persistence/directory": "persistence/repair/healing.hpp",
+    # Reports show the settings and the state of the parts that fill them.
+    "actors/admin": "actors/config/configuration.hpp actors/gateway/connection.hpp actors/gateway/options.hpp "
+                    "actors/http/recent_changes.hpp actors/http/watchers.hpp",
+    # Their actors run in a node, and find the other actors in its context.
+    "actors/extension": "actors/node/context.hpp",
+    "actors/backup": "actors/node/context.hpp",
+}
+
+# What nothing in cluster/ and schema/ may touch: threads, clocks, random sources, sockets, files, CAF, LMDB.
 IMPURE = re.compile(
     r'<(caf/.*|lmdb\.h|thread|mutex|shared_mutex|atomic|condition_variable|future|random|fstream|filesystem|iostream|'
     r'sys/(?!mman\.h).*|netinet/.*|unistd\.h|poll\.h|pthread\.h|ctime|time\.h|spdlog/.*)>')
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"][^>"]+[>"])')
+TABLE = "tests/structure/include_direction.py"
 
 
-def includes(root, folder):
-    for path in sorted((root / folder).rglob("*")):
-        if path.suffix not in (".cpp", ".hpp"):
+def folder_of(file):
+    """The row that a file belongs to. Each folder directly below a layer needs its own row; the simulator is one subsystem."""
+    parts = pathlib.PurePath(file).parent.parts
+    folder = "/".join(parts[:2])
+    if folder not in ALLOWED and parts[0] in ("base", "schema", "simulator"):
+        return parts[0]
+    return folder
+
+
+def allowed_for(folder):
+    allowed = set() if folder == "base" else {"base", "schema"}
+    for name in ALLOWED[folder].split():
+        layer = name.removesuffix("/*")
+        allowed |= {row for row in ALLOWED if row.split("/")[0] == layer} if layer != name else {name}
+    return allowed - {folder}
+
+
+def includes(root):
+    for top in TOP_FOLDERS:
+        for path in sorted((root / top).rglob("*.[ch]pp")):
+            for number, line in enumerate(path.read_text().splitlines(), 1):
+                match = INCLUDE.match(line)
+                if match:
+                    yield path.relative_to(root), number, match.group(1)
+
+
+def errors(found):
+    try:
+        graphlib.TopologicalSorter({folder: allowed_for(folder) for folder in ALLOWED}).prepare()
+    except graphlib.CycleError as cycle:
+        yield f"{TABLE}: ALLOWED has a cycle: {' <- '.join(cycle.args[1])}"
+    for folder in sorted({folder_of(file) for file, _, _ in found} - set(ALLOWED)):
+        yield f"{TABLE}: ALLOWED has no row for {folder}"
+
+    exceptions = {(folder, header) for folder, headers in CYCLES.items() for header in headers.split()}
+    used = set()
+    for file, number, what in found:
+        folder = folder_of(file)
+        header = what[1:-1]
+        if file.parts[0] in ("cluster", "schema") and IMPURE.fullmatch(what):
+            yield f"{file}:{number}: {file.parts[0]} is pure and must not include {what}"
+        if what.startswith("<") or folder not in ALLOWED:
             continue
-        for number, line in enumerate(path.read_text().splitlines(), 1):
-            match = INCLUDE.match(line)
-            if match:
-                yield f"{path.relative_to(root)}:{number}", match.group(1)
-
-
-def errors(root):
-    for depth, folder in enumerate(LAYERS):
-        for place, what in includes(root, folder):
-            target = what[1:-1].split("/")[0]
-            if what.startswith('"') and "/" not in what:
-                yield f"{place}: {what} is not written from the root"
-            if what.startswith('"') and target not in LAYERS[depth:] and "/" in what:
-                yield f"{place}: {folder} must not include {what}"
-            if folder in ("cluster", "schema") and IMPURE.fullmatch(what):
-                yield f"{place}: {folder} is pure and must not include {what}"
+        if "/" not in header:
+            yield f"{file}:{number}: {what} is not written from the root"
+        elif (folder, header) in exceptions:
+            used.add((folder, header))
+        elif folder_of(header) not in allowed_for(folder) | {folder}:
+            yield f"{file}:{number}: {folder} must not include {what}; move the code, or extend ALLOWED in {TABLE}"
+    for folder, header in sorted(exceptions - used):
+        yield f"{TABLE}: {folder} does not include {header} any more; remove it from CYCLES"
 
 
 def main():
     root = pathlib.Path(sys.argv[1])
-    seen = sum(1 for folder in LAYERS for _ in includes(root, folder))
-    if seen == 0:
+    found = list(includes(root))
+    if not found:
         sys.exit(f"no include line found under {root}: wrong directory?")
-    found = list(errors(root))
-    print("\n".join(found) or f"{seen} include lines go the right way")
-    sys.exit(1 if found else 0)
+    wrong = list(errors(found))
+    print("\n".join(wrong) or f"{len(found)} include lines go the right way")
+    sys.exit(1 if wrong else 0)
 
 
 main()

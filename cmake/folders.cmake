@@ -1,0 +1,92 @@
+# How a folder of sources becomes a target. docs/testing.md explains the choices.
+
+# For libraries that may become a part of shared ones: of plug-ins, of extensions of Python. By options and not by CMake's property,
+# which is another one for executables, so that these could not share a library's precompiled headers.
+function(troupe_position_independent name)
+  target_compile_options(${name} PRIVATE -fPIC -fno-semantic-interposition)
+endfunction()
+
+# Cold code serves no request of a client, and is optimized less in a release build, where it would take most of the time.
+set(troupe_cold_options)
+if(CMAKE_BUILD_TYPE STREQUAL Release)
+  set(troupe_cold_options -Og)
+endif()
+
+# What the precompiled headers hold: only headers of the system, so that they stay valid after every edit and in every clone.
+set(troupe_headers_pure
+    <algorithm> <array> <atomic> <bit> <bitset> <charconv> <chrono> <condition_variable> <cstring> <deque> <filesystem> <functional>
+    <map> <memory> <mutex> <optional> <set> <span> <sstream> <string> <string_view> <thread> <unordered_map> <unordered_set> <variant>
+    <vector> <capnp/generated-header-support.h> <capnp/message.h> <capnp/serialize.h>)
+set(troupe_headers_client
+    ${troupe_headers_pure} <caf/actor_system.hpp> <caf/actor_system_config.hpp> <caf/event_based_actor.hpp> <caf/send.hpp>)
+set(troupe_headers_node ${troupe_headers_client} <spdlog/spdlog.h>)
+
+# In a precompiled header the standard library is no system header any more, and g++ 12 is wrong about its strings and vectors.
+set(precompiled_headers_are_no_system_headers
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread>)
+
+# troupe_compile(TARGET [HEADERS pure|client|node] [COLD] [PIC]): the options of a target, and precompiled headers that were built with
+# the same options. Targets with equal arguments share them.
+function(troupe_compile name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "COLD;PIC" "HEADERS" "")
+  set(headers troupe_headers_${arg_HEADERS})
+  set(variant)
+  target_link_libraries(${name} PRIVATE troupe_warnings)
+  if(arg_PIC)
+    troupe_position_independent(${name})
+    list(APPEND variant PIC)
+  endif()
+  if(arg_COLD AND troupe_cold_options)
+    target_compile_options(${name} PRIVATE ${troupe_cold_options})
+    list(APPEND variant COLD)
+  endif()
+  if(NOT arg_HEADERS OR CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    return()
+  endif()
+
+  string(JOIN _ owner ${headers} ${variant})
+  string(TOLOWER ${owner} owner)
+  set(libraries PkgConfig::capnp)
+  if(arg_HEADERS STREQUAL client)
+    list(APPEND libraries caf::core)
+  elseif(arg_HEADERS STREQUAL node)
+    list(APPEND libraries caf::core spdlog::spdlog)
+  endif()
+  if(NOT TARGET ${owner})
+    file(CONFIGURE OUTPUT ${owner}.cpp CONTENT "")
+    add_library(${owner} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/${owner}.cpp)
+    target_link_libraries(${owner} PRIVATE ${libraries})
+    troupe_compile(${owner} ${variant})
+    target_precompile_headers(${owner} PRIVATE ${${headers}})
+  endif()
+  target_link_libraries(${name} PRIVATE ${libraries})
+  target_precompile_headers(${name} REUSE_FROM ${owner})
+  target_compile_options(${name} PRIVATE ${precompiled_headers_are_no_system_headers})
+endfunction()
+
+# troupe_add_folder(TARGET STATIC|OBJECT FOLDER [EXCLUDE REGEX] [arguments of troupe_compile]): a library of all sources in and below
+# the folder. In a unity build each directory is one batch, so a new file changes no batch of another directory.
+function(troupe_add_folder name type folder)
+  cmake_parse_arguments(PARSE_ARGV 3 arg "" "EXCLUDE" "")
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
+  if(arg_EXCLUDE)
+    list(FILTER sources EXCLUDE REGEX ${arg_EXCLUDE})
+  endif()
+  add_library(${name} ${type})
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+  foreach(source IN LISTS sources)
+    get_filename_component(directory ${source} DIRECTORY)
+    string(MAKE_C_IDENTIFIER ${directory} batch)
+    target_sources(${name} PRIVATE ${PROJECT_SOURCE_DIR}/${source})
+    set_source_files_properties(${PROJECT_SOURCE_DIR}/${source} PROPERTIES UNITY_GROUP ${batch})
+  endforeach()
+  troupe_compile(${name} ${arg_UNPARSED_ARGUMENTS})
+endfunction()
+
+# troupe_subfolders(OUT PATTERN): the folders that hold files of that pattern, such as */*.cpp, relative to the current directory.
+function(troupe_subfolders out)
+  file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN})
+  list(TRANSFORM folders REPLACE "/[^/]*$" "")
+  list(REMOVE_DUPLICATES folders)
+  set(${out} ${folders} PARENT_SCOPE)
+endfunction()
