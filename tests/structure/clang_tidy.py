@@ -1,10 +1,13 @@
 #!/usr/bin/python3 -B
-"""clang-tidy over the sources in the folders that are named, or over all: `clang_tidy.py [FOLDER...]`; what ./dev tidy calls.
+"""Runs clang-tidy with the compile commands of a build; ./dev tidy calls it. Exit code 1 if there is a finding.
 
-It reads the compile commands of build/release. Most of the time goes into the headers of CAF, Cap'n Proto and the standard
-library, so the sources of one folder of the product are checked together, some at a time, as if they were one: names in their
-unnamed namespaces are different ones. All others are checked one by one. Exit code 1 if there is anything to say."""
+Most of the time goes into the headers of CAF, Cap'n Proto and the standard library, so sources are checked in the batches in which
+they are compiled. A batch without findings is remembered by the content of all that it includes, outside the clone."""
+import argparse
 import concurrent.futures
+import dataclasses
+import functools
+import hashlib
 import json
 import os
 import pathlib
@@ -14,83 +17,161 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-WORK = ROOT / "build" / "tidy"
-TOGETHER = {"actors", "cluster", "persistence", "tools"}
-MOST = 16
-HINT = "If a name is declared twice: sources of one folder are checked together, so names in unnamed namespaces are to differ."
+BASELINE = ROOT / "tests/structure/tidy_baseline.txt"
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "troupe" / "clang-tidy"
+# Only the copy with planted bugs and the projects outside the tree compile these.
+WITHOUT_COMMANDS = ("tests/bugs/", "tests/package/")
+OWN_INCLUDE = re.compile(r'^#include "(.*)".*\n', re.M)
+NOISE = re.compile(r"warnings? generated|^Suppressed|^Use -header-filter")
+
+
+@dataclasses.dataclass
+class Batch:
+    file: pathlib.Path  # a source, or the file of a unity build that includes several
+    flags: list
+    sources: list  # these and `inputs` are relative to the root
+    inputs: set  # the sources and all of our headers that they include
+
+
+def output_of(*command):
+    return subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def fingerprint(text):
+    """The same for a file that has moved, or whose included files have."""
+    included = sorted(os.path.basename(name) for name in OWN_INCLUDE.findall(text))
+    return hashlib.sha256(" ".join(included + OWN_INCLUDE.sub("", text).split()).encode()).hexdigest()[:12]
+
+
+def write_baseline(commit):
+    names = [name for name in output_of("git", "ls-tree", "-r", "--name-only", commit).splitlines() if name.endswith((".cpp", ".hpp"))]
+    prints = sorted({fingerprint(output_of("git", "show", f"{commit}:{name}")) for name in names})
+    lines = [" ".join(prints[at:at + 9]) for at in range(0, len(prints), 9)]
+    BASELINE.write_text(f"# Fingerprints of the sources of {commit}, by `clang_tidy.py --write-baseline`: a shallow clone lacks the commit.\n"
+                        + "\n".join(lines) + "\n")
+
+
+def wanted_files(changed_only, folders):
+    names = output_of("git", "ls-files", "-co", "--exclude-standard", "*.cpp", "*.hpp").splitlines()
+    names = {name for name in names if (ROOT / name).is_file()}
+    if folders:
+        names = {name for name in names if any(pathlib.PurePath(name).is_relative_to(folder) for folder in folders)}
+    if changed_only:
+        baseline = set(BASELINE.read_text().partition("\n")[2].split())
+        names = {name for name in names if fingerprint((ROOT / name).read_text()) not in baseline}
+    return names
+
+
+@functools.cache
+def included_by(name):
+    """Our files that a file includes directly. A generated header counts as the file that it is generated from."""
+    found = set()
+    for header in re.findall(r'^\s*#\s*include\s+["<](.*?)[">]', (ROOT / name).read_text(), re.M):
+        header = re.sub(r"\.capnp\.h$", ".capnp", header)
+        for folder in (os.path.dirname(name), "", "include", "examples/request_type"):
+            for candidate in (header, header + ".in"):
+                path = os.path.normpath(os.path.join(folder, candidate))
+                if (ROOT / path).is_file():
+                    found.add(path)
+    return found
+
+
+def inputs_of(sources):
+    inputs, todo = set(), list(sources)
+    while todo:
+        name = todo.pop()
+        if name not in inputs:
+            inputs.add(name)
+            todo += included_by(name)
+    return inputs
 
 
 def flags_of(command):
     """Of the compiler, without the source, the output and the precompiled header, which only g++ can read."""
     flags = []
     arguments = iter(shlex.split(re.sub(r"-Winvalid-pch -include \S*cmake_pch\.hxx", "", command["command"])))
-    for a in arguments:
-        if a == "-o":
+    for argument in arguments:
+        if argument == "-o":
             next(arguments)
-        elif a.startswith("-") and a != "-c":
-            flags += [a, next(arguments)] if a in ("-isystem", "-include") else [a]
-    return tuple(flags)
+        elif argument in ("-isystem", "-include"):
+            flags += [argument, next(arguments)]
+        elif argument.startswith("-") and argument != "-c":
+            flags.append(argument)
+    return flags
 
 
-def sources_of(command):
-    """One, or those that the build compiles together (CMAKE_UNITY_BUILD): then CMake wrote a source that includes them."""
-    file = pathlib.Path(command["file"])
-    if file.parent.name != "Unity":
-        return [file]
-    return [pathlib.Path(name) for name in re.findall(r'#include "(.*)"', file.read_text())]
+def batches_of(build):
+    for command in json.loads((build / "compile_commands.json").read_text()):
+        file = pathlib.Path(command["file"])
+        paths = map(pathlib.Path, OWN_INCLUDE.findall(file.read_text())) if file.parent.name == "Unity" else [file]
+        sources = [str(path.relative_to(ROOT)) for path in paths
+                   if path.suffix == ".cpp" and path.is_relative_to(ROOT) and not path.is_relative_to(build)]
+        if sources:
+            yield Batch(file, flags_of(command), sources, inputs_of(sources))
 
 
-def groups(folders):
-    found, seen = {}, set()
-    for command in json.loads((ROOT / "build/release/compile_commands.json").read_text()):
-        for source in sources_of(command):
-            if source.suffix != ".cpp" or not source.is_relative_to(ROOT) or source.is_relative_to(ROOT / "build"):
-                continue
-            source = source.relative_to(ROOT)
-            if source in seen or (folders and source.parts[0] not in folders):
-                continue
-            seen.add(source)
-            alone = source if source.parts[0] not in TOGETHER else None
-            found.setdefault((source.parent, flags_of(command), alone), []).append(source)
-    for folder in TOGETHER.intersection(folders or TOGETHER):
-        for file in (ROOT / folder).rglob("*.cpp"):
-            if file.relative_to(ROOT) not in seen:
-                sys.exit(f"{file} has no compile command: configure the preset release again")
-    for (folder, flags, _), sources in sorted(found.items(), key=lambda f: -len(f[1])):
-        parts = -(-len(sources) // MOST)
-        for i in range(parts):
-            yield folder, flags, sorted(sources)[i::parts]
+def choose(batches, wanted):
+    """Batches that cover the wanted files, and the files that no batch covers. A header is checked with a batch that includes it."""
+    chosen, left = [], set(wanted)
+    for name in sorted(wanted, key=lambda name: (name.endswith(".hpp"), name)):
+        candidates = [batch for batch in batches if name in batch.inputs]
+        if name in left and candidates:
+            chosen.append(min(candidates, key=lambda batch: len(batch.inputs)))
+            left -= chosen[-1].inputs
+    return chosen, left
 
 
-def check(file):
-    command = ["clang-tidy-14", "--quiet", "-p", str(WORK), "--extra-arg=-Wno-unknown-warning-option", "--warnings-as-errors=*",
-               "--checks=-bugprone-suspicious-include", str(file)]  # we include sources
-    done = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False)
-    noise = re.compile(r"warnings? generated|^Suppressed|^Use -header-filter")
-    return done.returncode, done.stdout + "".join(l for l in done.stderr.splitlines(True) if not noise.search(l))
+def check(batch, wanted, build, version):
+    """The findings in the wanted files, as text; None if the batch is known to be clean."""
+    configuration = "tests/.clang-tidy" if batch.sources[0].startswith("tests/") else ".clang-tidy"
+    reported = sorted(batch.inputs & wanted)
+    command = ["clang-tidy-14", "--quiet", f"--config-file={configuration}", "--warnings-as-errors=*",
+               "--checks=-bugprone-suspicious-include",  # a batch includes sources
+               "--line-filter=" + json.dumps([{"name": "/" + name} for name in reported]),
+               str(batch.file), "--", *batch.flags, "-Wno-unknown-warning-option"]
+    key = hashlib.sha256((version + " ".join(command).replace(str(build), "").replace(str(ROOT), "")).encode())
+    for name in [".clang-tidy", configuration, *sorted(batch.inputs)]:
+        key.update(name.encode() + b"\0" + (ROOT / name).read_bytes())
+    mark = CACHE / key.hexdigest()
+    if mark.exists():
+        return None
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    if done.returncode == 0:
+        mark.touch()
+        return ""
+    errors = "".join(line for line in done.stderr.splitlines(True) if not NOISE.search(line))
+    return f"{done.stdout}{errors}clang-tidy: exit code {done.returncode} for the batch of {batch.sources[0]}\n"
 
 
 def main():
-    WORK.mkdir(parents=True, exist_ok=True)
-    commands, files = [], []
-    for number, (folder, flags, sources) in enumerate(groups(sys.argv[1:])):
-        file = ROOT / sources[0]
-        if len(sources) > 1:
-            file = WORK / f"{'_'.join(folder.parts)}_{number}.cpp"
-            file.write_text("".join(f'#include "{ROOT / s}"\n' for s in sources))
-        files.append(file)
-        commands.append({"directory": str(ROOT / "build/release"), "file": str(file), "arguments": ["c++", *flags, "-c", str(file)]})
-    if not files:
-        sys.exit("no sources: build the preset release first (./dev build)")
-    (WORK / "compile_commands.json").write_text(json.dumps(commands, indent=1))
-    good = True
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        for code, text in pool.map(check, files):
-            if code:
-                good = False
-                print(text, flush=True)
-    if not good:
-        sys.exit(HINT)
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--changed", action="store_true", help="only files that are new or changed since the baseline")
+    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/release", help="the build directory")
+    parser.add_argument("--write-baseline", metavar="COMMIT", help="record the sources of that commit as unchanged, and exit")
+    parser.add_argument("folder", nargs="*", help="only files in these folders")
+    options = parser.parse_args()
+    if options.write_baseline:
+        write_baseline(options.write_baseline)
+        return
+    build = options.build.resolve()
+    wanted = wanted_files(options.changed, options.folder)
+    if not wanted and not options.changed:
+        sys.exit(f"no sources in {' '.join(options.folder)}")
+    batches, left = choose(list(batches_of(build)), wanted)
+    for name in sorted(left):
+        print(f"{name}: not checked, because no target of {build} compiles it")
+
+    CACHE.mkdir(parents=True, exist_ok=True)
+    version = output_of("clang-tidy-14", "--version").strip().splitlines()[0]  # the other lines name the CPU
+    batches.sort(key=lambda batch: -len(batch.inputs))  # the slow ones first
+    results = []
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for findings in pool.map(lambda batch: check(batch, wanted, build, version), batches):
+            print(findings or "", end="", flush=True)
+            results.append(findings)
+    print(f"{len(wanted) - len(left)} files in {len(batches)} batches: {results.count(None)} batches known to be clean, "
+          f"{sum(map(bool, results))} with findings")
+    sys.exit(1 if any(results) or any(not name.startswith(WITHOUT_COMMANDS) for name in left) else 0)
 
 
 main()

@@ -1,0 +1,94 @@
+# shellcheck shell=bash
+# What ./dev and .ci/run share: installing packages, building, and timing steps. They source it in the root of the repository.
+
+# shellcheck disable=SC2034  # the scripts that source this file use them
+{
+  build_packages=(g++ cmake ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
+    libcpp-httplib-dev libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev)
+  check_packages=(ccache mold python3)
+  sanitizer_packages=(clang-14 libclang-rt-14-dev mold)
+  test_packages=(ccache dpkg-dev git spin python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper
+    default-jdk-headless libcurator-recipes-java chromium chromium-driver)
+  cores=$(nproc)
+}
+
+install_packages() {
+  command -v dpkg-query > /dev/null || {
+    echo "This is not Debian or a relative of it: install what is the same as Debian 12's $* yourself." >&2
+    return 0
+  }
+  local package missing=() as_root=()
+  for package in "$@"; do
+    case "$(dpkg-query -W -f '${Status}' "$package" 2> /dev/null || true)" in
+      *" installed") ;;
+      *) missing+=("$package") ;;
+    esac
+  done
+  [ ${#missing[@]} != 0 ] || return 0
+  if [ "$(id -u)" != 0 ]; then
+    if ! command -v sudo > /dev/null; then
+      echo "Missing, and there is no sudo here. As root: apt-get install --no-install-recommends ${missing[*]}" >&2
+      exit 2
+    fi
+    as_root=(sudo)
+  fi
+  if ! command -v apt-get > /dev/null; then
+    echo "Missing, and there is no apt-get here. Install: ${missing[*]}" >&2
+    exit 2
+  fi
+  echo "Installing: ${missing[*]}"
+  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get update -q
+  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"
+}
+
+configure() {
+  [ "build/$1/build.ninja" -nt CMakePresets.json ] || cmake --preset "$1"
+}
+
+# build PRESET [TARGET...]
+build() {
+  local preset=$1
+  shift
+  configure "$preset"
+  cmake --build --preset "$preset" ${1:+--target "$@"}
+}
+
+# The files of the repository that match the patterns, also new ones that git does not know yet.
+files() {
+  local file
+  git ls-files -co --exclude-standard "$@" | while read -r file; do
+    if [ -f "$file" ] && [ ! -L "$file" ]; then echo "$file"; fi
+  done
+}
+
+# step NAME ends the step before it and begins the next. When the script exits, it prints the time of each step.
+step_name=
+step_began=0
+step_times=
+
+step() {
+  end_step ""
+  step_name=$1
+  step_began=$SECONDS
+  trap 'print_steps $?' EXIT
+  printf '\n== %s (%s)\n' "$1" "$(date +%H:%M:%S)"
+}
+
+minutes_and_seconds() { printf '%3d:%02d' $(($1 / 60)) $(($1 % 60)); }
+
+# end_step REMARK
+end_step() {
+  [ -z "$step_name" ] || step_times+="$(minutes_and_seconds $((SECONDS - step_began)))  $step_name$1"$'\n'
+  step_name=
+}
+
+print_steps() {
+  local verdict=passed
+  if [ "$1" = 0 ]; then
+    end_step ""
+  else
+    end_step ": FAILED"
+    verdict=FAILED
+  fi
+  printf '\n%s%s  in all: %s\n' "$step_times" "$(minutes_and_seconds $SECONDS)" "$verdict"
+}
