@@ -9,7 +9,7 @@ endfunction()
 # Cold code serves no request of a client, and is optimized less in a release build, where it would take most of the time.
 set(troupe_cold_options)
 if(CMAKE_BUILD_TYPE STREQUAL Release)
-  set(troupe_cold_options -Og)
+  set(troupe_cold_options -Og $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)  # with so little analysis the warning is noise
 endif()
 
 # What the precompiled headers hold: only headers of the system, so that they stay valid after every edit and in every clone.

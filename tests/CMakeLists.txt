@@ -125,6 +125,7 @@ if(TARGET troupe)
   troupe_python_test(tools tools/data_commands.py)
   troupe_python_test(tools tools/backups.py)
   troupe_python_test(tools tools/bench.py ${CMAKE_CURRENT_BINARY_DIR}/bench)
+  set_tests_properties(tools/backups PROPERTIES COST 100)  # ctest starts the tests with the highest cost first
   set_tests_properties(tools/bench PROPERTIES FIXTURES_REQUIRED zkload)
   if(NOT TROUPE_SANITIZE)  # sanitizers have their own last words
     troupe_python_test(tools tools/crash_message.py)
@@ -141,7 +142,7 @@ endif()
 if(TARGET troupe)
   troupe_python_test(ensemble upgrade/former_data.py)
   troupe_python_test(conformance conformance/referee.py --sequences=500)
-  set_tests_properties(conformance/referee PROPERTIES SKIP_RETURN_CODE 77)  # no java, no zookeeper
+  set_tests_properties(conformance/referee PROPERTIES SKIP_RETURN_CODE 77 COST 50)  # no java, no zookeeper
 endif()
 
 add_subdirectory(ensemble)

@@ -40,7 +40,7 @@ if(TARGET troupe AND TARGET troupe_history AND TARGET troupe_persistence AND TAR
       math(EXPR seed "${seed} + 1")
       add_test(NAME chaos/${mix}
         COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/run --runs 1 --seconds 15 --seed ${seed} --nemesis ${mix})
-      set_tests_properties(chaos/${mix} PROPERTIES LABELS chaos TIMEOUT 900
+      set_tests_properties(chaos/${mix} PROPERTIES LABELS chaos TIMEOUT 900 COST 30
         ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;CHAOS_BUILD=${CMAKE_BINARY_DIR}")
       troupe_test_needs(chaos/${mix} ${programs})
       if(NOT mix MATCHES "^(everything|lost-data|snapshots)$")  # ./dev test runs these, ./dev soak all
