@@ -43,7 +43,8 @@ ALLOWED = {
     "actors/admin": "cluster/*",
     "actors/gateway": "cluster/* actors actors/io actors/admin",
     "actors/peer": "cluster/* actors actors/io actors/tls actors/admin",
-    "actors/config": "cluster/* actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer",
+    "actors/config": "cluster/* persistence/store persistence/directory actors/io actors/tls actors/audit actors/admin actors/gateway "
+                     "actors/peer",
     "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
     "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
     "actors/backup": "cluster/* persistence/* actors actors/io actors/zkclient actors/admin actors/config",
