@@ -38,9 +38,9 @@ ALLOWED = {
     "actors/zkclient": "actors/io",
     "actors/client": "cluster/tree actors/io",
     "actors/recipes": "actors/client",
-    "actors": "cluster/* persistence/store actors/io",
-    "actors/audit": "cluster/commit actors/io",
     "actors/admin": "cluster/*",
+    "actors": "cluster/* persistence/store actors/io actors/admin",
+    "actors/audit": "cluster/commit actors/io",
     "actors/gateway": "cluster/* actors actors/io actors/admin",
     "actors/peer": "cluster/* actors actors/io actors/tls actors/admin",
     "actors/config": "cluster/* persistence/store persistence/directory actors/io actors/tls actors/audit actors/admin actors/gateway "
@@ -68,9 +68,6 @@ CYCLES = {
     "persistence/store": "persistence/lmdb/lmdb_env.hpp persistence/directory/data_directory.hpp",
     # Opening the storage repairs it.
     "persistence/directory": "persistence/repair/healing.hpp",
-    # Reports show the settings and the state of the parts that fill them.
-    "actors/admin": "actors/config/configuration.hpp actors/gateway/connection.hpp actors/gateway/options.hpp "
-                    "actors/http/recent_changes.hpp actors/http/watchers.hpp",
     # Their actors run in a node, and find the other actors in its context.
     "actors/extension": "actors/node/context.hpp",
     "actors/backup": "actors/node/context.hpp",
