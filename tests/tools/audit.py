@@ -6,22 +6,22 @@ import subprocess
 import time
 import unittest
 
-import support
+import harness
 from kazoo.client import KazooClient
 from kazoo.exceptions import BadVersionError, NoAuthError, NodeExistsError
 from kazoo.security import make_digest_acl
 
 
-class Audit(support.TestCase):
+class Audit(harness.CommandTest):
     def setUp(self):
         super().setUp()
-        self.port = support.free_base_port(1)
+        self.port = harness.free_ports(1)
         self.trail, self.log = self.dir / "audit.log", self.dir / "log"
 
     def start(self, more):
         conf = self.write(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {self.port}\n{more}\n')
         with open(self.log, "wb") as log:
-            node = subprocess.Popen([support.TROUPE, "node", f"--config-file={conf}"], stdin=subprocess.DEVNULL, stderr=log)
+            node = subprocess.Popen([harness.EXECUTABLE, "node", f"--config-file={conf}"], stdin=subprocess.DEVNULL, stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
         self.wait_for(self.log, "node 1 leads epoch")
@@ -129,8 +129,8 @@ class Audit(support.TestCase):
         self.start('audit = "log"')
         self.client().create("/a")
         self.wait_for(self.log, "znode=/a\tznode_type=persistent\tresult=success")
-        conf = self.write(f'[troupe]\ndata-dir = "other"\nclient-port = {support.free_base_port(1)}\naudit = "log/audit.log"\n')
-        self.assert_refused(support.run("node", f"--config-file={conf}"), "log/audit.log ('audit') cannot be written: Not a directory")
+        conf = self.write(f'[troupe]\ndata-dir = "other"\nclient-port = {harness.free_ports(1)}\naudit = "log/audit.log"\n')
+        self.assert_refused(harness.run("node", f"--config-file={conf}"), "log/audit.log ('audit') cannot be written: Not a directory")
 
 
 unittest.main()

@@ -4,10 +4,10 @@ import subprocess
 import sys
 import unittest
 
-import support
+import harness
 
 PROGRAMS = sys.argv.pop()
-sys.path.insert(0, str(support.SOURCE / "tests/bench"))
+sys.path.insert(0, str(harness.SOURCE / "tests/bench"))
 
 import tables  # noqa: E402
 import turns  # noqa: E402
@@ -83,7 +83,7 @@ class Turns(unittest.TestCase):
 class SmallestForm(unittest.TestCase):
     def test_one_node_without_zookeeper(self):
         done = subprocess.run(
-            [sys.executable, "-B", support.SOURCE / "tests/bench/bench.py", "--nodes=1", "--without-zookeeper", "--runs=1",
+            [sys.executable, "-B", harness.SOURCE / "tests/bench/bench.py", "--nodes=1", "--without-zookeeper", "--runs=1",
              "--seconds=0.1", "--scale=0.0005", "get-32x1", "fill", "churn", "watches", "grow-directory", "grow-ephemerals",
              "grow-sessions"],
             env=dict(os.environ, BENCH_PROGRAMS=PROGRAMS), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=120)

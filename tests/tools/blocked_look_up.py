@@ -6,14 +6,14 @@ import sys
 import time
 import unittest
 
-from support import TROUPE, TestCase, free_base_port
+from harness import EXECUTABLE, CommandTest, free_ports
 
 SILENT_NAME_SERVER = os.path.abspath(sys.argv.pop(1))
 
 
-class BlockedLookUp(TestCase):
+class BlockedLookUp(CommandTest):
     def test_the_node_ends_when_it_is_told_to(self):
-        port = free_base_port(1)
+        port = free_ports(1)
         conf = self.write('''[troupe]
 id = 2
 data-dir = "data"
@@ -23,7 +23,7 @@ members = [{id = 1, address = "one.example:3181"}, {id = 2, address = "127.0.0.1
 ''' % (port, port + 500))
         log = self.dir / "log"
         with open(log, "wb") as f:
-            node = subprocess.Popen([TROUPE, "node", "--config-file=%s" % conf], stdin=subprocess.DEVNULL, stderr=f,
+            node = subprocess.Popen([EXECUTABLE, "node", "--config-file=%s" % conf], stdin=subprocess.DEVNULL, stderr=f,
                                     env=dict(os.environ, LD_PRELOAD=SILENT_NAME_SERVER))
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)

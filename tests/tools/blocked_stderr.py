@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from support import TROUPE, TestCase, free_base_port
+from harness import EXECUTABLE, CommandTest, free_ports
 
 
 def full_pipe():
@@ -21,16 +21,16 @@ def full_pipe():
         return reader, writer
 
 
-class BlockedStderr(TestCase):
+class BlockedStderr(CommandTest):
     def setUp(self):
         super().setUp()
-        self.port = free_base_port(1)
+        self.port = free_ports(1)
         self.conf = self.write('[troupe]\ndata-dir = "data"\nballast = false\nclient-port = %d\n' % self.port)
 
     def node(self):
         reader, writer = full_pipe()
         self.addCleanup(os.close, reader)  # as long as the pipe has a reader it is full and not broken
-        node = subprocess.Popen([TROUPE, "node", "--config-file=%s" % self.conf], stdin=subprocess.DEVNULL, stderr=writer)
+        node = subprocess.Popen([EXECUTABLE, "node", "--config-file=%s" % self.conf], stdin=subprocess.DEVNULL, stderr=writer)
         os.close(writer)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
@@ -59,7 +59,7 @@ class BlockedStderr(TestCase):
 
     def test_it_ends_when_its_data_directory_cannot_be_used(self):
         self.serving_node()
-        self.write('[troupe]\ndata-dir = "data"\nballast = false\nclient-port = %d\n' % free_base_port(1))
+        self.write('[troupe]\ndata-dir = "data"\nballast = false\nclient-port = %d\n' % free_ports(1))
         self.assertEqual(self.node().wait(60), 2)
 
     def test_it_ends_by_a_memory_fault_and_by_a_failed_assertion(self):

@@ -5,16 +5,16 @@ import subprocess
 import time
 import unittest
 
-from support import TROUPE, TestCase, free_base_port
+from harness import EXECUTABLE, CommandTest, free_ports
 
 
-class CrashMessage(TestCase):
+class CrashMessage(CommandTest):
     def dies_of(self, number):
-        port = free_base_port(1)
+        port = free_ports(1)
         conf = self.write('[troupe]\ndata-dir = "data"\nballast = false\nclient-port = %d\n' % port)
         log = self.dir / "log"
         with open(log, "wb") as f:
-            node = subprocess.Popen([TROUPE, "node", "--config-file=%s" % conf], stdin=subprocess.DEVNULL, stderr=f)
+            node = subprocess.Popen([EXECUTABLE, "node", "--config-file=%s" % conf], stdin=subprocess.DEVNULL, stderr=f)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
         end = time.monotonic() + 60

@@ -10,7 +10,7 @@ import unittest
 from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl
 
-import support
+import harness
 
 
 def contents(directory):
@@ -19,14 +19,14 @@ def contents(directory):
             for p in sorted(directory.rglob("*")) if p.is_file()}
 
 
-class OneNode(support.TestCase):
+class OneNode(harness.CommandTest):
     """One node with some znodes, which runs."""
 
     def setUp(self):
         super().setUp()
         self.ensemble = self.dir / "ensemble"
         self.data = self.ensemble / "node-1" / "data"
-        self.addCleanup(support.run, "down", f"--dir={self.ensemble}")
+        self.addCleanup(harness.run, "down", f"--dir={self.ensemble}")
         self.start()
         self.client.create("/app", b"first")
         self.client.create("/app/bytes", bytes(range(256)))
@@ -38,7 +38,7 @@ class OneNode(support.TestCase):
 
     def start(self, directory=None):
         directory = directory or self.ensemble
-        code, out, err = support.run("up", f"--dir={directory}", "--nodes=1", f"--base-port={support.free_base_port(1)}")
+        code, out, err = harness.run("up", f"--dir={directory}", "--nodes=1", f"--base-port={harness.free_ports(1)}")
         self.assertEqual(code, 0, err)
         self.server = out.split()[-1]
         self.client = KazooClient(self.server, auth_data=[("digest", "ann:pass")])
@@ -48,10 +48,10 @@ class OneNode(support.TestCase):
 
     def stop(self):
         self.client.stop()
-        self.assertEqual(support.run("down", f"--dir={self.ensemble}")[0], 0)
+        self.assertEqual(harness.run("down", f"--dir={self.ensemble}")[0], 0)
 
     def output_of(self, *arguments):
-        code, out, err = support.run(*arguments)
+        code, out, err = harness.run(*arguments)
         self.assertEqual(code, 0, err)
         return out
 
@@ -74,7 +74,7 @@ class Running(OneNode):
 
     def test_lines_that_are_no_znodes_are_named_before_anything_is_written(self):
         file = self.write('{"path":"/x","data":"1"}\n{"path":"/y/","data":"2"}\n', "lines")
-        self.assert_refused(support.run("import", f"--server={self.server}", file), "line 2", "'/y/' is no valid path")
+        self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 2", "'/y/' is no valid path")
         self.assertIsNone(self.client.exists("/x"))
 
     def test_containers_and_times_to_live_keep_their_kind_through_import_restore_and_export(self):
@@ -91,22 +91,22 @@ class Running(OneNode):
         self.stop()
         self.assertEqual(self.output_of("export", f"--data={self.data}", "--path=/k"), lines)
         self.assertIn('/k/t "" version 0 ttl 3600000 ms', self.output_of("tree", f"--data={self.data}"))
-        _, difference, _ = support.run("diff", f"{self.data}@{persistent.czxid:#x}", self.data)
+        _, difference, _ = harness.run("diff", f"{self.data}@{persistent.czxid:#x}", self.data)
         self.assertIn("~ /k persistent -> container", difference)
 
     def test_a_time_to_live_that_is_none_is_refused(self):
         for wrong in ('"ttl":0', '"ttl":"5s"', '"ttl":1099511627776', '"ttl":5,"container":true'):
             file = self.write('{"path":"/x","data":"",%s}' % wrong, "lines")
-            self.assert_refused(support.run("import", f"--server={self.server}", file), "line 1", " ttl")
+            self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 1", " ttl")
 
     def test_what_may_not_be_read_is_named_and_nothing_is_printed(self):
-        code, out, err = support.run("export", f"--server={self.server}")
+        code, out, err = harness.run("export", f"--server={self.server}")
         self.assertEqual((code, out), (1, ""))
         self.assertIn("/app/secret: cannot be read: not allowed by its ACL", err)
 
     def test_commands_that_look_into_files_refuse_those_of_a_running_node(self):
         for command in ("log", "tree", "check"):
-            code, _, err = support.run(command, f"--data={self.data}")
+            code, _, err = harness.run(command, f"--data={self.data}")
             self.assertEqual(code, 1)
             self.assertIn("stop the node first", err)
 
@@ -130,7 +130,7 @@ class Running(OneNode):
 
         spoilt = backups / (names[1] + ".backup")
         spoilt.write_bytes(spoilt.read_bytes()[:-9] + b"123456789")
-        code, _, err = support.run("restore", f"--from={backups}", f"--into={self.dir}/none")
+        code, _, err = harness.run("restore", f"--from={backups}", f"--into={self.dir}/none")
         self.assertEqual(code, 1)
         self.assertIn("has not the checksum of its manifest", err)
         self.assertFalse((self.dir / "none").exists())
@@ -145,8 +145,8 @@ class Running(OneNode):
     def test_a_restoration_that_is_dry_or_refused_makes_nothing(self):
         restoring = ("restore", f"--from={self.backed_up()[0]}", f"--into={self.dir}/new")
         self.assertIn("nothing was changed", self.output_of(*restoring, "--dry-run"))
-        self.assert_refused(support.run(*restoring, "--path=/app"), "--path requires --server")
-        self.assertIn("is not empty", support.run(*restoring, f"--into={self.data}")[2])
+        self.assert_refused(harness.run(*restoring, "--path=/app"), "--path requires --server")
+        self.assertIn("is not empty", harness.run(*restoring, f"--into={self.data}")[2])
         self.assertFalse((self.dir / "new").exists())
 
     def test_a_time_of_the_log_names_a_moment_and_a_name_of_the_list_a_backup(self):
@@ -158,14 +158,14 @@ class Running(OneNode):
         time = self.output_of("log", f"--backup={backups}", f"--from={last.mzxid:#x}").split()[1]
         said = self.output_of("restore", f"--from={backups}", f"--to-time={time}", f"--into={self.dir}/new")
         self.assertIn(f"as of {last.mzxid:#x}", said)
-        self.assertEqual(support.run("diff", backups / first, backups)[:2], (1, '~ /app "third" -> "fourth"\n'))
-        self.assert_refused(support.run("log", f"--backup={backups}", "--path=/app/"), "'/app/' is no path")
+        self.assertEqual(harness.run("diff", backups / first, backups)[:2], (1, '~ /app "third" -> "fourth"\n'))
+        self.assert_refused(harness.run("log", f"--backup={backups}", "--path=/app/"), "'/app/' is no path")
 
     def test_a_second_restoration_begins_behind_the_first_and_another_ensemble_is_refused(self):
         backups, _ = self.backed_up()
         restoring = ("restore", f"--from={backups}", f"--to-zxid={self.before:#x}")
         mark = re.search(r"--mark=[^,]+", self.output_of(*restoring, f"--into={self.dir}/first"))[0]
-        code, _, err = support.run("backup", "now", f"--data={self.dir}/first", f"--to={backups}")
+        code, _, err = harness.run("backup", "now", f"--data={self.dir}/first", f"--to={backups}")
         self.assertEqual(code, 1)
         self.assertIn("another ensemble", err)
         self.output_of("backup", "now", f"--data={self.dir}/first", f"--to={self.dir}/later")
@@ -176,12 +176,12 @@ class Running(OneNode):
                                  for name in ("first", "beside-first", "second"))
         self.assertEqual(first, beside)
         self.assertGreater(second, first)
-        self.assertIn("runs already", support.run("restore", f"--from={backups}", mark, f"--into={self.dir}/late")[2])
+        self.assertIn("runs already", harness.run("restore", f"--from={backups}", mark, f"--into={self.dir}/late")[2])
 
     def test_a_backup_that_is_interrupted_leaves_nothing_behind(self):
         scratch = self.dir / "scratch"
         scratch.mkdir()
-        done = subprocess.run([support.TROUPE, "backup", "now", f"--data={self.data}", "--put=kill -TERM $PPID; sleep 20",
+        done = subprocess.run([harness.EXECUTABLE, "backup", "now", f"--data={self.data}", "--put=kill -TERM $PPID; sleep 20",
                                "--get=false", "--list=true", "--remove=true"],
                               env={**os.environ, "TMPDIR": str(scratch)}, capture_output=True, check=False)
         self.assertEqual((done.returncode, list(scratch.iterdir())), (1, []))
@@ -199,7 +199,7 @@ class Running(OneNode):
         self.output_of("backup", "now", f"--data={self.data}", f"--to={backups}")
         other = self.dir / "other"
         self.output_of("restore", f"--from={backups}", f"--into={other}/node-1/data")
-        self.addCleanup(support.run, "down", f"--dir={other}")
+        self.addCleanup(harness.run, "down", f"--dir={other}")
         self.start(other)
         self.assertEqual(self.client.get("/app")[0], b"third")
         self.client.create("/new", b"")
@@ -225,11 +225,11 @@ class Stopped(OneNode):
     def test_tree_and_diff_know_each_moment(self):
         self.assertIn('/app-2 "grüße"', self.output_of("tree", f"--data={self.data}"))
         self.assertIn('/app "second"', self.output_of("tree", f"--data={self.data}", f"--at={self.before:#x}"))
-        code, out, _ = support.run("diff", f"{self.data}@{self.before:#x}", self.data, "--path=/app")
+        code, out, _ = harness.run("diff", f"{self.data}@{self.before:#x}", self.data, "--path=/app")
         self.assertEqual(code, 1)
         self.assertIn('~ /app "second" -> "third"', out)
-        self.assertEqual(support.run("diff", self.data, self.data), (0, "", ""))
-        self.assert_refused(support.run("tree", f"--data={self.data}", "--at=12"), "'12' is no zxid")
+        self.assertEqual(harness.run("diff", self.data, self.data), (0, "", ""))
+        self.assert_refused(harness.run("tree", f"--data={self.data}", "--at=12"), "'12' is no zxid")
 
     def test_check_tells_whole_files_from_damaged_ones(self):
         self.assertIn("A node starts on it.", self.output_of("check", f"--data={self.data}"))
@@ -237,7 +237,7 @@ class Stopped(OneNode):
         shutil.copytree(self.data, copy)
         log = copy / "log" / "data.mdb"
         log.write_bytes(log.read_bytes().replace(b"third", b"thirt"))
-        code, out, _ = support.run("check", f"--data={copy}")
+        code, out, _ = harness.run("check", f"--data={copy}")
         self.assertEqual(code, 1)
         self.assertRegex(out, r"^checkpoint: whole.*\nlog: damaged.*\nStart the node: it takes what is damaged from the others")
         self.assertIn("wrong checksum", out)

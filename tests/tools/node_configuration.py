@@ -2,7 +2,7 @@ import re
 import socket
 import unittest
 
-import support
+import harness
 
 
 def keys_of(text):
@@ -11,9 +11,9 @@ def keys_of(text):
     return set(re.findall(r"^(?:; )?([a-z-]+)(?: =| is not set)", group, re.M))
 
 
-class NodeConfiguration(support.TestCase):
+class NodeConfiguration(harness.CommandTest):
     def node(self, text, *more):
-        return support.run("node", f"--config-file={self.write(text)}", *more)
+        return harness.run("node", f"--config-file={self.write(text)}", *more)
 
     def assert_only_the_file(self):
         self.assertEqual([p.name for p in self.dir.iterdir()], ["node.conf"])
@@ -34,9 +34,9 @@ class NodeConfiguration(support.TestCase):
         self.assert_only_the_file()
 
     def test_a_missing_file_and_a_syntax_error_are_refused(self):
-        self.assert_refused(support.run("node", f"--config-file={self.dir}/none"), "cannot be read: No such file")
+        self.assert_refused(harness.run("node", f"--config-file={self.dir}/none"), "cannot be read: No such file")
         self.assert_refused(self.node("[troupe]\nid = = 1\n"), "node.conf:2: syntax error")
-        self.assert_refused(support.run("node", "--set=tick=1s", "--print-config"), "--config-file=FILE is missing")
+        self.assert_refused(harness.run("node", "--set=tick=1s", "--print-config"), "--config-file=FILE is missing")
 
     def test_a_taken_port_is_refused_before_anything_is_created(self):
         with socket.socket() as s:
@@ -49,7 +49,7 @@ class NodeConfiguration(support.TestCase):
         self.assert_only_the_file()
 
     def test_a_directory_that_cannot_be_written_is_refused(self):
-        port = support.free_base_port(1)
+        port = harness.free_ports(1)
         for where in ("/proc/troupe", str(self.dir / "node.conf" / "data")):
             result = self.node(f'[troupe]\ndata-dir = "{where}"\nclient-port = {port}\n')
             self.assert_refused(result, "cannot be made or written")
@@ -66,26 +66,26 @@ class NodeConfiguration(support.TestCase):
         self.assert_only_the_file()
 
     def test_print_config_without_a_file_shows_the_defaults(self):
-        code, out, err = support.run("node", "--print-config")
+        code, out, err = harness.run("node", "--print-config")
         self.assertEqual((code, err), (0, ""))
         self.assertIn("client-port = 2181\n", out)
         self.assertIn("tick = 2s\n", out)
 
     def test_the_manual_lists_every_key_and_no_other(self):
-        manual = (support.SOURCE / "docs/configuration.md").read_text()
+        manual = (harness.SOURCE / "docs/configuration.md").read_text()
         table = manual.split("## Keys of `[troupe]`")[1].split("\n## ")[0]
         listed = set(re.findall(r"^\| `([a-z-]+)`", table, re.M))
-        self.assertEqual(listed, keys_of(support.run("node", "--print-config")[1]))
+        self.assertEqual(listed, keys_of(harness.run("node", "--print-config")[1]))
 
     def test_the_reference_in_the_manual_is_current(self):
-        committed = (support.SOURCE / "docs/configuration.md").read_text()
+        committed = (harness.SOURCE / "docs/configuration.md").read_text()
         page = self.write(re.sub(r"(?m)^\|.*\n", "", committed), "configuration.md")
-        self.assertEqual(support.run(f"--update-reference={page}"), (0, "", ""))
+        self.assertEqual(harness.run(f"--update-reference={page}"), (0, "", ""))
         self.assertEqual(committed, page.read_text(), "run: troupe --update-reference=docs/configuration.md")
 
     def test_the_examples_of_the_manual_are_accepted(self):
         for page in ("configuration", "ensembles"):
-            text = (support.SOURCE / "docs" / (page + ".md")).read_text()
+            text = (harness.SOURCE / "docs" / (page + ".md")).read_text()
             for example in re.findall(r"```ini\n(.*?)```", text, re.S) or ["none in " + page]:
                 with self.subTest(page=page, example=example):
                     code, _, err = self.node(example, "--print-config")

@@ -13,7 +13,7 @@ import time
 import unittest
 import urllib.request
 
-import support
+import harness
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl
@@ -57,12 +57,12 @@ class Authority:
 
 
 @unittest.skipUnless(shutil.which("openssl"), "needs openssl")
-class SecurePort(support.TestCase):
+class SecurePort(harness.CommandTest):
     def setUp(self):
         super().setUp()
         self.ours = Authority(self.dir)
         self.node_file = self.ours.sign("node")
-        self.plain = support.free_base_port(3)
+        self.plain = harness.free_ports(3)
         self.port = self.plain + 1
         self.log = self.dir / "log"
 
@@ -76,7 +76,7 @@ tls-certificate = "{certificate}"
 {more}
 ''')
         with open(self.log, "wb") as log:
-            node = subprocess.Popen([support.TROUPE, "node", f"--config-file={conf}"], stdin=subprocess.DEVNULL, stderr=log)
+            node = subprocess.Popen([harness.EXECUTABLE, "node", f"--config-file={conf}"], stdin=subprocess.DEVNULL, stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
         self.wait_for_line("node 1 leads epoch")
@@ -170,7 +170,7 @@ tls-certificate = "{certificate}"
                     pass
 
     def test_certificates_of_troupe_certs_serve_nodes_and_clients(self):
-        code, out, err = support.run("certs", f"--dir={self.dir}/certs", "localhost", "127.0.0.1", "app")
+        code, out, err = harness.run("certs", f"--dir={self.dir}/certs", "localhost", "127.0.0.1", "app")
         self.assertEqual((code, err, len(out.splitlines())), (0, "", 4))
         made = self.dir / "certs"
         self.assertEqual({f.name: oct(f.stat().st_mode & 0o777) for f in made.iterdir() if f.name.startswith("ca.")},
@@ -182,13 +182,13 @@ tls-certificate = "{certificate}"
             s.sendall(b"ruok")
             self.assertEqual(s.recv(10), b"imok")
         before = (made / "app.pem").read_text()
-        self.assertEqual(support.run("certs", f"--dir={made}", "app")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={made}", "app")[0], 0)
         self.assertNotEqual((made / "app.pem").read_text(), before)
         context.load_cert_chain(made / "app.pem")  # of the same authority
         for name in "a b", "../x", "ca":
-            self.assert_refused(support.run("certs", f"--dir={made}", name), "is no name or address")
+            self.assert_refused(harness.run("certs", f"--dir={made}", name), "is no name or address")
         (made / "ca.key").write_text("x")
-        self.assert_refused(support.run("certs", f"--dir={made}", "app"), "are no authority")
+        self.assert_refused(harness.run("certs", f"--dir={made}", "app"), "are no authority")
 
     def test_only_clients_with_a_certificate_of_the_authority_are_let_in(self):
         stranger = Authority(self.dir, "stranger").sign("intruder")
@@ -219,9 +219,9 @@ tls-certificate = "{certificate}"
         self.assertEqual(sorted(names["other"].get_children("/")), ["mine", "zookeeper"])
         odd = self.ours.sign("odd", ODD_SUBJECT)
         tls = f"--tls-authorities={self.ours.file}"
-        said = support.run("cli", f"--server=127.0.0.1:{self.port}", tls, f"--tls-certificate={odd}", "whoami")
+        said = harness.run("cli", f"--server=127.0.0.1:{self.port}", tls, f"--tls-certificate={odd}", "whoami")
         self.assertEqual(said[1], f"Auth scheme: User\nip: 127.0.0.1\nx509: {ODD_NAME}\n", said)
-        code, _, err = support.run("cli", f"--server=127.0.0.1:{self.port}", tls, "ls", "/")
+        code, _, err = harness.run("cli", f"--server=127.0.0.1:{self.port}", tls, "ls", "/")
         self.assertNotEqual(code, 0)
         self.assertIn("it asks for a certificate", err)
         for words in ("user=127.0.0.1,CN=owner\tip=127.0.0.1\toperation=create\tznode=/mine\t",
@@ -314,7 +314,7 @@ tls-certificate = "{certificate}"
             numbers = dict(line.rsplit(" ", 1) for line in said.read().decode().splitlines() if not line.startswith("#"))
         self.assertIn(numbers["troupe_certificate_days_left"], ("59", "60"))
         self.assertEqual(numbers["troupe_handshakes_refused"], "1")
-        self.assertEqual(support.run("why", "--slow", f"--node={page}", f"--tls-authorities={self.ours.file}")[2], "")
+        self.assertEqual(harness.run("why", "--slow", f"--node={page}", f"--tls-authorities={self.ours.file}")[2], "")
         os.replace(self.ours.sign("fresh"), self.node_file)
         self.wait_for_line("TLS for HTTP: new certificates are in use")
         self.assertNotEqual(ssl.get_server_certificate(("127.0.0.1", self.plain + 2)), before)
@@ -369,7 +369,7 @@ tls-certificate = "{certificate}"
                            ('tls-certificate = "node.pem"\ntls-key = "locked.key"\n', "without a password"),
                            ('tls-certificate = "node.pem"\ntls-client-certificates = "want"\n', "'tls-authorities' is missing")):
             with self.subTest(why=why):
-                self.assert_refused(support.run("node", f"--config-file={self.write(text + files)}"), why)
+                self.assert_refused(harness.run("node", f"--config-file={self.write(text + files)}"), why)
         self.assertFalse((self.dir / "d").exists())
 
     def test_a_zookeeper_configuration_with_tls_starts_a_node(self):
@@ -384,7 +384,7 @@ ssl.trustStore.location={self.ours.file}
 ssl.trustStore.password=
 ''', "zoo.cfg")
         with open(self.log, "wb") as log:
-            node = subprocess.Popen([support.TROUPE, "node", f"--zoo-cfg={zoo_cfg}"], stdin=subprocess.DEVNULL, stderr=log)
+            node = subprocess.Popen([harness.EXECUTABLE, "node", f"--zoo-cfg={zoo_cfg}"], stdin=subprocess.DEVNULL, stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
         self.wait_for_line("node 1 leads epoch")

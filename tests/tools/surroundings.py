@@ -13,7 +13,7 @@ import time
 import unittest
 import urllib.request
 
-import support
+import harness
 from raw_client import CREATE, GET_DATA, RawClient, create_body, path_and_watch
 
 NAME_SERVER = os.path.abspath(sys.argv.pop(1))
@@ -34,11 +34,11 @@ def health(address, port):
     return direct.open(f"http://{address}:{port}/healthz", timeout=60).read()
 
 
-class NodeTest(support.TestCase):
+class NodeTest(harness.CommandTest):
     def start(self, text, **more):
         self.log = self.dir / "log"
         with open(self.log, "wb") as log:
-            node = subprocess.Popen([support.TROUPE, "node", f"--config-file={self.write(text)}"], stdin=subprocess.DEVNULL,
+            node = subprocess.Popen([harness.EXECUTABLE, "node", f"--config-file={self.write(text)}"], stdin=subprocess.DEVNULL,
                                     stderr=log, **more)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
@@ -54,7 +54,7 @@ class NodeTest(support.TestCase):
 
 class Surroundings(NodeTest):
     def test_a_node_waits_for_its_own_name_to_be_known(self):
-        base = support.free_base_port(1)
+        base = harness.free_ports(1)
         known = self.dir / "known"
         node = self.start(f'''[troupe]
 data-dir = "data"
@@ -73,7 +73,7 @@ members = [{{id = 1, address = "me.late:{base + 500}"}}, {{id = 2, address = "ot
             self.assertEqual(health(f"[{address}]" if ":" in address else address, base + 1000), b"ok\n")
 
     def test_a_kernel_without_room_costs_the_links_that_it_refuses_and_nothing_else(self):
-        base = support.free_base_port(2)
+        base = harness.free_ports(2)
         no_watches, no_memory = self.dir / "no-watches", self.dir / "no-memory"
         node = self.start(f'''[troupe]
 id = 2
@@ -99,7 +99,7 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
     def test_all_addresses_are_those_of_ipv6_too(self):
         if not has_ipv6():
             self.skipTest("this machine has no IPv6")
-        port = support.free_base_port(1)
+        port = harness.free_ports(1)
         # In a network of its own, whose only addresses are those of loopback.
         inside = subprocess.run(["unshare", "--net", sys.executable, "-B", __file__, NAME_SERVER, FULL_KERNEL, "AllAddresses"],
                                 env=dict(os.environ, PORT=str(port)), stderr=subprocess.PIPE, text=True)
@@ -108,7 +108,7 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
         self.assertEqual(inside.returncode, 0, inside.stderr)
 
     def test_clients_that_ask_for_much_leave_a_node_within_its_memory(self):
-        port, memory = support.free_base_port(1), 256 << 20
+        port, memory = harness.free_ports(1), 256 << 20
         node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {port}\nmemory = "{memory}B"\n'
                           'max-client-connections = 0\n')
         self.wait_for_line(node, "node 1 leads epoch")
@@ -143,7 +143,7 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
         def small_files():
             resource.setrlimit(resource.RLIMIT_FSIZE, (1 << 20, 1 << 20))
 
-        node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {support.free_base_port(1)}\n',
+        node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {harness.free_ports(1)}\n',
                           preexec_fn=small_files)
         self.assertEqual(node.wait(60), 2)
         self.assertIn("File too large", self.log.read_text())
@@ -153,7 +153,7 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
             manager.bind(str(self.dir / "notify"))
             manager.settimeout(60)
-            node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {support.free_base_port(1)}\n',
+            node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {harness.free_ports(1)}\n',
                               env=dict(os.environ, NOTIFY_SOCKET=str(self.dir / "notify"), WATCHDOG_USEC="200000"))
             first = manager.recv(4096).decode().splitlines()
             self.assertEqual(first[:2], ["READY=1", "WATCHDOG=1"])

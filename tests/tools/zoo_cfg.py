@@ -7,7 +7,7 @@ import subprocess
 import time
 import unittest
 
-import support
+import harness
 
 DEBIANS = pathlib.Path("/etc/zookeeper/conf_example/zoo.cfg")
 
@@ -23,9 +23,9 @@ def mode(port, tls=None):
         return None
 
 
-class ZooCfg(support.TestCase):
+class ZooCfg(harness.CommandTest):
     def start(self, file):
-        node = subprocess.Popen([support.TROUPE, "node", f"--zoo-cfg={file}"], stderr=subprocess.PIPE, text=True)
+        node = subprocess.Popen([harness.EXECUTABLE, "node", f"--zoo-cfg={file}"], stderr=subprocess.PIPE, text=True)
         self.addCleanup(node.stderr.close)
         self.addCleanup(node.wait)
         self.addCleanup(node.terminate)
@@ -39,7 +39,7 @@ class ZooCfg(support.TestCase):
 
     @unittest.skipUnless(DEBIANS.exists(), "Debian's package zookeeper is not installed")
     def test_debians_own_starts_a_node(self):
-        port = support.free_base_port(1)
+        port = harness.free_ports(1)
         text = DEBIANS.read_text().replace("dataDir=/tmp/zookeeper", f"dataDir={self.dir}/data")
         text = text.replace("clientPort=2181", f"clientPort={port}\nclientPortAddress=127.0.0.1")
         self.start(self.write(text, "zoo.cfg"))
@@ -47,7 +47,7 @@ class ZooCfg(support.TestCase):
         self.assertTrue((self.dir / "data" / "troupe" / "identity").exists())
 
     def test_an_ensemble_with_an_observer_a_dynamic_file_and_a_file_of_windows(self):
-        base = support.free_base_port(3)
+        base = harness.free_ports(3)
         servers = "".join(f"server.{i}=127.0.0.1:{base + 499 + i}:{base + 999 + i}{role}\n"
                           for i, role in ((1, ""), (2, ""), (3, ":observer")))
         dynamic = "".join(line + f";127.0.0.1:{base + i}\n" for i, line in enumerate(servers.splitlines()))
@@ -68,8 +68,8 @@ class ZooCfg(support.TestCase):
         self.wait_for_mode(base + 2, "observer")
 
     def test_an_ensemble_with_tls_for_clients_and_between_nodes(self):
-        base = support.free_base_port(2)
-        self.assertEqual(support.run("certs", f"--dir={self.dir}/certs", "localhost")[0], 0)
+        base = harness.free_ports(2)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "localhost")[0], 0)
         stores = "".join(f"{keys}.keyStore.location=certs/localhost.pem\n{keys}.trustStore.location=certs/ca.pem\n"
                          for keys in ("ssl", "ssl.quorum"))
         servers = "".join(f"server.{i}=localhost:{base + 499 + i}:{base + 999 + i}\n" for i in (1, 2))
@@ -85,14 +85,14 @@ class ZooCfg(support.TestCase):
 
     def test_one_that_asks_for_more_than_there_is_is_refused_and_what_is_ignored_is_told(self):
         file = self.write("dataDir=d\nclientPort=2181\nquorum.auth.enableSasl=true\nautopurge.purgeInterval=1\n", "zoo.cfg")
-        self.assert_refused(support.run("node", f"--zoo-cfg={file}"), f"{file}:3: quorum.auth.enableSasl=true: nodes show each other a secret instead",
+        self.assert_refused(harness.run("node", f"--zoo-cfg={file}"), f"{file}:3: quorum.auth.enableSasl=true: nodes show each other a secret instead",
                             f"{file}:4: autopurge.purgeInterval is ignored: ")
         self.assertFalse((self.dir / "d").exists())
 
     def translated(self, lines, cwd=None):
         """(exit code, the configuration, remarks) of a file that has these lines from line 3 on."""
         file = self.write("dataDir=data\nclientPort=2181\n" + lines, "zoo.cfg")
-        return support.run("node", f"--zoo-cfg={file}", "--print-config", cwd=cwd)
+        return harness.run("node", f"--zoo-cfg={file}", "--print-config", cwd=cwd)
 
     def test_values_are_read_as_zookeeper_reads_them(self):
         for lines, holds in (("enforce.auth.enabled=TRUE\nenforce.auth.schemes=digest", 'enforce-auth-schemes = ["digest"]'),
@@ -130,10 +130,10 @@ class ZooCfg(support.TestCase):
 
     def test_it_is_printed_as_a_configuration_of_troupe_that_says_the_same(self):
         zoo_cfg = self.write("dataDir=d\nclientPort=2182\ntickTime=700\n", "zoo.cfg")
-        code, printed, _ = support.run("node", f"--zoo-cfg={zoo_cfg}", "--print-config")
+        code, printed, _ = harness.run("node", f"--zoo-cfg={zoo_cfg}", "--print-config")
         self.assertEqual(code, 0)
         self.assertIn("client-port = 2182\n", printed)
-        self.assertEqual(support.run("node", f"--config-file={self.write(printed)}", "--print-config"), (0, printed, ""))
+        self.assertEqual(harness.run("node", f"--config-file={self.write(printed)}", "--print-config"), (0, printed, ""))
 
 
 unittest.main()

@@ -9,7 +9,7 @@ import subprocess
 import unittest
 import zlib
 
-import support
+import harness
 
 OPEN_ACL = struct.pack(">ii", 1, 31) + struct.pack(">i", 5) + b"world" + struct.pack(">i", 6) + b"anyone"
 
@@ -37,7 +37,7 @@ def log(*transactions):
     return out + bytes(100)
 
 
-class ZooKeeperImport(support.TestCase):
+class ZooKeeperImport(harness.CommandTest):
     def setUp(self):
         super().setUp()
         self.source = self.dir / "zookeeper"
@@ -48,7 +48,7 @@ class ZooKeeperImport(support.TestCase):
         (self.source / "version-2" / name).write_bytes(content)
 
     def run_import(self, *more):
-        return support.run("import", f"--zookeeper={self.source}", f"--into={self.target}", *more)
+        return harness.run("import", f"--zookeeper={self.source}", f"--into={self.target}", *more)
 
     def assert_failed(self, result, *parts):
         """One line that has all of `parts`, and nothing was made."""
@@ -60,7 +60,7 @@ class ZooKeeperImport(support.TestCase):
 
     def test_a_directory_without_files_of_zookeeper_is_named(self):
         self.assert_failed(self.run_import(), str(self.source), "holds no snapshot and no log", "zoo.cfg")
-        self.assert_failed(support.run("import", f"--zookeeper={self.dir}/none", f"--into={self.target}"), "is no directory")
+        self.assert_failed(harness.run("import", f"--zookeeper={self.dir}/none", f"--into={self.target}"), "is no directory")
         self.assertFalse(self.target.exists())
 
     def test_a_snapshot_alone_needs_the_users_word(self):
@@ -99,7 +99,7 @@ class ZooKeeperImport(support.TestCase):
         self.put("log.1", log((1, b"/a")))
         self.assertEqual(self.run_import()[0], 0)
         self.assert_failed(self.run_import(), str(self.target), "is not empty")
-        again = support.run("export", f"--data={self.target}", f"--zookeeper={self.source}")
+        again = harness.run("export", f"--data={self.target}", f"--zookeeper={self.source}")
         self.assert_refused(again, "holds data of ZooKeeper")
 
     def test_an_import_that_did_not_end_is_named_by_the_node_and_run_again(self):
@@ -107,8 +107,8 @@ class ZooKeeperImport(support.TestCase):
         self.put("log.1", log((1, b"/a")))
         (self.target / "unfinished" / "state").mkdir(parents=True)
         (self.target / "log").mkdir()
-        config = self.write(f'[troupe]\ndata-dir = "{self.target}"\nclient-port = {support.free_base_port(1)}\n')
-        self.assertIn("did not come to its end", support.run("node", f"--config-file={config}")[2])
+        config = self.write(f'[troupe]\ndata-dir = "{self.target}"\nclient-port = {harness.free_ports(1)}\n')
+        self.assertIn("did not come to its end", harness.run("node", f"--config-file={config}")[2])
         self.assertEqual(self.run_import()[0], 0)
         self.assertEqual(sorted(p.name for p in self.target.iterdir()), ["identity", "lock", "log", "state"])
 
@@ -120,7 +120,7 @@ class ZooKeeperImport(support.TestCase):
         screen, terminal = pty.openpty()
         self.addCleanup(os.close, screen)
         self.addCleanup(os.close, terminal)
-        command = subprocess.Popen([support.TROUPE, "import", f"--zookeeper={self.source}", f"--into={self.target}"], stderr=terminal,
+        command = subprocess.Popen([harness.EXECUTABLE, "import", f"--zookeeper={self.source}", f"--into={self.target}"], stderr=terminal,
                                    preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
         self.addCleanup(command.wait)
         self.addCleanup(command.kill)
@@ -139,7 +139,7 @@ class ZooKeeperImport(support.TestCase):
         self.assertFalse(self.target.exists())
 
     def test_export_refuses_what_is_no_stopped_node(self):
-        self.assert_failed(support.run("export", f"--data={self.dir}", f"--zookeeper={self.target}"), "holds no data of a node")
+        self.assert_failed(harness.run("export", f"--data={self.dir}", f"--zookeeper={self.target}"), "holds no data of a node")
         self.assertFalse(self.target.exists())
 
 
