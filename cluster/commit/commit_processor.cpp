@@ -1,14 +1,13 @@
+/// Wires the parts of the commit processor together, and hands each event to the parts that it concerns.
+
 #include "cluster/commit/commit_processor.hpp"
 
-#include <algorithm>
 #include <stdexcept>
 #include <utility>
 
-#include "cluster/commit/look_ahead.hpp"
-#include "cluster/commit/processor.hpp"
-#include "cluster/members/member_lines.hpp"
-#include "cluster/members/members_record.hpp"
-#include "cluster/session/password.hpp"
+#include "cluster/commit/pipeline/failover.hpp"
+#include "cluster/commit/pipeline/look_ahead.hpp"
+#include "cluster/commit/pipeline/transaction_applier.hpp"
 
 namespace troupe::commit {
 
@@ -40,200 +39,197 @@ void effects::clear() {
   log.clear();
 }
 
-commit_processor::impl::impl(settings given, std::unique_ptr<tree::database> database, std::int64_t boot_ms,
-                             std::shared_ptr<const extension::request_types> known_types)
-    : cfg(given),
-      db(std::move(database)),
-      types(std::move(known_types)),
-      preparing(given.max_request, types, given.enforces_quotas, given.max_ephemeral_bytes),
-      pending(static_cast<std::uint64_t>(boot_ms) << request_id_shift),
-      next_session(session::first_session_id(given.self, boot_ms)),
-      now_ms(boot_ms),
-      acls(db->zxid(), given.max_tombstone_bytes) {
-  preparing.ensemble.self = given.self;
-  preparing.closing_bytes = given.closing_bytes;
-}
+/// Each part refers only to parts above it.
+struct commit_processor::impl {
+  impl(settings given, std::unique_ptr<tree::database> database, std::int64_t boot_ms,
+       std::shared_ptr<const extension::request_types> request_types)
+      : config(std::move(given)),
+        types(std::move(request_types)),
+        clock(boot_ms),
+        state(std::move(database), config.known),
+        pending(static_cast<std::uint64_t>(boot_ms) << request_id_shift) {
+    preparer.ensemble.self = config.self;
+    preparer.closing_bytes = config.closing_bytes;
+  }
 
-commit_processor::commit_processor(settings s, std::unique_ptr<tree::database> database, std::int64_t boot_ms,
+  const settings config;
+  const std::shared_ptr<const extension::request_types> types;
+  node_clock clock;
+  replica state;
+  pending_requests pending;
+  service_state service;
+  preparation preparer{config.max_request, types, config.enforces_quotas, config.max_ephemeral_bytes};
+  audit_recorder audit{config.audits};
+  subscription_service subscriptions{state};
+  connection_table connections{subscriptions};
+  session_table sessions{config, clock, state, connections};
+  authenticator authentication{config, connections, audit};
+  read_service reads{config, types, clock, state, connections, sessions, subscriptions, audit};
+  reply_sequencer replies{connections, reads};
+  actor_questions questions{state, connections, pending, replies};
+  write_submitter writes{config, service, clock, connections, pending, preparer};
+  session_opener opener{config, service, state, connections, sessions, writes};
+  request_router router{service,  state, connections,
+                        sessions, audit, {opener, authentication, reads, replies, writes, questions}};
+  write_completer completer{state, connections, pending, audit, opener, replies, router};
+  change_publisher publisher{config, state, connections, subscriptions};
+  transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
+  failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
+};
+
+commit_processor::commit_processor(settings config, std::unique_ptr<tree::database> database, std::int64_t boot_ms,
                                    std::shared_ptr<const extension::request_types> types)
-    : impl_(std::make_unique<impl>(s, std::move(database), boot_ms, std::move(types))) {}
+    : impl_(std::make_unique<impl>(std::move(config), std::move(database), boot_ms, std::move(types))) {}
 
 commit_processor::~commit_processor() = default;
 
 void commit_processor::on_requests(const request_batch& batch, std::int64_t now_ms, effects& fx) {
-  auto& self = *impl_;
-  ++self.step;
-  self.now_ms = now_ms;
+  auto& parts = *impl_;
+  parts.reads.begin_step();
+  parts.clock.set_wall_ms(now_ms);
   constexpr std::size_t header_bytes = 8;  // xid and opcode
-  for (auto& item : batch.items) {
-    look_ahead(*self.db, batch.items, item, [&](auto& next) { return likely_path(batch.view(next), header_bytes); });
+  for (const auto& item : batch.items) {
+    look_ahead(parts.state.db(), batch.items, item,
+               [&](auto& next) { return likely_path(batch.view(next), header_bytes); });
     switch (item.what) {
       case request_batch::kind::opened:
-        self.on_opened(item.conn, batch.view(item), fx);
+        if (parts.roles.admits(item.conn))
+          parts.connections.open(item.conn, batch.view(item), parts.clock.uptime_ms(), fx);
+        else
+          push_plain(fx.stream, stream_item::kind::close, item.conn);
         break;
       case request_batch::kind::certificate:
-        if (auto* client = self.find(item.conn)) self.on_certificate(*client, batch.view(item), fx);
+        if (auto* client = parts.connections.find(item.conn))
+          parts.authentication.on_certificate(*client, batch.view(item), fx);
         break;
       case request_batch::kind::closed:
-        self.on_closed(item.conn, fx);
+        parts.connections.on_closed(item.conn, fx);
         break;
       case request_batch::kind::frame:
-        if (auto* client = self.find(item.conn)) self.on_frame(*client, batch.view(item), now_ms, fx);
+        if (auto* client = parts.connections.find(item.conn)) parts.router.on_frame(*client, batch.view(item), fx);
         break;
       case request_batch::kind::alive:
-        if (auto* client = self.find(item.conn)) self.touch(*client);
+        if (auto* client = parts.connections.find(item.conn)) parts.sessions.touch(*client);
         break;
     }
   }
 }
 
-void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_request>& list, std::int64_t now_ms,
+void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_request>& requests, std::int64_t now_ms,
                                     effects& fx) {
-  auto& self = *impl_;
-  if (self.current != role::leading) return;  // of a term that is over: the follower drops it, too
-  self.now_ms = now_ms;
-  for (auto& one : list) {
-    look_ahead(*self.db, list, one, [](auto& next) { return likely_path(next.body, 0); });
-    // It lives, whatever it asks. Its node says so as well, but only with the next pong: a session that has just come to
-    // another node would expire meanwhile (ZooKeeper touches it when the leader is asked for it, too).
-    self.heard_of(one.session);
-    self.prepare(view_of(from, one), one.creds, now_ms, fx);
+  auto& parts = *impl_;
+  if (!parts.service.leads()) return;  // meant for a leadership that has ended
+  parts.clock.set_wall_ms(now_ms);
+  for (const auto& request : requests) {
+    look_ahead(parts.state.db(), requests, request, [](auto& next) { return likely_path(next.body, 0); });
+    // The follower reports this sign of life only with its next pong. A session that has just moved to that follower
+    // could expire meanwhile. ZooKeeper also touches a session when the leader is asked for it.
+    parts.sessions.touch(request.session);
+    parts.writes.on_forwarded(from, request, fx);
   }
 }
 
 void commit_processor::on_allowed_level(level_t to, std::int64_t now_ms, effects& fx) {
-  auto& p = *impl_;
-  if (p.current == role::leading) p.preparing.raise(to, now_ms, fx.proposals);
+  if (impl_->service.leads()) impl_->preparer.raise(to, now_ms, fx.proposals);
 }
 
 void commit_processor::found_ensemble(const zab::ensemble_identity& identity, effects& fx) {
-  auto& self = *impl_;
-  if (self.current == role::leading) self.preparing.found_ensemble(identity, self.db->level(), fx.proposals);
+  if (impl_->service.leads()) impl_->preparer.found_ensemble(identity, impl_->state.db().level(), fx.proposals);
 }
 
 void commit_processor::on_members(const zab::membership& now) {
-  auto& self = *impl_;
-  self.preparing.ensemble.members = now;
-  self.cfg.alone = now.members.size() == 1 && now.find(self.cfg.self) != nullptr;
-  const auto* config = self.db->find(members::config_path);
-  const auto in_tree = config ? self.db->data_of(*config) : std::string_view();
-  const auto has_no_address = [](const zab::member& member) { return member.address.port == 0; };
-  const bool says_nothing = std::any_of(now.members.begin(), now.members.end(), has_no_address);
-  const bool is_in_tree = now.version != 0 && members::parse_lines(in_tree).version == now.version;
-  if (is_in_tree || says_nothing) self.configured_members.clear();
-  if (now.version == 0 && now.former.empty() && !says_nothing) self.configured_members = members::to_config(now);
+  impl_->preparer.ensemble.members = now;
+  impl_->state.on_members(now);
+  impl_->opener.on_members(now);
 }
 
 void commit_processor::on_client_address(node_id node, const endpoint& where) {
-  if (where.port != 0) impl_->preparing.ensemble.clients[node] = where;
+  if (where.port != 0) impl_->preparer.ensemble.clients[node] = where;
 }
 
-void commit_processor::on_in_step(std::vector<node_id> nodes) { impl_->preparing.ensemble.in_step = std::move(nodes); }
+void commit_processor::on_in_step(std::vector<node_id> nodes) { impl_->preparer.ensemble.in_step = std::move(nodes); }
 
 void commit_processor::on_end_of_member_change(const shared_bytes& transaction, effects& fx) {
-  if (impl_->current == role::leading) impl_->preparing.end_member_change(transaction, fx.proposals);
+  if (impl_->service.leads()) impl_->preparer.end_member_change(transaction, fx.proposals);
 }
 
 void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
-  auto& self = *impl_;
-  self.pass_time(now_ms, fx);
-  if (self.current == role::leading) {
-    self.preparing.sweep(now_ms, self.cfg.container_check_interval_ms, fx.proposals);
-    self.preparing.delete_orphans(now_ms, fx.proposals);
+  auto& parts = *impl_;
+  parts.clock.on_tick(now_ms);
+  parts.roles.on_tick(fx);
+  parts.sessions.expire_local(fx);
+  if (parts.service.leads()) {
+    parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, fx.proposals);
+    parts.preparer.delete_orphans(now_ms, fx.proposals);
   }
-  // On a quiet ensemble every node is at the same zxid now.
-  const auto zxid = self.db->zxid();
-  if (std::exchange(self.summed, zxid) != zxid) fx.tree_sums.push_back({zxid, self.db->sum()});
+  parts.state.on_tick(fx.tree_sums);
 }
 
-void commit_processor::on_expired(const std::vector<session_id>& list, std::int64_t now_ms, effects& fx) {
-  auto& self = *impl_;
-  if (self.current != role::leading) return;
-  self.now_ms = now_ms;
-  for (auto s : list) self.preparing.expire(s, now_ms, fx.proposals);
+void commit_processor::on_expired(const std::vector<session_id>& sessions, std::int64_t now_ms, effects& fx) {
+  if (!impl_->service.leads()) return;
+  impl_->clock.set_wall_ms(now_ms);
+  for (const auto session : sessions) impl_->preparer.expire(session, now_ms, fx.proposals);
 }
 
-void commit_processor::on_space(bool low) { impl_->preparing.space_low(low); }
+void commit_processor::on_space(bool low) { impl_->preparer.space_low(low); }
 
 void commit_processor::on_committed(const log_records& records, effects& fx) {
-  ++impl_->step;
-  for (auto& record : records) {
-    look_ahead(*impl_->db, records, record, [](auto& next) { return likely_path(next.payload); });
-    impl_->apply(record, fx);
+  auto& parts = *impl_;
+  parts.reads.begin_step();
+  for (const auto& record : records) {
+    look_ahead(parts.state.db(), records, record, [](auto& next) { return likely_path(next.payload); });
+    parts.applier.apply(record, fx);
   }
-  impl_->prepare_kept(fx);
-  if (impl_->current == role::leading) impl_->preparing.delete_orphans(impl_->now_ms, fx.proposals);
+  parts.writes.drain_backlog(fx);
+  if (parts.service.leads()) parts.preparer.delete_orphans(parts.clock.wall_ms(), fx.proposals);
 }
 
-void commit_processor::on_replies(std::vector<reply_only> list, effects& fx) {
-  ++impl_->step;
-  for (auto& one : list) impl_->held.push_back(std::move(one));
-  impl_->release_replies(fx);
+void commit_processor::on_replies(std::vector<reply_only> outcomes, effects& fx) {
+  impl_->reads.begin_step();
+  impl_->completer.on_outcomes(std::move(outcomes), fx);
 }
 
 void commit_processor::on_state_wanted(conn_id conn, std::int64_t subscription, std::uint64_t serial, effects& fx) {
-  impl_->state_wanted(conn, subscription, serial, fx);
+  auto* client = impl_->connections.find(conn);
+  if (!client) return;  // disconnected meanwhile
+  if (!impl_->subscriptions.restart(*client, subscription, serial, fx.stream)) impl_->connections.close(*client, fx);
 }
 
 std::optional<past_records_wanted> commit_processor::add_acls(past_records& past) {
-  return impl_->acls.add_acls(*impl_->db, past);
+  return impl_->publisher.add_acls(past);
 }
 
-void commit_processor::on_outcome(std::uint64_t id, zk::err e, std::string_view body, effects& fx) {
-  ++impl_->step;
-  impl_->settle_question(id, e, body, fx);
+void commit_processor::on_outcome(std::uint64_t id, zk::err error, std::string_view body, effects& fx) {
+  impl_->reads.begin_step();
+  impl_->questions.on_answer(id, error, body, fx);
 }
 
-void commit_processor::on_role(role next, effects& fx, epoch_t epoch) {
-  auto& self = *impl_;
-  const bool waits = next == role::looking && self.current != role::looking && self.cfg.patience_without_leader_ms > 0;
-  const bool goes_on = next != role::looking && self.between_leaders;
-  if (!waits && !goes_on) self.give_up_waiting(fx);
-  self.held.clear();
-  self.kept.clear();
-  fx.forward.clear();  // to a leader that is gone, or as one that we are no more
-  fx.proposals.clear();
-  self.current = next;
-  self.read_only = false;
-  self.since_ms = self.uptime_ms;
-  if (next == role::leading)
-    self.preparing.start(*self.db);
-  else
-    self.preparing.stop();
-  if (waits) self.between_leaders = true;
-  if (goes_on) self.go_on(epoch != 0 && epoch == self.served_epoch, fx);
-  if (next != role::looking) self.served_epoch = epoch;
-}
+void commit_processor::on_role(role next, effects& fx, epoch_t epoch) { impl_->roles.on_role(next, epoch, fx); }
 
 void commit_processor::on_database(std::unique_ptr<tree::database> database, effects& fx) {
-  auto& self = *impl_;
-  if (self.current != role::looking) throw std::logic_error("commit: a checkpoint came while the node serves");
-  self.give_up_waiting(fx);  // what they wait for may be in there, and its answer is not
-  self.db = std::move(database);
-  self.check_level();
-  self.listed.clear();
-  self.acls.reset(self.db->zxid());
-  self.db->for_each_session([&](session_id session, const tree::database::session_info& info) {
+  auto& parts = *impl_;
+  if (parts.service.current_role != role::looking)
+    throw std::logic_error("commit: a checkpoint came while the node serves");
+  // The checkpoint may contain writes that clients wait for, but it does not contain their replies.
+  parts.roles.disconnect_all(fx);
+  parts.state.replace(std::move(database));
+  parts.publisher.on_tree_replaced();
+  parts.state.db().for_each_session([&](session_id session, const tree::database::session_info& info) {
     fx.sessions.push_back({session, info.timeout_ms, true});
   });
 }
 
-std::vector<session_id> commit_processor::take_touched() {
-  ++impl_->touch_round;
-  return std::exchange(impl_->touched, {});
-}
+std::vector<session_id> commit_processor::take_touched() { return impl_->sessions.take_touched(); }
 
 std::vector<std::pair<conn_id, session_id>> commit_processor::sessions_of_connections() const {
-  std::vector<std::pair<conn_id, session_id>> out;
-  for (auto& [id, c] : impl_->connections) out.emplace_back(id, c.session);
-  return out;
+  return impl_->connections.sessions();
 }
 
-tree::database& commit_processor::database() { return *impl_->db; }
-const tree::database& commit_processor::database() const { return *impl_->db; }
-role commit_processor::current_role() const { return impl_->current; }
-bool commit_processor::read_only() const { return impl_->read_only; }
-std::size_t commit_processor::local_sessions() const { return impl_->local.size(); }
+tree::database& commit_processor::database() { return impl_->state.db(); }
+const tree::database& commit_processor::database() const { return impl_->state.db(); }
+role commit_processor::current_role() const { return impl_->service.current_role; }
+bool commit_processor::read_only() const { return impl_->service.read_only; }
+std::size_t commit_processor::local_sessions() const { return impl_->sessions.local_count(); }
 std::size_t commit_processor::outstanding() const { return impl_->pending.outstanding(); }
 
 }  // namespace troupe::commit

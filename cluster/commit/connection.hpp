@@ -26,33 +26,48 @@ inline constexpr std::size_t max_bytes_per_identity = 64;
 /// (max_output, and what a socket takes), and says so, but only when all was built: thousands of reads of a megabyte fit in a few packets.
 inline constexpr std::size_t max_step_bytes_per_connection = std::size_t{96} << 20;
 
+using credentials_pointer = std::shared_ptr<const tree::credentials>;
+
 struct connection {
   enum class state : std::uint8_t {
     fresh,       ///< its ConnectRequest is awaited
     connecting,  ///< its session is being opened or re-attached
     open,
-    closing,  ///< it sent closeSession: what comes behind that is ignored
+    closing,  ///< it sent closeSession: later frames are ignored
   };
 
+  /// Whether one more request of this size may wait in the queue.
+  bool has_room_for(std::size_t bytes) const {
+    return queue.size() < max_waiting_requests && queue.bytes() + bytes <= max_waiting_bytes;
+  }
+
   conn_id id = 0;
-  state at = state::fresh;
-  bool wants_read_only = false;  ///< its ConnectRequest had the trailing byte
+  state phase = state::fresh;
+
+  // ---- session
   session_id session = 0;
-  bool local = false;             ///< its session is one that only this node knows
-  std::uint64_t made_global = 0;  ///< number in the queue of the request by which it ceased to be one
-  std::string nonce;              ///< of a SASL exchange that has begun
-  std::uint64_t touch_round = 0;  ///< of the last round in which it sent anything
-  std::int64_t heard_ms = 0;      ///< the same as a time, by uptime_ms
-  std::shared_ptr<const tree::credentials> creds;
+  bool sent_read_only_flag = false;  ///< its ConnectRequest had the trailing byte
+  bool has_local_session = false;
+  std::uint64_t upgrade_request = 0;  ///< queue number of the request that made its local session global
+  std::uint64_t touch_round = 0;      ///< of the session table, when the client last sent anything
+  std::int64_t last_heard_ms = 0;     ///< uptime
+
+  // ---- authentication
+  credentials_pointer creds;
+  std::string sasl_nonce;  ///< of an exchange in progress
+
+  // ---- requests
   request_queue queue;
-  std::uint64_t done = 0;      ///< number in the queue of the last request that became a transaction
-  std::uint64_t step = 0;      ///< the last one that answered a read of it
-  std::size_t step_bytes = 0;  ///< of replies to reads in that step
+  std::uint64_t last_committed_request = 0;  ///< queue number of the last request that became a transaction
+  std::vector<std::string> deferred_frames;  ///< arrived during the handshake, or between two leaders
+  std::size_t deferred_bytes = 0;
+
+  // ---- reads
+  std::uint64_t step = 0;                                        ///< the last step that answered a read
+  std::size_t step_bytes = 0;                                    ///< of replies to reads in that step
   std::unordered_map<std::int64_t, subscription> subscriptions;  ///< by their numbers
   std::size_t subscription_path_bytes = 0;
   bool may_have_persistent_watch = false;
-  std::vector<std::string> early;  ///< frames that came while connecting, or between two leaders
-  std::size_t early_bytes = 0;
 };
 
 }  // namespace troupe::commit

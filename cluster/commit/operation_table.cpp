@@ -2,10 +2,10 @@
 
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/prepare_operation.hpp"
-#include "cluster/commit/reads.hpp"
+#include "cluster/commit/reads/reads.hpp"
+#include "cluster/commit/reads/set_watches.hpp"
+#include "cluster/commit/reads/watching.hpp"
 #include "cluster/commit/results.hpp"
-#include "cluster/commit/set_watches.hpp"
-#include "cluster/commit/watching.hpp"
 
 namespace troupe::commit {
 

@@ -45,6 +45,14 @@ inline void push_reply(stream_batch& s, conn_id conn, std::size_t begin, bool la
   i.conn = conn;
 }
 
+/// Appends a frame and its item. `last`: the connection is closed after it.
+template <class F>
+void append_reply(stream_batch& stream, conn_id conn, bool last, F&& write) {
+  const auto begin = stream.bytes.size();
+  append_frame(stream.bytes, write);
+  push_reply(stream, conn, begin, last);
+}
+
 /// Appends an item about a path (watch, event, change), to be filled in further.
 inline stream_item& push_path(stream_batch& s, stream_item::kind what, conn_id conn, std::string_view path) {
   auto& i = s.items.emplace_back();

@@ -3,7 +3,7 @@
 ///
 /// Every transaction is told once and whole, in zxid order, to each subscription that it concerns. Live and from the log
 /// it is told out of the same record. A change is left out unless the connection could READ the znode at that time, and
-/// the latest ACLs let it READ every znode from the subscribed path down to that znode (cluster/commit/acl_history.hpp).
+/// the latest ACLs let it READ every znode from the subscribed path down to that znode (cluster/commit/reads/acl_history.hpp).
 ///
 /// A connection whose subscriptions all know everything flows: notifications and whatever else the stream has for it go
 /// right out. A subscription that begins in the past (or with a state) holds its connection: what is told up to the
@@ -12,7 +12,7 @@
 /// client goes on from there after a reconnect.) While it is held, live transactions are not queued for it: it finds
 /// them among the recent ones, or reads the log again.
 ///
-/// Memory: bounded by subscription_limits and the limits of cluster/commit/subscription_limits.hpp. A held connection
+/// Memory: bounded by subscription_limits and the limits of cluster/commit/reads/subscription_limits.hpp. A held connection
 /// gets pace_bytes at a time.
 
 #include <cstdint>

@@ -4,8 +4,8 @@
 
 #include "cluster/commit/preparation.hpp"
 #include "cluster/commit/prepare_operation.hpp"
-#include "cluster/commit/subscription_limits.hpp"
-#include "cluster/commit/subscription_state.hpp"
+#include "cluster/commit/reads/subscription_limits.hpp"
+#include "cluster/commit/reads/subscription_state.hpp"
 #include "harness.hpp"
 #include "schema/records.capnp.h"
 #include "subscription_bodies.hpp"

@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/commit/subscription_state.hpp"
+#include "cluster/commit/reads/subscription_state.hpp"
 #include "tests/cluster/watch/subscription_rig.hpp"
 
 using namespace troupe;

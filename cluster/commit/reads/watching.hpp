@@ -2,7 +2,7 @@
 /// Watches that clients add, look for and remove by requests of their own. What is there is known to the watch notifier;
 /// so the last two are answered by what they put into the stream before their reply.
 
-#include "cluster/commit/reads.hpp"
+#include "cluster/commit/reads/reads.hpp"
 
 namespace troupe::commit {
 

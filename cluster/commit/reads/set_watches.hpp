@@ -1,7 +1,7 @@
 #pragma once
 /// setWatches: a client that comes back names the watches it had and the last zxid it saw.
 
-#include "cluster/commit/reads.hpp"
+#include "cluster/commit/reads/reads.hpp"
 #include "schema/jute.hpp"
 
 namespace troupe::commit {

@@ -1,4 +1,4 @@
-#include "cluster/commit/reads.hpp"
+#include "cluster/commit/reads/reads.hpp"
 
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/operation_table.hpp"

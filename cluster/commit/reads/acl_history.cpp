@@ -1,4 +1,4 @@
-#include "cluster/commit/acl_history.hpp"
+#include "cluster/commit/reads/acl_history.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "cluster/commit/set_watches.hpp"
+#include "cluster/commit/reads/set_watches.hpp"
 
 #include "cluster/commit/reply.hpp"
 

@@ -1,4 +1,4 @@
-#include "cluster/commit/subscription_state.hpp"
+#include "cluster/commit/reads/subscription_state.hpp"
 
 #include <algorithm>
 

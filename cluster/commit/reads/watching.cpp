@@ -1,4 +1,4 @@
-#include "cluster/commit/watching.hpp"
+#include "cluster/commit/reads/watching.hpp"
 
 #include "cluster/commit/reply.hpp"
 

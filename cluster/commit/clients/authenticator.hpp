@@ -1,0 +1,44 @@
+#pragma once
+/// Adds identities to connections: by addAuth, by SASL, and by a TLS client certificate.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "cluster/commit/clients/audit_recorder.hpp"
+#include "cluster/commit/clients/connection_table.hpp"
+
+namespace troupe::commit {
+
+class authenticator {
+ public:
+  authenticator(const settings& config, connection_table& connections, const audit_recorder& audit)
+      : settings_(config), connections_(connections), audit_(audit) {}
+
+  /// Answers at once. A failure closes the connection.
+  void on_auth(connection&, std::int32_t xid, std::string_view body, effects&);
+  /// One step of a DIGEST-MD5 exchange (digest_md5.hpp). Answers at once. A failure closes the connection.
+  void on_sasl(connection&, std::int32_t xid, std::string_view body, effects&);
+  void on_certificate(connection&, std::string_view subject, effects&);
+
+  /// Whether the connection has an identity of one of the enforced schemes. True if none is enforced.
+  bool is_authenticated(const connection& client) const {
+    return settings_.enforced_schemes.empty() || has_enforced_identity(client);
+  }
+
+ private:
+  bool authenticate(connection&, std::string_view scheme, std::string_view secret, effects&) const;
+  /// False if the connection has too many identities.
+  bool add_identity(connection&, zk::id, effects&) const;
+  bool add_superuser(connection& client, effects& fx) const { return add_identity(client, {"super", ""}, fx); }
+  bool is_enforced(std::string_view scheme) const;
+  bool has_enforced_identity(const connection&) const;
+  void send_sasl_reply(connection&, std::int32_t xid, zk::err, const std::string* token, effects&);
+
+  const settings& settings_;
+  connection_table& connections_;
+  const audit_recorder& audit_;
+  std::uint64_t nonces_issued_ = 0;
+};
+
+}  // namespace troupe::commit

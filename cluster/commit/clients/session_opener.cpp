@@ -1,0 +1,127 @@
+#include "cluster/commit/clients/session_opener.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/hex.hpp"
+#include "cluster/commit/call.hpp"
+#include "cluster/session/password.hpp"
+#include "schema/levels.hpp"
+
+namespace troupe::commit {
+
+namespace {
+
+bool request_creates_ephemeral(zk::op op, std::string_view body) {
+  if (op == zk::op::multi) {
+    std::vector<operation> parts;
+    return decode_multi(body, parts) && std::any_of(parts.begin(), parts.end(), creates_ephemeral);
+  }
+  operation single;
+  jute::reader record(body);
+  return decode(op, record, single) && creates_ephemeral(single);
+}
+
+}  // namespace
+
+void session_opener::on_members(const zab::membership& now) {
+  standalone_ = now.members.size() == 1 && now.find(settings_.self) != nullptr;
+}
+
+void session_opener::on_connect_request(connection& client, std::string_view frame, effects& fx) {
+  const auto request = decode_connect(frame, on_actor_port(client.id));
+  if (!request) return connections_.close(client, fx);
+  if (service_.read_only && !request->read_only)
+    return connections_.close(client, fx);  // another node may have a leader
+  client.sent_read_only_flag = request->has_read_only;
+  const bool reattaches = request->session != 0;
+  const bool knows_password = session::password_fits(request->session, request->password);
+  // The session must not expire while this request is in flight, or while its client looks for a node that is not behind.
+  if (reattaches && knows_password) sessions_.touch(request->session);
+  if (request->last_zxid_seen > replica_.zxid()) {
+    // A standalone node has applied its whole log only once it leads.
+    const bool has_everything = standalone_ && service_.leads();
+    if (!has_everything) return connections_.close(client, fx);
+    // No other node can have what the client has seen, so the client would reconnect forever.
+    fx.log.push_back(
+        "a client has seen transaction " + to_hex(request->last_zxid_seen) +
+        ", but the data of this node, which is alone, end at " + to_hex(replica_.zxid()) +
+        ": they were lost, or replaced by older ones. Sessions from before are told that they have expired");
+    if (reattaches) return refuse(client, fx);
+  }
+  if (reattaches) {
+    if (!knows_password) return refuse(client, fx);
+    if (auto* former = connections_.find_by_session(request->session)) connections_.close(*former, fx);
+  }
+  const auto timeout_ms =
+      std::clamp(request->timeout_ms, settings_.min_session_timeout_ms, settings_.max_session_timeout_ms);
+  if (connect_without_leader(client, *request, timeout_ms, fx)) return;
+  client.phase = connection::state::connecting;
+  client.session = reattaches ? request->session : sessions_.next_id();
+  submit(client, {client.session, timeout_ms, reattaches}, fx);
+}
+
+bool session_opener::connect_without_leader(connection& client, const connect_request& request, std::int32_t timeout_ms,
+                                            effects& fx) {
+  if (sessions_.is_local(request.session)) {
+    accept_local(client, request.session, timeout_ms, fx);
+    return true;
+  }
+  if (request.session != 0) {
+    if (!service_.read_only) return false;
+    if (const auto* known = replica_.db().find_session(request.session)) {
+      accept(client, request.session, known->timeout_ms, fx);
+      return true;
+    }
+    // The other nodes may know this session, so this node must not report it as expired. An actor client reads under
+    // a new local session meanwhile, and keeps its own for a node with a quorum.
+    if (!on_actor_port(client.id)) {
+      connections_.close(client, fx);
+      return true;
+    }
+  }
+  constexpr auto needed_level = level_since("Request.session: 0 for a local one");
+  const bool may_be_local = settings_.local_sessions && replica_.db().level() >= needed_level && request.may_be_local;
+  if (!service_.read_only && !may_be_local) return false;
+  accept_local(client, sessions_.next_id(), timeout_ms, fx);
+  return true;
+}
+
+void session_opener::accept_local(connection& client, session_id session, std::int32_t timeout_ms, effects& fx) {
+  sessions_.put_local(session, timeout_ms);
+  client.has_local_session = true;
+  accept(client, session, timeout_ms, fx);
+}
+
+void session_opener::accept(connection& client, session_id session, std::int32_t timeout_ms, effects& fx) {
+  connections_.attach(client, session, fx);
+  client.phase = connection::state::open;
+  sessions_.touch(client);
+  connections_.send(client, after_reply::keep_open, fx, [&](jute::writer& out) {
+    write_connect_response(out, session, timeout_ms, client.sent_read_only_flag, service_.read_only);
+  });
+}
+
+void session_opener::refuse(connection& client, effects& fx) {
+  connections_.send(client, after_reply::close, fx,
+                    [&](jute::writer& out) { write_connect_response(out, 0, 0, client.sent_read_only_flag); });
+}
+
+session_opener::upgrade_result session_opener::upgrade_if_needed(connection& client, zk::op op, std::string_view body,
+                                                                 effects& fx) {
+  const bool is_call = op == zk::op::call || calls(op, body);  // a request type may create anything
+  if (!is_call && !request_creates_ephemeral(op, body)) return upgrade_result::proceed;
+  if (!settings_.upgrades_local_sessions) return is_call ? upgrade_result::proceed : upgrade_result::forbidden;
+  const auto timeout_ms = sessions_.local_timeout_ms(client.session);
+  sessions_.erase_local(client.session);
+  client.has_local_session = false;
+  client.upgrade_request = client.queue.front_number() + client.queue.size();
+  const bool is_open = submit(client, {client.session, timeout_ms, false}, fx);
+  return is_open ? upgrade_result::proceed : upgrade_result::connection_closed;
+}
+
+bool session_opener::submit(connection& client, const session_request& request, effects& fx) {
+  return writes_.submit(client, {waiting::kind::write, zk::op::create_session, 0, {}}, encode(request), fx);
+}
+
+}  // namespace troupe::commit

@@ -1,0 +1,50 @@
+#include "cluster/commit/clients/session_table.hpp"
+
+#include <utility>
+
+#include "cluster/session/password.hpp"
+
+namespace troupe::commit {
+
+session_table::session_table(const settings& config, const node_clock& clock, const replica& state,
+                             connection_table& connections)
+    : settings_(config),
+      clock_(clock),
+      replica_(state),
+      connections_(connections),
+      next_id_(session::first_session_id(config.self, clock.wall_ms())) {}
+
+std::int32_t session_table::timeout_ms_of(const connection& client) const {
+  if (const auto* global = replica_.db().find_session(client.session)) return global->timeout_ms;
+  const auto local = local_.find(client.session);
+  return local != local_.end() ? local->second.timeout_ms : settings_.min_session_timeout_ms;
+}
+
+void session_table::touch_first_in_round(connection& client) {
+  client.touch_round = touch_round_;
+  if (!client.has_local_session) return touched_.push_back(client.session);
+  const auto local = local_.find(client.session);
+  if (local != local_.end()) local->second.last_heard_ms = clock_.uptime_ms();
+}
+
+std::vector<session_id> session_table::take_touched() {
+  ++touch_round_;
+  return std::exchange(touched_, {});
+}
+
+void session_table::put_local(session_id session, std::int32_t timeout_ms) {
+  local_[session] = {timeout_ms, clock_.uptime_ms()};
+}
+
+void session_table::expire_local(effects& fx) {
+  for (auto next = local_.begin(); next != local_.end();) {
+    const auto entry = next++;
+    const auto silent_ms = clock_.uptime_ms() - entry->second.last_heard_ms;
+    if (silent_ms <= entry->second.timeout_ms + settings_.tick_ms) continue;
+    auto* client = connections_.find_by_session(entry->first);
+    local_.erase(entry);
+    if (client) connections_.close(*client, fx);
+  }
+}
+
+}  // namespace troupe::commit

@@ -1,0 +1,65 @@
+#pragma once
+/// What this node knows of sessions beyond the tree: new ids, signs of life for the session tracker, and local sessions.
+///
+/// A local session is known only to this node, which also expires it. Read-only clients get one while there is no
+/// quorum. With `local-sessions`, new clients get one until they create an ephemeral znode.
+
+#include <cstdint>
+#include <unordered_map>
+#include <vector>
+
+#include "cluster/commit/clients/connection_table.hpp"
+#include "cluster/commit/pipeline/node_clock.hpp"
+#include "cluster/commit/pipeline/replica.hpp"
+
+namespace troupe::commit {
+
+class session_table {
+ public:
+  session_table(const settings&, const node_clock&, const replica&, connection_table&);
+
+  session_id next_id() { return next_id_++; }
+  /// The minimum timeout while the session is being opened.
+  std::int32_t timeout_ms_of(const connection&) const;
+
+  /// The connection's client has shown a sign of life.
+  void touch(connection& client) {
+    client.last_heard_ms = clock_.uptime_ms();
+    if (client.touch_round != touch_round_ && client.session) touch_first_in_round(client);
+  }
+  /// The same for a session that is connected to another node, or is about to be attached here.
+  void touch(session_id session) {
+    if (session && (touched_.empty() || touched_.back() != session)) touched_.push_back(session);
+  }
+  /// The global sessions that were touched since the last call.
+  std::vector<session_id> take_touched();
+  void clear_touched() { touched_.clear(); }
+
+  bool is_local(session_id session) const { return local_.contains(session); }
+  std::size_t local_count() const { return local_.size(); }
+  /// Opens a local session, or renews one with another timeout.
+  void put_local(session_id, std::int32_t timeout_ms);
+  void erase_local(session_id session) { local_.erase(session); }
+  std::int32_t local_timeout_ms(session_id session) const { return local_.at(session).timeout_ms; }
+  /// Ends the local sessions that were silent for longer than their timeout, and closes their connections.
+  void expire_local(effects&);
+
+ private:
+  struct local_session {
+    std::int32_t timeout_ms = 0;
+    std::int64_t last_heard_ms = 0;  ///< uptime
+  };
+
+  void touch_first_in_round(connection&);
+
+  const settings& settings_;
+  const node_clock& clock_;
+  const replica& replica_;
+  connection_table& connections_;
+  session_id next_id_;
+  std::uint64_t touch_round_ = 1;  ///< counts the calls of take_touched: a connection is reported once per round
+  std::vector<session_id> touched_;
+  std::unordered_map<session_id, local_session> local_;
+};
+
+}  // namespace troupe::commit

@@ -1,0 +1,97 @@
+#include "cluster/commit/pipeline/failover.hpp"
+
+namespace troupe::commit {
+
+namespace {
+
+/// Actor clients wait for only this fraction of their session timeout, which is enough for an election. Recipes release
+/// their locks soon after a disconnect. On a partitioned node, that must happen before the majority expires the session.
+constexpr std::int32_t actor_wait_divisor = 10;
+
+}  // namespace
+
+void failover::on_role(role next, epoch_t epoch, effects& fx) {
+  const bool serves = next != role::looking;
+  const bool begins_to_wait =
+      !serves && service_.current_role != role::looking && settings_.patience_without_leader_ms > 0;
+  const bool resumes = serves && service_.awaits_leader;
+  if (!begins_to_wait && !resumes) disconnect_all(fx);
+  service_.current_role = next;
+  service_.awaits_leader = begins_to_wait;
+  service_.read_only = false;
+  role_since_ms_ = clock_.uptime_ms();
+  completer_.drop_outcomes();
+  writes_.restart(replica_.db(), fx);
+  if (resumes) {
+    resend_pending_writes(epoch != 0 && epoch == last_served_epoch_, fx);
+    resume_deferred_frames(fx);
+  }
+  if (serves) last_served_epoch_ = epoch;
+}
+
+void failover::on_tick(effects& fx) {
+  if (service_.awaits_leader) disconnect_overdue(fx);
+  if (service_.current_role == role::looking && !service_.awaits_leader && settings_.read_only_after_ms > 0)
+    service_.read_only =
+        time_in_role_ms() >= settings_.read_only_after_ms && replica_.zxid() >= settings_.committed_at_start;
+}
+
+bool failover::admits(conn_id id) const {
+  return service_.current_role != role::looking || service_.read_only || (service_.awaits_leader && !on_actor_port(id));
+}
+
+void failover::disconnect_all(effects& fx) {
+  service_.awaits_leader = false;
+  connections_.close_all(fx);
+  sessions_.clear_touched();
+  pending_.drop_all();
+}
+
+void failover::disconnect_overdue(effects& fx) {
+  const auto waited_ms = time_in_role_ms();
+  if (waited_ms >= settings_.patience_without_leader_ms) return disconnect_all(fx);
+  const auto is_overdue = [&](const connection& client) {
+    return on_actor_port(client.id) && waited_ms >= sessions_.timeout_ms_of(client) / actor_wait_divisor;
+  };
+  for (const auto id : connections_.ids_where(is_overdue)) connections_.close(*connections_.find(id), fx);
+}
+
+void failover::resend_pending_writes(bool same_leader, effects& fx) {
+  pending_.for_each([&](std::uint64_t id, const pending_requests::entry& entry) {
+    auto* client = connections_.find(entry.conn);
+    if (!client) {
+      pending_.settle(id);
+      return;
+    }
+    const auto& request = *client->queue.find(entry.number);
+    if (request.op == zk::op::ask) return;  // an actor of this node answers it
+    // A later request of this connection has committed, so the old leader handled this one too. It left no transaction,
+    // and its outcome was lost with that leader.
+    const bool outcome_lost = entry.number < client->last_committed_request;
+    // With the same leader, this node had lost contact but the leader kept its quorum. The leader may still commit the
+    // forwarded request, so resending could apply the write twice.
+    if (same_leader || outcome_lost || !is_certainly_connected(*client)) {
+      pending_.settle(id);
+      return connections_.close(*client, fx);
+    }
+    const bool was_local = client->has_local_session || entry.number < client->upgrade_request;
+    writes_.resend(id, was_local ? session_id{0} : client->session, request, fx);
+  });
+}
+
+/// A client pings after a third of its timeout, and leaves a node that was silent for two thirds. A node that was paused
+/// may not have noticed yet that the client left.
+bool failover::is_certainly_connected(const connection& client) const {
+  const auto silent_ms = clock_.uptime_ms() - client.last_heard_ms;
+  return client.last_heard_ms > clock_.resumed_ms() && silent_ms <= sessions_.timeout_ms_of(client) / 3;
+}
+
+void failover::resume_deferred_frames(effects& fx) {
+  const auto can_resume = [](const connection& client) {
+    return client.phase != connection::state::connecting && !client.deferred_frames.empty();
+  };
+  for (const auto id : connections_.ids_where(can_resume))
+    if (auto* client = connections_.find(id)) router_.resume(*client, fx);
+}
+
+}  // namespace troupe::commit

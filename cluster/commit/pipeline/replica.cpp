@@ -1,0 +1,58 @@
+#include "cluster/commit/pipeline/replica.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "cluster/members/member_lines.hpp"
+#include "cluster/members/members_record.hpp"
+
+namespace troupe::commit {
+
+void replica::apply(zxid_t zxid, wire::Transaction::Reader transaction, std::vector<tree::tree_sum>& sums) {
+  applied_.clear();
+  db_->apply(zxid, transaction, applied_);
+  if (counter_of(zxid) % tree::tree_sum_every == 0) sums.push_back({zxid, db_->sum()});
+  check_level();
+  if (applied_member_change()) configured_members_.clear();
+  if (!child_names_.empty()) update_child_names();
+}
+
+bool replica::applied_member_change() const {
+  return !applied_.empty() && applied_.front().op == static_cast<std::int32_t>(zk::op::reconfig) &&
+         applied_.front().what == tree::applied_change::kind::data_changed;
+}
+
+void replica::update_child_names() {
+  for (const auto& change : applied_) {
+    if (change.what == tree::applied_change::kind::created) child_names_.created(change.path);
+    if (change.what == tree::applied_change::kind::deleted) child_names_.deleted(change.path);
+  }
+}
+
+void replica::replace(std::unique_ptr<tree::database> database) {
+  db_ = std::move(database);
+  check_level();
+  child_names_.clear();
+}
+
+void replica::check_level() const {
+  if (db_->level() > known_level_) throw std::runtime_error(too_old_for(db_->level(), known_level_));
+}
+
+void replica::on_members(const zab::membership& now) {
+  const auto* config = db_->find(members::config_path);
+  const auto in_tree = config ? db_->data_of(*config) : std::string_view();
+  const auto has_no_address = [](const zab::member& member) { return member.address.port == 0; };
+  const bool lacks_address = std::any_of(now.members.begin(), now.members.end(), has_no_address);
+  const bool is_in_tree = now.version != 0 && members::parse_lines(in_tree).version == now.version;
+  if (is_in_tree || lacks_address) configured_members_.clear();
+  if (now.version == 0 && now.former.empty() && !lacks_address) configured_members_ = members::to_config(now);
+}
+
+void replica::on_tick(std::vector<tree::tree_sum>& sums) {
+  // In an idle ensemble every node is at the same zxid now, so the leader can compare these checksums.
+  if (std::exchange(zxid_at_last_tick_, zxid()) != zxid()) sums.push_back({zxid(), db_->sum()});
+}
+
+}  // namespace troupe::commit

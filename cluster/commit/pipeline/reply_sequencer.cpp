@@ -1,0 +1,52 @@
+#include "cluster/commit/pipeline/reply_sequencer.hpp"
+
+#include <stdexcept>
+#include <utility>
+
+namespace troupe::commit {
+
+void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op op, std::string_view body,
+                                    effects& fx) {
+  if (!client.has_room_for(body.size())) return connections_.close(client, fx);
+  client.queue.push({waiting::kind::local, op, xid, std::string(body), false, client.creds});
+}
+
+void reply_sequencer::reject(connection& client, std::int32_t xid, zxid_t zxid, zk::err error, effects& fx) {
+  if (client.queue.empty()) return connections_.send_status(client, xid, zxid, error, after_reply::keep_open, fx);
+  if (client.queue.size() >= max_waiting_requests) return connections_.close(client, fx);
+  std::string frame;
+  append_frame(frame, [&](jute::writer& out) { write_reply_header(out, xid, zxid, error); });
+  client.queue.push({waiting::kind::answered, {}, xid, std::move(frame)});
+}
+
+void reply_sequencer::hold_reply(connection& client, std::uint64_t number, std::string frame, after_reply then,
+                                 effects& fx) {
+  auto* request = client.queue.find(number);
+  if (!request) throw std::logic_error("commit: request " + std::to_string(number) + " was answered twice");
+  client.queue.set_bytes(*request, std::move(frame));
+  request->what = then == after_reply::close ? waiting::kind::last_answer : waiting::kind::answered;
+  if (client.queue.bytes() > max_waiting_bytes) connections_.close(client, fx);
+}
+
+void reply_sequencer::complete_silently(connection& client, std::uint64_t number, effects& fx) {
+  auto* request = client.queue.find(number);
+  request->what = waiting::kind::answered;
+  client.queue.set_bytes(*request, {});
+  drain(client, fx);
+}
+
+void reply_sequencer::drain(connection& client, effects& fx) {
+  while (!client.queue.empty() && client.queue.front().what != waiting::kind::write) {
+    const auto request = std::move(client.queue.front());
+    client.queue.pop_moved(request.bytes.size());
+    if (request.what == waiting::kind::local) {
+      if (!reads_.answer(client, request.creds, request.xid, request.op, request.bytes, fx)) return;
+    } else if (!request.bytes.empty()) {
+      const auto then = request.what == waiting::kind::last_answer ? after_reply::close : after_reply::keep_open;
+      connections_.send_frame(client, request.bytes, then, fx);
+      if (then == after_reply::close) return;
+    }
+  }
+}
+
+}  // namespace troupe::commit

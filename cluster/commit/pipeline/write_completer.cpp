@@ -1,0 +1,93 @@
+#include "cluster/commit/pipeline/write_completer.hpp"
+
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <utility>
+
+#include "cluster/commit/call.hpp"
+#include "cluster/commit/results.hpp"
+#include "cluster/members/members_record.hpp"
+
+namespace troupe::commit {
+
+namespace {
+
+/// Nothing unless the request is a call.
+std::optional<call_reply_form> call_reply_form_of(const waiting& request) {
+  if (request.op != zk::op::call && request.bytes.empty()) return {};
+  return call_reply_form{request.op, request.bytes, request.text};
+}
+
+after_reply after_reply_to(zk::op op) {
+  return op == zk::op::close_session ? after_reply::close : after_reply::keep_open;
+}
+
+const waiting& queued_request(connection& client, std::uint64_t number, std::uint64_t id) {
+  const auto* request = client.queue.find(number);
+  if (!request) throw std::logic_error("commit: a second outcome of request " + std::to_string(id));
+  return *request;
+}
+
+}  // namespace
+
+void write_completer::on_applied(std::uint64_t id, std::string_view result, effects& fx) {
+  const auto entry = pending_.settle(id);
+  auto* client = connections_.find(entry.conn);
+  if (!client) return;  // disconnected meanwhile
+  client->last_committed_request = entry.number;
+  const auto& request = queued_request(*client, entry.number, id);
+  if (request.op == zk::op::create_session) return complete_session_request(*client, entry.number, zk::err::ok, fx);
+  audit_.record_committed(*client, request, replica_.applied(), fx);
+  const auto call = call_reply_form_of(request);
+  replies_.complete(*client, entry.number, after_reply_to(request.op), fx, [&](jute::writer& out) {
+    write_reply_header(out, request.xid, replica_.zxid(), zk::err::ok);
+    if (request.op == zk::op::reconfig) return write_members(out);
+    if (call) return write_call_reply(out, *call, result);
+    write_result(out, request.op, replica_.applied());
+  });
+}
+
+void write_completer::on_outcomes(std::vector<reply_only> outcomes, effects& fx) {
+  for (auto& outcome : outcomes) outcomes_.push_back(std::move(outcome));
+  release_outcomes(fx);
+}
+
+void write_completer::release_first_outcome(effects& fx) {
+  const auto outcome = std::move(outcomes_.front());
+  outcomes_.pop_front();
+  const auto entry = pending_.settle(outcome.id);
+  auto* client = entry.conn ? connections_.find(entry.conn) : nullptr;
+  if (!client) return;  // disconnected meanwhile
+  const auto& request = queued_request(*client, entry.number, outcome.id);
+  if (request.op == zk::op::create_session) return complete_session_request(*client, entry.number, outcome.error, fx);
+  if (outcome.error == zk::err::session_moved) return connections_.close(*client, fx);
+  audit_.record_outcome(*client, request, outcome, fx);
+  const auto call = call_reply_form_of(request);
+  replies_.complete(*client, entry.number, after_reply_to(request.op), fx, [&](jute::writer& out) {
+    if (call) return write_call_outcome(out, request.xid, replica_.zxid(), *call, outcome.error, outcome.body);
+    write_reply_header(out, request.xid, replica_.zxid(), outcome.error);
+    if (outcome.error == zk::err::ok) out.out() += outcome.body;
+  });
+}
+
+void write_completer::complete_session_request(connection& client, std::uint64_t number, zk::err error, effects& fx) {
+  const bool is_upgrade = client.phase != connection::state::connecting;  // of a local session
+  if (is_upgrade) return replies_.complete_silently(client, number, fx);
+  // The session may have been closed while the request was in flight.
+  const auto* session = error == zk::err::ok ? replica_.db().find_session(client.session) : nullptr;
+  if (!session) return opener_.refuse(client, fx);
+  opener_.accept(client, client.session, session->timeout_ms, fx);
+  client.queue.pop();
+  router_.resume(client, fx);
+}
+
+/// ZooKeeper answers reconfig with a GetDataResponse of /zookeeper/config.
+void write_completer::write_members(jute::writer& out) const {
+  const auto& db = replica_.db();
+  const auto* config = db.find(members::config_path);
+  out.buffer(db.data_of(*config));
+  zk::write(out, db.stat_of(*config));
+}
+
+}  // namespace troupe::commit

@@ -1,0 +1,54 @@
+#pragma once
+/// Answers the writes of this node's clients when their transaction is applied, or when the leader reports an outcome
+/// without a transaction.
+
+#include <cstdint>
+#include <deque>
+#include <string_view>
+#include <vector>
+
+#include "cluster/commit/clients/audit_recorder.hpp"
+#include "cluster/commit/clients/session_opener.hpp"
+#include "cluster/commit/pipeline/reply_sequencer.hpp"
+#include "cluster/commit/pipeline/request_router.hpp"
+
+namespace troupe::commit {
+
+class write_completer {
+ public:
+  write_completer(const replica& state, connection_table& connections, pending_requests& pending,
+                  const audit_recorder& audit, session_opener& opener, reply_sequencer& replies, request_router& router)
+      : replica_(state),
+        connections_(connections),
+        pending_(pending),
+        audit_(audit),
+        opener_(opener),
+        replies_(replies),
+        router_(router) {}
+
+  /// The replica has just applied the transaction of request `id`. `result`: the reply of a request type.
+  void on_applied(std::uint64_t id, std::string_view result, effects&);
+  void on_outcomes(std::vector<reply_only>, effects&);
+  /// Answers the outcomes whose `after` is applied by now. An earlier answer could show a client a state that its node
+  /// does not have yet.
+  void release_outcomes(effects& fx) {
+    while (!outcomes_.empty() && outcomes_.front().after <= replica_.zxid()) release_first_outcome(fx);
+  }
+  void drop_outcomes() { outcomes_.clear(); }
+
+ private:
+  void release_first_outcome(effects&);
+  void complete_session_request(connection&, std::uint64_t number, zk::err, effects&);
+  void write_members(jute::writer&) const;
+
+  const replica& replica_;
+  connection_table& connections_;
+  pending_requests& pending_;
+  const audit_recorder& audit_;
+  session_opener& opener_;
+  reply_sequencer& replies_;
+  request_router& router_;
+  std::deque<reply_only> outcomes_;
+};
+
+}  // namespace troupe::commit

@@ -1,0 +1,66 @@
+#include "cluster/commit/pipeline/write_submitter.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace troupe::commit {
+
+bool write_submitter::submit(connection& client, waiting&& request, std::string_view body, effects& fx) {
+  if (!client.has_room_for(request.bytes.size() + body.size())) {
+    connections_.close(client, fx);
+    return false;
+  }
+  const auto op = request.op;
+  const auto xid = request.xid;
+  request.creds = client.creds;
+  // The body is copied only if a failover or the audit log may need it.
+  if (settings_.patience_without_leader_ms > 0 || settings_.audits) request.request = body;
+  if (op == zk::op::close_session) client.phase = connection::state::closing;
+  const auto id = pending_.add(client.id, client.queue.push(std::move(request)));
+  const auto session = client.has_local_session ? session_id{0} : client.session;  // the leader knows no local session
+  send_to_leader({settings_.self, id, session, op, body, *client.creds}, xid, client.creds, fx);
+  return true;
+}
+
+void write_submitter::resend(std::uint64_t id, session_id session, const waiting& request, effects& fx) {
+  send_to_leader({settings_.self, id, session, request.op, request.request, *request.creds}, request.xid, request.creds,
+                 fx);
+}
+
+void write_submitter::send_to_leader(const request_view& request, std::int32_t xid, const credentials_pointer& creds,
+                                     effects& fx) {
+  if (service_.leads()) return prepare(request, creds, fx);
+  fx.forward.push_back({request.id, request.session, xid, request.op, std::string(request.body), creds});
+}
+
+void write_submitter::prepare(const request_view& request, const credentials_pointer& creds, effects& fx) {
+  if (backlog_.empty() && preparation_.has_room()) return prepare_now(request, fx);
+  backlog_.emplace_back(
+      request.origin, forwarded_request{request.id, request.session, 0, request.op, std::string(request.body), creds});
+}
+
+void write_submitter::prepare_now(const request_view& request, effects& fx) {
+  preparation_.prepare(request, clock_.wall_ms(), fx.proposals);
+  fx.level_missing = std::max(fx.level_missing, preparation_.take_level_missing());
+  if (auto reason = preparation_.take_refusal(); !reason.empty()) fx.log.push_back(std::move(reason));
+}
+
+void write_submitter::drain_backlog(effects& fx) {
+  while (!backlog_.empty() && preparation_.has_room()) {
+    const auto& [origin, request] = backlog_.front();
+    prepare_now(view_of(origin, request), fx);
+    backlog_.pop_front();
+  }
+}
+
+void write_submitter::restart(const tree::database& db, effects& fx) {
+  backlog_.clear();
+  fx.forward.clear();
+  fx.proposals.clear();
+  if (service_.leads())
+    preparation_.start(db);
+  else
+    preparation_.stop();
+}
+
+}  // namespace troupe::commit

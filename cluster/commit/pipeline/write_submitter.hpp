@@ -1,0 +1,55 @@
+#pragma once
+/// Brings writes to the leader's preparation: by forwarding on a follower, directly on the leader. On the leader, writes
+/// wait in a backlog while too many transactions are pending.
+
+#include <cstdint>
+#include <deque>
+#include <string_view>
+#include <utility>
+
+#include "cluster/commit/clients/connection_table.hpp"
+#include "cluster/commit/pipeline/node_clock.hpp"
+#include "cluster/commit/pipeline/service_state.hpp"
+#include "cluster/commit/preparation.hpp"
+
+namespace troupe::commit {
+
+class write_submitter {
+ public:
+  write_submitter(const settings& config, const service_state& service, const node_clock& clock,
+                  connection_table& connections, pending_requests& pending, preparation& preparer)
+      : settings_(config),
+        service_(service),
+        clock_(clock),
+        connections_(connections),
+        pending_(pending),
+        preparation_(preparer) {}
+
+  /// Queues the write on its connection and sends it to the leader. False if the queue is full: the connection is closed.
+  bool submit(connection&, waiting&& request, std::string_view body, effects&);
+  /// Sends a queued write to a new leader under its old id.
+  void resend(std::uint64_t id, session_id, const waiting& request, effects&);
+  /// Leading: a follower has forwarded a write.
+  void on_forwarded(node_id origin, const forwarded_request& request, effects& fx) {
+    prepare(view_of(origin, request), request.creds, fx);
+  }
+  /// Prepares the writes of the backlog for which there is room by now.
+  void drain_backlog(effects&);
+  /// After a change of role. Drops all that was meant for the former leader, and starts or stops the preparation.
+  void restart(const tree::database&, effects&);
+
+ private:
+  void send_to_leader(const request_view&, std::int32_t xid, const credentials_pointer&, effects&);
+  void prepare(const request_view&, const credentials_pointer&, effects&);
+  void prepare_now(const request_view&, effects&);
+
+  const settings& settings_;
+  const service_state& service_;
+  const node_clock& clock_;
+  connection_table& connections_;
+  pending_requests& pending_;
+  preparation& preparation_;
+  std::deque<std::pair<node_id, forwarded_request>> backlog_;  ///< each with its origin
+};
+
+}  // namespace troupe::commit

@@ -1,0 +1,86 @@
+#include "cluster/commit/reads/read_service.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "cluster/commit/call_context.hpp"
+#include "cluster/commit/operation_table.hpp"
+#include "cluster/commit/reads/reads.hpp"
+#include "cluster/extension/form.hpp"
+
+namespace troupe::commit {
+
+bool read_service::is_read_only(const call_request& call) const {
+  const auto* type = types_ ? types_->known.find(call.name, call.version) : nullptr;
+  return type && type->about.read_only;
+}
+
+bool read_service::has_budget(connection& client, const stream_batch& stream) const {
+  if (std::exchange(client.step, step_) != step_) client.step_bytes = 0;
+  const auto max_per_connection = std::min(max_step_bytes_per_connection, settings_.max_step_bytes / 2);
+  return stream.bytes.size() <= settings_.max_step_bytes && client.step_bytes <= max_per_connection;
+}
+
+bool read_service::answer(connection& client, const credentials_pointer& creds, std::int32_t xid, zk::op op,
+                          std::string_view body, effects& fx) {
+  if (op == zk::op::close_session) {  // of a local session; the leader closes all others
+    sessions_.erase_local(client.session);
+    connections_.send_status(client, xid, replica_.zxid(), zk::err::ok, after_reply::close, fx);
+    return false;
+  }
+  if (!has_budget(client, fx.stream)) {
+    fx.log.emplace_back(
+        "closed a client's connection: more replies were asked for at once than the node's memory allows");
+    connections_.close(client, fx);
+    return false;
+  }
+  const auto reply_begin = fx.stream.bytes.size();
+  if (is_call(client, op, body)) {
+    answer_call(client, *creds, xid, op, body, fx.stream);
+  } else if (about(op).by == service::read) {
+    if (op == zk::op::add_watch || op == zk::op::set_watches2) connections_.mark_persistent_watcher(client);
+    const reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
+    answer_read(replica_.db(), reader, xid, op, body, fx.stream);
+  } else {
+    return answer_other(client, xid, op, body, fx);
+  }
+  if (audit_.enabled() && error_in_reply(std::string_view(fx.stream.bytes).substr(reply_begin)) == zk::err::no_auth)
+    audit_.record_refusal(client, creds, op, body, zk::err::no_auth, fx);
+  client.step_bytes += fx.stream.bytes.size() - reply_begin;
+  return true;
+}
+
+void read_service::answer_call(const connection& client, const tree::credentials& creds, std::int32_t xid, zk::op op,
+                               std::string_view body, stream_batch& stream) {
+  const auto call = decode_call(op, body);
+  const auto* type = types_->known.find(call.name, call.version);
+  reading_context context({client.session, creds}, clock_.wall_ms(), type->about, replica_.db(),
+                          replica_.child_names());
+  const auto result = types_->how->run(*type, call.request, context);
+  const call_reply_form form{op, std::string(call.path), extension::is_text(call.request)};
+  append_reply(stream, client.id, false, [&](jute::writer& out) {
+    write_call_outcome(out, xid, replica_.zxid(), form, result.error, result.text);
+  });
+}
+
+bool read_service::answer_other(connection& client, std::int32_t xid, zk::op op, std::string_view body, effects& fx) {
+  if (!on_actor_port(client.id)) {  // as in ZooKeeper, an unknown opcode closes the connection
+    connections_.send_status(client, xid, replica_.zxid(), zk::err::unimplemented, after_reply::close, fx);
+    return false;
+  }
+  if (op == zk::op::subscribe) {
+    if (subscriptions_.subscribe(client, xid, body, fx.stream)) return true;
+    connections_.close(client, fx);
+    return false;
+  }
+  if (op == zk::op::unsubscribe) {
+    subscriptions_.unsubscribe(client, xid, body, fx.stream);
+    return true;
+  }
+  // An actor client may be newer than this node. It keeps its connection, so that it can do without the operation.
+  connections_.send_status(client, xid, replica_.zxid(), zk::err::unimplemented, after_reply::keep_open, fx);
+  return true;
+}
+
+}  // namespace troupe::commit

@@ -1,0 +1,59 @@
+#pragma once
+/// Answers the requests that need no leader: reads, read-only request types, watches, subscriptions, and the end of a
+/// local session. Limits how much one step may answer.
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "cluster/commit/call.hpp"
+#include "cluster/commit/clients/audit_recorder.hpp"
+#include "cluster/commit/clients/connection_table.hpp"
+#include "cluster/commit/clients/session_table.hpp"
+
+namespace troupe::commit {
+
+/// Whether a request calls a custom request type (call.hpp).
+inline bool is_call(const connection& client, zk::op op, std::string_view body) {
+  return (op == zk::op::call && on_actor_port(client.id)) || calls(op, body);
+}
+
+class read_service {
+ public:
+  /// `types`: null if there are no request types.
+  read_service(const settings& config, std::shared_ptr<const extension::request_types> types, const node_clock& clock,
+               replica& state, connection_table& connections, session_table& sessions,
+               subscription_service& subscriptions, const audit_recorder& audit)
+      : settings_(config),
+        types_(std::move(types)),
+        clock_(clock),
+        replica_(state),
+        connections_(connections),
+        sessions_(sessions),
+        subscriptions_(subscriptions),
+        audit_(audit) {}
+
+  /// Must be called at the start of each event that may answer reads. Renews the connections' reply budgets.
+  void begin_step() { ++step_; }
+  bool is_read_only(const call_request&) const;
+  /// `creds`: those that the connection had when the request arrived. False if the connection was closed.
+  bool answer(connection&, const credentials_pointer& creds, std::int32_t xid, zk::op, std::string_view body, effects&);
+
+ private:
+  bool has_budget(connection&, const stream_batch&) const;
+  void answer_call(const connection&, const tree::credentials&, std::int32_t xid, zk::op, std::string_view body,
+                   stream_batch&);
+  bool answer_other(connection&, std::int32_t xid, zk::op, std::string_view body, effects&);
+
+  const settings& settings_;
+  std::shared_ptr<const extension::request_types> types_;
+  const node_clock& clock_;
+  replica& replica_;
+  connection_table& connections_;
+  session_table& sessions_;
+  subscription_service& subscriptions_;
+  const audit_recorder& audit_;
+  std::uint64_t step_ = 0;
+};
+
+}  // namespace troupe::commit
