@@ -120,9 +120,9 @@ void add_groups_and_weights(json& answer, const zab::membership& membership) {
 }
 
 json run_configuration(const command_input& in) {
-  const auto& conf = in.node.config.conf;
+  const auto conf = in.node.reconfigured_conf();
   json answer = json::object();
-  for (const auto& entry : conf.entries)
+  for (const auto& entry : conf.reported_entries())
     answer[snake_case(entry.key)] = std::visit([](const auto& value) { return json(value); }, entry.value);
   if (conf.members) add_groups_and_weights(answer, *conf.members);
   return answer;

@@ -14,15 +14,35 @@ std::string node_view::mode() const {
   return stats.members.is_observer() ? "observer" : "follower";
 }
 
+namespace {
+
+void set_entry(std::vector<conf_entry>& entries, std::string_view key, std::int64_t value) {
+  for (auto& entry : entries)
+    if (entry.key == key) entry.value = value;
+}
+
+}  // namespace
+
+conf_report node_view::reconfigured_conf() const {
+  auto conf = config.conf;
+  const auto own = stats.members.own_addresses();
+  if (own.clients.port != 0) set_entry(conf.entries, "clientPort", own.clients.port);
+  if (!own.peers) return conf;
+  set_entry(conf.ensemble_entries, "electionPort", own.peers->port);
+  set_entry(conf.ensemble_entries, "quorumPort", own.peers->port);
+  set_entry(conf.ensemble_entries, "peerType", stats.members.is_observer() ? 1 : 0);
+  conf.members = stats.members.get();
+  if (stats.members.is_standalone()) conf.members.reset();
+  return conf;
+}
+
 conf_report node_view::current_conf() const {
-  conf_report conf;
-  for (const auto& entry : config.conf.entries) {
+  auto conf = reconfigured_conf();
+  for (const auto& entry : std::exchange(conf.entries, {})) {
     conf.entries.push_back(entry);
     if (entry.key == "dataDir") conf.entries.push_back({"dataDirSize", static_cast<std::int64_t>(stats.state_size)});
     if (entry.key == "dataLogDir") conf.entries.push_back({"dataLogSize", static_cast<std::int64_t>(stats.log_size)});
   }
-  conf.members = config.conf.members;
-  if (auto current = stats.members.get(); conf.members && !current.members.empty()) conf.members = std::move(current);
   return conf;
 }
 
@@ -41,7 +61,7 @@ std::string version_text() { return "3.9.0-troupe, built on " __DATE__; }
 
 std::string conf_text(const conf_report& conf) {
   std::string text;
-  for (const auto& entry : conf.entries)
+  for (const auto& entry : conf.reported_entries())
     std::visit([&](const auto& value) { text += fmt::format("{}={}\n", entry.key, value); }, entry.value);
   if (conf.members) text += "membership: \n" + members::to_config(*conf.members);
   return text;

@@ -26,7 +26,9 @@ struct node_view {
   bool leads_ensemble() const { return leads() && !stats.members.is_standalone(); }
   /// "leader", "follower", "observer", "standalone", "read-only" or "looking".
   std::string mode() const;
-  /// The configuration with the present disk usage and membership.
+  /// The configuration with the present ports and membership.
+  conf_report reconfigured_conf() const;
+  /// The same with the present disk usage.
   conf_report current_conf() const;
 };
 

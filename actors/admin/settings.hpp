@@ -21,6 +21,14 @@ struct conf_entry {
 struct conf_report {
   std::vector<conf_entry> entries;
   std::optional<zab::membership> members;  ///< a standalone node has none
+  /// Reported only together with `members`. A standalone node with a peer port has them too, because it may grow.
+  std::vector<conf_entry> ensemble_entries{};
+
+  std::vector<conf_entry> reported_entries() const {
+    auto all = entries;
+    if (members) all.insert(all.end(), ensemble_entries.begin(), ensemble_entries.end());
+    return all;
+  }
 };
 
 struct settings {

@@ -17,14 +17,15 @@ admin::conf_report conf_report_of(const node_config& c) {
   add_number("maxSessionTimeout", c.max_session_timeout_ms);
   add_number("clientPortListenBacklog", -1);
   add_number("serverId", c.id);
-  if (c.alone()) return conf;
-  add_number("initLimit", c.init_timeout_ms / c.tick_ms);
-  add_number("syncLimit", c.sync_timeout_ms / c.tick_ms);
-  add_number("electionAlg", 3);
-  add_number("electionPort", c.peer_address->port);  // one port serves both
-  add_number("quorumPort", c.peer_address->port);
-  add_number("peerType", c.observer() ? 1 : 0);
-  conf.members = c.membership();
+  if (!c.peer_address) return conf;
+  const std::int64_t peer_port = c.peer_address->port;
+  conf.ensemble_entries = {{"initLimit", c.init_timeout_ms / c.tick_ms},
+                           {"syncLimit", c.sync_timeout_ms / c.tick_ms},
+                           {"electionAlg", 3},
+                           {"electionPort", peer_port},  // one port serves both
+                           {"quorumPort", peer_port},
+                           {"peerType", c.observer() ? 1 : 0}};
+  if (!c.alone()) conf.members = c.membership();
   return conf;
 }
 

@@ -25,6 +25,7 @@ class ByTool(ChangingTest):
             return sorted(map(e.mode, voters)) == roles and all(e.mode(node) == "observer" for node in observers)
 
         harness.wait_until(have_their_roles, "voters %s are %s, and %s observe" % (voters, roles, observers))
+        self.assertEqual("membership:" in harness.four_letter_word(e.address(voters[0]), "conf"), len(nodes) > 1)
         self.written.append("/stage-%d" % len(self.written))
         self.create(nodes[-1], self.written[-1])
         for node in e.nodes:

@@ -19,6 +19,10 @@ class MovingPorts(ChangingTest):
         harness.wait_until(lambda: is_open(new), "port %d is open" % new)
         harness.wait_until(lambda: not is_open(old), "port %d is closed" % old)
 
+    def wait_for_conf(self, node, line):
+        address = self.ensemble.address(node)
+        harness.wait_until(lambda: line in harness.four_letter_word(address, "conf").splitlines(), "conf shows " + line)
+
     def move_peer_port(self, node):
         e = self.ensemble
         e.member("address", str(node), "127.0.0.1:%d" % self.new_peer_port[node])
@@ -44,6 +48,7 @@ class MovingPorts(ChangingTest):
             self.reconfig(1, members=",".join("server.%d=127.0.0.1:%d:1" % m for m in self.new_peer_port.items()))
             for node, port in self.new_peer_port.items():
                 self.wait_for_move(e.peer_port(node), port)
+                self.wait_for_conf(node, "quorumPort=%d" % port)
             for node in (1, 2, 3):
                 work.wait_for_progress()
                 e.kill(node)
@@ -68,6 +73,7 @@ class MovingPorts(ChangingTest):
         self.assertEqual(interruptions, [])
         harness.close_client(client)
         self.expect_clients_at(2, new)
+        self.wait_for_conf(2, "clientPort=%d" % new)
 
         # A later list that names no client ports leaves it there.
         self.reconfig(1, members=",".join("server.%d=%s:1" % (node, e.peer_address(node)) for node in (1, 2, 3)))
