@@ -73,6 +73,9 @@ void subscriber::subscribe() {
   s.with_data = !chance_.one_in(4);
   s.since = static_cast<zxid_t>(chance_.draw(3)) - 1;
   if (s.since > 0) s.since = told_;  // what its session has seen, any node that takes it has
+  // A replay from far back meets ACLs that have changed since.
+  if (s.since > 0 && !ended_.empty() && chance_.one_in(2))
+    s.since = std::visit([](const auto& heard) { return heard.zxid; }, ended_.front().heard.front());
   auto id = machine_.subscribe(world_.now_ms(), of_subscribe, 0, s.path, s.where, s.with_data, s.since);
   subscriptions_[id] = {std::move(s), false, s.since};
 }
