@@ -34,13 +34,11 @@
 #include "actors/node/service_manager.hpp"
 #include "actors/node/session_tracker_actor.hpp"
 #include "actors/node/signals.hpp"
+#include "actors/node/startup.hpp"
 #include "actors/node/supervisor.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "actors/peer/secret.hpp"
-#include "cluster/zab/member_history.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/known_members.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe {
@@ -61,19 +59,6 @@ constexpr std::int64_t backup_tick_ms = 500;
 constexpr std::int64_t port_tick_ms = 1000;
 /// Those who may never end have so long for it, once the node has.
 constexpr int stragglers_end_ms = 3000;
-
-persistence::storage_settings storage_of(const node_config& c) {
-  persistence::storage_settings s;
-  s.directory = c.data_dir;
-  s.ensemble = c.ensemble;
-  s.self = c.id;
-  s.decides_alone = c.membership().quorum({c.id});
-  s.heals = !s.decides_alone;
-  s.map_size_bytes = c.map_size_bytes;
-  s.min_free_bytes = c.min_free_bytes;
-  s.ballast = c.ballast;
-  return s;
-}
 
 gateway::options gateway_of(const node_config& c) {
   gateway::options o;
@@ -96,29 +81,6 @@ gateway::options actor_gateway_of(const node_config& c) {
   return o;
 }
 
-peer::options links_of(const node_config& c) {
-  peer::options o;
-  o.self = c.id;
-  o.ensemble = c.ensemble;
-  o.release = {c.known_level, c.max_level};
-  o.clients = c.clients();
-  o.boot = static_cast<std::uint64_t>(std::random_device{}()) << 32 | std::random_device{}();
-  for (auto& m : c.members) o.members.push_back({m.id, m.address.host, m.address.port});
-  if (!c.link_secret.empty()) o.secret = peer::read_secret(c.link_secret);
-  o.secret_required = c.link_secret_required;
-  o.tls_required = c.link_tls_required;
-  o.heartbeat_ms = c.link_heartbeat_ms;
-  o.timeout_ms = c.link_timeout_ms;
-  return o;
-}
-
-/// The links say their first Hello before the broadcast actor has announced the membership.
-std::uint64_t ensemble_id_at_start(const node_config& c, const zab::log_state& log, zxid_t applied) {
-  zab::member_history history(c.membership(), log.members);
-  history.committed(applied);
-  return history.now().binding_id;
-}
-
 /// Whether the links need look-ups: they have none for addresses.
 bool dials_names(const peer::options& o) {
   return std::any_of(o.members.begin(), o.members.end(), [&](auto& m) {
@@ -137,12 +99,8 @@ void end_at_once(const std::exception& e) {
 }  // namespace
 
 int run_node(const node_config& given, caf::actor_system_config& caf_config) {
-  auto config = with_start_addresses(given);
+  const auto config = with_known_members(with_start_addresses(given));
   const auto client_address = persistence::read_client_address(config.data_dir);
-  if (const auto known_members = persistence::read_known_members(config.data_dir)) {
-    warn_of_stale_members(given, *known_members);
-    config.take_members(*known_members);
-  }
   auto known = open_node_types(config);
   auto types = known.requests;
   signals on_signal;
@@ -153,7 +111,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
   if (storage.copied && !storage_of(config).decides_alone) spdlog::warn(persistence::advice_on_copy(config.data_dir));
   auto log_state = persistence::state_of(storage);
   auto applied = storage.database->zxid();
-  auto level = storage.database->level();
+  auto links = links_of(config, storage);
   spdlog::info(fmt::format("data of {}: checkpoint at {:#x} with {} znodes, log from {:#x} to {:#x}, epoch {}",
                            config.data_dir.string(), applied, storage.database->node_count(), log_state.base,
                            log_state.last, log_state.current_epoch));
@@ -199,14 +157,9 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     ctx->election = system.spawn<election_actor, caf::lazy_init>(host, ctx);
     node_tls tls(*ctx);
     if (!config.audit_file.empty()) ctx->audit = std::make_unique<audit::trail>(config.audit_file, config.audit_form);
-    auto links = links_of(config);
-    for (auto& m : given.members) links.configured.push_back({m.id, m.address.host, m.address.port});
+    links.boot = static_cast<std::uint64_t>(std::random_device{}()) << 32 | std::random_device{}();
+    if (!config.link_secret.empty()) links.secret = peer::read_secret(config.link_secret);
     links.certificates = tls.of_links();
-    links.ensemble_level = level;
-    links.ensemble_id = ensemble_id_at_start(config, log_state, applied);
-    links.mark = persistence::read_mark(config.data_dir);
-    links.fresh = applied == 0 && log_state.last == 0 && links.mark.empty();
-    links.joined = [directory = config.data_dir](const std::string& mark) { persistence::write_mark(directory, mark); };
     caf::actor resolver;
     if (dials_names(links)) {
       resolver = io::spawn_resolver(system);

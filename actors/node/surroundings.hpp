@@ -42,8 +42,8 @@ class surroundings {
 
 class real_surroundings final : public surroundings {
  public:
-  explicit real_surroundings(std::filesystem::path data_dir)
-      : data_dir_(std::move(data_dir)), commit_point_(data_dir_) {}
+  explicit real_surroundings(std::filesystem::path data_dir, persistence::medium& on = persistence::system_medium())
+      : data_dir_(std::move(data_dir)), medium_(on), commit_point_(data_dir_, on) {}
   std::int64_t monotonic_us() const override {
     using namespace std::chrono;
     return duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count();
@@ -53,18 +53,19 @@ class real_surroundings final : public surroundings {
     return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
   }
   std::uint64_t free_bytes() const override { return persistence::free_bytes(data_dir_); }
-  void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level); }
-  void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what); }
-  void note_members(const zab::membership& now) const override { persistence::write_known_members(data_dir_, now); }
+  void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }
+  void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what, medium_); }
+  void note_members(const zab::membership& now) const override { persistence::write_known_members(data_dir_, now, medium_); }
   void note_epoch() const override {
-    persistence::forget_new(data_dir_);
-    if (persistence::is_copy(data_dir_)) persistence::mark_original(data_dir_);
+    persistence::forget_new(data_dir_, medium_);
+    if (persistence::is_copy(data_dir_, medium_)) persistence::mark_original(data_dir_, medium_);
   }
-  void note_reached(const std::vector<zab::reach>& all) const override { persistence::write_reached(data_dir_, all); }
+  void note_reached(const std::vector<zab::reach>& all) const override { persistence::write_reached(data_dir_, all, medium_); }
   void note_commit_point(zxid_t zxid) const override { commit_point_.write(zxid); }
 
  private:
   std::filesystem::path data_dir_;
+  persistence::medium& medium_;
   mutable persistence::commit_point_writer commit_point_;
 };
 

@@ -168,15 +168,15 @@ void require_known_level(const std::filesystem::path& directory) {
   if (level > known_level) throw storage_error(directory.string() + ": " + too_old_for(level, known_level));
 }
 
-void mark_new(const std::filesystem::path& directory) {
-  open_file(directory / "new", O_RDWR | O_CREAT);
-  sync_directory(directory);
+void mark_new(const std::filesystem::path& directory, medium& on) {
+  on.open(directory / "new", medium::mode::create);
+  on.sync_directory(directory);
 }
 
-bool is_marked_new(const std::filesystem::path& directory) { return std::filesystem::exists(directory / "new"); }
+bool is_marked_new(const std::filesystem::path& directory, medium& on) { return on.exists(directory / "new"); }
 
-void forget_new(const std::filesystem::path& directory) {
-  if (std::filesystem::remove(directory / "new")) sync_directory(directory);
+void forget_new(const std::filesystem::path& directory, medium& on) {
+  if (is_marked_new(directory, on)) on.move(directory / "new", {});
 }
 
 std::string_view network_file_system(std::uint64_t type) {

@@ -53,9 +53,9 @@ void require_known_level(const std::filesystem::path& directory);
 
 /// DIR/new says that its node has never belonged to an ensemble: whoever makes the directories of a new one writes it, and the first
 /// epoch removes it. So nodes that are new are told from those that lost their data.
-void mark_new(const std::filesystem::path& directory);
-bool is_marked_new(const std::filesystem::path& directory);
-void forget_new(const std::filesystem::path& directory);
+void mark_new(const std::filesystem::path& directory, medium& = system_medium());
+bool is_marked_new(const std::filesystem::path& directory, medium& = system_medium());
+void forget_new(const std::filesystem::path& directory, medium& = system_medium());
 
 /// If `have`, which is free, is less than `min_free`: throws where there is no data yet, and returns a warning where there
 /// is, whose node can serve and trim its log. Both say the numbers and what to do. Else returns an empty string.

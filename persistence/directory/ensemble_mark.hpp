@@ -5,13 +5,15 @@
 #include <filesystem>
 #include <string>
 
+#include "persistence/store/medium.hpp"
+
 namespace troupe::persistence {
 
 inline constexpr auto mark_file = "restored";
 
 /// Empty: there is none, it never was.
-std::string read_mark(const std::filesystem::path& directory);
+std::string read_mark(const std::filesystem::path& directory, medium& = system_medium());
 /// On the disk on return. Nothing happens for an empty one.
-void write_mark(const std::filesystem::path& directory, const std::string& mark);
+void write_mark(const std::filesystem::path& directory, const std::string& mark, medium& = system_medium());
 
 }  // namespace troupe::persistence

@@ -1,10 +1,7 @@
 #include "persistence/directory/known_members.hpp"
 
-#include <fcntl.h>
-
 #include "cluster/members/member_lines.hpp"
 #include "persistence/store/log_store.hpp"
-#include "persistence/store/new_file.hpp"
 
 namespace troupe::persistence {
 
@@ -17,21 +14,19 @@ constexpr std::size_t longest_list = std::size_t{1} << 20;
 
 }  // namespace
 
-std::optional<zab::membership> read_known_members(const std::filesystem::path& directory) {
+std::optional<zab::membership> read_known_members(const std::filesystem::path& directory, medium& on) {
   const auto name = directory / members_file;
-  const auto fd = open_file(name, O_RDONLY, true);
-  if (!fd) return std::nullopt;
-  auto list = members::parse_lines(read_at(fd, name, longest_list, 0));
+  const auto from = on.open(name, medium::mode::read);
+  if (!from) return std::nullopt;
+  auto list = members::parse_lines(from->read_at(longest_list, 0));
   if (!list.error.empty())
     throw storage_error(name.string() + ": " + list.error + "; correct it, or copy it from another node");
   return zab::membership{std::move(list.members), {}, list.version};
 }
 
-void write_known_members(const std::filesystem::path& directory, const zab::membership& now) {
-  new_file file(directory / members_file);
-  if (now.identity.id != 0) file.write(std::string(id_key) + now.identity.text() + "\n");
-  file.write(members::to_text(now) + "\n");
-  file.finish();
+void write_known_members(const std::filesystem::path& directory, const zab::membership& now, medium& on) {
+  const auto id_line = now.identity.id == 0 ? "" : std::string(id_key) + now.identity.text() + "\n";
+  on.replace(directory / members_file, id_line + members::to_text(now) + "\n");
 }
 
 }  // namespace troupe::persistence

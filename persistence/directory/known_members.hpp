@@ -6,11 +6,12 @@
 #include <optional>
 
 #include "cluster/members/membership.hpp"
+#include "persistence/store/medium.hpp"
 
 namespace troupe::persistence {
 
 /// Nothing if the log has never named the members. Throws storage_error for a file that can't be understood.
-std::optional<zab::membership> read_known_members(const std::filesystem::path& directory);
-void write_known_members(const std::filesystem::path& directory, const zab::membership&);
+std::optional<zab::membership> read_known_members(const std::filesystem::path& directory, medium& = system_medium());
+void write_known_members(const std::filesystem::path& directory, const zab::membership&, medium& = system_medium());
 
 }  // namespace troupe::persistence

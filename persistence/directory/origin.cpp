@@ -1,13 +1,10 @@
 #include "persistence/directory/origin.hpp"
 
-#include <fcntl.h>
-
 #include <charconv>
 #include <string>
 
 #include "persistence/directory/known_members.hpp"
 #include "persistence/store/log_store.hpp"
-#include "persistence/store/new_file.hpp"
 
 namespace troupe::persistence {
 
@@ -18,28 +15,26 @@ constexpr std::size_t longest_origin = 32;
 
 }  // namespace
 
-void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alone) {
+void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alone, medium& on) {
   const auto name = directory / origin_file;
-  if (!decides_alone || !std::filesystem::exists(name) || read_known_members(directory)) return;
+  if (!decides_alone || !on.exists(name) || read_known_members(directory, on)) return;
   throw storage_error(name.string() +
                       ": this data belongs to an ensemble of several voters, but `members` lets this node "
                       "decide alone: correct `members`; if the others are gone for good, use `troupe recover`");
 }
 
-zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last) {
+zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last, medium& on) {
   const auto name = directory / origin_file;
-  if (const auto file = open_file(name, O_RDONLY, true)) {
-    const auto text = read_at(file, name, longest_origin, 0);
+  if (const auto file = on.open(name, medium::mode::read)) {
+    const auto text = file->read_at(longest_origin, 0);
     zxid_t origin = 0;  // It stays 0, which permits the least, if the text is not a number.
     std::from_chars(text.data(), text.data() + text.size(), origin);
     return origin;
   }
   if (decides_alone) return 0;
   // A log that names the members was written together with them.
-  const zxid_t origin = read_known_members(directory) ? 0 : last;
-  new_file file(name);
-  file.write(std::to_string(origin) + "\n");
-  file.finish();
+  const zxid_t origin = read_known_members(directory, on) ? 0 : last;
+  on.replace(name, std::to_string(origin) + "\n");
   return origin;
 }
 

@@ -7,15 +7,16 @@
 
 #include <filesystem>
 
+#include "persistence/store/medium.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::persistence {
 
 /// Throws storage_error if only its configuration file lets a former voter decide alone. With `members` missing or cut short it
 /// would lead itself into a new epoch, and overwrite what the others have acknowledged since.
-void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alone);
+void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alone, medium& = system_medium());
 
 /// Returns the origin. At the first start among other voters, stores `last` as the origin.
-zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last);
+zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last, medium& = system_medium());
 
 }  // namespace troupe::persistence

@@ -67,6 +67,8 @@ void look_for_copy(const storage_settings& s, medium& on, storage& out) {
   out.reached = read_reached(s.directory, on);
   out.copied = is_copy(s.directory, on);
   if (!out.copied) mark_original(s.directory, on);
+  out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last, on);
+  out.is_new = !out.lost && !out.copied && is_marked_new(s.directory, on);
 }
 
 void load_commit_point(const storage_settings& s, medium& on, storage& out) {
@@ -128,9 +130,7 @@ storage open_storage(const storage_settings& s) {
   open_stores_or_heal(s, system_medium(), out);
   identify_parts(s.directory, s.ensemble, s.self);
   look_for_copy(s, system_medium(), out);
-  out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last);
   load_commit_point(s, system_medium(), out);
-  out.is_new = !out.lost && !out.copied && is_marked_new(s.directory);
   if (s.ballast) create_ballast(s.directory, s.min_free_bytes);
   return out;
 }

@@ -65,7 +65,7 @@ storage open_storage(const storage_settings&);
 /// that they fit each other, loads the checkpoint.
 void open_stores(const storage_settings&, medium&, storage&);
 
-/// The part behind that: fills in `copied` and `reached`. A copy stays one until its node has entered an epoch.
+/// The part behind that: fills in `copied`, `reached`, `origin` and `is_new`. A copy stays one until its node has entered an epoch.
 void look_for_copy(const storage_settings&, medium&, storage&);
 
 /// Fills in `committed`, once the stores are open and `damaged` is known. It is never below the checkpoint.

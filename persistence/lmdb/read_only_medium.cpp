@@ -33,6 +33,7 @@ class without_changes : public medium {
   bool exists(const std::filesystem::path& name) const override { return below_.exists(name); }
   void sync_directory(const std::filesystem::path&) override {}
   void move(const std::filesystem::path&, const std::filesystem::path&) override {}
+  void replace(const std::filesystem::path&, std::string_view) override {}
   std::unique_ptr<table_store> open_tables(const std::filesystem::path& directory, std::size_t map_size_bytes,
                                            const std::vector<const char*>& tables) override {
     return below_.open_tables(directory, map_size_bytes, tables);

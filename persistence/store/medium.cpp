@@ -9,6 +9,7 @@
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/lmdb/lmdb_env.hpp"
 #include "persistence/store/file_io.hpp"
+#include "persistence/store/new_file.hpp"
 
 namespace troupe::persistence {
 
@@ -75,6 +76,11 @@ class the_system : public medium {
     if (ec) fail_file(from, to.empty() ? "remove" : "move away", ec.value());
     persistence::sync_directory(from.parent_path());
     if (!to.empty()) persistence::sync_directory(to.parent_path());
+  }
+  void replace(const std::filesystem::path& name, std::string_view content) override {
+    new_file next(name);
+    next.write(content);
+    next.finish();
   }
   std::unique_ptr<table_store> open_tables(const std::filesystem::path& directory, std::size_t map_size_bytes,
                                            const std::vector<const char*>& tables) override {

@@ -45,6 +45,8 @@ class medium {
   /// Gives a file or a directory another name, durably; what had that name is removed. An empty `to`: removes it. Nothing
   /// happens if there is none.
   virtual void move(const std::filesystem::path& from, const std::filesystem::path& to) = 0;
+  /// Creates or replaces a small file, durably. A crash leaves the whole old file or the whole new one.
+  virtual void replace(const std::filesystem::path&, std::string_view content) = 0;
   /// Opens or creates DIRECTORY/data.mdb with these tables, known by their index from now on.
   virtual std::unique_ptr<table_store> open_tables(const std::filesystem::path& directory, std::size_t map_size_bytes,
                                                    const std::vector<const char*>& tables) = 0;

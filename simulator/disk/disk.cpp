@@ -1,6 +1,7 @@
 #include "simulator/disk/disk.hpp"
 
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/origin.hpp"
 #include "persistence/repair/healing.hpp"
 #include "simulator/disk/disk_state.hpp"
 
@@ -114,6 +115,7 @@ persistence::storage open_storage(disk& d, const persistence::storage_settings& 
   const bool has_data = persistence::identify_or_heal(s, medium);
   out.warning = persistence::check_free_space(s.directory, state.free(), s.min_free_bytes, has_data);
   if (!has_data) persistence::write_identity(s.directory, s.ensemble, s.self, medium);
+  persistence::refuse_lone_voter(s.directory, s.decides_alone, medium);
   // Where the real one makes a directory for each, and syncs the one that it stands in.
   for (auto part : {"log", "state"})
     if (!medium.exists(s.directory / part / "data.mdb")) medium.sync_directory(s.directory);

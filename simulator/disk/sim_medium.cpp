@@ -274,6 +274,16 @@ class disk_medium : public persistence::medium {
     if (v.crash) disk_.crash_now();
   }
 
+  void replace(const std::filesystem::path& name, std::string_view content) override {
+    const auto verdict = disk_.next(state::op::synced_write);
+    if (verdict.crash && disk_.coin()) disk_.crash_now();
+    if (verdict.error) fail_file(name, "write", verdict.error);
+    auto& file = disk_.content.files[name.filename().string()];
+    file = {name.parent_path(), {}, ++disk_.births};
+    file.content.replace(std::string(content));
+    if (verdict.crash) disk_.crash_now();
+  }
+
   std::unique_ptr<persistence::table_store> open_tables(const std::filesystem::path& directory, std::size_t,
                                                         const std::vector<const char*>& tables) override {
     return std::make_unique<store>(disk_, directory, tables.size());

@@ -24,6 +24,7 @@ class memory_medium final : public persistence::medium {
   bool exists(const std::filesystem::path& name) const override { return files.contains(name); }
   void sync_directory(const std::filesystem::path&) override {}
   void move(const std::filesystem::path& from, const std::filesystem::path&) override { files.erase(from); }
+  void replace(const std::filesystem::path& name, std::string_view content) override { files[name] = content; }
   std::unique_ptr<persistence::table_store> open_tables(const std::filesystem::path& directory, std::size_t,
                                                         const std::vector<const char*>&) override {
     return std::make_unique<memory_tables>(tables[directory], directory);

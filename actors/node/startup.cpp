@@ -1,0 +1,53 @@
+#include "actors/node/startup.hpp"
+
+#include "actors/node/broadcast_actor.hpp"
+#include "cluster/zab/member_history.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/known_members.hpp"
+
+namespace troupe::actors {
+
+node_config with_known_members(node_config config, persistence::medium& on) {
+  if (const auto known = persistence::read_known_members(config.data_dir, on)) {
+    warn_of_stale_members(config, *known);
+    config.take_members(*known);
+  }
+  return config;
+}
+
+persistence::storage_settings storage_of(const node_config& c) {
+  persistence::storage_settings s;
+  s.directory = c.data_dir;
+  s.ensemble = c.ensemble;
+  s.self = c.id;
+  s.decides_alone = c.membership().quorum({c.id});
+  s.heals = !s.decides_alone;
+  s.map_size_bytes = c.map_size_bytes;
+  s.min_free_bytes = c.min_free_bytes;
+  s.ballast = c.ballast;
+  return s;
+}
+
+peer::options links_of(const node_config& c, const persistence::storage& opened, persistence::medium& on) {
+  peer::options o;
+  o.self = c.id;
+  o.ensemble = c.ensemble;
+  o.release = {c.known_level, c.max_level};
+  o.clients = c.clients();
+  for (auto& m : c.members) o.members.push_back({m.id, m.address.host, m.address.port});
+  o.secret_required = c.link_secret_required;
+  o.tls_required = c.link_tls_required;
+  o.heartbeat_ms = c.link_heartbeat_ms;
+  o.timeout_ms = c.link_timeout_ms;
+  o.ensemble_level = opened.database->level();
+  // The links say their first Hello before the broadcast actor has announced the membership.
+  zab::member_history history(c.membership(), opened.log->state().members);
+  history.committed(opened.database->zxid());
+  o.ensemble_id = history.now().binding_id;
+  o.mark = persistence::read_mark(c.data_dir, on);
+  o.fresh = opened.database->zxid() == 0 && opened.log->state().last == 0 && o.mark.empty();
+  o.joined = [directory = c.data_dir, &on](const std::string& mark) { persistence::write_mark(directory, mark, on); };
+  return o;
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,20 @@
+#pragma once
+/// What a starting node concludes from its configuration file and its data directory. The simulator starts its nodes by
+/// the same functions, on its own medium.
+
+#include "actors/config/configuration.hpp"
+#include "actors/peer/options.hpp"
+#include "persistence/directory/storage.hpp"
+
+namespace troupe::actors {
+
+/// The members that the data directory remembers replace those of the configuration file.
+node_config with_known_members(node_config, persistence::medium& = persistence::system_medium());
+
+persistence::storage_settings storage_of(const node_config&);
+
+/// Everything but the boot number, the secret and the certificates.
+peer::options links_of(const node_config&, const persistence::storage& opened,
+                       persistence::medium& = persistence::system_medium());
+
+}  // namespace troupe::actors
