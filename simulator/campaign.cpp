@@ -27,8 +27,9 @@ options options_of(const campaign& c, std::uint64_t seed) {
 /// One seed. The report is of one.
 report run_seed(stage& st, const campaign& c, std::uint64_t seed, const one_run& run_one) {
   auto o = options_of(c, seed);
-  auto result = run_one(st, o);
   report r;
+  if (const auto kinds = fault_kinds(o); !c.only.empty() && std::ranges::find(kinds, c.only) == kinds.end()) return r;
+  auto result = run_one(st, o);
   r.trace_hash = (result.trace_hash ^ seed) * 0x9e3779b97f4a7c15ull;
   r.seeds = 1, r.steps = result.steps, r.virtual_ms = result.virtual_ms, r.counts = result.counts;
   if (c.twice && result.good && run_one(st, o).trace_hash != result.trace_hash)

@@ -1,24 +1,9 @@
-/// What an operator does to the ensemble itself: others belong to it, or another node leads.
+/// Changes of the ensemble itself, at random moments: others belong to it, or another node leads.
 
-#include "cluster/members/member_lines.hpp"
 #include "schema/jute.hpp"
 #include "simulator/faults.hpp"
 
 namespace troupe::sim {
-
-namespace {
-
-std::string reconfiguration(const std::vector<zab::member>& list) {
-  std::string body;
-  jute::writer w(body);
-  w.null_buffer();
-  w.null_buffer();
-  w.ustring(members::to_lines(list));
-  w.i64(-1);
-  return body;
-}
-
-}  // namespace
 
 bool faults::change_members() {
   auto& chance = change_members_.chance;
@@ -40,7 +25,10 @@ bool faults::change_members() {
     }
     if (belongs) next.push_back(member);
   }
-  return nodes_.ask_leader(zk::op::reconfig, reconfiguration(next));
+  // Nobody could repair the data of a voter that decides alone.
+  for (auto id : nodes_.ids())
+    if ((nodes_.at(id).damaged || recovering_ == id) && zab::membership{next}.quorum({id})) return false;
+  return nodes_.reconfigure(next);
 }
 
 bool faults::hand_over() {

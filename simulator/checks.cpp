@@ -10,6 +10,11 @@ constexpr std::array list{
     check_info{
         "one_leader_per_epoch",
         "No epoch has two leaders to whom a quorum promised it, nor two established ones (I-1; ZOOKEEPER-2959)."},
+    check_info{"founders_lead",
+               "Until members change, only a voter of the bootstrap leads, whatever the configuration files list."},
+    check_info{"ensembles_apart",
+               "No node synchronises a node of another ensemble, and what is left of an ensemble that was recovered "
+               "never serves again."},
     check_info{"one_content_per_zxid",
                "A zxid never stands for two contents, on whatever disk: nothing is delivered that "
                "no leader broadcast (I-2)."},

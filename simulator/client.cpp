@@ -47,7 +47,7 @@ history::entry& client::record(history::entry::kind what) {
 }
 
 void client::connect() {
-  if (state_ != state::offline || vanished_) return;
+  if (state_ != state::offline || vanished_ || left_) return;
   state_ = state::connecting;
   if (wanted_) {
     node_ = wanted_;
@@ -127,6 +127,7 @@ void client::disturbed(const char* by) {
 }
 
 void client::leave() {
+  left_ = true;
   vanished_ = true;
   if (conn_) ports_.close(conn_);
   connection_over();

@@ -109,6 +109,7 @@ class client {
   state state_ = state::offline;
   bool working_ = true, finishing_ = false, finished_ = false, read_back_sent_ = false, closing_ = false,
        vanished_ = false;
+  bool left_ = false;
   bool read_only_ = false;    ///< its node has no quorum
   bool provisional_ = false;  ///< such a node gave it its session, which it names to no other
   struct login {

@@ -8,8 +8,12 @@
 #include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
 #include "actors/node/session_tracker_actor.hpp"
+#include "actors/node/startup.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
+#include "cluster/members/member_lines.hpp"
+#include "persistence/directory/origin.hpp"
 #include "persistence/repair/healing.hpp"
+#include "schema/jute.hpp"
 #include "simulator/users.hpp"
 
 namespace troupe::sim {
@@ -50,7 +54,7 @@ const char* name_of(std::size_t part) {
 class ensemble::observed_log final : public persistence::log_store {
  public:
   observed_log(node& n, ensemble& e, std::unique_ptr<persistence::log_store> inner)
-      : node_(n), ensemble_(e), observer_(e.observer_), inner_(std::move(inner)) {}
+      : node_(n), ensemble_(e), observer_(e.observer_of(n)), inner_(std::move(inner)) {}
   zab::log_state state() const override { return inner_->state(); }
   zxid_t unfinished_install() const override { return inner_->unfinished_install(); }
   void write(std::span<const zab::persist_op> ops) override {
@@ -138,7 +142,8 @@ watch::subscription_limits subscription_limits_of(const options& o) {
 
 class ensemble::virtual_surroundings final : public surroundings {
  public:
-  virtual_surroundings(world& w, observer& o, node& n) : world_(w), observer_(o), node_(n) {}
+  virtual_surroundings(world& w, observer& o, node& n)
+      : world_(w), observer_(o), node_(n), directory_(small_storage(n.id).directory, n.on_disk.medium()) {}
   std::int64_t monotonic_us() const override { return clock_us(world_, node_); }
   std::int64_t wall_ms() const override { return wall_start_ms + node_.wall_offset_ms + world_.now_ms(); }
   std::uint64_t free_bytes() const override {
@@ -150,19 +155,18 @@ class ensemble::virtual_surroundings final : public surroundings {
     return static_cast<std::uint64_t>(world_.now_us()) << 8 | node_.id;  // unique within a seed
   }
   void mark_level(level_t level) const override {
-    observer_.watching(
-        node_, [&] { persistence::mark_level(small_storage(node_.id).directory, level, node_.on_disk.medium()); });
+    observer_.watching(node_, [&] { directory_.mark_level(level); });
+  }
+  void note_members(const zab::membership& now) const override {
+    observer_.watching(node_, [&] { directory_.note_members(now); });
   }
   void note_epoch() const override {
-    const auto directory = small_storage(node_.id).directory;
-    auto& medium = node_.on_disk.medium();
-    if (!persistence::is_copy(directory, medium)) return;
-    observer_.watching(node_, [&] { persistence::mark_original(directory, medium); });
-    world_.count("older copy up to date");
+    const bool copied = persistence::is_copy(small_storage(node_.id).directory, node_.on_disk.medium());
+    observer_.watching(node_, [&] { directory_.note_epoch(); });
+    if (copied) world_.count("older copy up to date");
   }
   void note_reached(const std::vector<zab::reach>& all) const override {
-    observer_.watching(
-        node_, [&] { persistence::write_reached(small_storage(node_.id).directory, all, node_.on_disk.medium()); });
+    observer_.watching(node_, [&] { directory_.note_reached(all); });
   }
   void note_commit_point(zxid_t zxid) const override {
     persistence::commit_point_writer writer(small_storage(node_.id).directory, node_.on_disk.medium());
@@ -173,12 +177,13 @@ class ensemble::virtual_surroundings final : public surroundings {
   world& world_;
   observer& observer_;
   node& node_;
+  real_surroundings directory_;  ///< for what a node writes into its data directory
 };
 
 ensemble::ensemble(stage& s, world& w)
     : stage_(s),
       world_(w),
-      configured_([&] {
+      membership_([&] {
         zab::membership m;
         auto& o = w.set;
         for (int i = 1; i <= o.voters + o.observers; ++i) {
@@ -188,22 +193,25 @@ ensemble::ensemble(stage& s, world& w)
         }
         return m;
       }()),
-      membership_(configured_),
-      observer_(w, membership_),
       chance_(w.chance_of("timers of nodes")),
       turn_chance_(w.chance_of("turns")),
       disk_chance_(w.chance_of("disk times")),
       slow_chance_(w.chance_of("slow-sync")),
       release_chance_(w.chance_of("upgrade")) {
   auto drift = w.chance_of("drift");
-  for (auto& m : configured_.members) {
-    ids_.push_back(m.id);
-    auto& n = *(nodes_[m.id] = std::make_unique<node>(m.id, world_));
+  const auto machines = w.set.voters + w.set.observers + (w.set.operate ? w.set.spares : 0);
+  for (node_id id = 1; id <= machines; ++id) {
+    ids_.push_back(id);
+    auto& n = *(nodes_[id] = std::make_unique<node>(id, world_));
+    n.host = member_of(id).address.host;
+    n.in_service = membership_.find(id) != nullptr;
+    if (n.in_service) n.file.members = membership_.members;
     if (auto kib = world_.set.small_disk) n.on_disk.resize(static_cast<std::uint64_t>(kib) << 10);
     n.clock_offset_us = chance_.between(0, 1'000'000'000);
     if (world_.set.drift_percent) n.drift_permille = drift.between<int>(-10, 10) * world_.set.drift_percent;
     if (n.drift_permille) world_.count("clock that drifts");
   }
+  observers_.emplace_back(w, membership_, ids_);
   if (world_.set.upgrade) {
     upgraded_ = false;
     for (auto& [id, n] : nodes_) n->release = first_level;
@@ -211,11 +219,12 @@ ensemble::ensemble(stage& s, world& w)
   network::receiver r;
   r.up = [this](node_id id) { return at(id).up; };
   r.paused = [this](node_id id) { return at(id).paused; };
+  r.shake_hands = [this](node_id a, node_id b) { return shake_hands(at(a), at(b)); };
   r.frame = [this](node_id to, node_id from, msg::channel what, const shared_bytes& body) {
     when_awake(to, from, [this, to, from, what, body] {
       auto& c = *at(to).ctx;
       if (what == msg::channel::zab && at(to).role == commit::role::leading)
-        observer_.on_receive(at(to), from, zab::decode_message(body));
+        observer_of(at(to)).on_receive(at(to), from, zab::decode_message(body));
       msg::peer_frames frames;
       frames.list.push_back({from, what, body});
       caf::anon_send(what == msg::channel::election ? c.election : c.broadcast, box(std::move(frames)));
@@ -223,7 +232,8 @@ ensemble::ensemble(stage& s, world& w)
   };
   r.link = [this](node_id to, node_id from, bool up) {
     when_awake(to, from, [this, to, from, up] {
-      if (!up) observer_.on_parted(at(to), from);
+      if (!up) at(to).port->on_link_down(from, world_.now_ms());
+      if (!up) observer_of(at(to)).on_parted(at(to), from);
       caf::anon_send(at(to).ctx->election, box(msg::link_state{from, up}));
       caf::anon_send(at(to).ctx->broadcast, box(msg::link_state{from, up}));
       caf::anon_send(at(to).ctx->commit, box(msg::peer_release{from, up, {at(from).release}}));
@@ -231,13 +241,13 @@ ensemble::ensemble(stage& s, world& w)
   };
   network_ = std::make_unique<network>(world_, ids_, std::move(r));
   ports::node_side p;
-  p.up = [this](node_id id) { return at(id).up; };
+  p.up = [this](node_id id) { return at(id).up && !is_stray(id); };
   p.when_awake = [this](node_id id, std::function<void()> f) { when_awake(id, 0, std::move(f)); };
   p.requests = [this](node_id id, std::shared_ptr<request_batch> b) {
     caf::anon_send(at(id).ctx->commit, boxed<request_batch>{std::move(b)});
   };
-  p.heard = [this](node_id id, session_id s) { observer_.on_heard(at(id), s); };
-  p.answers = [this](node_id id) { observer_.on_answer(at(id)); };
+  p.heard = [this](node_id id, session_id s) { observer_of(at(id)).on_heard(at(id), s); };
+  p.answers = [this](node_id id) { observer_of(at(id)).on_answer(at(id)); };
   ports_ = std::make_unique<ports>(world_, std::move(p));
 }
 
@@ -270,13 +280,15 @@ node_config ensemble::config_of(node_id id) const {
   auto& o = world_.set;
   node_config c;
   c.id = id;
-  for (auto& m : configured_.members) {
-    member_config one;
-    one.id = m.id, one.observer = m.observer, one.weight = m.weight, one.address = m.address;
-    c.members.push_back(one);
+  c.data_dir = small_storage(id).directory;
+  const auto& file = nodes_.at(id)->file;
+  for (auto& m : file.members) {
+    c.members.push_back({m.id, m.address, m.observer, m.weight, m.group});
+    if (m.id == id) c.peer_address = m.address;
   }
-  c.peer_address = member_of(id).address;
-  c.link_timeout_ms = 0;  // Only the wait before a bootstrap depends on it here.
+  c.auto_bootstrap = file.auto_bootstrap;
+  // Only the wait before a bootstrap depends on it here. Without an operator no file is stale, and the seed is short.
+  c.link_timeout_ms = o.operate ? o.link_timeout_ms : 0;
   c.tick_ms = o.tick_ms, c.ping_interval_ms = o.ping_interval_ms;
   c.min_session_timeout_ms = o.min_session_timeout_ms, c.max_session_timeout_ms = o.max_session_timeout_ms;
   c.sync_timeout_ms = o.sync_timeout_ms, c.init_timeout_ms = o.init_timeout_ms;
@@ -309,10 +321,12 @@ void ensemble::choose_release(node& n) {
 
 void ensemble::start(node_id id) {
   auto& n = at(id);
-  if (n.up || n.refused || n.forsaken) return;
+  if (n.up || n.refused || n.forsaken || !n.in_service) return;
   choose_release(n);
-  auto settings = small_storage(id);
-  settings.heals = !membership_.quorum({id});
+  const auto file = config_of(id);
+  const auto config = with_known_members(file, n.on_disk.medium());
+  const auto settings = shrunk(storage_of(config));
+  if (corrects_lone_file(n, settings)) return;
   persistence::storage opened;
   auto errors = n.on_disk.errors();
   try {
@@ -320,13 +334,13 @@ void ensemble::start(node_id id) {
   } catch (const crashed&) {
     world_.trace([&] { return "node " + std::to_string(id) + " is down again before it has started"; });
     world_.count("crash in recovery");
-    observer_.on_crash(n, n.on_disk.down_by() == sim::crash::power);
+    observer_of(n).on_crash(n, n.on_disk.down_by() == sim::crash::power);
     return;
   } catch (const persistence::storage_error& e) {
     if (fails_to_start(n, errors, e.what())) return;
     world_.trace([&] { return "node " + std::to_string(id) + " refuses to start: " + e.what(); });
     world_.count("refused to start");
-    observer_.on_refusal(n, e.what());
+    observer_of(n).on_refusal(n, e.what());
     n.refused = true;
     return;
   }
@@ -335,10 +349,9 @@ void ensemble::start(node_id id) {
     world_.trace([&] { return "node " + std::to_string(id) + " heals: " + opened.healing; });
   }
   if (auto s = opened.log->state(); opened.lost && s.last == 0 && s.accepted_epoch == 0) {
-    observer_.on_wipe(id);
-    n.damaged = false;
+    on_emptied(n);
   }
-  observer_.on_boot(n, *opened.log, opened.database->zxid());
+  observer_of(n).on_boot(n, *opened.log, opened.database->zxid());
   ++n.boot;
   n.up = true, n.paused = n.stalled = false;
   n.dying.clear(), n.parked.clear(), n.copying = false;
@@ -346,8 +359,26 @@ void ensemble::start(node_id id) {
   world_.note(code_start, id, n.boot);
   world_.count("node start");
   world_.trace([&] { return "node " + std::to_string(id) + " starts"; });
-  make_actors(n, std::move(opened));
+  auto links = links_of(file, config, opened, n.on_disk.medium());
+  links.timeout_ms = world_.set.link_timeout_ms;
+  n.port.emplace(std::move(links), file, n.host, world_.now_ms());
+  n.decides_alone = settings.decides_alone;
+  make_actors(n, config, std::move(opened));
   network_->node_started(id);
+}
+
+/// A former voter refuses a file that lets it decide alone. Its operator corrects the file for the next start.
+bool ensemble::corrects_lone_file(node& n, const persistence::storage_settings& settings) {
+  try {
+    persistence::refuse_lone_voter(settings.directory, settings.decides_alone, n.on_disk.medium());
+    return false;
+  } catch (const persistence::storage_error& e) {
+    world_.trace([&] { return "node " + std::to_string(n.id) + " refuses to start: " + e.what(); });
+  }
+  world_.count("refused to start alone");
+  n.file.members = membership_.members;
+  if (!membership_.find(n.id)) n.file.members.push_back(member_of(n.id));
+  return true;
 }
 
 /// Its disk failed while it recovered: whoever looks after it starts it again, the data are as good as they were.
@@ -358,23 +389,24 @@ bool ensemble::fails_to_start(node& n, std::uint64_t errors_before, const std::s
   return true;
 }
 
-void ensemble::make_actors(node& n, persistence::storage storage) {
+void ensemble::make_actors(node& n, const node_config& config, persistence::storage storage) {
   auto& system = stage_.actors();
-  auto config = config_of(n.id);
   auto log_state = persistence::state_of(storage);
   auto applied = storage.database->zxid();
   auto ctx = n.ctx =
-      std::make_shared<node_context>(config, std::make_unique<virtual_surroundings>(world_, observer_, n));
+      std::make_shared<node_context>(config, std::make_unique<virtual_surroundings>(world_, observer_of(n), n));
   ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
 
   auto port = [&] { return system.spawn<port_actor>([this, &n](caf::message& m) { from_node(n, m); }); };
-  ctx->supervisor = port(), ctx->links = port(), ctx->gateway = port();
+  ctx->supervisor = port();
+  ctx->gateway = port();
+  ctx->links = system.spawn<port_actor>([this, &n](caf::message& m) { to_links(n, m); });
   auto log = std::make_unique<observed_log>(n, *this, std::move(storage.log));
   n.log = log.get();
   ctx->log_reader = system.spawn<log_reader>(ctx);
   ctx->log_writer = system.spawn<log_writer>(ctx, std::move(log), applied);
   ctx->checkpointer =
-      system.spawn<checkpointer>(ctx, std::make_unique<observed_state>(n, observer_, std::move(storage.state)));
+      system.spawn<checkpointer>(ctx, std::make_unique<observed_state>(n, observer_of(n), std::move(storage.state)));
   caf::execution_unit* host = nullptr;
   ctx->notifier = system.spawn<watch_notifier_actor>(host, ctx, subscription_limits_of(world_.set));
   ctx->commit = system.spawn<commit_actor>(host, ctx, std::move(storage.database), log_state.committed);
@@ -390,7 +422,7 @@ void ensemble::make_actors(node& n, persistence::storage storage) {
   }
   n.processor = &dynamic_cast<commit_actor&>(*caf::actor_cast<caf::abstract_actor*>(ctx->commit)).machine();
   n.zab = &dynamic_cast<broadcast_actor&>(*caf::actor_cast<caf::abstract_actor*>(ctx->broadcast)).machine();
-  observer_.compare_tree(n);
+  observer_of(n).compare_tree(n);
 
   auto& o = world_.set;
   for (auto p : {part_election, part_broadcast}) subscribe_tick(n.id, p, o.zab_tick_ms, n.boot);
@@ -413,7 +445,7 @@ void ensemble::crash(node_id id, bool power) {
   world_.trace([&] { return "node " + std::to_string(id) + (power ? " loses its power" : " is killed"); });
   world_.count(power ? "power cut" : "kill -9");
   if (!n.on_disk.down()) power ? n.on_disk.power_cut() : n.on_disk.process_crash();
-  observer_.on_crash(n, power);
+  observer_of(n).on_crash(n, power);
   take_down(n);
 }
 
@@ -497,15 +529,23 @@ void ensemble::wipe(node_id id) {
   auto& n = at(id);
   if (n.up) crash(id, false);
   n.on_disk.wipe();
-  n.refused = n.damaged = false;
-  observer_.on_wipe(id);
+  n.refused = false;
+  ++n.boot;  // what its last process still had to note concerns the old disk
+  on_emptied(n);
   world_.count("wiped");
   world_.trace([&] { return "node " + std::to_string(id) + " is wiped"; });
 }
 
+/// A node without data belongs to the ensemble that counts, whatever it belonged to before.
+void ensemble::on_emptied(node& n) {
+  n.damaged = false;
+  n.lineage = current_;
+  watch().on_wipe(n.id);
+}
+
 void ensemble::take_copy(node_id id) {
   at(id).copy = at(id).on_disk.backup();
-  observer_.on_copy(id);
+  observer_of(at(id)).on_copy(id);
   world_.trace([&] { return "the files of node " + std::to_string(id) + " are copied"; });
 }
 
@@ -514,11 +554,33 @@ void ensemble::put_copy_back(node_id id) {
   if (n.up) crash(id, false);
   n.on_disk.restore(std::exchange(n.copy, nullptr));
   n.refused = n.damaged = false;
-  observer_.on_copy_put_back(id);
+  observer_of(n).on_copy_put_back(id);
   world_.trace([&] { return "node " + std::to_string(id) + " has its older files again"; });
 }
 
 // ---- what leaves a node
+
+bool ensemble::shake_hands(node& a, node& b) {
+  bool linked = false;
+  try {
+    linked = peer_port::connect(*a.port, *b.port, world_.now_ms());
+  } catch (const crashed&) {  // while it wrote the mark of a recovered ensemble
+  } catch (const persistence::storage_error&) {
+  }
+  for (auto* n : {&a, &b})
+    if (n->port->failed()) crash(n->id, n->on_disk.down() && n->on_disk.down_by() == sim::crash::power);
+  return linked;
+}
+
+void ensemble::to_links(node& n, caf::message& m) {
+  if (!n.up) return;
+  if (auto* members = sent<msg::members>(m)) {
+    n.port->on_members(members->now);
+    n.members_logged = n.zab->last_logged();
+  }
+  if (auto* raised = sent<msg::ensemble_level>(m)) n.port->on_level(raised->level);
+  from_node(n, m);
+}
 
 void ensemble::from_node(node& n, caf::message& m) {
   if (!n.up) return;
@@ -526,7 +588,8 @@ void ensemble::from_node(node& n, caf::message& m) {
     for (auto& f : out->frames) {
       if (f.what == msg::channel::zab) {
         auto m = zab::decode_message(f.body.aligned() ? f.body : shared_bytes::copy_of(f.body.view()));
-        observer_.on_send(n, f.to, m);
+        check_apart(n, at(f.to), m);
+        observer_of(n).on_send(n, f.to, m);
         if (m.epoch == 0 && std::holds_alternative<zab::ping>(m.body)) gathers(n);
       }
       if (f.what == msg::channel::election && world_.tracing()) {
@@ -540,7 +603,7 @@ void ensemble::from_node(node& n, caf::message& m) {
       network_->send(n.id, f.to, f.what, f.body.aligned() ? f.body : shared_bytes::copy_of(f.body.view()));
     }
   } else if (auto* drop = sent<msg::drop_link>(m)) {
-    observer_.on_parted(n, drop->peer);
+    observer_of(n).on_parted(n, drop->peer);
     network_->drop_link(n.id, drop->peer);
   } else if (auto* d = sent<delivery_batch>(m)) {
     ports_->deliver(n.id, *d);
@@ -548,7 +611,8 @@ void ensemble::from_node(node& n, caf::message& m) {
       if (i.paced) caf::anon_send(n.ctx->notifier, box(msg::drained{i.conn}));
   } else if (auto* f = sent<msg::fatal>(m)) {
     on_fatal(n, f->why, f->damage);
-  } else if (sent<msg::members>(m)) {
+  } else if (auto* members = sent<msg::members>(m)) {
+    n.decides_alone = members->now.quorum({n.id});
     follow_members(n);
   } else if (auto* r = sent<msg::role>(m)) {
     if (n.role == r->what.role && n.epoch == r->what.epoch) return;  // gateway and supervisor both hear of it
@@ -561,8 +625,15 @@ void ensemble::from_node(node& n, caf::message& m) {
     });
     world_.count("role changed");
     if (n.role == commit::role::leading) world_.count("leader established");
+    n.port->on_role(n.role, world_.now_ms());
+    if (n.lineage < current_ && n.role != commit::role::looking)
+      world_.breach("ensembles_apart", "node " + std::to_string(n.id) + " serves with data from before the recovery");
+    const bool never_reconfigured = membership_.version == 0 && n.zab->members().version == 0;
+    if (n.role == commit::role::leading && belongs(n.id) && never_reconfigured && n.zab->members().former.empty() &&
+        !votes(n.id))
+      world_.breach("founders_lead", "node " + std::to_string(n.id) + " leads, although it was never added");
     follow_members(n);
-    observer_.on_role(n, r->what);
+    observer_of(n).on_role(n, r->what);
   }
 }
 
@@ -571,7 +642,7 @@ void ensemble::follow_members(const node& n) {
   auto& now = n.zab->members();
   if (now.members == membership_.members && now.former == membership_.former) return;
   membership_ = now;
-  observer_.on_members(now);
+  watch().on_members(now);
   if (now.members.front().group != 0) world_.count("members in groups");
   world_.count(now.former.empty() ? "members have changed" : "members are changing");
   world_.trace([&] {
@@ -600,6 +671,16 @@ bool ensemble::ask_leader(zk::op op, std::string body) {
   asked.ops.emplace_back(zab::forwarded{l, {std::move(r)}});
   caf::anon_send(at(l).ctx->commit, box(std::move(asked)));
   return true;
+}
+
+bool ensemble::reconfigure(const std::vector<zab::member>& list) {
+  std::string body;
+  jute::writer w(body);
+  w.null_buffer();
+  w.null_buffer();
+  w.ustring(members::to_lines(list));
+  w.i64(-1);
+  return ask_leader(zk::op::reconfig, std::move(body));
 }
 
 bool ensemble::hand_over() {
@@ -631,14 +712,17 @@ void ensemble::on_fatal(node& n, const std::string& why, persistence::damage dam
   n.dying = why;
   world_.trace([&] { return "node " + std::to_string(n.id) + " stops: " + why; });
   world_.count("node stopped itself");
-  observer_.on_fatal(n, why, damage);
+  if (is_stray(n.id) && damage == persistence::damage::beyond_mending)
+    world_.count("stray gave way");
+  else
+    observer_of(n).on_fatal(n, why, damage);
   // The supervisor ends the others; until then they go on.
   world_.after(chance_.between(0, 5000), [this, damage, id = n.id, boot = n.boot] {
     auto& m = at(id);
     if (m.boot != boot) return;
     if (m.up) crash(id, false);
     if (damage == persistence::damage::none) return;
-    m.refused = membership_.quorum({id});  // it has nobody to heal with
+    m.refused = m.decides_alone;  // it has nobody to heal with
     m.on_disk.heal();
     if (!m.refused) persistence::note_damage(small_storage(id).directory, damage, m.on_disk.medium());
   });
@@ -691,9 +775,9 @@ void ensemble::step() {
 void ensemble::run(seat& s) {
   auto& n = at(static_cast<node_id>(s.node));
   world_.note(code_turn, s.node, s.part);
-  observer_.before_step(n, s.part, stage_.waiting(s));
+  observer_of(n).before_step(n, s.part, stage_.waiting(s));
   if (s.part == part_commit)
-    if (auto* e = stage_.next<msg::expired>(s)) observer_.on_expiry(n, e->list);
+    if (auto* e = stage_.next<msg::expired>(s)) observer_of(n).on_expiry(n, e->list);
   if (stage_.run(s)) fresh_.push_back(&s);
   if (n.on_disk.down()) {  // in the middle of an operation of its disk
     world_.count("crash in a write");
@@ -702,13 +786,14 @@ void ensemble::run(seat& s) {
   }
   if (!n.up) return;
   if (stage_.has_ended(s)) return on_fatal(n, "an actor of this node ended");
-  observer_.after_step(n, s.part);
+  observer_of(n).after_step(n, s.part);
 }
 
 node_id ensemble::leader() const {
   node_id found = 0;
   for (auto& [id, n] : nodes_)
-    if (n->up && n->role == commit::role::leading && (!found || n->epoch > nodes_.at(found)->epoch)) found = id;
+    if (n->up && belongs(id) && n->role == commit::role::leading && (!found || n->epoch > nodes_.at(found)->epoch))
+      found = id;
   return found;
 }
 
@@ -717,13 +802,13 @@ bool ensemble::converged(std::string* why) const {
   if (!l) return *why = "there is no leader", false;
   for (auto& [id, n] : nodes_) {
     auto name = "node " + std::to_string(id);
-    if (n->forsaken) continue;
+    if (n->forsaken || !n->in_service) continue;
     if (!n->up) return *why = name + " is down", false;
-    if (n->role == commit::role::looking || n->epoch != nodes_.at(l)->epoch)
+    if (!belongs(id) || n->role == commit::role::looking || n->epoch != nodes_.at(l)->epoch)
       return *why = name + " is not with leader " + std::to_string(l), false;
     if (n->zab->pending() || n->zab->last_logged() != n->zab->delivered())
       return *why = name + " has proposals pending", false;
-    if (n->processor->database().zxid() != observer_.last_committed())
+    if (n->processor->database().zxid() != observers_[current_].last_committed())
       return *why = name + " has not delivered everything", false;
     if (n->processor->outstanding()) return *why = name + " has requests waiting", false;
   }
@@ -734,7 +819,8 @@ bool ensemble::led(std::string* why) const {
   auto l = leader();
   std::vector<node_id> with;
   for (auto& [id, n] : nodes_)
-    if (l && n->up && n->role != commit::role::looking && n->epoch == nodes_.at(l)->epoch) with.push_back(id);
+    if (l && n->up && belongs(id) && n->role != commit::role::looking && n->epoch == nodes_.at(l)->epoch)
+      with.push_back(id);
   return membership_.quorum(with) || (*why = l ? "no quorum follows the leader" : "there is no leader", false);
 }
 
@@ -756,6 +842,7 @@ std::int64_t ensemble::converges_within_ms() const {
 bool ensemble::without_sessions(std::string* why) const {
   for (auto& [id, n] : nodes_) {
     auto name = "node " + std::to_string(id);
+    if (!n->in_service) continue;
     if (!n->up) return *why = name + " is down", false;
     auto& db = n->processor->database();
     if (db.session_count() || db.ephemeral_count())

@@ -1,6 +1,7 @@
 #pragma once
 /// The nodes of one seed: their starts and ends, and whose turn it is. Each turn is one message of one actor.
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -37,6 +38,16 @@ class ensemble {
   void take_copy(node_id);  ///< of its files
   void put_copy_back(node_id);
 
+  // ---- other ensembles than the first (lineages.cpp)
+  /// `troupe recover`: the directories of `into` get what the stopped `survivor` holds, and begin the ensemble that counts from
+  /// now on. Nodes that are not wiped afterwards stay with the old one.
+  void recover(node_id survivor, const std::vector<node_id>& into, const std::vector<zab::member>& members);
+  /// The wiped node is going to bootstrap an ensemble of its own. No client reaches it until it has rejoined.
+  void expect_stray(node_id);
+  std::size_t lineage() const { return current_; }
+  bool belongs(node_id id) const { return nodes_.at(id)->lineage == current_; }  ///< to the ensemble that counts
+  bool is_stray(node_id id) const { return nodes_.at(id)->lineage > current_; }
+
   /// One turn of an actor or one event of the world.
   void step();
 
@@ -50,13 +61,14 @@ class ensemble {
   static zab::member member_of(node_id);  ///< as it may be added
   /// An operator's request. False: there is no leader.
   bool ask_leader(zk::op, std::string body);
-  bool hand_over();  ///< the leader is about to be stopped. False: there is none
+  bool reconfigure(const std::vector<zab::member>&);  ///< the same
+  bool hand_over();                                   ///< the leader is about to be stopped. False: there is none
   network& links() { return *network_; }
   ports& doors() { return *ports_; }
   std::function<void(node_id)> on_elected;     ///< by the others; it gathers its followers
   std::function<void(node_id)> on_truncating;  ///< it is about to truncate its log
-  observer& watch() { return observer_; }
-  /// Everyone but the forsaken is up, in one epoch, with all that was committed, and nothing is under way.
+  observer& watch() { return observers_[current_]; }
+  /// Everyone in service but the forsaken is up, in one epoch, with all that was committed, and nothing is under way.
   bool converged(std::string* why) const;
   bool without_sessions(std::string* why) const;
   bool led(std::string* why) const;  ///< by one whom a quorum follows
@@ -71,9 +83,15 @@ class ensemble {
   class virtual_surroundings;
 
   node_config config_of(node_id) const;
-  void make_actors(node&, persistence::storage);
+  observer& observer_of(const node& n) { return observers_[n.lineage]; }
+  void on_emptied(node&);
+  void check_apart(const node& from, const node& to, const zab::message&);
+  bool shake_hands(node&, node&);
+  bool corrects_lone_file(node&, const persistence::storage_settings&);
+  void make_actors(node&, const node_config&, persistence::storage);
   void take_down(node&);
   void subscribe_tick(node_id, std::size_t part, std::int64_t period_ms, std::uint64_t boot);
+  void to_links(node&, caf::message&);
   void from_node(node&, caf::message&);
   /// What comes by one link keeps its order, also over a pause.
   void when_awake(node_id, node_id link, std::function<void()>);
@@ -88,9 +106,9 @@ class ensemble {
   stage& stage_;
   world& world_;
   std::vector<node_id> ids_;
-  const zab::membership configured_;  ///< as the nodes' files say it
-  zab::membership membership_;        ///< as the leader has it
-  observer observer_;
+  zab::membership membership_;      ///< as the leader has it
+  std::deque<observer> observers_;  ///< by node::lineage
+  std::size_t current_ = 0;  ///< the lineage that counts: those before it were recovered, those after it are strays
   random_stream chance_, turn_chance_, disk_chance_, slow_chance_, release_chance_;
   std::map<node_id, std::unique_ptr<node>> nodes_;
   std::unique_ptr<network> network_;

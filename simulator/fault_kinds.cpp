@@ -50,6 +50,7 @@ constexpr kind kinds[] = {
     {"crash-in-copy", &options::crash_in_copy, 20},
     {"change-members", &options::change_members, 800},
     {"hand-over", &options::hand_over, 800},
+    {"operator", &options::operate, 0},
 };
 
 constexpr std::pair<const char*, std::int64_t options::*> delays[] = {
@@ -92,6 +93,11 @@ void draw_rates(options& o, bool few) {
     random_stream chance(o.seed, std::string("rate of ") + k.name);
     o.*k.rate = chance.one_in(few ? 5 : 2) ? chance.between<int>(k.most / 10 + 1, k.most) : 0;
   }
+}
+
+void divide_rates(options& o, int divisor) {
+  for (auto& k : kinds)
+    if (k.most != 0) o.*k.rate /= divisor;
 }
 
 fault::fault(const world& w, int options::*which)

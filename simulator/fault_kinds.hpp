@@ -17,6 +17,8 @@ const std::vector<std::string>& all_fault_kinds();
 void switch_off(options&, const std::string& kind);
 /// Draws how often each kind comes: not at all in most seeds, `few` of them in some.
 void draw_rates(options&, bool few);
+/// Makes the kinds that `draw_rates` draws rarer.
+void divide_rates(options&, int divisor);
 
 /// One kind of fault as it happens in a run.
 class fault {

@@ -192,7 +192,7 @@ void faults::rolling_restart() {
 void faults::operate() {
   for (auto every : nodes_.ids()) {
     auto& m = nodes_.at(every);
-    if (!m.up && !m.restart_planned) {
+    if (!m.up && !m.restart_planned && m.in_service) {
       m.restart_planned = true;
       restart_later(every);
     }
@@ -248,16 +248,19 @@ void faults::disk_faults() {
   }
 }
 
-void faults::stop() {
+void faults::suspend() {
   active_ = false;
-  nodes_.on_elected = nodes_.on_truncating = nullptr;
   nodes_.links().heal();
   nodes_.doors().release_all();
-  if (end_.one_in(3)) forsake_some();
+  for (auto id : nodes_.ids()) nodes_.at(id).on_disk.heal();
+}
+
+void faults::stop() {
+  suspend();
+  nodes_.on_elected = nodes_.on_truncating = nullptr;
+  if (end_.one_in(3) && !world_.set.operate) forsake_some();
   for (auto id : nodes_.ids()) {
-    auto& n = nodes_.at(id);
-    n.on_disk.heal();
-    n.on_disk.resize(UINT64_MAX);
+    nodes_.at(id).on_disk.resize(UINT64_MAX);
     nodes_.start(id);
   }
 }

@@ -16,6 +16,9 @@ class faults {
   /// some seeds a minority of the voters stays down until `relent`.
   void stop();
   void relent();
+  /// No new faults until `resume`; heals the network and the disks.
+  void suspend();
+  void resume() { active_ = true; }
 
  private:
   void tick();

@@ -105,6 +105,7 @@ void network::attempt(pair p) {
   if (link.connected || !to_.up(a) || !to_.up(b)) return;  // a start attempts anew
   auto &ab = ways_.at({a, b}), &ba = ways_.at({b, a});
   if (link.cut || to_.paused(a) || to_.paused(b) || ab.held || ba.held || ab.view || ba.view) return attempt_later(p);
+  if (!to_.shake_hands(a, b)) return attempt_later(p);
   link.connected = true, ++link.incarnation;
   for (auto [at, peer] : {p, pair{b, a}}) {
     auto due = world_.now_us() + delay();

@@ -20,6 +20,8 @@ class network {
     std::function<void(node_id to, node_id from, msg::channel, const shared_bytes&)> frame;
     std::function<void(node_id to, node_id from, bool up)> link;
     std::function<bool(node_id)> up, paused;
+    /// One of the two dials the other at the right address, and each accepts the other's Hello.
+    std::function<bool(node_id, node_id)> shake_hands;
   };
   network(world&, std::vector<node_id> nodes, receiver);
 

@@ -18,6 +18,7 @@
 #include "persistence/store/log_store.hpp"
 #include "schema/levels.hpp"
 #include "simulator/disk/disk.hpp"
+#include "simulator/peer_port.hpp"
 #include "simulator/stage.hpp"
 #include "simulator/world.hpp"
 
@@ -38,6 +39,12 @@ inline constexpr std::size_t parts = 8;
 constexpr bool is_of_disk(std::size_t part) { return part >= part_log; }
 const char* name_of(std::size_t part);
 
+/// The keys in which the files of the nodes differ.
+struct configuration_file {
+  std::vector<zab::member> members;  ///< empty: a standalone node without a peer address
+  bool auto_bootstrap = true;
+};
+
 struct node {
   node(node_id i, world& w) : id(i), on_disk(w.chance_of("disk " + std::to_string(i))) {}
   node(const node&) = delete;
@@ -45,6 +52,13 @@ struct node {
   const node_id id;
   disk on_disk;
   std::shared_ptr<const disk::image> copy;  ///< of its files, which an operator has put away
+
+  // ---- what its operator decides
+  configuration_file file;
+  std::string host;        ///< its machine
+  bool in_service = true;  ///< false: nobody starts it
+  /// Which ensemble its data belongs to. Each one has an observer of its own.
+  std::size_t lineage = 0;
 
   // ---- its life
   bool up = false, paused = false, stalled = false;  ///< stalled: its disk does not answer
@@ -65,6 +79,7 @@ struct node {
 
   // ---- its actors
   actors::context_ptr ctx;
+  std::optional<peer_port> port;
   std::array<seat, parts> seats;
   const zab::zab_peer* zab = nullptr;
   const commit::commit_processor* processor = nullptr;
@@ -72,6 +87,8 @@ struct node {
 
   commit::role role = commit::role::looking;
   epoch_t epoch = 0;
+  bool decides_alone = false;   ///< as its supervisor knows it
+  zxid_t members_logged = 0;    ///< where its log ended when it last changed its members
   std::int64_t elected_us = 0;  ///< when it was last seen to gather followers
   /// When it last changed its role, or went on after a pause: what leaves it in the same moment was under way before.
   std::int64_t turned_us = 0;

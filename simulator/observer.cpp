@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/zab/discovery_quorum.hpp"
 #include "simulator/tree_hash.hpp"
 
 namespace troupe::sim {
@@ -30,8 +31,9 @@ std::uint64_t hash_of(const shared_bytes& b) {
 
 }  // namespace
 
-observer::observer(world& w, zab::membership m) : world_(w), ensemble_(std::move(m)) {
-  for (auto& one : ensemble_.members) nodes_[one.id];
+observer::observer(world& w, zab::membership m, const std::vector<node_id>& machines, log_records inherited)
+    : world_(w), ensemble_(std::move(m)), committed_(std::move(inherited)) {
+  for (auto id : machines) nodes_[id];
 }
 
 void observer::breach(const char* check, const node& n, const std::string& what) {
@@ -317,6 +319,8 @@ void observer::on_wipe(node_id id) {
   v.before_wipe = std::move(before);
 }
 
+void observer::on_recovered(node_id id, epoch_t epoch) { nodes_.at(id).disk = {{}, last_committed(), epoch, epoch}; }
+
 void observer::on_copy(node_id id) { copies_[id] = nodes_.at(id); }
 
 void observer::on_copy_put_back(node_id id) {
@@ -544,7 +548,14 @@ void observer::compare_tree(const node& n) {
   world_.count("tree compared", !fresh);
 }
 
+/// By any node's log: the newest members record may yet be lost.
+bool observer::may_decide_alone(node_id id) const {
+  return std::ranges::any_of(
+      nodes_, [&](const auto& one) { return zab::could_have_committed_alone(one.second.went_by, {id}); });
+}
+
 bool observer::others_have_everything(node_id id) const {
+  if (may_decide_alone(id)) return false;
   if (!ensemble_.votes(id)) return true;
   zxid_t most = 0;
   for (auto& [other, v] : nodes_)
@@ -560,7 +571,7 @@ bool observer::others_have_everything(node_id id) const {
 }
 
 bool observer::survives_wipe(node_id id, std::vector<node_id>& behind) const {
-  if (!ensemble_.votes(id)) return false;
+  if (!ensemble_.votes(id) || may_decide_alone(id)) return false;
   bool copy = false;
   for (auto& m : ensemble_.members) {
     if (m.id == id || !ensemble_.votes(m.id)) continue;

@@ -19,7 +19,8 @@ namespace troupe::sim {
 
 class observer {
  public:
-  observer(world&, zab::membership);
+  /// `inherited`: the transactions that a recovered ensemble begins with.
+  observer(world&, zab::membership, const std::vector<node_id>& machines, log_records inherited = {});
 
   void on_members(const zab::membership& now) { ensemble_ = now; }
 
@@ -42,6 +43,7 @@ class observer {
   void on_crash(const node&, bool power);
   void on_damage(node_id);  ///< rot or a lost commit: what is missing after the next start must have been noticed
   void on_wipe(node_id);
+  void on_recovered(node_id, epoch_t);  ///< its directory was made of the inherited transactions
   void on_copy(node_id);
   void on_copy_put_back(node_id);
 
@@ -127,6 +129,7 @@ class observer {
   void check_device(const node&, const node_view&);
   static image before_newest(const node_view&);
   static void remember(node_view&, const std::vector<zab::persist_op>&);
+  bool may_decide_alone(node_id) const;
   std::size_t position_after(zxid_t) const;
 
   world& world_;

@@ -118,7 +118,8 @@ void faults::older_copy() {
   const auto id = nodes_.any_node(older_copy_.chance);
   const auto& n = nodes_.at(id);
   if (!n.copy) {
-    if (n.up && n.dying.empty() && !n.damaged && older_copy_.happens(20)) nodes_.take_copy(id);
+    // The copy of a single voter is a whole quorum on older data, which docs/ensembles.md names as a limit.
+    if (n.up && n.dying.empty() && !n.damaged && !n.decides_alone && older_copy_.happens(20)) nodes_.take_copy(id);
     return;
   }
   std::vector<node_id> behind;
@@ -192,7 +193,7 @@ void faults::hide(node_id elected) {
 }
 
 void faults::fail_truncation(node_id id) {
-  if (!fail_truncation_.takes_occasion()) return;
+  if (!active_ || !fail_truncation_.takes_occasion()) return;
   world_.count("truncation failed");
   fail_disk(nodes_.at(id), fail_truncation_.chance, 4);
 }

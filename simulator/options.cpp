@@ -1,5 +1,7 @@
 #include "simulator/options.hpp"
 
+#include <algorithm>
+
 #include "simulator/fault_kinds.hpp"
 #include "simulator/random_stream.hpp"
 
@@ -21,6 +23,28 @@ void random_timers(options& o, random_stream& r) {
   const bool brief = r.one_in(2);
   o.answer_timeout_ms = r.between(round_trip_ms / 2 + 1, round_trip_ms + (brief ? 10 : 300));
   o.gather_timeout_ms = o.answer_timeout_ms + r.between(0, 1000);
+}
+
+/// A long, quiet seed with spare machines. The operator alone changes members and destroys data, because only the operator
+/// knows which configuration files make that safe.
+void add_operator(options& o, random_stream& r) {
+  o.operate = r.between<int>(1000, 4000);
+  o.voters = r.one_of({1, 1, 1, 2, 3, 3, 3, 3});
+  o.observers = r.one_of({0, 0, 0, 0, 1});
+  o.spares = r.between<int>(2, 3);
+  o.last_weight = 1;
+  o.faults_ms = r.between(8000, 14'000);
+  o.clients = r.between<int>(2, 3);
+  o.think_us = r.between(30'000, 100'000);
+  o.zab_tick_ms = std::max<std::int64_t>(o.zab_tick_ms, 30);  // ticks are most of what such a seed costs
+  o.readers = o.subscribers = o.watchers = 0;
+  o.backups = o.read_only_mode = false;
+  o.rot = o.rot_apart = o.lost_commit = o.wipe = o.wipe_behind = o.older_copy = 0;
+  o.change_members = o.upgrade = o.maroon = o.small_disk = 0;
+  o.wall_jump = 0;                        // the wall clock tells which of two ensembles is the older one
+  divide_rates(o, r.between<int>(1, 6));  // so that procedures come to their end
+  // A node without data waits this long for a call, which must not take longer on a healthy network.
+  o.link_timeout_ms = std::max<std::int64_t>(o.link_timeout_ms, 600 + 4 * o.slow_us / 1000);
 }
 
 }  // namespace
@@ -98,6 +122,7 @@ options random_options(std::uint64_t seed) {
 
   if (o.voters < 3) o.wipe_behind = o.older_copy = o.change_members = 0;
   if (o.voters < 3) o.rot = o.wipe = o.lost_commit = 0;  // what one disk loses, the others must have
+  if (seed % 6 == 0) add_operator(o, of("operator"));
   return o;
 }
 

@@ -76,9 +76,13 @@ struct options {
   int fail_truncation = 0;  ///< of 100: the disk fails while its log is truncated
   int crash_in_copy = 0;    ///< of 100 ms: a node that copies a checkpoint is killed, or loses its links
 
-  // ---- what an operator does (changing.cpp)
+  // ---- changes of the ensemble (changing.cpp)
   int change_members = 0, hand_over = 0;
   bool groups = false;  ///< a change of all members may put them into groups
+
+  // ---- an operator who follows the manual (ensemble_operator.hpp)
+  int operate = 0;  ///< how often a procedure begins
+  int spares = 0;   ///< machines beside the first members
 
   // ---- disks
   std::int64_t sync_us = 200, slow_sync_us = 0;

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string_view>
 #include <type_traits>
+#include <utility>
+#include <vector>
 
 namespace troupe::sim {
 
@@ -36,6 +38,12 @@ class random_stream {
   template <class T, std::size_t N>
   T one_of(const T (&list)[N]) {
     return list[draw(N)];
+  }
+
+  /// std::shuffle differs from one standard library to the next.
+  template <class T>
+  void shuffle(std::vector<T>& list) {
+    for (auto left = list.size(); left > 1; --left) std::swap(list[left - 1], list[draw(left)]);
   }
 
  private:

@@ -5,9 +5,12 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <iterator>
+#include <optional>
 
 #include "simulator/backups.hpp"
 #include "simulator/ensemble.hpp"
+#include "simulator/ensemble_operator.hpp"
 #include "simulator/faults.hpp"
 #include "simulator/history/check.hpp"
 #include "simulator/history/transaction_reader.hpp"
@@ -42,9 +45,7 @@ class run_of_one_seed {
     logger->set_level(world_.tracing() ? spdlog::level::info : spdlog::level::off);
     spdlog::set_default_logger(std::move(logger));
     if (o.backups) backups_ = std::make_unique<backups>(world_, nodes_);
-    for (int i = 1; i <= o.clients; ++i)
-      clients_.push_back(
-          std::make_unique<client>(world_, nodes_.doors(), seen_, static_cast<history::client_id>(i), nodes_.ids()));
+    add_clients();
     for (int i = 1; i <= o.subscribers; ++i)
       subscribers_.push_back(
           std::make_unique<subscriber>(world_, nodes_, seen_, static_cast<history::client_id>(o.clients + i)));
@@ -75,6 +76,24 @@ class run_of_one_seed {
   }
 
  private:
+  void add_clients() {
+    for (int i = 1; i <= world_.set.clients; ++i) {
+      const auto id = static_cast<history::client_id>(former_clients_.size() + i);
+      clients_.push_back(std::make_unique<client>(world_, nodes_.doors(), seen_, id, nodes_.ids()));
+    }
+  }
+
+  /// The operator is about to accept a loss. Until now the ensemble had to keep every promise; other clients go on.
+  void begin_new_history() {
+    for (auto& c : clients_) c->leave();
+    judge();
+    seen_ = {};
+    std::ranges::move(clients_, std::back_inserter(former_clients_));
+    clients_.clear();
+    add_clients();
+    for (auto& c : clients_) c->start();
+  }
+
   void step() {
     nodes_.step();
     ++steps_;
@@ -84,6 +103,7 @@ class run_of_one_seed {
   void phases() {
     auto& o = world_.set;
     faults faults(world_, nodes_, clients_);
+    if (o.operate) operator_.emplace(world_, nodes_, faults, [this] { begin_new_history(); });
     for (auto id : nodes_.ids()) nodes_.start(id);
     for (auto& c : clients_) c->start();
     for (auto& s : subscribers_) s->start();
@@ -93,6 +113,7 @@ class run_of_one_seed {
     for (auto end = world_.now_ms() + o.faults_ms; world_.now_ms() < end;) step();
 
     world_.trace([] { return std::string("---- no more faults"); });
+    if (operator_) operator_->finish();
     faults.stop();
     for (auto& c : clients_) c->stop_working();
     for (auto& s : subscribers_) s->stop_working();
@@ -101,7 +122,10 @@ class run_of_one_seed {
     // A while of work without faults, so that sessions find their way back.
     until(
         [&](std::string* why) {
-          for (auto& c : clients_) c->finish();
+          for (auto& c : clients_) {
+            c->stop_working();  // those that came after a recovery
+            c->finish();
+          }
           for (auto& c : clients_)
             if (!c->finished()) return *why = c->state_text(), false;
           return settled(why);
@@ -131,7 +155,7 @@ class run_of_one_seed {
   }
 
   bool settled(std::string* why) const {
-    return nodes_.converged(why) &&
+    return (!operator_ || operator_->finished(why)) && nodes_.converged(why) &&
            std::all_of(subscribers_.begin(), subscribers_.end(), [&](auto& s) { return s->knows_everything(why); }) &&
            std::all_of(watchers_.begin(), watchers_.end(), [&](auto& w) { return w->knows_everything(why); });
   }
@@ -186,10 +210,13 @@ class run_of_one_seed {
     history::options o;
     for (auto& r : history::rules())
       if (world_.set.disabled_checks.contains(std::string(r.name))) o.disabled.insert(std::string(r.name));
+    // The log of a recovered ensemble begins with what the clients of another history asked for.
+    const bool recovered = !former_clients_.empty();
+    if (recovered) o.disabled.insert("asked");
     o.max_breaches = 1;
     if (auto found = history::check(seen_, o); !found.empty())
       throw violation("history/" + found.front().rule, history::describe(seen_, found.front()));
-    if (world_.set.disabled_checks.contains("linearizable")) return;
+    if (recovered || world_.set.disabled_checks.contains("linearizable")) return;
     auto w = history::check_linearizable(seen_, {.max_steps = 50'000});
     world_.count("linearizable: registers judged", w.znodes);
     world_.count("linearizable: operations judged", w.operations);
@@ -223,7 +250,9 @@ class run_of_one_seed {
   world world_;
   history::history seen_;
   ensemble nodes_;
+  std::optional<ensemble_operator> operator_;
   std::vector<std::unique_ptr<client>> clients_;
+  std::vector<std::unique_ptr<client>> former_clients_;  ///< of before a recovery: their timers still run
   std::vector<std::unique_ptr<subscriber>> subscribers_;
   std::vector<std::unique_ptr<watcher>> watchers_;
   std::unique_ptr<backups> backups_;

@@ -111,7 +111,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
   if (storage.copied && !storage_of(config).decides_alone) spdlog::warn(persistence::advice_on_copy(config.data_dir));
   auto log_state = persistence::state_of(storage);
   auto applied = storage.database->zxid();
-  auto links = links_of(config, storage);
+  auto links = links_of(given, config, storage);
   spdlog::info(fmt::format("data of {}: checkpoint at {:#x} with {} znodes, log from {:#x} to {:#x}, epoch {}",
                            config.data_dir.string(), applied, storage.database->node_count(), log_state.base,
                            log_state.last, log_state.current_epoch));

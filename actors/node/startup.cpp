@@ -28,13 +28,15 @@ persistence::storage_settings storage_of(const node_config& c) {
   return s;
 }
 
-peer::options links_of(const node_config& c, const persistence::storage& opened, persistence::medium& on) {
+peer::options links_of(const node_config& file, const node_config& c, const persistence::storage& opened,
+                       persistence::medium& on) {
   peer::options o;
   o.self = c.id;
   o.ensemble = c.ensemble;
   o.release = {c.known_level, c.max_level};
   o.clients = c.clients();
   for (auto& m : c.members) o.members.push_back({m.id, m.address.host, m.address.port});
+  for (auto& m : file.members) o.configured.push_back({m.id, m.address.host, m.address.port});
   o.secret_required = c.link_secret_required;
   o.tls_required = c.link_tls_required;
   o.heartbeat_ms = c.link_heartbeat_ms;

@@ -14,7 +14,7 @@ node_config with_known_members(node_config, persistence::medium& = persistence::
 persistence::storage_settings storage_of(const node_config&);
 
 /// Everything but the boot number, the secret and the certificates.
-peer::options links_of(const node_config&, const persistence::storage& opened,
+peer::options links_of(const node_config& file, const node_config& with_members, const persistence::storage& opened,
                        persistence::medium& = persistence::system_medium());
 
 }  // namespace troupe::actors

@@ -55,12 +55,16 @@ class real_surroundings final : public surroundings {
   std::uint64_t free_bytes() const override { return persistence::free_bytes(data_dir_); }
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }
   void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what, medium_); }
-  void note_members(const zab::membership& now) const override { persistence::write_known_members(data_dir_, now, medium_); }
+  void note_members(const zab::membership& now) const override {
+    persistence::write_known_members(data_dir_, now, medium_);
+  }
   void note_epoch() const override {
     persistence::forget_new(data_dir_, medium_);
     if (persistence::is_copy(data_dir_, medium_)) persistence::mark_original(data_dir_, medium_);
   }
-  void note_reached(const std::vector<zab::reach>& all) const override { persistence::write_reached(data_dir_, all, medium_); }
+  void note_reached(const std::vector<zab::reach>& all) const override {
+    persistence::write_reached(data_dir_, all, medium_);
+  }
   void note_commit_point(zxid_t zxid) const override { commit_point_.write(zxid); }
 
  private:

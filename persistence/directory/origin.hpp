@@ -17,6 +17,7 @@ namespace troupe::persistence {
 void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alone, medium& = system_medium());
 
 /// Returns the origin. At the first start among other voters, stores `last` as the origin.
-zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last, medium& = system_medium());
+zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last,
+                        medium& = system_medium());
 
 }  // namespace troupe::persistence

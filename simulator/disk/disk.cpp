@@ -96,6 +96,10 @@ persistence::storage_settings small_storage(node_id self) {
   persistence::storage_settings s;
   s.directory = "node" + std::to_string(self);
   s.self = self;
+  return shrunk(std::move(s));
+}
+
+persistence::storage_settings shrunk(persistence::storage_settings s) {
   s.journal_bytes = 64 << 10;
   s.flush_bytes = 32 << 10;
   s.min_free_bytes = 0;

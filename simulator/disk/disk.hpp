@@ -143,6 +143,8 @@ class disk {
 /// Settings of a simulated node: a journal of 64 KiB and at most 32 KiB that wait for LMDB, so that both are used up
 /// often; no watermark, no ballast. The directory is only a name in messages.
 persistence::storage_settings small_storage(node_id self);
+/// The same sizes for the settings of a real node.
+persistence::storage_settings shrunk(persistence::storage_settings);
 
 /// As persistence::open_storage: identity, watermark, journal, LMDB, interrupted install, consistency, checkpoint.
 /// Refused while the disk is in use.

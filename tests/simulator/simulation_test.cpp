@@ -175,6 +175,36 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
   for (auto& what : not_yet) FAIL_CHECK(what << " never fired");
 }
 
+TEST_CASE("the operator completes every procedure in some seed, and gives up halfway in others") {
+  std::set<std::string> not_yet{"operator: add members",
+                                "operator: give a standalone node an address",
+                                "operator: remove a member",
+                                "operator: replace a member",
+                                "operator: shrink to one node",
+                                "operator: promote or demote",
+                                "operator: move to another machine",
+                                "operator: move to another port",
+                                "operator: update files",
+                                "operator: stop members",
+                                "operator: replace a disk",
+                                "operator: replace a disk in calm",
+                                "operator: lose a majority",
+                                "operator: auto-bootstrap = false",
+                                "operator: stop halfway",
+                                "stray gave way",
+                                "recovered with a loss"};
+  campaign c;
+  c.only = "operator";
+  for (c.first = 1; c.first <= 1500 && !not_yet.empty(); c.first += 100) {
+    c.last = c.first + 99;
+    auto r = run(c);
+    CHECK(r.seeds < 50);
+    CHECK(r.findings.empty());
+    std::erase_if(not_yet, [&](auto& what) { return r.counts[what] > 0; });
+  }
+  for (auto& what : not_yet) FAIL_CHECK(what << " never happened");
+}
+
 TEST_CASE("a node whose own log fills its disk trims it or refuses writes, and never runs out of room") {
   std::uint64_t low = 0, refused = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
@@ -271,6 +301,7 @@ TEST_CASE("a persistent watch loses nothing while nodes fail and its client goes
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     auto o = random_options(seed);
     o.watchers = 2;
+    switch_off(o, "operator");  // no watch outlives a recovery
     auto r = run(the_stage(), o);
     CAPTURE(seed);
     CHECK_MESSAGE(r.good, r.what);

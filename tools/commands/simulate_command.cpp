@@ -24,6 +24,7 @@ struct simulate_options {
   int jobs = 1;                   ///< processes
   double minutes = 0;             ///< 0: until all seeds are done
   std::vector<std::string> without, disable;
+  std::string only;
   bool twice = false, trace = false, list = false;
 };
 
@@ -44,6 +45,8 @@ void require_known(const simulate_options& o) {
   for (auto& k : o.without)
     if (std::find(kinds.begin(), kinds.end(), k) == kinds.end())
       throw usage_error("--without: '" + k + "' is no kind of fault (`troupe simulate --list` names them)");
+  if (!o.only.empty() && std::find(kinds.begin(), kinds.end(), o.only) == kinds.end())
+    throw usage_error("--only: '" + o.only + "' is not a kind of fault (`troupe simulate --list` names them)");
   for (auto& d : o.disable) {
     bool known = std::any_of(sim::checks().begin(), sim::checks().end(), [&](auto& c) { return d == c.name; }) ||
                  std::any_of(history::rules().begin(), history::rules().end(), [&](auto& r) { return d == r.name; });
@@ -64,6 +67,7 @@ int simulate_command(const simulate_options& o) {
   c.jobs = c.first == c.last ? 0 : o.jobs;  // one seed: here, for a debugger
   c.minutes = o.minutes;
   c.without = o.without;
+  c.only = o.only;
   c.disabled.insert(o.disable.begin(), o.disable.end());
   c.twice = o.twice, c.trace = o.trace;
   if (c.first != c.last && !c.trace) c.progress = isatty(STDERR_FILENO) ? sim::progress::bar : sim::progress::lines;
@@ -73,6 +77,7 @@ int simulate_command(const simulate_options& o) {
     sim::explain(std::cout, c, r.findings[i]);
   for (auto i = failures_explained; i < r.findings.size(); ++i)
     std::cout << "seed " << r.findings[i].seed << " broke " << r.findings[i].check << "\n";
+  if (r.seeds == 0 && !o.only.empty()) throw std::runtime_error("no seed with the fault '" + o.only + "' was run");
   if (r.seeds == 0) throw std::runtime_error("--minutes was over before the first seed: nothing was run");
   return r.findings.empty() ? 0 : 1;
 }
@@ -92,6 +97,7 @@ run_command add_simulate(CLI::App& app) {
   command->add_option("--without", options->without, "leaves out a kind of fault; repeatable")
       ->type_name("KIND")
       ->allow_extra_args(false);
+  command->add_option("--only", options->only, "skips the seeds without this kind of fault")->type_name("KIND");
   command->add_option("--disable", options->disable, "leaves out an invariant or rule; repeatable")
       ->type_name("CHECK")
       ->allow_extra_args(false);
