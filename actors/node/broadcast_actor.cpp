@@ -44,11 +44,14 @@ void warn_of_stale_members(const node_config& config, const zab::membership& now
   const auto listed = config.membership();
   const auto is_listed = [&](const zab::member& one) {
     const auto* found = listed.find(one.id);
+    // Host names may differ from node to node, but after a change of members the ports are the ensemble's.
+    if (found && now.version != 0 && found->address.port != one.address.port) return false;
     return found && found->observer == one.observer && found->weight == one.weight && found->group == one.group;
   };
   if (listed.members.size() == now.members.size() && std::ranges::all_of(now.members, is_listed)) return;
   spdlog::warn(fmt::format(
-      "`members` in the configuration file (nodes {}) differs from the ensemble's membership (nodes {}), which is the "
+      "`members` in the configuration file (nodes {}) differs from the ensemble's membership (nodes {}) in nodes, "
+      "roles or ports. The ensemble's membership is the "
       "one that counts. Change the membership with `troupe member`, and keep the file up to date: a node that has lost "
       "its data depends on it",
       zab::ids_text(listed), zab::ids_text(now)));

@@ -181,8 +181,9 @@ void peer_links::drop(link& l, std::string why) {
   }
   if (was != link::phase::up) {
     if (is_stranger(was)) ++stats_.links_refused;
+    const auto level = why.starts_with("ensemble id mismatch") ? spdlog::level::warn : spdlog::level::info;
     if (may_log())
-      spdlog::info(fmt::format("{} {}: {}", is_stranger(was) ? "peer port: closed" : "link to", l.address, why));
+      spdlog::log(level, fmt::format("{} {}: {}", is_stranger(was) ? "peer port: closed" : "link to", l.address, why));
   }
   auto it = std::find_if(links_.begin(), links_.end(), [&](auto& o) { return o.get() == &l; });
   gone_.push_back(std::move(*it));

@@ -108,6 +108,11 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
       out.error = "knows no level";
     else if (ensemble != full_name(o) && !(o.fresh && !out.mark.empty()))
       out.error = fmt::format("belongs to ensemble '{}', we to '{}'", harmless(ensemble), full_name(o));
+    if (out.another_mark && !out.error.empty())
+      out.error = fmt::format(
+          "ensemble id mismatch: node {} {}. After a restore or a recovery, each node needs the restored data with the "
+          "same mark, or an empty data directory",
+          h.getFrom(), out.error);
     if (out.error.empty() && o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
       out.another_ensemble = true;
       out.error = zab::another_ensemble(h.getFrom(), h.getEnsembleId(), o.ensemble_id);

@@ -114,11 +114,12 @@ std::string ids_text(const membership& all) {
 }
 
 std::string another_ensemble(node_id peer, std::uint64_t theirs, std::uint64_t ours) {
-  const auto our_data = ours == 0 ? "data from elsewhere" : "the data of ensemble " + ensemble_identity{ours}.text();
+  const auto our_data =
+      ours == 0 ? "restored, imported or standalone data" : "the data of ensemble " + ensemble_identity{ours}.text();
   return "ensemble id mismatch: node " + std::to_string(peer) + " belongs to ensemble " +
          ensemble_identity{theirs}.text() + ", but this node has " + our_data +
-         ". Correct `members`, or stop the node that is in the wrong ensemble and start it with an empty data "
-         "directory";
+         ". Check `members` in every configuration file. Find out with `troupe tree` which side has the data that you "
+         "need, then move the data directories of the other side away";
 }
 
 }  // namespace troupe::zab

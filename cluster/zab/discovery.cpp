@@ -56,8 +56,9 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
       fx.warnings.push_back("waiting for every voter (the members are " + ids_text(facts.members) +
                             "): the voters present may have forgotten what they acknowledged (" +
                             forgetful_voters_text(facts) +
-                            "). Start the missing voters with their data. For a new ensemble, start the nodes with "
-                            "--new. Only if the missing voters are gone for good, see `troupe recover`");
+                            "). Start the missing voters, or see the server log for why they do not connect. " +
+                            (facts.log_is_empty ? "For a new ensemble, a majority is enough with --new"
+                                                : "Only if they are gone for good, see `troupe recover`"));
       break;
     case discovery_verdict::writes_may_be_lost:
       fx.warnings.push_back("no majority of the voters has intact data (" + forgetful_voters_text(facts) +
@@ -66,9 +67,9 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
       break;
     case discovery_verdict::ensemble_exists:
       fx.warnings.emplace_back(
-          "this node cannot lead: a peer has announced an existing ensemble whose history the voters present lack. "
-          "Start the voters of that ensemble with their data, or use `troupe recover` on the data that is left. If "
-          "that ensemble is obsolete, stop its nodes and restart the voters of this one");
+          "this node cannot lead: a peer has data of an existing ensemble that the voters present lack. Check that "
+          "`members` lists all nodes, and start them with their data. If that peer is left over from before a restore "
+          "or a recovery, stop it and restart the nodes that have no data");
       break;
     case discovery_verdict::members_differ:
       fx.warnings.push_back("cannot bootstrap the ensemble: this node's `members` lists " + ids_text(facts.members) +
@@ -175,7 +176,9 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
 discovery_quorum leader::discovery_facts(std::int64_t now_ms) const {
   discovery_quorum facts;
   facts.members = self_.ensemble();
-  facts.leader = {self_.id(), self_.data(), true, self_.is_new(), self_.members.lacks_announced()};
+  const bool knows_of_other_data = self_.peer_with_data != 0 && self_.current_epoch == 0;
+  facts.leader = {self_.id(), self_.data(), true, self_.is_new(),
+                  self_.members.lacks_announced() || knows_of_other_data};
   for (const auto& [id, learner] : learners_)
     if (learner.voter && learner.at == stage::epoch_acked) facts.voters.push_back(learner.answer);
   facts.at_origin = self_.at_origin();

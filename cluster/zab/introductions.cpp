@@ -20,9 +20,19 @@ zxid_t last_committed_zxid(const member_history& history) {
 introductions::introductions(peer_state& self) : self_(self), announced_(last_committed_zxid(self.members)) {}
 
 void introductions::on_link_up(node_id peer, effects& fx) const {
-  // Only an ensemble whose nodes all understand the message has an identity.
-  if (self_.members.committed_identity().id == 0) return;
-  self_.send(peer, 0, introduction{*self_.members.last_committed(), self_.role != commit::role::looking}, fx);
+  if (self_.members.committed_identity().id != 0)
+    self_.send(peer, 0, introduction{*self_.members.last_committed(), self_.role != commit::role::looking}, fx);
+  else if (self_.log.last() != 0)
+    self_.send(peer, 0, pong{.touched = {}, .digest_zxid = self_.log.last()}, fx);
+}
+
+bool introductions::take_notice_of_data(node_id from, const message& said, effects& fx) {
+  const auto* notice = std::get_if<pong>(&said.body);
+  if (!notice || said.epoch != 0 || notice->digest_zxid == 0) return false;
+  if (self_.current_epoch != 0 || self_.log.last() != 0) return true;
+  if (std::exchange(self_.peer_with_data, from) == 0)
+    fx.log.push_back("node " + std::to_string(from) + " has data, so this node does not bootstrap an ensemble");
+  return true;
 }
 
 void introductions::announce_commit(std::int64_t now_ms, effects& fx) {

@@ -4,6 +4,9 @@
 /// An introduction carries the sender's last committed members record. It is the first ZAB message on every link, and is repeated
 /// when another members record commits. So a node never starts a conversation with another ensemble, and a node whose log or
 /// configuration file is out of date learns the real membership before it counts any votes.
+///
+/// A node whose data has no identity yet may be linked with earlier releases, which reject an introduction. It sends a Pong in
+/// epoch 0 instead, which they ignore, with the end of its log as the digest's zxid.
 
 #include <cstdint>
 #include <map>
@@ -17,6 +20,8 @@ class introductions {
   explicit introductions(peer_state&);
 
   void on_link_up(node_id peer, effects&) const;
+  /// True if the message only says that the peer has data.
+  bool take_notice_of_data(node_id from, const message&, effects&);
   /// After every step: if another members record has committed, stores that fact and announces the record.
   void announce_commit(std::int64_t now_ms, effects&);
 

@@ -41,6 +41,13 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
   if (auto* body = std::get_if<leader_info>(&said.body))
     return on_leader_info(said.epoch, self_.votes() && !body->no_vote, now_ms, fx);
   if (said.epoch != epoch_ || at_ <= stage::promising) return;
+  if (at_ == stage::synchronizing && !in_order_ && self_.has_unshared_history()) {
+    fx.fatal = "this node has the data of a standalone node, up to zxid " + to_hex(self_.log.last()) + ", but node " +
+               std::to_string(leader_) +
+               " leads an ensemble with another history. To join that ensemble, move the data directory away. To keep "
+               "this data instead, start all other nodes with empty data directories";
+    return self_.end("the leader has another history");
+  }
   if (auto* body = std::get_if<proposals>(&said.body)) return on_proposals(std::move(*body), now_ms, fx);
   if (auto* body = std::get_if<commit_up_to>(&said.body)) return on_commit(body->commit, fx);
   if (auto* body = std::get_if<replies>(&said.body)) {

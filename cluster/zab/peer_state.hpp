@@ -42,6 +42,7 @@ struct peer_state {
         found_lost(found.lost),
         found_new(found.is_new),
         origin(found.origin),
+        origin_is_standalone(found.base < found.origin),
         copied(found.copied),
         reached(found.reached),
         members(settings.ensemble, found.members) {
@@ -56,9 +57,13 @@ struct peer_state {
   epoch_t accepted_epoch;
   /// The paper's f.a: the last epoch whose initial history is in our log. As queued for the disk.
   epoch_t current_epoch;
-  const bool found_lost;      ///< what we had acknowledged was damaged, and set aside: see lost()
-  const bool found_new;       ///< see is_new()
-  const zxid_t origin;        ///< see at_origin()
+  const bool found_lost;  ///< what we had acknowledged was damaged, and set aside: see lost()
+  const bool found_new;   ///< see is_new()
+  const zxid_t origin;    ///< see at_origin()
+  /// The log has records up to the origin, so the node wrote them alone: restored and imported data is a checkpoint only.
+  const bool origin_is_standalone;
+  /// A peer whose data has no identity and is not empty, if one was linked since the start: then a blank node must not bootstrap.
+  node_id peer_with_data = 0;
   node_id accepted_from = 0;  ///< who proposed accepted_epoch; 0: that was before this process started
   epoch_t epoch_floor = 0;    ///< largest accepted epoch that a voter told us of
   /// Our files are a copy, so that we may have forgotten acks and promises. It ends with the first epoch that we enter.
@@ -104,7 +109,10 @@ struct peer_state {
   }
 
   /// The last record of our own log that we know to be committed. We may have heard of commits that we have not got yet.
-  zxid_t committed_here() const { return std::min(log.committed(), log.last()); }
+  zxid_t committed_here() const { return std::min(std::max(log.committed(), origin), log.last()); }
+
+  /// No other node can have our history, whatever zxids it shows.
+  bool has_unshared_history() const { return origin_is_standalone && log.last() == origin && at_origin(); }
 
   // ---- the log, and who belongs to the ensemble as it says
   /// Each returns whether members changed with it.

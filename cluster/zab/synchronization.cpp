@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/assertion.hpp"
+#include "base/hex.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
 
@@ -259,8 +260,9 @@ void learner::on_trunc(zxid_t to, std::int64_t now_ms, effects& fx) {
   // We may have heard of commits that we have not got yet: nothing below them and in our log may go.
   if (to < std::min(log.committed(), log.last())) {
     fx.fatal = "leader " + std::to_string(leader_) + " of epoch " + std::to_string(epoch_) +
-               " wants us to truncate to " + std::to_string(to) + ", but " + std::to_string(log.committed()) +
-               " was committed here: histories diverged";
+               " wants us to truncate to " + to_hex(to) + ", but " + to_hex(log.committed()) +
+               " was committed here: histories diverged. Nothing was deleted; compare the data with `troupe diff`, and "
+               "move the obsolete data directory away";
     return self_.end("divergence");
   }
   if (to >= log.last()) return self_.send(leader_, epoch_, truncated{log.last()}, fx);

@@ -125,6 +125,7 @@ void zab_peer::follow(node_id leader, std::int64_t now_ms, effects& fx) {
 void zab_peer::on_message(node_id from, message said, std::int64_t now_ms, effects& fx) {
   // What still comes over a link that we asked to drop belongs to a conversation that has ended.
   if (!impl_->self.links.test(from)) return;
+  if (impl_->introducing.take_notice_of_data(from, said, fx)) return;
   if (const auto* introduced = std::get_if<introduction>(&said.body)) {
     impl_->on_introduction(from, *introduced, now_ms, fx);
     return impl_->settle(now_ms, fx);

@@ -11,6 +11,7 @@
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/origin.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/slot_file.hpp"
@@ -23,7 +24,7 @@ namespace {
 
 constexpr auto unfinished = "unfinished";
 /// In this order: a directory with an identity is whole.
-constexpr std::array parts{"log", "state", mark_file, "identity"};
+constexpr std::array parts{"log", "state", mark_file, origin_file, "identity"};
 
 void require_empty(const fs::path& directory) {
   std::error_code ec;
@@ -115,7 +116,7 @@ bool belongs_to_nobody(const fs::path& directory) {
 }
 
 void found_directory(const fs::path& directory, epoch_t epoch, const std::function<void(state_store&)>& fill,
-                     const std::string& mark) {
+                     const std::string& mark, bool among_others) {
   const bool existed = check_directory(directory);
   if (existed) require_empty(directory);
   make_directory(directory);
@@ -125,7 +126,12 @@ void found_directory(const fs::path& directory, epoch_t epoch, const std::functi
     remove_leftovers(directory);
     const auto made = directory / unfinished;
     make_directory(made);
-    const auto level = write_stores(made, epoch, fill);
+    zxid_t checkpoint = 0;
+    const auto level = write_stores(made, epoch, [&](state_store& state) {
+      fill(state);
+      checkpoint = state.zxid();
+    });
+    if (among_others) establish_origin(made, false, checkpoint);
     write_mark(made, mark);
     {
       slot_file identity(made / "identity");

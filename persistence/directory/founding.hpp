@@ -16,8 +16,10 @@ namespace troupe::persistence {
 
 /// `mark`: of a restored ensemble (ensemble_mark.hpp). DIRECTORY is created, or is empty. `fill` writes the checkpoint. `epoch`: the last one whose leader may have written
 /// something, at least 1. Reads what was written, and verifies it. Throws storage_error, and leaves the directory as it was.
+/// `among_others`: other directories get the same state, so no configuration file may let this one decide alone (origin.hpp).
 void found_directory(const std::filesystem::path& directory, epoch_t epoch,
-                     const std::function<void(state_store&)>& fill, const std::string& mark = {});
+                     const std::function<void(state_store&)>& fill, const std::string& mark = {},
+                     bool among_others = false);
 
 /// Throws storage_error unless the directory is empty, or can be made: asked of all before the first is founded.
 void require_foundable(const std::filesystem::path& directory);

@@ -10,7 +10,6 @@ namespace troupe::persistence {
 
 namespace {
 
-constexpr auto origin_file = "not-alone";
 constexpr std::size_t longest_origin = 32;
 
 }  // namespace

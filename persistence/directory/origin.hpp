@@ -12,6 +12,8 @@
 
 namespace troupe::persistence {
 
+inline constexpr auto origin_file = "not-alone";
+
 /// Throws storage_error if only its configuration file lets a former voter decide alone. With `members` missing or cut short it
 /// would lead itself into a new epoch, and overwrite what the others have acknowledged since.
 void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alone, medium& = system_medium());

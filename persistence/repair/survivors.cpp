@@ -6,6 +6,7 @@
 #include <optional>
 #include <tuple>
 
+#include "cluster/members/members_record.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/stopped_directory.hpp"
@@ -82,6 +83,8 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
       about.last = state.last;
       about.current_epoch = state.current_epoch;
       about.accepted_epoch = state.accepted_epoch;
+      if (!state.members.empty() && state.members.front().committed)
+        about.ensemble_id = members::read_members(state.members.front().record).value().members.identity.id;
     });
     if (!from.log) continue;
     attempt([&] {

@@ -22,6 +22,7 @@ struct survivor {
   zxid_t checkpoint = 0;
   zxid_t first = 0, last = 0;  ///< of the log: it begins behind `first`
   epoch_t current_epoch = 0, accepted_epoch = 0;
+  std::uint64_t ensemble_id = 0;  ///< 0: its log has no committed founding record
 };
 
 class survivors {

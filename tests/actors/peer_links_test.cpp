@@ -610,9 +610,11 @@ TEST_CASE("a restored ensemble and the one that was backed up refuse each other,
   auto old = options_of(1, {{1, "", 0}, {2, "", 0}});
   auto restored = options_of(2, {{1, "", 0}, {2, "", 0}});
   restored.mark = "1a2b";
-  CHECK(says(old, restored).error == "belongs to ensemble 'e', we to 'e restored 1a2b'");
+  CHECK(says(old, restored).error.find("belongs to ensemble 'e', we to 'e restored 1a2b'. After a restore") !=
+        std::string::npos);
   CHECK(says(old, restored).another_mark);
-  CHECK(says(restored, old).error == "belongs to ensemble 'e restored 1a2b', we to 'e'");
+  CHECK(says(restored, old).error.find("belongs to ensemble 'e restored 1a2b', we to 'e'. After a restore") !=
+        std::string::npos);
   auto same = old;
   same.mark = "1a2b";
   CHECK(says(same, restored).error.empty());

@@ -151,6 +151,38 @@ class WipedNodes(ChangingTest):
         self.check_one_tree((1, 2, 3), "/before")
 
 
+class Recovery(ChangingTest):
+    def test_directories_of_two_ensembles_are_not_recovered_together(self):
+        directories = []
+        for _ in range(2):
+            e = self.begin(1)
+            self.create(1, "/before")
+            e.down()
+            directories.append("--data=" + e.path(1, "data"))
+        done = subprocess.run([harness.EXECUTABLE, "recover", *directories], capture_output=True, text=True)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("ensemble id mismatch", done.stderr)
+
+    def test_one_of_several_recovered_nodes_does_not_serve_alone_by_a_stale_file(self):
+        e = self.begin(3)
+        self.create(1, "/before")
+        self.check_one_tree((1, 2, 3), "/before")
+        e.down()
+        survivor = e.path(3, "survivor")
+        os.rename(e.path(3, "data"), survivor)
+        for node in (1, 2):
+            shutil.rmtree(e.path(node, "data"))
+        e.tool("recover", "--data=" + survivor, *("--into=" + e.path(node, "data") for node in (1, 2, 3)))
+        ports = {node: e.peer_port(node) for node in (1, 2, 3)}
+        e.list_in_file(1, {1: ports[1]})
+        done = subprocess.run([harness.EXECUTABLE, "node", "--config-file=" + e.path(1, "node.conf")], capture_output=True, text=True,
+                              timeout=40)
+        self.assertIn("correct `members`", done.stderr)
+        e.list_in_file(1, ports)
+        e.start(1, 2, 3)
+        self.check_one_tree((1, 2, 3), "/before")
+
+
 class TwoEnsemblesOfOneName(ChangingTest):
     def test_a_node_with_the_data_of_the_other_one_is_never_linked(self):
         twins = {"ensemble": '"twin"'}

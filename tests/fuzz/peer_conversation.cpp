@@ -45,7 +45,7 @@ message read_message(fuzz::input& in, std::uint8_t kind) {
       m.body = ack_epoch{read_epoch(in), read_zxid(in), (in.u8() & 1) != 0};
       break;
     case 3:
-      m.body = trunc{read_zxid(in)};
+      m.body = zab::trunc{read_zxid(in)};
       break;
     case 4:
       m.body = truncated{read_zxid(in)};

@@ -44,6 +44,9 @@ struct narrow_medium final : medium {
   void move(const std::filesystem::path& from, const std::filesystem::path& to) override {
     system_medium().move(from, to);
   }
+  void replace(const std::filesystem::path& name, std::string_view content) override {
+    system_medium().replace(name, content);
+  }
   std::uint64_t fresh_id() override { return system_medium().fresh_id(); }
 
   std::size_t limit = std::size_t{64} << 20;

@@ -4,6 +4,7 @@
 #include <iostream>
 #include <memory>
 
+#include "cluster/members/membership.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/repair/survivors.hpp"
 #include "persistence/store/log_store.hpp"
@@ -28,6 +29,7 @@ struct recover_options {
 
 void print(const survivor& s) {
   std::cout << s.directory.string() << ": " << s.owner << "\n";
+  if (s.ensemble_id != 0) std::cout << "  ensemble id " << zab::ensemble_identity{s.ensemble_id}.text() << "\n";
   if (s.has_checkpoint) std::cout << "  checkpoint as of " << zxid_text(s.checkpoint) << "\n";
   if (s.has_log) std::cout << "  log up to " << zxid_text(s.last) << ", epoch " << s.current_epoch << "\n";
   for (const auto& one : s.trouble) std::cout << "  damaged: " << one << "\n";
@@ -39,6 +41,20 @@ void print(const persistence::survivors::result& made, const std::string& where)
     std::cout << "lost: " << zxid_text(made.lost_from) << " and all behind it, which is whole in none of these\n";
   std::cout << where << ": " << counted(made.tree->node_count(), "znode") << " as of " << zxid_text(made.tree->zxid())
             << "\n";
+}
+
+/// Epochs and zxids of different ensembles say nothing about which data is newer.
+void require_one_ensemble(const persistence::survivors& all) {
+  const survivor* first = nullptr;
+  for (const auto& one : all.list()) {
+    if (one.ensemble_id == 0) continue;
+    if (!first) first = &one;
+    if (one.ensemble_id != first->ensemble_id)
+      throw persistence::storage_error("ensemble id mismatch: " + first->directory.string() + " and " +
+                                       one.directory.string() +
+                                       " belong to different ensembles. Look at each with `troupe tree`, and name only "
+                                       "the directories of the ensemble that you want to recover");
+  }
 }
 
 void print_loss(const persistence::survivors& all) {
@@ -56,6 +72,7 @@ int recover(const recover_options& o) {
   const auto all =
       while_reading("reading the data", [&](const auto& told) { return persistence::survivors(o.data, told); });
   for (const auto& s : all.list()) print(s);
+  require_one_ensemble(all);
   print_loss(all);
   if (o.into.empty()) {
     persistence::memory_state scratch;
@@ -80,11 +97,12 @@ int recover(const recover_options& o) {
             made = all.rebuild(to, told);
             told(0, 0);  // the last moment at which it can be interrupted
           },
-          mark);
+          mark, o.into.size() > 1);
     });
     print(made, directory.string() + ", ready for a node to start on");
   }
-  std::cout << "Start the other nodes with empty data directories. The new ensemble gets a new id and refuses nodes "
+  std::cout << "Give every node the same `members`: they become the members of the new ensemble.\nStart the other "
+               "nodes with empty data directories. The new ensemble gets a new id and refuses nodes "
                "that have the old data.\n";
   return std::cout.flush() ? 0 : 1;
 }

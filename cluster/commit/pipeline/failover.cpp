@@ -32,8 +32,9 @@ void failover::on_role(role next, epoch_t epoch, effects& fx) {
 void failover::on_tick(effects& fx) {
   if (service_.awaits_leader) disconnect_overdue(fx);
   if (service_.current_role == role::looking && !service_.awaits_leader && settings_.read_only_after_ms > 0)
-    service_.read_only =
-        time_in_role_ms() >= settings_.read_only_after_ms && replica_.zxid() >= settings_.committed_at_start;
+    // A node without any transaction would show an empty tree in place of the ensemble's.
+    service_.read_only = time_in_role_ms() >= settings_.read_only_after_ms &&
+                         replica_.zxid() >= std::max<zxid_t>(settings_.committed_at_start, 1);
 }
 
 bool failover::admits(conn_id id) const {

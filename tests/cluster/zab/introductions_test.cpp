@@ -174,3 +174,32 @@ TEST_CASE("two wiped voters do not vouch for each other before a leader that was
     CHECK(stalled.sent<new_leader>() == 0);
   }
 }
+
+TEST_CASE("a blank node does not bootstrap once a peer has said that it has data without an identity") {
+  node restored(3, 3, {.accepted_epoch = 9, .current_epoch = 9, .base = founded_at, .last = founded_at});
+  restored.link(1);
+  REQUIRE(restored.fx.send.size() == 1);
+  node blank(1, 1);
+  blank.link(3);
+  blank.peer.on_message(3, restored.fx.send[0].what, 0, blank.fx);
+  blank.peer.lead(0, blank.fx);
+  finish_writes(blank);
+  CHECK(blank.peer.current_epoch() == 0);
+}
+
+TEST_CASE("a node with standalone data stops before another history is appended to it or replaces it") {
+  constexpr zxid_t last = make_zxid(1, 7);
+  for (const bool standalone : {true, false}) {
+    CAPTURE(standalone);
+    const log_state log{
+        .accepted_epoch = 1, .current_epoch = 1, .base = standalone ? 0 : last, .last = last, .origin = last};
+    node joining(1, 3, log);
+    joining.link(2);
+    joining.peer.follow(2, 0, joining.fx);
+    joining.hear(2, 5, leader_info{});
+    finish_writes(joining);
+    joining.hear(2, 5, proposals{{{last + 1, payload()}}});
+    CHECK(joining.fx.fatal.has_value() == standalone);
+    CHECK((joining.peer.last_logged() == last) == standalone);
+  }
+}
