@@ -31,10 +31,11 @@ void failover::on_role(role next, epoch_t epoch, effects& fx) {
 
 void failover::on_tick(effects& fx) {
   if (service_.awaits_leader) disconnect_overdue(fx);
-  if (service_.current_role == role::looking && !service_.awaits_leader && settings_.read_only_after_ms > 0)
-    // A node without any transaction would show an empty tree in place of the ensemble's.
-    service_.read_only = time_in_role_ms() >= settings_.read_only_after_ms &&
-                         replica_.zxid() >= std::max<zxid_t>(settings_.committed_at_start, 1);
+  if (service_.current_role != role::looking || service_.awaits_leader || settings_.read_only_after_ms == 0) return;
+  // A node without any transaction would show an empty tree in place of the ensemble's.
+  const bool has_data = settings_.alone || replica_.zxid() != 0;
+  service_.read_only =
+      has_data && time_in_role_ms() >= settings_.read_only_after_ms && replica_.zxid() >= settings_.committed_at_start;
 }
 
 bool failover::admits(conn_id id) const {

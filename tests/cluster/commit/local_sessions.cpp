@@ -98,6 +98,11 @@ TEST_CASE("readers are sent away when there is a leader again, and not served at
   ensemble e(1, with_readers());
   e.role(1, commit::role::looking);
   pass(e, search_ms);
+  CHECK_FALSE(e.at(1).read_only());  // It has no transaction yet, so its tree may not be the ensemble's.
+  e.role(1, commit::role::leading);
+  client(e).connect();
+  e.role(1, commit::role::looking);
+  pass(e, search_ms);
   client reader(e);
   REQUIRE(connect(reader, true));
   e.role(1, commit::role::leading);
