@@ -127,7 +127,9 @@ void watch(shell& in, const arguments& given) {
         throw command_error(std::to_string(seen) + " changes of " + path + " in " + given.value("t") + " s");
       return;
     }
-    if (standing.events.empty()) in.current_session().idle(seconds > 0 ? left : std::chrono::hours(1));
+    // A Ctrl-C that arrives just before the wait does not wake it up.
+    constexpr std::chrono::milliseconds longest_wait(250);
+    if (standing.events.empty()) in.current_session().idle(seconds > 0 ? std::min(left, longest_wait) : longest_wait);
     if (was_interrupted()) throw interrupted();
     if (standing.events.empty()) continue;
     standing.set_again();
