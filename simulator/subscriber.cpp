@@ -77,7 +77,8 @@ void subscriber::subscribe() {
   if (s.since > 0 && !ended_.empty() && chance_.one_in(2))
     s.since = std::visit([](const auto& heard) { return heard.zxid; }, ended_.front().heard.front());
   auto id = machine_.subscribe(world_.now_ms(), of_subscribe, 0, s.path, s.where, s.with_data, s.since);
-  subscriptions_[id] = {std::move(s), false, s.since};
+  const auto since = s.since;
+  subscriptions_[id] = {std::move(s), false, since};
 }
 
 bool subscriber::knows_everything(std::string* why) const {

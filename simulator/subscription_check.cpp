@@ -161,6 +161,7 @@ class follower {
 std::string fault_of(const std::vector<const told_subscription*>& list, const std::vector<history::txn>& log) {
   const read_history access(log);
   std::vector<follower> followers;
+  followers.reserve(list.size());
   for (auto* s : list) followers.emplace_back(*s, access);
   const history::base_state empty;
   history::model m(empty);

@@ -1,6 +1,7 @@
 """ruok, srvr, stat, mntr, isro, conf, cons, as monitoring tools read them."""
 
 import re
+import shutil
 import socket
 
 import harness
@@ -153,6 +154,8 @@ class FourLetterWordsWithAnObserver(harness.EnsembleTest):
                 self.assertEqual(found, 1)
                 f.seek(0)
                 f.write(text)
+            shutil.rmtree(self.ensemble.data(node))  # A file decides the members only at the bootstrap.
+        for node in self.ensemble.nodes:
             self.ensemble.restart(node)
         leader = self.ensemble.address(self.ensemble.wait_for_all())
 
