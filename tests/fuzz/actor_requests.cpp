@@ -58,7 +58,7 @@ void fill(wire::CounterRequest::Builder r, fuzz::input& in) {
   r.setPath(word(in)), r.setCreate(flags & 1), r.setInitial(static_cast<std::int8_t>(in.u8()));
   r.setForm(static_cast<wire::CounterRequest::Form>(flags >> 2 & 3));
   if (flags & 2) {
-    r.getCompareAndSet().setExpected(static_cast<std::int8_t>(in.u8()));
+    r.initCompareAndSet().setExpected(static_cast<std::int8_t>(in.u8()));
     r.getCompareAndSet().setValue(in.i64());
   } else {
     r.setAdd(flags & 0x80 ? in.i64() : static_cast<std::int8_t>(in.u8()));
