@@ -324,6 +324,7 @@ void ensemble_operator::recover() {
   if (!finishing_) end_calm();
   for (auto id : nodes_.ids()) stop(id);
   before_recovery_();
+  has_recovered_ = true;
 
   auto machines = nodes_.ids();
   chance_.shuffle(machines);

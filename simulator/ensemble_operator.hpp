@@ -106,8 +106,9 @@ class ensemble_operator {
   std::vector<kind> habits_;  ///< the kinds of this seed, the frequent ones several times
   std::list<procedure> running_;
   std::set<node_id> installed_;  ///< machines that have a configuration file
-  bool has_served_ = false;      ///< since the first start, or the last recovery
-  bool calm_ = false;            ///< faults and other procedures wait for the one that runs
+  bool has_recovered_ = false;
+  bool has_served_ = false;  ///< since the first start, or the last recovery
+  bool calm_ = false;        ///< faults and other procedures wait for the one that runs
   bool finishing_ = false;
   int settled_looks_ = 0;  ///< in a row, while finishing
   std::int64_t quorum_seen_ms_ = 0;

@@ -298,6 +298,8 @@ ensemble_operator::steps ensemble_operator::replace_disk_in_calm() {
 
 /// The documented limit itself, for a single node: nobody reaches it, so it bootstraps. Afterwards it has to give way.
 ensemble_operator::steps ensemble_operator::start_stray() {
+  if (has_recovered_)
+    return {};  // A stray cannot link with a recovered ensemble, so it never gives way (docs/ensembles.md).
   if (nodes_.membership().voters() < 3) return {};  // the others have to serve without it
   const auto id = member_with_narrowest_file();
   begin_calm();
@@ -315,6 +317,8 @@ ensemble_operator::steps ensemble_operator::start_stray() {
 
 /// One voter misses some writes, and all others get empty disks.
 ensemble_operator::steps ensemble_operator::lose_majority() {
+  if (has_recovered_)
+    return {};  // An empty node joins whichever of two recovered ensembles it meets first (docs/disaster.md).
   auto voters = shuffled_members();
   std::erase_if(voters, [&](node_id id) { return !nodes_.votes(id); });
   if (voters.size() < 3) return {};
