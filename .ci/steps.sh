@@ -5,8 +5,8 @@
 {
   build_packages=(g++ cmake ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
     libcpp-httplib-dev libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev)
-  check_packages=(ccache mold python3)
-  sanitizer_packages=(clang-14 libclang-rt-14-dev mold)
+  check_packages=(clang-14 mold python3)
+  sanitizer_packages=(ccache clang-14 libclang-rt-14-dev mold)
   test_packages=(ccache dpkg-dev git spin python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper
     default-jdk-headless libcurator-recipes-java chromium chromium-driver)
   cores=$(nproc)
