@@ -115,6 +115,7 @@ session_opener::upgrade_result session_opener::upgrade_if_needed(connection& cli
   const auto timeout_ms = sessions_.local_timeout_ms(client.session);
   sessions_.erase_local(client.session);
   client.has_local_session = false;
+  client.touch_round = 0;  // What the client sent in this round renewed only the local session.
   client.upgrade_request = client.queue.front_number() + client.queue.size();
   const bool is_open = submit(client, {client.session, timeout_ms, false}, fx);
   return is_open ? upgrade_result::proceed : upgrade_result::connection_closed;

@@ -159,6 +159,19 @@ TEST_CASE("a local session becomes one that all nodes know before it creates an 
   CHECK_FALSE(e.db(1).find("/e"));
 }
 
+TEST_CASE("a request in the same tick as the upgrade of a local session renews the global session") {
+  ensemble e(2, with_local_sessions(true));
+  e.allow_level(known_level);
+  e.commit();
+  client c(e, 2);
+  const auto session = connect(c, false);
+  REQUIRE(session);
+  constexpr int ephemeral = 1;
+  REQUIRE(c.call(op::create, create_body("/e", "", ephemeral)).error() == err::ok);
+  REQUIRE(c.call(op::exists, path_watch("/e", false)).error() == err::ok);
+  CHECK(e.at(2).take_touched() == std::vector<session_id>{session->session});
+}
+
 TEST_CASE("a local session lives as long as its client is heard of, also between two connections") {
   ensemble e(1, with_local_sessions(false));
   e.allow_level(known_level);
