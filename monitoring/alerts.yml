@@ -9,9 +9,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          action: "The others serve while they are a majority. Its log says why it ended: start it again."
+          action: "The others serve only while they are a majority. Its log says why it ended: start it again."
       - alert: TroupeNoLeader
-        expr: sum by (job) (troupe_leading) == 0
+        # A node that is down has no troupe_leading. It still has `up`, unless service discovery has removed the target.
+        expr: sum by (job) (troupe_leading or up{job=~".*troupe.*"} == 0 or max_over_time(troupe_leading[15m]) * 0) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
