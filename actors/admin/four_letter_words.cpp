@@ -10,6 +10,7 @@
 
 #include "actors/admin/metrics.hpp"
 #include "base/hex.hpp"
+#include "base/printable.hpp"
 #include "cluster/commit/operation_table.hpp"
 
 namespace troupe::admin {
@@ -140,7 +141,7 @@ std::string print_wchc(const word_input& in) {
   std::string out;
   for (std::size_t i = 0; i < watches.size(); ++i) {
     if (i == 0 || watches[i].session != watches[i - 1].session) out.append(to_hex(watches[i].session)).append("\n");
-    out.append("\t").append(watches[i].path).append("\n");
+    out.append("\t").append(printable(watches[i].path)).append("\n");
   }
   return out + "\n";
 }
@@ -150,7 +151,7 @@ std::string print_wchp(const word_input& in) {
   sort_by_path(watches);
   std::string out;
   for (std::size_t i = 0; i < watches.size(); ++i) {
-    if (i == 0 || watches[i].path != watches[i - 1].path) out.append(watches[i].path).append("\n");
+    if (i == 0 || watches[i].path != watches[i - 1].path) out.append(printable(watches[i].path)).append("\n");
     out.append("\t").append(to_hex(watches[i].session)).append("\n");
   }
   return out + "\n";

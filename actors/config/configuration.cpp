@@ -51,6 +51,21 @@ std::string own_address(const node_config& c) {
   return endpoint{host == "0.0.0.0" ? "127.0.0.1" : host == "::" ? "::1" : host, c.client_port}.text();
 }
 
+bool node_config::has_console() const {
+  return console.value_or(http_address.starts_with("127.") || http_address == "::1" || http_address == "localhost");
+}
+
+tls::settings node_config::http_tls_settings() const {
+  auto result = http_identity.certificate.empty() ? tls : http_identity;
+  result.authorities = tls.authorities;
+  result.authorities_password = tls.authorities_password;
+  result.authorities_password_file = tls.authorities_password_file;
+  // Prometheus and probes have no certificate. A user of the console may sign in with one.
+  const bool signs_in = has_console() && tls.of_clients != tls::demand::none && !tls.authorities.empty();
+  result.of_clients = signs_in ? tls::demand::want : tls::demand::none;
+  return result;
+}
+
 bool node_config::observer() const {
   return std::any_of(members.begin(), members.end(), [&](const auto& m) { return m.id == id && m.observer; });
 }

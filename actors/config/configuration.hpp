@@ -75,8 +75,13 @@ struct node_config {
   std::uint16_t http_port{};
   std::string http_address;
   bool http_tls{};
+  bool http_tls_required{};
+  tls::settings http_identity;  ///< only the certificate, the key and its password
+  std::string http_commands_path;
   std::vector<std::string> http_names;
   std::optional<bool> console;
+  std::uint16_t metrics_port{};
+  std::string metrics_address;
 
   // ---- peers
   std::optional<endpoint> peer_address;
@@ -162,6 +167,10 @@ struct node_config {
   bool alone() const { return members.size() < 2; }
   bool serves_actors() const { return actor_port != 0 || secure_actor_port != 0; }
   bool speaks_tls() const { return secure_client_port != 0 || secure_actor_port != 0 || http_tls; }
+  bool has_tls_for_clients() const { return secure_client_port != 0 || secure_actor_port != 0; }
+  /// Unless the key `console` decides, the console is served only where nobody but this machine's users can reach it.
+  bool has_console() const;
+  tls::settings http_tls_settings() const;
   bool observer() const;     ///< our own role
   endpoint clients() const;  ///< where it serves them, as others are told
   zab::membership membership() const;

@@ -141,11 +141,12 @@ class reader {
 
   void check_tls() {
     const auto& c = result_.config;
-    const bool asks_clients = c.secure_client_port != 0 || c.secure_actor_port != 0;
+    const bool asks_clients = c.has_tls_for_clients();
+    const bool needs_certificate = asks_clients || (c.http_tls && c.http_identity.certificate.empty());
     const std::string port = c.secure_client_port != 0  ? "secure-client-port"
                              : c.secure_actor_port != 0 ? "secure-actor-port"
                                                         : "http-tls";
-    if (c.speaks_tls() && c.tls.certificate.empty()) {
+    if (needs_certificate && c.tls.certificate.empty()) {
       wrong("troupe." + port, "'tls-certificate' is missing: '" + port + "' needs one");
     } else if (asks_clients && c.tls.of_clients != tls::demand::none && c.tls.authorities.empty()) {
       wrong("troupe." + port,
@@ -193,6 +194,11 @@ class reader {
     }
     if (c.http_port != 0 && (c.http_port == c.client_port || c.http_port == c.actor_port)) {
       wrong("troupe.http-port", "HTTP needs a port of its own: " + std::to_string(c.http_port) + " is for clients");
+    }
+    if (c.metrics_port != 0 && (c.metrics_port == c.client_port || c.metrics_port == c.actor_port ||
+                                (c.metrics_port == c.http_port && c.metrics_address == c.http_address))) {
+      wrong("troupe.metrics-port", "'metrics-port' needs a port of its own: " + std::to_string(c.metrics_port) +
+                                       " is already that of clients or 'http-port'");
     }
     if (c.members.empty()) {
       if (set_.count("peer-address") != 0) {

@@ -14,6 +14,9 @@ bool is_four_letter_word(std::string_view word) { return word == "*" || word.siz
 bool is_auth_scheme(std::string_view name) { return name == "digest" || name == "sasl" || name == "x509"; }
 bool is_certificate_subject(std::string_view name) { return name.find('=') != std::string_view::npos; }
 
+bool is_any_string(std::string_view) { return true; }
+bool is_url_path(std::string_view path) { return path.size() > 1 && path.starts_with('/') && !path.ends_with('/'); }
+
 void require_certificates_if_ca_is_set(node_config& config) {
   if (!config.tls.authorities.empty()) config.tls.of_clients = tls::demand::need;
 }
@@ -23,6 +26,7 @@ table<node_config> make_node_keys() {
   using pem = tls::settings;
   using strings = std::vector<std::string>;
   constexpr std::size_t pib = 1024 * tib;
+  constexpr string_value password{"a password, a string", is_any_string};
   // clang-format off
   return {
       // ---- identity
@@ -45,12 +49,21 @@ table<node_config> make_node_keys() {
        derived<c>{"`client-address`", [](c& config) { config.secure_client_address = config.client_address; }},
        "Address on which `secure-client-port` listens."},
       {"tls-certificate", nested(&c::tls, &pem::certificate), pem_file, unset{},
-       "PEM file with the node's certificate, followed by any intermediate certificates. Required if a port uses TLS."},
+       "PEM file with the node's certificate, followed by any intermediate certificates, or a JKS or PKCS#12 "
+       "[key store](security.md#key-stores-and-passwords). Required if a port uses TLS."},
       {"tls-key", nested(&c::tls, &pem::key), pem_file,
        derived<c>{"`tls-certificate`", [](c& config) { config.tls.key = config.tls.certificate; }},
-       "PEM file with the private key of `tls-certificate`. The key must not have a password."},
+       "PEM file with the private key of `tls-certificate`."},
+      key<c>{"tls-key-password", nested(&c::tls, &pem::key_password), password, unset{},
+       "Password of the key store or of the encrypted PEM key."}.hidden(),
+      {"tls-key-password-file", nested(&c::tls, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `tls-key-password`. It takes precedence over that key."},
       {"tls-authorities", nested(&c::tls, &pem::authorities), pem_file, unset{},
-       "PEM file with the CA certificates that sign client certificates."},
+       "PEM file or trust store with the CA certificates that sign client certificates."},
+      key<c>{"tls-authorities-password", nested(&c::tls, &pem::authorities_password), password, unset{},
+       "Password of the trust store `tls-authorities`."}.hidden(),
+      {"tls-authorities-password-file", nested(&c::tls, &pem::authorities_password_file), file_path{}, unset{},
+       "File that contains `tls-authorities-password`. It takes precedence over that key."},
       key<c>{"tls-client-certificates", nested(&c::tls, &pem::of_clients),
        choice<tls::demand>{{{"need", tls::demand::need}, {"want", tls::demand::want}, {"none", tls::demand::none}}},
        derived<c>{"\"need\" if `tls-authorities` is set", require_certificates_if_ca_is_set},
@@ -72,12 +85,32 @@ table<node_config> make_node_keys() {
       {"http-address", &c::http_address, host_name, "127.0.0.1",
        "Address on which `http-port` listens."},
       {"http-tls", &c::http_tls, boolean{}, false,
-       "If true, the HTTP port accepts only TLS connections, and presents `tls-certificate`."},
+       "If true, `http-port` uses TLS."},
+      {"http-tls-required", &c::http_tls_required, boolean{}, true,
+       "If false, a port with `http-tls` also accepts plain HTTP."},
+      {"http-certificate", nested(&c::http_identity, &pem::certificate), pem_file,
+       unset{"`tls-certificate`, with its key and password"},
+       "PEM file or key store with the certificate that `http-port` presents."},
+      {"http-key", nested(&c::http_identity, &pem::key), pem_file,
+       derived<c>{"`http-certificate`", [](c& config) { config.http_identity.key = config.http_identity.certificate; }},
+       "PEM file with the private key of `http-certificate`."},
+      key<c>{"http-key-password", nested(&c::http_identity, &pem::key_password), password, unset{},
+       "Password of the key store `http-certificate` or of the encrypted `http-key`."}.hidden(),
+      {"http-key-password-file", nested(&c::http_identity, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `http-key-password`. It takes precedence over that key."},
+      {"http-commands-path", &c::http_commands_path,
+       string_value{"a path such as \"/commands\", without a slash at its end", is_url_path}, "/commands",
+       "URL path of the admin commands. ZooKeeper calls it `admin.commandURL`."},
       {"http-names", &c::http_names, string_list{"a list of names such as [\"zk1.example.org\"]"}, strings{},
        "Host names by which browsers may reach this node, in addition to its addresses and the names in this file."},
       {"console", &c::console, boolean{}, unset{"true if `http-address` is loopback"},
        "Whether the HTTP port serves the [console](monitoring.md#the-console), a web page that shows the node and its "
        "tree."},
+      {"metrics-port", &c::metrics_port, port_number, 0,
+       "A second HTTP port that serves only metrics and health probes, without TLS. 0 disables the port."},
+      {"metrics-address", &c::metrics_address, host_name,
+       derived<c>{"`http-address`", [](c& config) { config.metrics_address = config.http_address; }},
+       "Address on which `metrics-port` listens."},
 
       // ---- peers
       {"peer-address", &c::peer_address, host_and_port{}, unset{"this node's address in `members`"},
@@ -96,12 +129,20 @@ table<node_config> make_node_keys() {
        "If false, peers without the secret are also accepted. Use this while rolling out the secret node by node."},
       {"link-certificate", nested(&c::link_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
        "PEM file with this node's certificate for [TLS between nodes](security.md#links-between-nodes), followed by any "
-       "intermediate certificates."},
+       "intermediate certificates, or a JKS or PKCS#12 key store."},
       {"link-key", nested(&c::link_tls, &pem::key), pem_file,
        derived<c>{"`link-certificate`", [](c& config) { config.link_tls.key = config.link_tls.certificate; }},
-       "PEM file with the private key of `link-certificate`. The key must not have a password."},
+       "PEM file with the private key of `link-certificate`."},
+      key<c>{"link-key-password", nested(&c::link_tls, &pem::key_password), password, unset{},
+       "Password of the key store `link-certificate` or of the encrypted `link-key`."}.hidden(),
+      {"link-key-password-file", nested(&c::link_tls, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `link-key-password`. It takes precedence over that key."},
       {"link-authorities", nested(&c::link_tls, &pem::authorities), pem_file, unset{},
-       "PEM file with the CA certificates that sign node certificates. Required with `link-certificate`."},
+       "PEM file or trust store with the CA certificates that sign node certificates. Required with `link-certificate`."},
+      key<c>{"link-authorities-password", nested(&c::link_tls, &pem::authorities_password), password, unset{},
+       "Password of the trust store `link-authorities`."}.hidden(),
+      {"link-authorities-password-file", nested(&c::link_tls, &pem::authorities_password_file), file_path{}, unset{},
+       "File that contains `link-authorities-password`. It takes precedence over that key."},
       {"link-tls-required", &c::link_tls_required, boolean{}, true,
        "If false, peers without TLS are also accepted. Use this while rolling out certificates node by node."},
 

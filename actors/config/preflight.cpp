@@ -36,6 +36,7 @@ std::vector<listening_place> listening_places(const node_config& config) {
   if (config.secure_actor_port != 0)
     result.push_back({{config.actor_address, config.secure_actor_port}, "secure-actor-port"});
   if (config.http_port != 0) result.push_back({{config.http_address, config.http_port}, "http-port"});
+  if (config.metrics_port != 0) result.push_back({{config.metrics_address, config.metrics_port}, "metrics-port"});
   if (config.peer_address) result.push_back({*config.peer_address, "peer-address"});
   return result;
 }
@@ -94,10 +95,12 @@ void check_certificates(const node_config& config, std::vector<std::string>& err
     try {
       tls::load(files, who);
     } catch (const std::exception& e) {
-      errors.emplace_back(e.what());
+      // Several ports may share a file.
+      if (std::find(errors.begin(), errors.end(), e.what()) == errors.end()) errors.emplace_back(e.what());
     }
   };
-  if (config.speaks_tls()) check(config.tls, tls::other_end::client);
+  if (config.has_tls_for_clients()) check(config.tls, tls::other_end::client);
+  if (config.http_tls) check(config.http_tls_settings(), tls::other_end::http);
   if (!config.link_tls.certificate.empty()) check(config.link_tls, tls::other_end::node);
 }
 

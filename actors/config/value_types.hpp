@@ -126,7 +126,7 @@ struct file_path {
   void make_absolute(std::filesystem::path&, const std::filesystem::path& directory) const;
 };
 inline constexpr file_path directory_path{"the path of a directory, a string"};
-inline constexpr file_path pem_file{"the path of a PEM file, a string"};
+inline constexpr file_path pem_file{"the path of a PEM, JKS or PKCS#12 file, a string"};
 
 struct path_list {
   const char* expected;

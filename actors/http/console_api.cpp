@@ -14,6 +14,7 @@
 #include "actors/http/recent_changes.hpp"
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/printable.hpp"
 #include "cluster/commit/connection.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper_records.hpp"
@@ -30,7 +31,7 @@ constexpr std::int64_t most_searched =
 constexpr std::int32_t any_version = -1;
 
 console_answer answer_with(const json& value, int status = 200) {
-  return {status, value.dump(-1, ' ', false, json::error_handler_t::replace)};
+  return {status, printable_json(value.dump(-1, ' ', false, json::error_handler_t::replace))};
 }
 
 console_answer failure(int status, const std::string& why) { return answer_with({{"error", why}}, status); }

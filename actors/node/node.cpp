@@ -96,9 +96,11 @@ void end_at_once(const std::exception& e) {
   std::_Exit(1);
 }
 
+void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
+
 }  // namespace
 
-int run_node(const node_config& given, caf::actor_system_config& caf_config) {
+int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source) {
   const auto config = with_known_members(with_start_addresses(given));
   const auto client_address = persistence::read_client_address(config.data_dir);
   auto known = open_node_types(config);
@@ -118,7 +120,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
 
   auto ports = open_ports(config);
   std::unique_ptr<http::server> web;
-  if (config.http_port != 0) web = std::make_unique<http::server>(config);
+  if (config.http_port != 0 || config.metrics_port != 0) web = std::make_unique<http::server>(config);
 
   caf::actor_system system(caf_config);
   io::io_thread loop(system);
@@ -196,10 +198,14 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     for (auto& a : {ctx->log_writer, ctx->checkpointer}) loop.subscribe_tick(a, disk_tick_ms);
     if (ctx->backup_keeper) loop.subscribe_tick(ctx->backup_keeper, backup_tick_ms);
     service_manager manager(loop, ctx->stats);
-    on_signal.deliver_to(loop, [&](const char* name) {
+    reloader reload(source);
+    reload.add("the log level", set_log_level, {"log-level"});
+    tls.add_hooks(reload);
+    const auto shut_down = [&](const char* name) {
       manager.stopping();
       caf::anon_send(ctx->supervisor, box(msg::shut_down{name}));
-    });
+    };
+    on_signal.deliver_to(loop, shut_down, [&] { reload.request(); });
 
     ctx->stats.started_ms = ctx->monotonic_ms(), ctx->stats.started_wall_ms = ctx->wall_ms();
     caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit});

@@ -6,6 +6,7 @@
 
 #include "actors/node/context.hpp"
 #include "actors/node/listening.hpp"
+#include "actors/node/reloader.hpp"
 #include "actors/tls/live_certificates.hpp"
 #include "actors/tls/tls_port.hpp"
 
@@ -19,6 +20,8 @@ class node_tls {
   /// Null: none is wanted.
   std::shared_ptr<const tls::live_certificates> of_links() const { return of_links_; }
   std::shared_ptr<const tls::live_certificates> of_http() const { return of_http_; }
+
+  void add_hooks(reloader&) const;
 
   /// Takes connections from here on.
   void serve(caf::actor_system&, node_ports&);

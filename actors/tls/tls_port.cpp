@@ -5,14 +5,13 @@
 #include <openssl/x509.h>
 #include <spdlog/spdlog.h>
 #include <sys/epoll.h>
-#include <sys/timerfd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <system_error>
 #include <utility>
 
+#include "actors/io/second_timer.hpp"
 #include "actors/tls/distinguished_name.hpp"
 
 namespace troupe::tls {
@@ -20,17 +19,10 @@ namespace {
 
 constexpr std::size_t max_handshakes = 1'000;  ///< under way; others wait in the kernel's queue
 constexpr std::int64_t handshake_ms = 10'000;  ///< as long as the gateway gives a client for its first request
+constexpr const char* timed_out = "its handshake took too long";
 constexpr int accepts_per_turn = 64;
 constexpr std::size_t most_held = 256;
 constexpr std::ptrdiff_t most_held_of_one = 8;
-
-io::descriptor each_second() {
-  io::descriptor clock(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
-  const itimerspec period{{1, 0}, {1, 0}};
-  if (!clock || ::timerfd_settime(clock.get(), 0, &period, nullptr) != 0)
-    throw std::system_error(errno, std::generic_category(), "timerfd");
-  return clock;
-}
 
 }  // namespace
 
@@ -38,7 +30,7 @@ tls_port::tls_port(caf::actor_system& system, io::listener listener,
                    const std::shared_ptr<const live_certificates>& certificates, surroundings around)
     : around_(std::move(around)),
       listener_(std::move(listener)),
-      clock_(each_second()),
+      clock_(io::second_timer()),
       loop_(system),
       handshakes_(system, certificates, [this](shaken s) {
         // What is posted can be copied, a descriptor cannot.
@@ -89,12 +81,13 @@ void tls_port::begin_handshake(io::descriptor fd, io::peer_name peer) {
 
 void tls_port::on_shaken(shaken& s) {
   const auto found = callers_.find(s.number);
-  if (found == callers_.end()) return;  // it took too long
+  if (found == callers_.end()) return;
   const auto peer = std::move(found->second.peer);
   callers_.erase(found);
   listen_again();
   if (s.secured) return serve(s, peer);
-  bad_callers_.failed(peer.address, loop_.now_ms());
+  if (!s.was_answered) return;  // a TCP health check, which has not attempted a handshake
+  if (s.error != timed_out) bad_callers_.failed(peer.address, loop_.now_ms());  // a timeout may be our own fault
   tell_refusal(peer, s.error);
 }
 
@@ -130,15 +123,10 @@ void tls_port::tell_refusal(const io::peer_name& peer, const std::string& why) {
 }
 
 void tls_port::on_second() {
-  std::uint64_t passed = 0;
-  [[maybe_unused]] const auto n = ::read(clock_.get(), &passed, sizeof passed);
-  std::erase_if(callers_, [&](const auto& one) {
-    if (one.second.deadline_ms > loop_.now_ms()) return false;
-    handshakes_.forget(one.first);
-    tell_refusal(one.second.peer,
-                 "its handshake took too long");  // perhaps because we are busy: that makes no bad caller
-    return true;
-  });
+  io::clear_timer(clock_);
+  for (const auto& [number, waiting] : callers_) {
+    if (waiting.deadline_ms <= loop_.now_ms()) handshakes_.abort(number, timed_out);
+  }
   bad_callers_.forget_old(loop_.now_ms());
   listen_again();
   begin_held();

@@ -116,7 +116,7 @@ CONSOLE_READS = {"overview": NOTHING, "connections": NOTHING, "watchers": NOTHIN
 CONSOLE_WRITES = {"create": NOTHING, "set": NOTHING, "delete": NOTHING}
 
 ROUTES = dict.fromkeys("/ /metrics /healthz /readyz /commands /commands/ /why".split(), NOTHING)
-ROUTE_PREFIXES = {"/commands/", "/console", "/console/api/"}  # the tables above, and the console's static files
+ROUTE_PREFIXES = {"/console", "/console/api/"}  # the tables above, and the console's static files
 
 
 def source(name):
@@ -410,6 +410,7 @@ class Disclosure(harness.EnsembleTest):
 
     def test_other_routes(self):
         declared = re.findall(r'"(/[\w/.-]*)"', source("actors/http/server.cpp"))
+        declared += ["/commands", "/commands/"]  # the default of http-commands-path
         self.assertEqual(set(declared) - {"/proc/self/fd"}, {*ROUTES, *ROUTE_PREFIXES}, "classify each route in ROUTES")
         questions = ({"slow": ""}, {"lately": ""}, {"session": self.owner.client_id[0]})
         for route, reveals in ROUTES.items():

@@ -356,14 +356,14 @@ tls-certificate = "{certificate}"
 
     def test_files_that_cannot_serve_are_refused_before_the_start(self):
         text = f'[troupe]\ndata-dir = "d"\nclient-port = 0\nsecure-client-port = {self.port}\n'
-        self.write("\xfe\xed\xfe\xed", "keystore.jks")
+        (self.dir / "keystore.jceks").write_bytes(b"\xce\xce\xce\xce")
         self.ours.make("other")
         subprocess.run(["openssl", "pkey", "-in", self.dir / "node.key", "-aes128", "-passout", "pass:x", "-out", self.dir / "locked.key"],
                        check=True)
         subprocess.run(["openssl", "genpkey", "-quiet", "-algorithm", "RSA", "-out", self.dir / "rsa.key"], check=True)
         for files, why in (('', "'tls-certificate' is missing"),
                            ('tls-certificate = "none.pem"\n', "none.pem: cannot be read: No such file"),
-                           ('tls-certificate = "keystore.jks"\n', "keytool -importkeystore"),
+                           ('tls-certificate = "keystore.jceks"\n', "keytool -importkeystore"),
                            ('tls-certificate = "node.pem"\ntls-key = "other.key"\n', "other.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "rsa.key"\n', "rsa.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "locked.key"\n', "without a password"),

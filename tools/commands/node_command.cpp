@@ -22,6 +22,7 @@
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/processors.hpp"
 #include "actors/config/zoo_cfg.hpp"
+#include "actors/http/server.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/crash_message.hpp"
@@ -56,6 +57,14 @@ void hold_signals() {
          SIG_IGN);  // a write past `ulimit -f` fails, and the node says which one, instead of ending without a word
 }
 
+/// A request to reload that arrives during the start waits until the node runs.
+void hold_reload_signal() {
+  sigset_t held;
+  sigemptyset(&held);
+  sigaddset(&held, SIGHUP);
+  pthread_sigmask(SIG_BLOCK, &held, nullptr);
+}
+
 /// Lines wait in a bounded queue for a thread of their own; the oldest go when it is full.
 std::shared_ptr<spdlog::logger> open_log(const std::string& level) {
   spdlog::init_thread_pool(log_queue_lines, 1);
@@ -75,7 +84,8 @@ void fit_connections(node_config& config) {
   files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
   ::getrlimit(RLIMIT_NOFILE, &files);
-  const rlim_t other = other_descriptors + config.members.size();
+  const rlim_t for_http = std::min<rlim_t>(http::max_descriptors(config), files.rlim_cur / 8);
+  const rlim_t other = other_descriptors + config.members.size() + for_http;
   const std::size_t ports = config.serves_actors() ? 2 : 1;
   const std::size_t most = (files.rlim_cur > 2 * other ? files.rlim_cur - other : other) / ports;
   if (config.max_connections <= most) return;
@@ -139,7 +149,7 @@ void start_again() {
   ::execv("/proc/self/exe", arguments.data());
 }
 
-int run(node_config& config, node_actor_config& caf) {
+int run(node_config& config, node_actor_config& caf, const reload_source& source) {
   hold_signals();
   if (!config.pid_file.empty()) write_pid(config.pid_file, ::getpid());
   const auto log = open_log(config.log_level);  // outlives the thread that writes it, which spdlog::shutdown() joins
@@ -149,7 +159,7 @@ int run(node_config& config, node_actor_config& caf) {
   fit_threads(config);
   int code = 2;
   try {
-    code = run_node(config, caf);
+    code = run_node(config, caf, source);
   } catch (const std::exception& e) {
     spdlog::shutdown();
     write_patiently(STDERR_FILENO, complaint(e.what()));
@@ -160,6 +170,12 @@ int run(node_config& config, node_actor_config& caf) {
   if (code != starts_again) return code;
   start_again();
   return 1;
+}
+
+configuration_result load_again(const node_options& options) {
+  node_actor_config caf;
+  if (!options.zoo_cfg.empty()) return load_zoo_cfg(options.zoo_cfg, caf, options.settings).loaded;
+  return load_configuration(options.config_file, caf, options.settings);
 }
 
 int node_command(const node_options& options) {
@@ -181,6 +197,7 @@ int node_command(const node_options& options) {
     print_configuration(std::cout, loaded.config, caf);
     return std::cout.flush() ? 0 : 1;
   }
+  hold_reload_signal();
   wait_for_predecessor(loaded.config);
   const auto starting = with_start_addresses(loaded.config);
   wait_for_own_names(starting);
@@ -193,14 +210,16 @@ int node_command(const node_options& options) {
     persistence::make_directory(directory);
     persistence::mark_new(directory);
   }
-  return run(loaded.config, caf);
+  const reload_source source{loaded.config, [&options] { return load_again(options); }};
+  return run(loaded.config, caf, source);
 }
 
 }  // namespace
 
 run_command add_node(CLI::App& app) {
   auto options = std::make_shared<node_options>();
-  auto* command = app.add_subcommand("node", "Runs one node in the foreground until SIGTERM or SIGINT.");
+  auto* command =
+      app.add_subcommand("node", "Runs one node in the foreground until SIGTERM or SIGINT. SIGHUP reloads it.");
   auto* config_file =
       command->add_option("--config-file", options->config_file, "its configuration: an INI file with a group [troupe]")
           ->type_name("FILE");

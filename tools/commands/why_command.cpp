@@ -1,6 +1,6 @@
 /// `troupe why`: what nodes remember of themselves, of a session, or of requests that were slow, in one list by time.
 
-#include <httplib.h>
+#include <curl/curl.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 
@@ -25,7 +26,8 @@ struct why_options {
   std::string authorities;          ///< PEM file: who signs their certificates; empty: those whom this machine trusts
 };
 
-constexpr int why_patience_s = 5;
+constexpr long why_timeout_s = 10;
+constexpr std::size_t max_why_bytes = 64 << 20;
 
 struct told_event {
   std::int64_t at_ms;
@@ -78,34 +80,57 @@ std::vector<asked_node> nodes_of(const why_options& options) {
   return found;
 }
 
-std::string cause_of(httplib::Error error) {
+std::string cause_of(CURLcode error) {
   switch (error) {
-    case httplib::Error::Connection:
-    case httplib::Error::ConnectionTimeout:
+    case CURLE_COULDNT_CONNECT:
       return "the node is down, or this is not its http-port";
-    case httplib::Error::SSLConnection:
+    case CURLE_SSL_CONNECT_ERROR:
       return "it speaks no TLS; leave https:// out";
-    case httplib::Error::SSLServerVerification:
+    case CURLE_PEER_FAILED_VERIFICATION:
       return "its certificate is not for this name, or not of an authority in --tls-authorities=FILE";
-    case httplib::Error::Read:
+    case CURLE_OPERATION_TIMEDOUT:
+    case CURLE_GOT_NOTHING:
+    case CURLE_RECV_ERROR:
+    case CURLE_UNSUPPORTED_PROTOCOL:
       return "the node hangs, or this is not its http-port, or it wants https:// in front";
     default:
-      return httplib::to_string(error);
+      return curl_easy_strerror(error);
   }
+}
+
+/// Returning less than was given makes libcurl fail.
+std::size_t append_to_answer(char* data, std::size_t, std::size_t size, void* answer) {
+  auto& text = *static_cast<std::string*>(answer);
+  if (text.size() + size > max_why_bytes) return 0;
+  text.append(data, size);
+  return size;
+}
+
+CURLcode http_get(const std::string& url, const std::string& authorities, std::string& answer) {
+  const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl(curl_easy_init(), curl_easy_cleanup);
+  if (!curl) return CURLE_FAILED_INIT;
+  curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
+  curl_easy_setopt(curl.get(), CURLOPT_NOPROXY, "*");
+  curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, why_timeout_s);
+  curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, append_to_answer);
+  curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &answer);
+  if (!authorities.empty()) {
+    curl_easy_setopt(curl.get(), CURLOPT_CAINFO, authorities.c_str());
+    curl_easy_setopt(curl.get(), CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  }
+  return curl_easy_perform(curl.get());
 }
 
 /// What is wrong, or nothing.
 std::string ask_why(const asked_node& node, const std::string& authorities, const std::string& question,
                     std::vector<told_event>& events) {
   const auto& where = node.where;
-  httplib::Client client((node.tls ? "https://" : "http://") + where.text());
-  if (!authorities.empty()) client.set_ca_cert_path(authorities.c_str());
-  client.set_connection_timeout(why_patience_s);
-  client.set_read_timeout(why_patience_s);
-  const auto answer = client.Get("/why?" + question);
-  if (!answer) return where.text() + " does not answer: " + cause_of(answer.error());
-  const auto told = nlohmann::json::parse(answer->body, nullptr, false);
-  if (answer->status != 200 || !told.contains("events"))
+  std::string answer;
+  const auto error =
+      http_get((node.tls ? "https://" : "http://") + where.text() + "/why?" + question, authorities, answer);
+  if (error != CURLE_OK) return where.text() + " does not answer: " + cause_of(error);
+  const auto told = nlohmann::json::parse(answer, nullptr, false);
+  if (!told.contains("events"))
     return where.text() + ": " + (told.contains("error") ? told["error"].get<std::string>() : "is no node of Troupe");
   for (const auto& one : told["events"])
     events.push_back({one["at_ms"], told["node"], one["text"], one["kind"] == "node", one["session"]});
@@ -151,7 +176,7 @@ int why_command(const why_options& options) {
   for (const auto& one : events) {
     std::cout << moment_text(one.at_ms) << "  node " << one.node << (one.of_node ? " " : ": ");
     if (!one.of_node && question == "lately") std::cout << "session " << one.session << " ";
-    std::cout << one.text << "\n";
+    std::cout << printable(one.text) << "\n";
   }
   if (events.empty() && all_answered) std::cout << nothing_known(options) << " in the last 15 minutes.\n";
   return std::cout.flush() && all_answered && !events.empty() ? 0 : 1;

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "base/base64.hpp"
+#include "base/printable.hpp"
 #include "cluster/tree/path.hpp"
 #include "persistence/store/log_store.hpp"
 #include "schema/expiring.hpp"
@@ -23,7 +24,7 @@ std::string decoded_data(const std::string& text) {
   return std::move(*data);
 }
 
-std::string dumped(const json& line) { return line.dump(-1, ' ', false); }
+std::string dumped(const json& line) { return printable_json(line.dump(-1, ' ', false)); }
 
 bool is_text(const std::string& data) {
   try {
@@ -123,7 +124,8 @@ znode_line line_of(const tree::database& db, const std::string& path, const tree
 std::string acl_text(const zk::acl_list& list) {
   std::string out;
   for (const auto& entry : list)
-    out += (out.empty() ? "" : ",") + entry.who.scheme + ":" + entry.who.name + ":" + zk::permissions_text(entry.perms);
+    out += (out.empty() ? "" : ",") + entry.who.scheme + ":" + printable(entry.who.name) + ":" +
+           zk::permissions_text(entry.perms);
   return out.empty() ? "world:anyone:cdrwa" : out;
 }
 
