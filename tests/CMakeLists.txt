@@ -127,6 +127,8 @@ if(TARGET troupe)
   troupe_python_test(tools tools/audit.py)
   troupe_python_test(tools tools/zookeeper_import.py)
   troupe_python_test(tools tools/data_commands.py)
+  troupe_python_test(tools tools/restores.py)
+  troupe_python_test(tools tools/s3_repository.py)
   troupe_python_test(tools tools/backups.py)
   troupe_python_test(tools tools/bench.py ${CMAKE_CURRENT_BINARY_DIR}/bench)
   set_tests_properties(tools/backups PROPERTIES COST 100)  # ctest starts the tests with the highest cost first

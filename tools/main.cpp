@@ -26,6 +26,7 @@
   ROW(check)                    \
   ROW(backup)                   \
   ROW(restore)                  \
+  ROW(undelete)                 \
   ROW(recover)                  \
   ROW(certs)                    \
   ROW(member)                   \

@@ -10,8 +10,8 @@
 namespace troupe::backup_service {
 
 /// `scratch`: where files are prepared; empty for the default. `cancelled` is polled while a command runs.
-/// Throws std::invalid_argument unless the configuration has either a directory or all four commands.
+/// Throws std::invalid_argument unless the configuration has either `to` or all four commands.
 backup::store open_repository(const backup_config&, const std::filesystem::path& scratch,
-                              std::function<bool()> cancelled);
+                              std::function<bool()> cancelled, bool read_only = false);
 
 }  // namespace troupe::backup_service

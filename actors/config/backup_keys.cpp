@@ -15,7 +15,17 @@ const table<backup_config>& backup_keys() {
   // clang-format off
   static const table<c> rows{
       {"to", &c::to, directory_path, unset{},
-       "Directory of the backup repository. Set either `to` or all of `put`, `get`, `list` and `remove`."},
+       "The backup repository: a directory, or `s3://bucket/prefix`. Set either `to` or all of `put`, `get`, `list` and "
+       "`remove`."},
+      {"s3-endpoint", &c::s3_endpoint, string_value{"a URL such as \"https://s3.example.com\""}, unset{},
+       "URL of the S3 service. Without it: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or Amazon S3 in the region."},
+      {"s3-region", &c::s3_region, string_value{"a region such as \"eu-central-1\""}, unset{},
+       "Region of the bucket. Without it: `AWS_REGION`, `AWS_DEFAULT_REGION`, or us-east-1."},
+      {"s3-ca", &c::s3_ca, pem_file, unset{},
+       "CA certificates that the S3 service is verified with. Without it: `AWS_CA_BUNDLE`, or those of the system."},
+      {"s3-credentials-file", &c::s3_credentials_file, file_path{}, unset{},
+       "File with `aws_access_key_id` and `aws_secret_access_key`, read again for each request. Without it: "
+       "`AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, `AWS_SHARED_CREDENTIALS_FILE`, or ~/.aws/credentials."},
       {"put", &c::put, command, unset{},
        "Shell command that copies the local file %p to the repository file %f."},
       {"get", &c::get, command, unset{},
@@ -83,7 +93,9 @@ std::string backup_map::print(const backup_config& config) {
 }
 
 void backup_map::make_absolute(backup_config& config, const std::filesystem::path& directory) {
+  const auto url = config.in_s3() ? config.to : std::filesystem::path();
   make_paths_absolute(backup_keys(), config, directory);
+  if (!url.empty()) config.to = url;
 }
 
 }  // namespace troupe::keys

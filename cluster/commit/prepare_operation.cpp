@@ -9,6 +9,7 @@
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/levels.hpp"
+#include "schema/sequence_counter.hpp"
 
 namespace troupe::commit {
 
@@ -119,6 +120,9 @@ err prepare_create(const operation& asked, const caller& who, overlay& pending, 
 
   auto owner = owner_of(asked, who, pending);
   auto creates = wrapping_add(parent.creates, 1);
+  const auto requested = requested_sequence(path.substr(parent_path.size() + (parent_path == "/" ? 0 : 1)));
+  if (requested != 0 && requested > creates && tree::allowed(parent.acl, zk::perm::admin, who.creds))
+    creates = requested;
   if (ephemeral) pending.add_ephemeral(who.session, path, acl);
   auto& changed_parent = pending.touch(parent_path);
   changed_parent.creates = creates;

@@ -328,6 +328,7 @@ void store::remove_unfinished() const {
     if (!gone && changed < long_ago && at->path().filename().string().starts_with("new-")) old.push_back(at->path());
   }
   for (const auto& file : old) fs::remove(file, ec);
+  target_->remove_unfinished();
 }
 
 std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,

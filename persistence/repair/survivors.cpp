@@ -14,6 +14,7 @@
 #include "persistence/log/journal.hpp"
 #include "persistence/log/lmdb_log.hpp"
 #include "persistence/store/file_io.hpp"
+#include "schema/flat_message.hpp"
 
 namespace troupe::persistence {
 
@@ -153,10 +154,12 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
     if (out.lost_from != 0) return;
     for (auto other = opened_.begin(); !payload && other != opened_.end(); ++other)
       if (payload = (*other)->find(zxid); payload) ++mended;
-    if (payload)
-      apply_record(*out.tree, {zxid, *payload}, changes);
-    else
+    if (!payload) {
       out.lost_from = zxid;
+      return;
+    }
+    apply_record(*out.tree, {zxid, *payload}, changes);
+    out.time_ms = wire::flat_message(*payload).get<wire::Transaction>().getTimeMs();
   };
   from.log->visit(base->state->zxid(), [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
     apply(zxid, payload ? std::optional(shared_bytes::copy_of(*payload)) : std::nullopt);

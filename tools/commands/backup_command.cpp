@@ -45,9 +45,9 @@ int take_now(backup_options& o) {
   if (data.empty()) throw usage_error("backup now: --data=DATA-DIR is missing: the data-dir of a node, which may run");
   persistence::require_data(data);
   std::error_code ec;
-  if (!o.place.config.to.empty()) std::filesystem::create_directories(o.place.config.to, ec);
+  if (!o.place.config.to.empty() && !o.place.config.in_s3()) std::filesystem::create_directories(o.place.config.to, ec);
   if (ec) persistence::fail_file(o.place.config.to, "create", ec.value());
-  auto to = open_store(o.place.config);
+  auto to = open_store(o.place);
   if (const auto all = to.list(); !all.bases.empty()) backup::require_same_ensemble(data, all.bases.back());
   // What the node has on disk may be ahead of what the ensemble has committed, by some milliseconds.
   auto committed = std::numeric_limits<zxid_t>::max();
@@ -59,22 +59,43 @@ int take_now(backup_options& o) {
   return 0;
 }
 
+void print_coverage(const backup::store& from, const backup::contents& all, const backup::coverage& covered) {
+  for (const auto& range : covered.ranges) {
+    std::string end = "an unknown time";
+    try {
+      end = utc_text(backup::end_time_ms(from, all, range));
+    } catch (const persistence::storage_error& e) {
+      complain(e.what());
+    }
+    std::cout << "restorable from " << utc_text(range.first_ms) << " until " << end << " (" << zxid_text(range.first)
+              << ".." << zxid_text(range.last) << ")\n";
+    if (const auto* gap = covered.gap_after(range.last)) std::cout << gap->text() << "\n";
+  }
+}
+
 int list(const backup_options& o) {
-  auto from = open_store(o.place.config);
-  const auto all = from.list();
-  for (const auto& problem : all.problems) complain(problem);
+  auto from = open_store(o.place, true);
+  const auto all = list_with_warnings(from);
   for (const auto& m : all.bases) std::cout << described(m, all.end_of(m)) << "\n";
-  if (const auto proof = from.last_proof())
+  const auto proof = from.last_proof();
+  if (proof)
     std::cout << "last proven " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
               << zxid_text(proof->last) << "\n";
+  print_coverage(from, all, backup::coverage_of(all, proof ? proof->last : 0));
+  if (all.bases.empty()) complain("the repository has no base backup: nothing can be restored");
   return std::cout.flush() ? 0 : 1;
 }
 
 int verify(const backup_options& o) {
-  auto from = open_store(o.place.config);
-  const auto all = from.list();
-  for (const auto& problem : all.problems) complain(problem);
+  auto from = open_store(o.place, true);
+  const auto all = list_with_warnings(from);
   const auto m = wanted(all, o.name, {});
+  for (const auto& gap : backup::coverage_of(all, last_verified_zxid(from)).gaps) {
+    if (gap.new_timeline) continue;
+    if (gap.after == all.end_of(m))
+      throw backup::archive_gap(gap.text() + "; put the missing files back, or take a new base backup");
+    complain(gap.text());
+  }
   const auto found = with_progress("verifying", [&](const auto& told) { return backup::verify(from, all, m, told); });
   if (!found.problem.empty()) complain(found.problem);
   std::cout << m.name << " is whole up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
@@ -96,7 +117,7 @@ int prune(const backup_options& o) {
   const auto younger = o.keep_days != 0 ? o.keep_days * ms_per_day : c.keep_for_ms;
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
   const auto period_ms = o.keep != 0 ? 0 : when.period_ms();
-  auto in = open_store(c);
+  auto in = open_store(o.place);
   for (const auto& m : in.prune(keep, younger, system_clock_ms(), period_ms)) std::cout << "removed " << m.name << "\n";
   return 0;
 }
@@ -129,7 +150,7 @@ run_command add_backup(CLI::App& app) {
   };
   auto* now = add("now", "Takes one.");
   now->add_option("--data", options->data, "the data-dir of a node, on this machine")->type_name("DATA-DIR");
-  auto* listing = add("list", "Prints what there is, the oldest first.");
+  auto* listing = add("list", "Prints the base backups, the time ranges that can be restored, and the gaps.");
   auto* verifying = add("verify",
                         "Restores one in memory, with the log behind it: the newest, unless another is\n"
                         "named.");

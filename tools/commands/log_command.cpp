@@ -58,7 +58,7 @@ void print(const feed::transaction& t, bool as_json) {
 }
 
 int log_command(const log_options& o) {
-  if (o.of.place.empty()) throw usage_error("log: --data=DATA-DIR is missing, or --backup=DIR");
+  if (!o.of.is_named()) throw usage_error("log: --data=DATA-DIR is missing, or --repository=WHERE");
   const auto from = o.from.empty() ? 0 : parse_zxid(o.from);
   o.of.for_each_record(from, [&](const log_record& record) {
     auto told = actors::told(record.zxid, record.payload);
