@@ -14,8 +14,8 @@ namespace {
 
 /// Java 8 and OpenSSL 1 encrypt certificates with RC2. Loading the provider adds no cipher suite to TLS.
 bool load_legacy_ciphers() {
-  static const bool is_loaded = OSSL_PROVIDER_try_load(nullptr, "legacy", 1) != nullptr;
-  return is_loaded;
+  static const auto* const provider = OSSL_PROVIDER_try_load(nullptr, "legacy", 1);
+  return provider != nullptr;
 }
 
 /// Java trusts the certificates that keytool has marked, and the certificate of each key.

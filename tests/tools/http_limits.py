@@ -129,6 +129,17 @@ class HttpLimits(SingleNodeTest):
         status, text = self.get("/console/api/znode?path=/large")
         self.assertEqual((status, len(json.loads(text)["data"])), (200, 1_333_336))
 
+    def test_unread_responses_have_a_common_limit(self):
+        self.start('max-request-size = "16MiB"')
+        self.session().request(CREATE, create_body("/large", bytes(9 * MIB)))  # 12 MiB in base64
+        callers = [self.connect(self.http) for _ in range(3)]
+        for caller in callers:
+            self.assertNotIn("unread responses exceed", self.log())
+            caller.sendall(b"GET /console/api/znode?path=/large HTTP/1.0\r\nHost: localhost\r\n\r\n")
+            self.assertEqual(caller.recv(4), b"HTTP")
+        self.wait_for_line("unread responses exceed 32 MiB")
+        self.assertEqual([len(caller.makefile("rb").read()) > 12 * MIB for caller in callers], [False, True, True])
+
     def test_the_metrics_port_opens_beside_the_admin_port_at_its_own_address(self):
         self.start(f'metrics-port = {self.port + 2}\nmetrics-address = "127.0.0.2"\nhttp-commands-path = "/admin"')
         self.assertRaises(ConnectionRefusedError, self.connect, self.port + 2)
