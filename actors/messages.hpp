@@ -253,6 +253,7 @@ struct report {
   const admin::four_letter_word* word = nullptr;           ///< a row of a constant table
   std::vector<std::pair<conn_id, session_id>> sessions{};  ///< commit -> notifier: of this node's connections
   std::size_t gateways_asked = 0;                          ///< apart from the first
+  std::optional<std::string> printed{};  ///< the text of `word`, if it is long and a worker has printed it
 };
 
 /// Anyone -> supervisor: the node must stop, and why.

@@ -88,6 +88,9 @@ constexpr std::array list{
     check_info{"queues_bounded",
                "No queue of a node grows without end, whatever is stalled, cut off or asked: mailboxes, requests that "
                "wait for the leader, proposals that wait for followers."},
+    check_info{"work_budget",
+               "No step of the commit actor or the watch notifier exceeds its budget of work by more than one request "
+               "or transaction can take."},
     check_info{"comes_to_rest",
                "The actors of a node run out of work at every moment: no loop of messages has no end."},
     check_info{"leads_in_time",

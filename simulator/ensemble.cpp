@@ -10,6 +10,7 @@
 #include "actors/node/session_tracker_actor.hpp"
 #include "actors/node/startup.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
+#include "base/work.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/repair/healing.hpp"
@@ -26,6 +27,13 @@ enum ensemble_code : std::uint64_t { code_turn = 1, code_start, code_end, code_r
 
 /// Turns of actors at one point of virtual time: a node that works without end never lets it pass.
 constexpr std::uint64_t most_turns = 1'000'000;
+
+/// A step may exceed its budget by its last item: a request or transaction of the workload with the replies that it
+/// releases, or one read of the log. The end of a session may also cover every ephemeral, and the state of a subscription
+/// every znode.
+std::uint64_t work_of_last_item(const options& o, const tree::database& db) {
+  return 140 + 12 * work_of_bytes(o.data_bytes) + 12 * db.ephemeral_count() + 2 * db.node_count();
+}
 
 template <class T>
 T* sent(caf::message& m) {
@@ -135,6 +143,10 @@ std::int64_t clock_us(const world& w, const node& n) {
 watch::subscription_limits subscription_limits_of(const options& o) {
   watch::subscription_limits l;
   if (o.subscription_bytes) l.recent_bytes = l.pace_bytes = l.turn_bytes = l.batch_bytes = o.subscription_bytes;
+  if (o.step_work != 0) {
+    l.steps_before_burst = o.step_work % 3;
+    l.outbox_pace_bytes = 10 * o.step_work;
+  }
   return l;
 }
 
@@ -306,6 +318,7 @@ node_config ensemble::config_of(node_id id) const {
   c.super_digest = super_digest(o);
   if (o.sasl) c.sasl_users = sasl_users_file();
   if (o.closing_bytes != 0) c.closing_bytes = o.closing_bytes;
+  if (o.step_work != 0) c.step_work = o.step_work;
   c.known_level = nodes_.at(id)->release;
   return c;
 }
@@ -778,7 +791,10 @@ void ensemble::run(seat& s) {
   observer_of(n).before_step(n, s.part, stage_.waiting(s));
   if (s.part == part_commit)
     if (auto* e = stage_.next<msg::expired>(s)) observer_of(n).on_expiry(n, e->list);
+  const auto work_before = work_done();
+  const auto last_item_before = work_of_last_item(world_.set, n.processor->database());
   if (stage_.run(s)) fresh_.push_back(&s);
+  const auto work = work_done() - work_before;
   if (n.on_disk.down()) {  // in the middle of an operation of its disk
     world_.count("crash in a write");
     crash(n.id, n.on_disk.down_by() == sim::crash::power);
@@ -786,7 +802,19 @@ void ensemble::run(seat& s) {
   }
   if (!n.up) return;
   if (stage_.has_ended(s)) return on_fatal(n, "an actor of this node ended");
+  if (s.part == part_commit || s.part == part_notifier) check_work(n, s.part, work, last_item_before);
   observer_of(n).after_step(n, s.part);
+}
+
+void ensemble::check_work(const node& n, std::size_t part, std::uint64_t work, std::uint64_t last_item_before) {
+  const auto budget = n.ctx->config.step_work;
+  if (work < budget) return;
+  world_.count(part == part_commit ? "budget spent by commit" : "budget spent by watch notifier");
+  const auto allowed = budget + std::max(last_item_before, work_of_last_item(world_.set, n.processor->database()));
+  if (work > allowed)
+    world_.breach("work_budget", "node " + std::to_string(n.id) + ", " + name_of(part) + ": a step did " +
+                                     std::to_string(work) + " units of work; its budget is " + std::to_string(budget) +
+                                     ", and with its last item " + std::to_string(allowed));
 }
 
 node_id ensemble::leader() const {

@@ -97,6 +97,7 @@ class ensemble {
   void when_awake(node_id, node_id link, std::function<void()>);
   void wake(node&, node_id link);
   void run(seat&);
+  void check_work(const node&, std::size_t part, std::uint64_t work, std::uint64_t last_item_before);
   void gathers(node&);
   void follow_members(const node&);
   void on_fatal(node&, const std::string& why, persistence::damage = persistence::damage::none);

@@ -111,6 +111,8 @@ options random_options(std::uint64_t seed) {
   o.enforces_quotas = o.rare_operations && of("enforced quotas").one_in(2);
   o.local_sessions = of("local sessions").one_in(8);
   if (of("orphans").one_in(5)) o.closing_bytes = r.between<std::size_t>(1, 200);
+  if (of("step work").one_in(2))
+    o.step_work = r.one_in(2) ? r.between<std::uint64_t>(1, 8) : r.between<std::uint64_t>(9, 100);
   o.groups = of("groups").one_in(3);
   o.super_user = o.identities > 1 && of("super user").one_in(4);
   o.sasl = o.identities > 0 && of("sasl").one_in(3);

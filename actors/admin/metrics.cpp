@@ -261,6 +261,15 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.sessions_expired); }},
       {"local_sessions", kind::gauge, zookeeper, all, "Sessions that only this node knows",
        [](input in) { return value_of(in.stats.local_sessions); }},
+      // I/O threads
+      {"longest_step_seconds", kind::gauge, troupe, all,
+       "The longest time for which an I/O thread did not read its sockets, in the last one to two minutes",
+       [](input in) { return value_of(static_cast<double>(in.stats.longest_step_us.at(in.now_ms)) / 1e6); },
+       "[work budgets](architecture.md#work-budgets)"},
+      {"largest_step_work", kind::gauge, troupe, all,
+       "The most work that an I/O thread did in such a step, in units of about 100 ns; other load on the machine does "
+       "not raise it",
+       [](input in) { return value_of(in.stats.largest_step_work.at(in.now_ms)); }},
       // Disk
       {"log_records", kind::gauge, troupe, all, "Transactions in the log",
        [](input in) { return value_of(in.stats.log_records); }},

@@ -13,6 +13,7 @@
 #include "actors/admin/latency_summary.hpp"
 #include "actors/admin/other_nodes.hpp"
 #include "actors/admin/recent_events.hpp"
+#include "base/recent_maximum.hpp"
 #include "base/relaxed.hpp"
 
 namespace troupe {
@@ -55,6 +56,8 @@ struct node_stats {
   relaxed<std::uint64_t> node_count, ephemerals_count, data_size, sessions, local_sessions;
   relaxed<bool> read_only{false};         ///< there is no leader, and readers are served all the same
   relaxed<std::uint64_t> ensemble_level;  ///< schema/levels.hpp
+  // ---- I/O threads: of one turn of a loop
+  recent_maximum longest_step_us, largest_step_work;
   // ---- session tracker
   relaxed<std::uint64_t> sessions_expired;  ///< by this node, as leader
   // ---- notifier
@@ -94,6 +97,8 @@ struct node_stats {
   void reset() {
     auth_failures = 0, connections_refused = 0, connections_dropped = 0;
     proposal_count = 0, proposal_size_last = -1, proposal_size_min = -1, proposal_size_max = -1;
+    longest_step_us.reset();
+    largest_step_work.reset();
     log_writes.reset();
     checkpoint_writes.reset();
   }

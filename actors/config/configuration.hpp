@@ -161,6 +161,7 @@ struct node_config {
   std::uint16_t known_level = troupe::known_level;    ///< older releases are played by less
   std::uint64_t trim_step = 256;                      ///< records: the log keeps at most that many more than log_retain
   std::size_t closing_bytes = std::size_t{16} << 20;  ///< of ephemerals that go with their session; more become orphans
+  std::uint64_t step_work = 20'000;  ///< the budget of one step of an actor (base/work.hpp): about 2 ms
   std::int64_t answer_timeout_ms = 300, gather_timeout_ms = 1000;  ///< zab_settings
 
   // ---- derived

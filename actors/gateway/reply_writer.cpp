@@ -41,6 +41,10 @@ void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const 
   for (const auto& item : delivered) {
     auto* conn = connections_.find(item.conn);
     if (!conn || conn->state != phase::open) continue;  // closed meanwhile
+    if (item.held) {
+      tracker_.on_reply_held(*conn, now_us);
+      continue;
+    }
     const std::string_view frame{bytes.data() + item.at, item.size};
     conn->out.append(frame);
     on_output_added(*conn, frame.size());
@@ -135,7 +139,7 @@ void reply_writer::flush(connection& conn) {
     conn.out.erase(0, erased);
     conn.out_at -= erased;
   }
-  if (conn.paced_by && conn.unsent() <= port_.opts.pause_output / 2)
+  if (conn.paced_by && conn.unsent() <= port_.opts.pause_output / 16)
     port_.self.send(caf::actor_cast<caf::actor>(std::exchange(conn.paced_by, nullptr)), box(msg::drained{conn.id}));
   connections_.update_events(conn);
   if (conn.paused) reader_.resume(conn);

@@ -8,7 +8,6 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/admin/report_sources.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/sasl_users.hpp"
 #include "actors/peer/secret.hpp"
@@ -83,6 +82,14 @@ commit::roll_call roll_call_of(const node_config& c) {
   return {c.id, {c.known_level, c.max_level}, members};
 }
 
+template <class F>
+std::function<bool()> in_one_piece(const F& handle) {
+  return [handle] {
+    handle();
+    return true;
+  };
+}
+
 /// Requests that need a higher level come one after the other; the log says it now and then.
 constexpr std::int64_t level_log_ms = 10'000;
 
@@ -104,63 +111,24 @@ caf::behavior commit_actor::make_behavior() {
   update_stats();
   return {
       [this](boxed<request_batch>& batch) {
-        processor_.on_requests(*batch, ctx_->wall_ms(), effects_);
-        dispatch();
+        unless_role_changes(batch->bytes.size(),
+                            [this, batch] { processor_.on_requests(*batch, ctx_->wall_ms(), effects_); });
       },
-      [this](boxed<msg::local>& m) {
-        const auto before = processor_.database().zxid();
-        const auto now_us = ctx_->around->monotonic_us();
-        for (auto& op : m->ops) {
-          if (auto* d = std::get_if<zab::deliver>(&op)) {
-            checkpoints_.applied(d->committed);
-            processor_.on_committed(d->committed, effects_);
-          } else if (auto* a = std::get_if<zab::answer>(&op)) {
-            processor_.on_replies(std::move(a->replies), effects_);
-          } else if (auto* f = std::get_if<zab::forwarded>(&op)) {
-            processor_.on_forwarded(f->from, f->list, ctx_->wall_ms(), effects_);
-          } else if (auto* in_step = std::get_if<zab::in_step>(&op)) {
-            processor_.on_in_step(std::move(in_step->nodes));
-          } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
-            processor_.on_end_of_member_change(end->transaction, effects_);
-          } else if (auto* r = std::get_if<zab::role_change>(&op)) {
-            role_ = r->role;
-            epoch_ = r->epoch;
-            processor_.on_role(r->role, effects_, r->epoch);
-            raise_level();
-          }
-        }
-        if (const auto last = processor_.database().zxid(); last > before)
-          ctx_->stats.committed.add({last, now_us, now_us});
-        found_ensemble();
-        dispatch();
-        announce_level();
-        tell_feed();
-        checkpoint_if_due();
-        update_stats();
-      },
+      [this](boxed<msg::local>& m) { on_local(m); },
+      [this](turn_atom) { take_turn(); },
       [this](boxed<msg::expired>& m) {
-        processor_.on_expired(m->list, ctx_->wall_ms(), effects_);
-        dispatch();
+        in_order([this, m] { processor_.on_expired(m->list, ctx_->wall_ms(), effects_); });
       },
-      [this](boxed<msg::replaced>& m) {
-        processor_.on_database(std::move(m->database), effects_);
-        checkpoints_.replaced();
-        effects_.sessions.clear();
-        dispatch();
-        announce_sessions();
-        announce_level();
-        tell_feed();
-        update_stats();
-      },
+      [this](boxed<msg::replaced>& m) { in_order([this, m] { on_replaced(std::move(m->database)); }); },
       [this](boxed<msg::peer_release>& m) { on_release(*m); },
-      [this](boxed<msg::members>& m) { on_members(m->now); },
+      [this](boxed<msg::members>& m) { in_order([this, m] { on_members(m->now); }); },
       [this](boxed<msg::checkpointed>&) {
         checkpoints_.written();
         checkpoint_if_due();
       },
       [this](boxed<msg::states_wanted>& m) {
-        for (auto& w : m->list) processor_.on_state_wanted(w.conn, w.number, w.serial, effects_);
-        dispatch();
+        for (const auto& w : m->list)
+          in_order([this, w] { processor_.on_state_wanted(w.conn, w.number, w.serial, effects_); });
       },
       [this](boxed<msg::read_past_records>& m) { send(ctx_->log_writer, std::move(m)); },
       [this](boxed<msg::past_records>& m) {
@@ -176,13 +144,14 @@ caf::behavior commit_actor::make_behavior() {
         send(ctx_->backup_keeper, box(msg::progress{role_, standalone_, processor_.database().zxid()}));
       },
       [this](boxed<msg::outcome>& m) {
+        begin_step();
         processor_.on_outcome(m->id, m->error, m->body, effects_);
         dispatch();
       },
       [this](boxed<msg::report>& m) {
         if (m->data.what == admin::query::dump) {
-          m->data.ephemerals = admin::report_ephemerals(processor_.database());
-          return send(ctx_->tracker, std::move(m));
+          dumps_.push_back({m, admin::ephemerals_collector(processor_.database())});
+          return turn_.ask(*this);
         }
         m->sessions = processor_.sessions_of_connections();
         send(ctx_->notifier, std::move(m));
@@ -193,17 +162,140 @@ caf::behavior commit_actor::make_behavior() {
         checkpoint_if_due();
       },
       [this](boxed<msg::tick>&) {
-        send(ctx_->tracker, box(msg::touched{processor_.take_touched(), false}));  // its tick, too
-        processor_.on_tick(ctx_->wall_ms(), effects_);
-        dispatch();
-        update_stats();
+        unless_role_changes(0, [this] {
+          send(ctx_->tracker, box(msg::touched{processor_.take_touched(), false}));  // its tick, too
+          processor_.on_tick(ctx_->wall_ms(), effects_);
+          update_stats();
+        });
       },
   };
+}
+
+// ---- steps
+
+template <class F>
+void commit_actor::unless_role_changes(std::size_t bytes, F handle) {
+  if (inputs_.has_barrier()) return add_input({in_one_piece(handle), bytes, true});
+  begin_step();
+  handle();
+  dispatch();
+}
+
+template <class F>
+void commit_actor::in_order(F handle) {
+  add_input({in_one_piece(handle), 0, false});
+}
+
+void commit_actor::add_input(ordered_inputs::input input) {
+  const bool is_first = inputs_.empty();
+  inputs_.push(std::move(input));
+  if (!is_first && !inputs_.is_overfull()) return;  // a turn is due already
+  do {
+    begin_step();
+    run_inputs();
+    dispatch();
+  } while (inputs_.is_overfull());
+}
+
+void commit_actor::run_inputs() {
+  while (!inputs_.empty() && !processor_.is_budget_spent()) inputs_.run_first();
+}
+
+void commit_actor::take_turn() {
+  turn_.begin();
+  collect_dump();
+  begin_step();
+  // Either kind of work can spend the whole budget, so each is first in turn.
+  inputs_go_first_ = !inputs_go_first_;
+  if (inputs_go_first_) run_inputs();
+  processor_.resume(ctx_->wall_ms(), effects_);
+  run_inputs();
+  dispatch();
+}
+
+// ---- what the broadcast actor delivers
+
+void commit_actor::on_local(const boxed<msg::local>& m) {
+  ordered_inputs::input input;
+  for (const auto& op : m->ops) {
+    input.is_barrier |= std::holds_alternative<zab::role_change>(op);
+    if (const auto* delivered = std::get_if<zab::deliver>(&op))
+      for (const auto& record : delivered->committed) input.bytes += record.payload.size();
+    if (const auto* forwarded = std::get_if<zab::forwarded>(&op))
+      for (const auto& request : forwarded->list) input.bytes += request.body.size();
+  }
+  input.run = [this, m, next = std::size_t{0}]() mutable { return run_local(m->ops, next); };
+  add_input(std::move(input));
+}
+
+bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next) {
+  const auto before = processor_.database().zxid();
+  const auto now_us = ctx_->around->monotonic_us();
+  while (next < ops.size() && !processor_.is_budget_spent() && apply(ops[next])) {
+    ++next;
+    next_item_ = 0;
+  }
+  if (const auto last = processor_.database().zxid(); last > before) ctx_->stats.committed.add({last, now_us, now_us});
+  found_ensemble();
+  dispatch();
+  announce_level();
+  tell_feed();
+  checkpoint_if_due();
+  update_stats();
+  return next == ops.size();
+}
+
+bool commit_actor::apply(zab::local_op& op) {
+  if (auto* d = std::get_if<zab::deliver>(&op)) {
+    if (next_item_ == 0) checkpoints_.applied(d->committed);
+    next_item_ = processor_.on_committed(d->committed, effects_, next_item_);
+    return next_item_ == d->committed.size();
+  }
+  if (auto* a = std::get_if<zab::answer>(&op)) {
+    // One at a time, because each outcome releases the reads that wait behind it.
+    while (next_item_ < a->replies.size() && !processor_.is_budget_spent())
+      processor_.on_replies({std::move(a->replies[next_item_++])}, effects_);
+    return next_item_ == a->replies.size();
+  }
+  if (auto* f = std::get_if<zab::forwarded>(&op)) {
+    processor_.on_forwarded(f->from, f->list, ctx_->wall_ms(), effects_);
+  } else if (auto* in_step = std::get_if<zab::in_step>(&op)) {
+    processor_.on_in_step(std::move(in_step->nodes));
+  } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
+    processor_.on_end_of_member_change(end->transaction, effects_);
+  } else if (auto* r = std::get_if<zab::role_change>(&op)) {
+    role_ = r->role;
+    epoch_ = r->epoch;
+    processor_.on_role(r->role, effects_, r->epoch);
+    raise_level();
+  }
+  return true;
+}
+
+void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
+  processor_.on_database(std::move(database), effects_);
+  checkpoints_.replaced();
+  effects_.sessions.clear();
+  dispatch();
+  announce_sessions();
+  announce_level();
+  tell_feed();
+  update_stats();
+}
+
+/// A dump has a budget of its own, so that neither it nor the clients starve the other.
+void commit_actor::collect_dump() {
+  if (dumps_.empty()) return;
+  auto& first = dumps_.front();
+  if (!first.collector.collect(processor_.database(), ctx_->config.step_work, first.report->data.ephemerals)) return;
+  send(ctx_->tracker, std::move(first.report));
+  dumps_.pop_front();
 }
 
 void commit_actor::on_release(const msg::peer_release& m) {
   if (m.ensemble > ctx_->config.known_level)
     return send(ctx_->supervisor, box(msg::fatal{too_old_for(m.ensemble, ctx_->config.known_level)}));
+  begin_step();
   processor_.on_client_address(m.peer, m.clients);
   m.up ? releases_.came(m.peer, m.says) : releases_.left(m.peer);
   raise_level();
@@ -288,6 +380,7 @@ void commit_actor::dispatch() {
   if (!e.tree_sums.empty()) send(ctx_->broadcast, box(msg::tree_sums{std::move(e.tree_sums)}));
   if (!e.sessions.empty()) send(ctx_->tracker, box(msg::session_changes{false, std::move(e.sessions)}));
   e.clear();
+  if (processor_.wants_turn() || !inputs_.empty() || !dumps_.empty()) turn_.ask(*this);
 }
 
 void commit_actor::announce_sessions() {

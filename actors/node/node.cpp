@@ -131,6 +131,11 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   auto ctx = std::make_shared<node_context>(config, std::make_unique<real_surroundings>(config.data_dir));
   ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
   ctx->stats.of_clients.resize(loops.size());
+  for (auto* each : loops)
+    each->observe_turns([ctx](std::int64_t now_ms, std::uint64_t duration_us, std::uint64_t work) {
+      ctx->stats.longest_step_us.add(now_ms, duration_us);
+      ctx->stats.largest_step_work.add(now_ms, work);
+    });
   ctx->stats.members.set(config.membership(), config.id);
   ctx->stats.members.set_own_addresses({config.clients(), config.peer_address});
   auto* runs_types = new node_executor(system, types->known, ctx->stats);

@@ -69,12 +69,25 @@ struct commit_processor::impl {
   actor_questions questions{state, connections, pending, replies};
   write_submitter writes{config, service, clock, connections, pending, preparer};
   session_opener opener{config, service, state, connections, sessions, writes};
-  request_router router{service,  state, connections,
-                        sessions, audit, {opener, authentication, reads, replies, writes, questions}};
+  request_router router{service,
+                        state,
+                        connections,
+                        sessions,
+                        audit,
+                        preparer.budget,
+                        {opener, authentication, reads, replies, writes, questions}};
   write_completer completer{state, connections, pending, audit, opener, replies, router};
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
+  std::size_t first_task = 0;  ///< of `resume`
+
+  /// Leading: prepares the transactions that no client asks for.
+  void clean_up(effects& fx) {
+    if (!service.leads()) return;
+    preparer.expire_overdue(clock.wall_ms(), fx.proposals);
+    preparer.delete_orphans(clock.wall_ms(), fx.proposals);
+  }
 };
 
 commit_processor::commit_processor(settings config, std::unique_ptr<tree::database> database, std::int64_t boot_ms,
@@ -82,6 +95,27 @@ commit_processor::commit_processor(settings config, std::unique_ptr<tree::databa
     : impl_(std::make_unique<impl>(std::move(config), std::move(database), boot_ms, std::move(types))) {}
 
 commit_processor::~commit_processor() = default;
+
+void commit_processor::begin_step(std::uint64_t work) { impl_->preparer.budget.begin_step(work); }
+
+bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.is_spent(); }
+
+bool commit_processor::wants_turn() const { return is_budget_spent() || impl_->connections.any_scheduled(); }
+
+void commit_processor::resume(std::int64_t now_ms, effects& fx) {
+  auto& parts = *impl_;
+  parts.reads.begin_step();
+  parts.clock.set_wall_ms(now_ms);
+  // Any of the tasks can spend the whole budget, so each is first in turn.
+  constexpr std::size_t tasks = 3;
+  parts.first_task = (parts.first_task + 1) % tasks;
+  for (std::size_t i = 0; i < tasks; ++i) {
+    const auto task = (parts.first_task + i) % tasks;
+    if (task == 0) parts.router.resume_scheduled(fx);
+    if (task == 1) parts.writes.drain_backlog(fx);
+    if (task == 2) parts.clean_up(fx);
+  }
+}
 
 void commit_processor::on_requests(const request_batch& batch, std::int64_t now_ms, effects& fx) {
   auto& parts = *impl_;
@@ -168,20 +202,24 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
 void commit_processor::on_expired(const std::vector<session_id>& sessions, std::int64_t now_ms, effects& fx) {
   if (!impl_->service.leads()) return;
   impl_->clock.set_wall_ms(now_ms);
-  for (const auto session : sessions) impl_->preparer.expire(session, now_ms, fx.proposals);
+  impl_->preparer.add_overdue(sessions);
+  impl_->preparer.expire_overdue(now_ms, fx.proposals);
 }
 
 void commit_processor::on_space(bool low) { impl_->preparer.space_low(low); }
 
-void commit_processor::on_committed(const log_records& records, effects& fx) {
+std::size_t commit_processor::on_committed(const log_records& records, effects& fx, std::size_t first) {
   auto& parts = *impl_;
   parts.reads.begin_step();
-  for (const auto& record : records) {
+  auto applied = first;
+  for (; applied < records.size() && !is_budget_spent(); ++applied) {
+    const auto& record = records[applied];
     look_ahead(parts.state.db(), records, record, [](auto& next) { return likely_path(next.payload); });
     parts.applier.apply(record, fx);
   }
   parts.writes.drain_backlog(fx);
-  if (parts.service.leads()) parts.preparer.delete_orphans(parts.clock.wall_ms(), fx.proposals);
+  parts.clean_up(fx);
+  return applied;
 }
 
 void commit_processor::on_replies(std::vector<reply_only> outcomes, effects& fx) {

@@ -93,6 +93,15 @@ class commit_processor {
                    std::shared_ptr<const extension::request_types> types = {});
   ~commit_processor();
 
+  /// The calls from here to the next `begin_step` do about so much work (base/work.hpp), and leave the rest for `resume`.
+  /// Before the first call, nothing is left.
+  void begin_step(std::uint64_t work);
+  bool is_budget_spent() const;
+  /// Whether `resume` may have something to do in a new step.
+  bool wants_turn() const;
+  /// Goes on with deferred requests, with writes that wait for preparation, and with overdue sessions.
+  void resume(std::int64_t now_ms, effects&);
+
   /// What the gateway's connections sent. `now_ms`: wall clock (ctime, mtime).
   void on_requests(const request_batch&, std::int64_t now_ms, effects&);
   /// Leading: what a follower forwarded.
@@ -116,8 +125,9 @@ class commit_processor {
   /// Throws std::runtime_error when the ensemble is raised to a level that our release does not know.
   /// Committed transactions, in zxid order without a hole. While leading, those that this leader prepared and no
   /// others: what came before is to be delivered before the role. May yield proposals and forwards, too: of requests
-  /// that waited for their session.
-  void on_committed(const log_records&, effects&);
+  /// that waited for their session. Applies the records from number `first` on until the budget is spent, and returns
+  /// the number of the first one that it did not apply.
+  std::size_t on_committed(const log_records&, effects&, std::size_t first = 0);
   /// Outcomes of our requests that left no transaction. Each waits until its `after` is applied.
   void on_replies(std::vector<reply_only>, effects&);
   /// The log does not reach back to where a subscription goes on from: it begins anew, with the state as it is now.

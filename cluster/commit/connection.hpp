@@ -1,6 +1,7 @@
 #pragma once
 /// A client's connection, as the commit processor sees it.
 
+#include <list>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -59,8 +60,10 @@ struct connection {
   // ---- requests
   request_queue queue;
   std::uint64_t last_committed_request = 0;  ///< queue number of the last request that became a transaction
-  std::vector<std::string> deferred_frames;  ///< arrived during the handshake, or between two leaders
+  std::list<std::string> deferred_frames;    ///< not looked at yet (pipeline/request_router.hpp)
   std::size_t deferred_bytes = 0;
+  bool is_scheduled = false;           ///< it waits for a turn to go on with its deferred frames
+  std::uint64_t queued_read_work = 0;  ///< estimated, of the reads that wait in `queue` behind a write
 
   // ---- reads
   std::uint64_t step = 0;                                        ///< the last step that answered a read

@@ -38,6 +38,9 @@ void preparation::start(const tree::database& db) {
   ensemble.founding = false;
   ensemble.in_step.clear();
   before_next_orphans_ = 0;
+  before_next_expiries_ = 0;
+  expiry_bytes_ = 0;
+  overdue_.clear();
   limits_change_ = false;
   pending_.reset(&db);
   txn_.clear();
@@ -45,6 +48,7 @@ void preparation::start(const tree::database& db) {
 }
 
 void preparation::stop() {
+  overdue_.clear();
   pending_.reset(nullptr);
   txn_.clear();
   owners_.clear();
@@ -95,6 +99,7 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
 }
 
 void preparation::prepare(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {
+  count_work(2);
   txn_.clear();
   if (request.op == zk::op::call || calls(request.op, request.body)) return call(request, now_ms, out);
   auto type = about(request.op);
@@ -170,6 +175,7 @@ void preparation::delete_orphans(std::int64_t now_ms, std::vector<prepared>& out
   request_view request;
   request.session = pending_.session_with_orphans();
   if (request.session == 0 || before_next_orphans_ != 0 || pending_.session_alive(request.session)) return;
+  if (budget.is_spent()) return;
   auto paths = pending_.orphans_of(request.session, std::min(max_sweep_bytes, closing_bytes));
   if (paths.empty()) return;
   txn_.clear();
@@ -193,7 +199,7 @@ void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::vect
   if (std::abs(now_ms - last_sweep_ms_) < interval_ms) return;  // the wall clock may go back
   last_sweep_ms_ = now_ms;
   auto due = pending_.due(now_ms, max_sweep);
-  for (std::size_t next = 0; next < due.size() && has_room();) {
+  for (std::size_t next = 0; next < due.size() && may_add_pending();) {
     txn_.clear();
     pending_.begin();
     for (std::size_t bytes = 0; next < due.size() && bytes < max_sweep_bytes; ++next) {
@@ -201,6 +207,18 @@ void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::vect
       drop(std::move(due[next]), zk::op::delete_container);
     }
     propose({}, now_ms, false, out);
+  }
+}
+
+void preparation::expire_overdue(std::int64_t now_ms, std::vector<prepared>& out) {
+  while (!overdue_.empty() && expiry_bytes_ < max_sweep_bytes && !budget.is_spent()) {
+    count_work(1);
+    const auto bytes_before = pending_.pending_bytes();
+    expire(overdue_.front(), now_ms, out);
+    overdue_.pop_front();
+    if (pending_.pending_bytes() == bytes_before) continue;
+    expiry_bytes_ += pending_.pending_bytes() - bytes_before;
+    before_next_expiries_ = pending_.pending();
   }
 }
 

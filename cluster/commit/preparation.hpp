@@ -4,6 +4,7 @@
 /// never waits for a commit.
 
 #include <cstdint>
+#include <deque>
 #include <span>
 #include <string>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/work.hpp"
 #include "cluster/commit/ensemble_view.hpp"
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/overlay.hpp"
@@ -80,11 +82,16 @@ class preparation {
   /// is not, while reads, deletes, sessions and their ends go on.
   void space_low(bool low) { space_low_ = low; }
 
-  /// False: what comes is to wait, in its order, until something is applied.
-  bool has_room() const { return pending_.pending_bytes() < max_pending_bytes && !limits_change_; }
+  /// False: what comes is to wait, in its order, until something is applied or the next step begins.
+  bool has_room() const { return may_add_pending() && !budget.is_spent(); }
   void prepare(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
-  /// The session's deadline has passed: the transaction that ends it, unless it is ending or gone already.
-  void expire(session_id, std::int64_t now_ms, std::vector<prepared>& out);
+  /// The deadlines of these sessions have passed. They wait for `expire_overdue`, or until this leadership ends.
+  void add_overdue(std::span<const session_id> sessions) {
+    overdue_.insert(overdue_.end(), sessions.begin(), sessions.end());
+  }
+  /// Ends the next overdue sessions. Only about max_sweep_bytes of such transactions are pending at a time, so that other
+  /// writes go between them, and so that a leader that fails has finished some.
+  void expire_overdue(std::int64_t now_ms, std::vector<prepared>& out);
   /// Deletes containers and znodes with a time to live whose time has come, unless it did so within the interval.
   void sweep(std::int64_t now_ms, std::int64_t interval_ms, std::vector<prepared>& out);
   /// Deletes some ephemerals that have outlived their session. One such transaction is pending at a time, so that
@@ -98,6 +105,7 @@ class preparation {
   void applied() {
     pending_.applied();
     if (before_next_orphans_ != 0) --before_next_orphans_;
+    if (before_next_expiries_ != 0 && --before_next_expiries_ == 0) expiry_bytes_ = 0;
     if (pending_.pending() == 0) limits_change_ = false;
   }
   /// A closeSession is applied.
@@ -113,6 +121,7 @@ class preparation {
   const overlay& pending() const { return pending_; }
 
   ensemble_view ensemble;
+  work_budget budget;  ///< of the commit processor's current step
   /// A session with more ephemerals than this leaves them as orphans. Simulations, whose sessions have few, make it less.
   std::size_t closing_bytes = max_session_ephemeral_bytes;
 
@@ -124,6 +133,9 @@ class preparation {
   void reconfigure(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void hand_over(const request_view&, std::vector<prepared>& out);
 
+  bool may_add_pending() const { return pending_.pending_bytes() < max_pending_bytes && !limits_change_; }
+  /// The transaction that ends the session, unless it is ending or gone already.
+  void expire(session_id, std::int64_t now_ms, std::vector<prepared>& out);
   zk::err check_session(const request_view&);
   void session(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void sync(const request_view&, std::vector<prepared>& out);
@@ -153,6 +165,9 @@ class preparation {
   std::string refusal_;
   std::int64_t last_sweep_ms_ = 0;
   std::uint64_t before_next_orphans_ = 0;  ///< transactions that are to be applied
+  std::deque<session_id> overdue_;
+  std::size_t expiry_bytes_ = 0;            ///< of the transactions of the current round of expiries
+  std::uint64_t before_next_expiries_ = 0;  ///< transactions that are to be applied until that round is over
   overlay pending_;
   transaction_builder txn_;
   operation operation_;

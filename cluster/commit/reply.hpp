@@ -27,6 +27,10 @@ inline void fail_reply(std::string& bytes, std::size_t frame, zk::err e) {
   std::memcpy(bytes.data() + frame + error_in_frame, &code, sizeof code);
 }
 
+/// The zxid of a ping reply that overtakes something which its client has not been sent yet. Clients resume after the
+/// highest zxid that they have seen, so the real one would make them skip events.
+inline constexpr zxid_t zxid_of_overtaking_ping = 0;
+
 /// Appends one frame, whose payload `write(jute::writer&)` makes, to `out`.
 template <class F>
 void append_frame(std::string& out, F&& write) {

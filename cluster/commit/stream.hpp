@@ -121,7 +121,8 @@ struct delivery_batch {
     bool is_reply = false;  ///< answers a request (an event does not)
     bool close = false;     ///< close the connection after this piece
     bool paced = false;     ///< say msg::drained to who sent this, once the connection has taken most of it
-    bool held = false;      ///< no piece: a reply is ready, but a subscription is to be told of much before it
+    bool held = false;      ///< no piece: a reply is ready, but many events are to be sent before it
+    bool was_held = false;  ///< a reply that an item with `held` has announced
   };
   std::string bytes;
   std::vector<item> items;

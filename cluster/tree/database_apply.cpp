@@ -1,6 +1,7 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
+#include "base/work.hpp"
 #include "cluster/tree/database_impl.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
@@ -11,6 +12,8 @@ namespace troupe::tree {
 using wire::view;
 
 namespace {
+
+constexpr std::uint64_t work_of_change = 6;
 
 /// Why a change does not fit; `apply` adds where.
 struct diverged : std::logic_error {
@@ -213,6 +216,7 @@ void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<app
   if (impl_->loading) throw std::logic_error("database: zxid " + to_hex(zxid) + " applied while loading");
   const auto time_ms = txn.getTimeMs();
   for (auto change : txn.getChanges()) {
+    count_work(work_of_change);
     auto& done = out.emplace_back();
     done.op = change.getOp();
     done.path = view(change.getPath());

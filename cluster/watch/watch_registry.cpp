@@ -33,6 +33,11 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
     return added::refused;
   }
   if (watches == 0) ++watching_;
+  if (table != watch_table::child && !watches_data(c, table, at)) {
+    if (!is_data_watched(table, at)) ++data_watches_.paths;
+    if (c.data_paths++ == 0) ++data_watches_.connections;
+    ++data_watches_.watches;
+  }
   c.watches[kind].insert(key(at, side));
   c.path_bytes += path.size();
   paths[at].watchers[side].insert(number);
@@ -59,11 +64,9 @@ bool watch_registry::remove(conn_id id, watch_table_set tables, std::string_view
     auto table = static_cast<watch_table>(t);
     if (!(tables & only(table)) || !has(id, only(table), path)) continue;
     auto number = numbers_.at(id);
-    auto& paths = paths_[kind_of(table)];
-    auto at = paths.find(path);
+    auto at = paths_[kind_of(table)].find(path);
     forget(number, table, at);
-    paths[at].watchers[side_of(table)].erase(number);
-    paths.release_if_unwatched(at);
+    remove_watcher(number, table, at);
     removed = true;
   }
   return removed;
@@ -106,12 +109,14 @@ void watch_registry::forget_watches(std::uint32_t conn) {
   auto& c = connections_[conn];
   if (!c.watches[0].empty() || !c.watches[lasting].empty()) --watching_;
   c.path_bytes = 0;
+  if (c.data_paths != 0) --data_watches_.connections;
+  data_watches_.watches -= std::exchange(c.data_paths, 0);
   for (std::size_t kind = 0; kind < 2; ++kind) {
     auto watches = std::move(c.watches[kind]);
     watches.for_each([&](std::uint32_t k) {
-      paths_[kind][k / 2].watchers[k % 2].erase(conn);
+      count_work(2);
       --counts_[kind * 2 + k % 2];
-      paths_[kind].release_if_unwatched(k / 2);
+      remove_watcher(conn, static_cast<watch_table>(kind * 2 + k % 2), k / 2);
     });
   }
 }
@@ -123,6 +128,44 @@ void watch_registry::forget(std::uint32_t conn, watch_table table, std::uint32_t
   c.path_bytes -= paths_[kind][path].size;
   --counts_[static_cast<std::size_t>(table)];
   if (c.watches[0].empty() && c.watches[lasting].empty()) --watching_;
+  if (table == watch_table::child || watches_data(c, table, path)) return;
+  --data_watches_.watches;
+  if (--c.data_paths == 0) --data_watches_.connections;
+}
+
+void watch_registry::remove_watcher(std::uint32_t conn, watch_table table, std::uint32_t path) {
+  auto& paths = paths_[kind_of(table)];
+  paths[path].watchers[side_of(table)].erase(conn);
+  if (table != watch_table::child && !is_data_watched(table, path)) --data_watches_.paths;
+  paths.release_if_unwatched(path);
+}
+
+bool watch_registry::has_watches(conn_id id) const {
+  const auto number = numbers_.find(id);
+  if (number == numbers_.end()) return false;
+  const auto& c = connections_[number->second];
+  return !c.watches[0].empty() || !c.watches[lasting].empty();
+}
+
+watch_registry::path_numbers watch_registry::numbers_of_path(watch_table table, std::uint32_t path) const {
+  if (kind_of(table) == lasting) return {paths_[0].find(paths_[lasting][path].path()), path};
+  return {path, any_lasting() ? paths_[lasting].find(paths_[0][path].path()) : path_table::none};
+}
+
+bool watch_registry::is_data_watched(watch_table table, std::uint32_t path) const {
+  const auto at = numbers_of_path(table, path);
+  if (at.once != path_table::none && !paths_[0][at.once].watchers[side_of(watch_table::data)].empty()) return true;
+  if (at.lasts == path_table::none) return false;
+  const auto& entry = paths_[lasting][at.lasts];
+  return !entry.watchers[0].empty() || !entry.watchers[1].empty();
+}
+
+bool watch_registry::watches_data(const connection& c, watch_table table, std::uint32_t path) const {
+  if (c.watches[lasting].empty() && table == watch_table::data) return c.watches[0].contains(key(path, side_of(table)));
+  const auto at = numbers_of_path(table, path);
+  if (at.once != path_table::none && c.watches[0].contains(key(at.once, side_of(watch_table::data)))) return true;
+  return at.lasts != path_table::none &&
+         (c.watches[lasting].contains(key(at.lasts, 0)) || c.watches[lasting].contains(key(at.lasts, 1)));
 }
 
 }  // namespace troupe::watch

@@ -17,6 +17,7 @@ if(TARGET troupe)
           zookeeper_data read_only_restart lagging_follower replayed_watches)
     troupe_python_test(ensemble ${program}.py)
   endforeach()
+  troupe_python_test(ensemble work_budgets.py)
   set_tests_properties(ensemble/crashes PROPERTIES COST 100)  # it waits for two minutes: first, beside all others
 
   find_library(ZOOKEEPER_MT zookeeper_mt)

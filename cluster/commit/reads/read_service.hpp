@@ -36,6 +36,8 @@ class read_service {
   /// Must be called at the start of each event that may answer reads. Renews the connections' reply budgets.
   void begin_step() { ++step_; }
   bool is_read_only(const call_request&) const;
+  /// What `answer` will cost (base/work.hpp). Very high if only the answer can tell.
+  std::uint64_t estimate_work(const connection&, zk::op, std::string_view body) const;
   /// `creds`: those that the connection had when the request arrived. False if the connection was closed.
   bool answer(connection&, const credentials_pointer& creds, std::int32_t xid, zk::op, std::string_view body, effects&);
 

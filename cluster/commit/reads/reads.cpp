@@ -1,5 +1,7 @@
 #include "cluster/commit/reads/reads.hpp"
 
+#include <algorithm>
+
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/reply.hpp"
@@ -11,6 +13,9 @@ namespace {
 
 using zk::err;
 namespace perm = zk::perm;
+
+/// ZooKeeper promises no order. A list that a person may read is sorted; sorting a long one would triple its cost.
+constexpr std::size_t max_sorted_ephemerals = 5'000;
 
 err list_children(reading& asked, jute::reader& body, bool with_stat) {
   auto path = body.ustring();
@@ -117,8 +122,13 @@ err read_ephemerals(reading& asked, jute::reader& body) {
   auto first = prefix.find_first_not_of(blanks);
   auto last = prefix.find_last_not_of(blanks);
   const bool all = first == prefix.npos || prefix.substr(first, last - first + 1) == "/";
-  auto paths = asked.db.ephemerals_of(asked.who.session);
-  if (!all) std::erase_if(paths, [&](const std::string& path) { return !path.starts_with(prefix); });
+  std::vector<std::string> paths;
+  asked.db.for_each_ephemeral(asked.who.session, [&](const tree::znode& node) {
+    auto path = asked.db.path_of(node);
+    if (all || path.starts_with(prefix)) paths.push_back(std::move(path));
+    return true;
+  });
+  if (paths.size() <= max_sorted_ephemerals) std::sort(paths.begin(), paths.end());
   asked.out.i32(static_cast<std::int32_t>(paths.size()));
   for (auto& path : paths) asked.out.ustring(path);
   return err::ok;

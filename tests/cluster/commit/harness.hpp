@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/work.hpp"
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/session/password.hpp"
 
@@ -132,6 +133,23 @@ class ensemble {
     commit::effects fx;
     at(n).on_requests(b, now_ms, fx);
     route(n, fx);
+  }
+  struct step_result {
+    std::uint64_t work;
+    bool wants_turn;
+  };
+  /// Calls event(commit_processor&, effects&) with a budget. All other events here have none.
+  template <class F>
+  step_result step(node_id n, std::uint64_t budget, F event) {
+    constexpr std::uint64_t unlimited = std::uint64_t{1} << 60;
+    commit::effects fx;
+    const auto before = work_done();
+    at(n).begin_step(budget);
+    event(at(n), fx);
+    const step_result result{work_done() - before, at(n).wants_turn()};
+    at(n).begin_step(unlimited);
+    route(n, fx);
+    return result;
   }
   void expire(session_id s) {
     commit::effects fx;
