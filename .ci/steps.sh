@@ -57,7 +57,7 @@ build() {
 # The files of the repository that match the patterns, also new ones that git does not know yet.
 files() {
   local file
-  git ls-files -co --exclude-standard "$@" | while read -r file; do
+  git ls-files -zco --exclude-standard "$@" | while IFS= read -rd '' file; do
     if [ -f "$file" ] && [ ! -L "$file" ]; then echo "$file"; fi
   done
 }

@@ -15,8 +15,10 @@ def output_of(*command):
 
 def main():
     build = pathlib.Path(sys.argv[1]).resolve()
-    listing = json.loads(output_of("ctest", "--test-dir", build, "--show-only=json-v1", "-R", sys.argv[2]))
-    tests = {test["name"] for test in listing["tests"]}
+    listing = output_of("ctest", "--test-dir", build, "--show-only=json-v1", "-R", sys.argv[2])
+    if "RegularExpression::compile" in listing:
+        sys.exit(f"'{sys.argv[2]}' is not a valid regular expression; an example is 'ensemble/(watches|sessions)'")
+    tests = {test["name"] for test in json.loads(listing)["tests"]}
     if not tests:
         sys.exit(f"no test has a name that matches '{sys.argv[2]}'; `ctest --test-dir {sys.argv[1]} -N` lists the names")
     products = {line.rpartition(": ")[0] for line in output_of("ninja", "-C", build, "-t", "targets", "all").splitlines()
