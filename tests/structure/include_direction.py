@@ -77,7 +77,11 @@ CYCLES = {
 IMPURE = re.compile(
     r'<(caf/.*|lmdb\.h|thread|mutex|shared_mutex|atomic|condition_variable|future|random|fstream|filesystem|iostream|'
     r'sys/(?!mman\.h).*|netinet/.*|unistd\.h|poll\.h|pthread\.h|ctime|time\.h|spdlog/.*)>')
-INCLUDE = re.compile(r'^\s*#\s*include\s+([<"][^>"]+[>"])')
+# The headers of base/ that would bring these in.
+IMPURE_BASE = {"base/cgroup.hpp", "base/child_process.hpp", "base/clock.hpp", "base/hand_over.hpp", "base/made_in_order.hpp",
+               "base/relaxed.hpp", "base/socket_address.hpp"}
+SOURCE_SUFFIXES = {".cpp", ".hpp", ".c", ".cc", ".h", ".inc", ".ipp"}
+INCLUDE = re.compile(r'^\s*#\s*include\s*([<"][^>"]+[>"])')
 TABLE = "tests/structure/include_direction.py"
 
 
@@ -100,7 +104,7 @@ def allowed_for(folder):
 
 def includes(root):
     for top in TOP_FOLDERS:
-        for path in sorted((root / top).rglob("*.[ch]pp")):
+        for path in sorted(file for file in (root / top).rglob("*") if file.suffix in SOURCE_SUFFIXES):
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 match = INCLUDE.match(line)
                 if match:
@@ -120,11 +124,13 @@ def errors(found):
     for file, number, what in found:
         folder = folder_of(file)
         header = what[1:-1]
-        if file.parts[0] in ("cluster", "schema") and IMPURE.fullmatch(what):
+        if file.parts[0] in ("cluster", "schema") and (IMPURE.fullmatch(what) or header in IMPURE_BASE):
             yield f"{file}:{number}: {file.parts[0]} is pure and must not include {what}"
+        if what.startswith("<") and header.split("/")[0] in (*TOP_FOLDERS, "troupe", "tests"):
+            yield f"{file}:{number}: {what} is a header of this project; write its path from the root, in quotes"
         if what.startswith("<") or folder not in ALLOWED:
             continue
-        if "/" not in header:
+        if "/" not in header or ".." in header.split("/"):
             yield f"{file}:{number}: {what} is not written from the root"
         elif (folder, header) in exceptions:
             used.add((folder, header))
