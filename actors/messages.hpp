@@ -40,7 +40,7 @@ struct dealt_deliveries {
 };
 
 // ---- peer links
-enum class channel : std::uint16_t { election = 3, zab = 4 };  ///< frame kinds of link.capnp
+enum class channel : std::uint16_t { election = 3, zab = 4, backup = 6 };  ///< frame kinds of link.capnp
 struct peer_frame {
   node_id from;
   channel what;
@@ -48,8 +48,9 @@ struct peer_frame {
 };
 struct peer_frames {
   std::vector<peer_frame> list;
-};  ///< links -> election, broadcast
+};  ///< links -> election, broadcast, backup
 struct peer_send {
+  static constexpr node_id everyone = 0;  ///< for channel::backup: each peer whose release accepts it
   struct one {
     node_id to;
     channel what;
@@ -76,7 +77,7 @@ struct drop_link {
 };  ///< broadcast -> links
 struct client_address {
   endpoint where;
-};  ///< port mover -> links, backup keeper: this node serves clients there from now on
+};  ///< port mover -> links: this node serves clients there from now on
 
 // ---- election
 struct look {
@@ -190,13 +191,15 @@ struct checkpointed {
 };                                                         ///< checkpointer -> commit, log writer
 struct backed_up {
   zxid_t last = std::numeric_limits<zxid_t>::max();  ///< the backups still need the log after it
-};                                                   ///< backup keeper -> log writer
-struct progress_wanted {};                           ///< backup keeper -> commit
+};                                                   ///< backup -> log writer
+struct progress_wanted {};                           ///< backup -> commit
 struct progress {
   commit::role role;
   bool standalone;  ///< this node is the only member
   zxid_t committed;
-};  ///< commit -> backup keeper, once for each progress_wanted
+  bool legacy_backup_worker = false;  ///< a node of release 0.2 takes the backups
+  std::uint64_t tree_bytes = 0;       ///< estimated
+};                                    ///< commit -> backup, once for each progress_wanted
 struct snapshot_read {
   zab::read_snapshot what;
 };  ///< broadcast -> checkpointer

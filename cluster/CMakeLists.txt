@@ -7,6 +7,10 @@ endfunction()
 troupe_add_folder(troupe_tree STATIC cluster/tree PIC)  # programs get it: cmake/package.cmake
 target_link_libraries(troupe_tree PUBLIC troupe_schema OpenSSL::Crypto)
 
+# The name troupe_backup belongs to persistence/backup.
+troupe_add_folder(troupe_backup_state STATIC cluster/backup HEADERS pure)
+target_link_libraries(troupe_backup_state PUBLIC troupe_schema)
+
 troupe_pure_library(session)
 troupe_pure_library(members)
 troupe_pure_library(extension troupe_tree)

@@ -38,20 +38,41 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on the disk of its data"
           action: "Below min-free-space writes are refused. See docs/disaster.md, A disk is full."
-      - alert: TroupeBackupNotProven
-        expr: min by (job) (troupe_backup_proven_age) > 172800000 or min by (job) (troupe_backup_proven_age) < 0
+      - alert: TroupeBackupNotConfigured
+        expr: max by (job) (troupe_backup_configured) == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} takes no backups"
+          action: "Set the key `backup` on every node (docs/backup.md). Remove this rule if the data needs none."
+      - alert: TroupeBackupUnhealthy
+        expr: max by (job) (troupe_backup_healthy) == 0
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has no current backup that is known to be restorable"
+          action: "The server log of node troupe_backup_node says why. See docs/backup.md, Troubleshooting."
+      - alert: TroupeBackupRepositoryUnavailable
+        expr: max by (job) (troupe_backup_repository_available) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup repository of {{ $labels.job }} is missing, unreadable, or belongs to another ensemble"
+          action: "Check its mount or its credentials. If it is lost for good, run `troupe backup init`."
+      - alert: TroupeBackupUnverified
+        expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0
         for: 3h
         labels: {severity: warning}
         annotations:
-          summary: "No backup of {{ $labels.job }} was proven to restore for two days"
-          action: "`troupe backup verify` says what is wrong; the log of the node with troupe_backup_here 1 why none is taken."
+          summary: "No backup of {{ $labels.job }} has passed a restore test for two days"
+          action: "Run `troupe backup verify`. If troupe_backup_verify_skipped is 1, the test does not fit into `memory`."
       - alert: TroupeBackupLate
-        expr: troupe_backup_late == 1
+        expr: max by (job) (troupe_backup_late) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The newest transactions of {{ $labels.job }} are in no backup"
-          action: "The store hangs, is slow, full or gone: try it from {{ $labels.instance }}, whose log says what failed."
+          action: "The repository hangs, or is slow, full or gone. The server log of node troupe_backup_node says what failed."
       - alert: TroupeTreesDiffer
         expr: increase(troupe_tree_differences[1h]) > 0
         labels: {severity: critical}

@@ -73,6 +73,7 @@ inline constexpr level_row level_table[] = {
     {"EnsembleIdentity.since", 5},
     {"EnsembleIdentity.createdMs", 5},
     {"EnsembleIdentity.automatic", 5},
+    {"Hello.version: accepts the frames of backup.capnp", 5},  // whatever the level of the ensemble
     {"Zab.introduction", 5},
     {"Introduction.members", 5},
     {"Introduction.serving", 5},

@@ -72,6 +72,9 @@ constexpr std::array list{
         "backups_restore",
         "Backups are taken while nodes die and others take over; they lead to committed transactions only, and restore "
         "to the tree that the history has there."},
+    check_info{"backups_current",
+               "The leader replaces a dead backup worker in time, no node understates the lag, a lost file is reported "
+               "at the next listing, and without faults every node comes to report healthy, complete backups."},
     check_info{"protocol", "Every call is answered once, in order, with the body that belongs to it."},
     check_info{"calm",
                "While nothing fails and no role changes, a client that re-attached elsewhere keeps its connection "

@@ -234,6 +234,7 @@ ensemble::ensemble(stage& s, world& w)
   r.shake_hands = [this](node_id a, node_id b) { return shake_hands(at(a), at(b)); };
   r.frame = [this](node_id to, node_id from, msg::channel what, const shared_bytes& body) {
     when_awake(to, from, [this, to, from, what, body] {
+      if (what == msg::channel::backup) return on_backup_frame(to, from, body);
       auto& c = *at(to).ctx;
       if (what == msg::channel::zab && at(to).role == commit::role::leading)
         observer_of(at(to)).on_receive(at(to), from, zab::decode_message(body));

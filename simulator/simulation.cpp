@@ -136,7 +136,12 @@ class run_of_one_seed {
     for (auto id : nodes_.ids())
       if (nodes_.at(id).up) nodes_.watch().compare_tree(nodes_.at(id));  // all are, but with `converges` switched off
     if (world_.chance_of("calm").one_in(4)) calm();
-    if (backups_) backups_->judge();
+    if (backups_) {
+      backups_->end_faults();
+      until([&](std::string* why) { return backups_->settled(why) && settled(why); },
+            nodes_.converges_within_ms() + backups::settles_within_ms, "backups_current");
+      backups_->judge();
+    }
     judge();
     leave();
   }

@@ -36,6 +36,7 @@ std::string scalar_text(const scalar&);
 struct metric_input : node_view {
   explicit metric_input(const node_view& node) : node_view(node), clients(node.stats.of_clients) {}
   const all_client_numbers clients;
+  const backup::status backups = stats.backups.get();
 };
 
 struct metric {

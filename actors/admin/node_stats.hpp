@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/admin/backup_stats.hpp"
 #include "actors/admin/batch_times.hpp"
 #include "actors/admin/client_numbers.hpp"
 #include "actors/admin/current_members.hpp"
@@ -24,16 +25,6 @@ struct request_type_stats {
   const std::string name;
   relaxed<std::uint64_t> calls, failures, timeouts;  ///< as run by this node; timeouts are failures, too
   relaxed<std::uint64_t> total_us, max_us;           ///< that everything else waited for them
-};
-
-/// Of the ensemble's backups, whichever node takes them. Times are since 1970; 0: never.
-struct backup_stats {
-  relaxed<bool> wanted;  ///< by the configuration
-  relaxed<bool> ours;    ///< this node takes them
-  relaxed<std::int64_t> base_ms, proven_ms;
-  relaxed<std::int64_t> lag_ms;  ///< how long the one behind it has waited
-  relaxed<bool> late;            ///< that is far more than the policy says
-  relaxed<std::uint64_t> failures;
 };
 
 struct node_stats {

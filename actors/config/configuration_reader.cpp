@@ -162,8 +162,6 @@ class reader {
   /// What no key can tell alone. Only for a file whose keys are right, so that no error is a consequence of another.
   void cross_check() {
     auto& c = result_.config;
-    if (c.backup.on() && c.client_port == 0)
-      wrong("troupe.backup", "'backup' needs a client-port: there the nodes agree on who of them works");
     if (c.data_dir.empty()) wrong("", "'data-dir' is missing from group 'troupe': say where the node keeps its data");
     if (c.min_session_timeout_ms > c.max_session_timeout_ms) {
       wrong("troupe.min-session-timeout", "'min-session-timeout' must not exceed 'max-session-timeout'");

@@ -90,6 +90,17 @@ std::function<bool()> in_one_piece(const F& handle) {
   };
 }
 
+/// Nodes of release 0.2 elect their backup worker by this ephemeral znode. From level 5 on no such node is left.
+bool has_legacy_backup_worker(const tree::database& db) {
+  return db.level() < level_since("Hello.version: accepts the frames of backup.capnp") &&
+         db.find("/zookeeper/backup") != nullptr;
+}
+
+std::uint64_t estimated_tree_bytes(const tree::database& db) {
+  constexpr std::uint64_t bytes_per_znode = 128;  // besides its path and data
+  return db.data_size() + bytes_per_znode * db.node_count();
+}
+
 /// Requests that need a higher level come one after the other; the log says it now and then.
 constexpr std::int64_t level_log_ms = 10'000;
 
@@ -141,7 +152,9 @@ caf::behavior commit_actor::make_behavior() {
         tell_feed();
       },
       [this](boxed<msg::progress_wanted>&) {
-        send(ctx_->backup_keeper, box(msg::progress{role_, standalone_, processor_.database().zxid()}));
+        const auto& db = processor_.database();
+        send(ctx_->backup,
+             box(msg::progress{role_, standalone_, db.zxid(), has_legacy_backup_worker(db), estimated_tree_bytes(db)}));
       },
       [this](boxed<msg::outcome>& m) {
         begin_step();

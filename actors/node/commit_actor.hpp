@@ -10,7 +10,7 @@
 ///         msg::states_wanted (notifier), answered in the stream;
 ///         msg::read_past_records (notifier), passed to the log writer, whose msg::past_records go back with their ACLs;
 ///         msg::committed_wanted (feed); msg::outcome (node actors); msg::tick;
-///         msg::progress_wanted (backup keeper), answered by msg::progress;
+///         msg::progress_wanted (backup), answered by msg::progress;
 ///         msg::report (gateway), which goes on to the session tracker or the notifier
 /// Sends   stream_batch -> notifier: everything that clients get to see, in one stream; msg::proposals and
 ///         msg::forwards and msg::tree_sums -> broadcast; msg::session_changes and msg::touched -> session tracker; msg::checkpoint ->

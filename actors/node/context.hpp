@@ -31,7 +31,7 @@ struct node_context {
   std::unique_ptr<audit::trail> audit;  ///< null: the configuration wants none
   caf::actor actor_gateway;             ///< null: no actor port
   caf::actor feed, node_actors;         ///< null: the configuration names no actors
-  caf::actor backup_keeper;             ///< null: it names no backups
+  caf::actor backup;                    ///< null: it names no backups
   caf::actor port_mover;                ///< null: no peer port. Not supervised: a name lookup may block it
   caf::actor log_reader;                ///< null: the log writer reads by itself
   /// Of the ports that `gateway` and `actor_gateway` belong to, those on the second I/O thread and further ones (io-threads).
@@ -47,7 +47,7 @@ struct node_context {
   std::vector<caf::actor*> others() {
     std::vector<caf::actor*> all{&gateway, &links,    &election,   &broadcast,   &commit,
                                  &tracker, &notifier, &log_writer, &checkpointer};
-    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup_keeper, &log_reader})
+    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup, &log_reader})
       if (*a) all.push_back(a);
     for (auto* list : {&more_gateways, &more_actor_gateways})
       for (auto& a : *list) all.push_back(&a);

@@ -3,7 +3,7 @@
 ///
 /// Takes   msg::persist, msg::log_read, msg::find_records, msg::reached, msg::commit_point (broadcast);
 ///         msg::read_past_records (commit, feed);
-///         msg::checkpointed (checkpointer): older records may go; msg::backed_up (backup keeper); msg::read_over and
+///         msg::checkpointed (checkpointer): older records may go; msg::backed_up (backup); msg::read_over and
 ///         msg::log_scrubbed (log reader); msg::tick
 /// Sends   msg::durable, msg::log_read_done, msg::records_read -> broadcast; msg::past_records -> who asked for it; msg::space ->
 ///         commit, at each tick while the disk is low; msg::finish_read -> log reader; msg::fatal -> supervisor

@@ -11,7 +11,7 @@
 #include <random>
 #include <thread>
 
-#include "actors/backup/backup_keeper.hpp"
+#include "actors/backup/backup_actor.hpp"
 #include "actors/config/conf_report.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/extension/feed.hpp"
@@ -53,8 +53,8 @@ constexpr std::int64_t zab_tick_ms = 20;
 constexpr std::int64_t session_tick_ms = 100;
 /// The log writer looks at the disk's free space, and trims when nothing else is to be written.
 constexpr std::int64_t disk_tick_ms = 1000;
-/// The keeper of backups says how far the ensemble is.
-constexpr std::int64_t backup_tick_ms = 500;
+/// The backup actor sends heartbeats, and passes the commit point to its process.
+constexpr std::int64_t backup_tick_ms = 250;
 /// The port mover retries an address that it could not open.
 constexpr std::int64_t port_tick_ms = 1000;
 /// Those who may never end have so long for it, once the node has.
@@ -190,7 +190,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
       may_straggle(ctx->node_actors);
     }
     ctx->stats.backups.wanted = config.backup.on();
-    if (config.backup.on()) ctx->backup_keeper = system.spawn<backup_keeper, caf::detached>(ctx);
+    if (config.backup.on()) ctx->backup = system.spawn<backup_actor, caf::detached>(ctx);
     if (config.peer_address) {
       ctx->port_mover = system.spawn<port_mover, caf::detached>(ctx, given, client_address);
       may_straggle(ctx->port_mover);
@@ -201,7 +201,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     for (auto& a : {ctx->election, ctx->broadcast}) loop.subscribe_tick(a, zab_tick_ms);
     loop.subscribe_tick(ctx->commit, session_tick_ms);
     for (auto& a : {ctx->log_writer, ctx->checkpointer}) loop.subscribe_tick(a, disk_tick_ms);
-    if (ctx->backup_keeper) loop.subscribe_tick(ctx->backup_keeper, backup_tick_ms);
+    if (ctx->backup) loop.subscribe_tick(ctx->backup, backup_tick_ms);
     service_manager manager(loop, ctx->stats);
     reloader reload(source);
     reload.add("the log level", set_log_level, {"log-level"});
@@ -213,7 +213,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     on_signal.deliver_to(loop, shut_down, [&] { reload.request(); });
 
     ctx->stats.started_ms = ctx->monotonic_ms(), ctx->stats.started_wall_ms = ctx->wall_ms();
-    caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit});
+    caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit, ctx->backup});
     gateway::start_gateways(client_port, ctx->commit);
     if (!actor_port.empty()) gateway::start_gateways(actor_port, ctx->commit);
     if (ctx->node_actors) caf::anon_send(ctx->node_actors, box(msg::questions{}));  // its first message: it begins

@@ -90,6 +90,7 @@ std::string to_json(const manifest& m) {
   out["bytes"] = m.bytes;
   out["sha256"] = m.sha256;
   if (!m.key.empty()) out["key"] = m.key;
+  if (!m.timeline.empty()) out["timeline"] = m.timeline;
   return out.dump(2) + "\n";
 }
 
@@ -114,6 +115,7 @@ manifest parse_manifest(std::string_view text) {
     m.bytes = in.at("bytes").get<std::uint64_t>();
     m.sha256 = in.at("sha256").get<std::string>();
     m.key = in.value("key", "");
+    m.timeline = in.value("timeline", "");
     m.level = in.value("level", first_level);
     return m;
   } catch (const nlohmann::json::exception& e) {

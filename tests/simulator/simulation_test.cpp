@@ -164,6 +164,7 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "transaction without a session",
                                 "members in groups",
                                 "backups taken over",
+                                "repository loses an object",
                                 "moment restored"};
   campaign c;
   for (c.first = 1; c.first <= 400 && !not_yet.empty(); c.first += 50) {

@@ -15,6 +15,7 @@ ALLOWED = {
     "cluster": "",
     "cluster/tree": "",
     "cluster/session": "",
+    "cluster/backup": "",
     "cluster/members": "cluster",
     "cluster/extension": "cluster/tree",
     "cluster/commit": "cluster cluster/tree cluster/session cluster/members cluster/extension",
@@ -30,7 +31,7 @@ ALLOWED = {
     "persistence/repair": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
                           "persistence/checkpoint persistence/directory",
     "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "
-                          "persistence/directory",
+                          "persistence/directory cluster/backup",
     "persistence/zookeeper": "cluster/tree persistence/store",
 
     "actors/io": "",
@@ -47,7 +48,7 @@ ALLOWED = {
                      "actors/peer",
     "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
     "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
-    "actors/backup": "cluster/* persistence/* actors actors/io actors/zkclient actors/admin actors/config",
+    "actors/backup": "cluster/* persistence/* actors actors/io actors/admin actors/config",
     "actors/node": "cluster/* persistence/* actors actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
                    "actors/config actors/extension actors/http actors/backup",
 

@@ -7,6 +7,7 @@
 #include "actors/backup/backup_service.hpp"
 #include "base/clock.hpp"
 #include "persistence/backup/plan.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "persistence/backup/taking.hpp"
 #include "persistence/directory/stopped_directory.hpp"
@@ -48,7 +49,8 @@ int take_now(backup_options& o) {
   if (!o.place.config.to.empty() && !o.place.config.in_s3()) std::filesystem::create_directories(o.place.config.to, ec);
   if (ec) persistence::fail_file(o.place.config.to, "create", ec.value());
   auto to = open_store(o.place);
-  if (const auto all = to.list(); !all.bases.empty()) backup::require_same_ensemble(data, all.bases.back());
+  if (const auto all = to.list(); !all.bases.empty() && !backup::needs_new_timeline(data, all.bases))
+    backup::require_same_ensemble(data, all.bases.back());
   // What the node has on disk may be ahead of what the ensemble has committed, by some milliseconds.
   auto committed = std::numeric_limits<zxid_t>::max();
   const auto report = o.place.node ? probe(*o.place.node, probe_patience_ms) : std::nullopt;
@@ -122,13 +124,24 @@ int prune(const backup_options& o) {
   return 0;
 }
 
+int init_repository(const backup_options& o) {
+  auto repository = open_store(o.place);
+  auto id = backup::read_repository_id(repository);
+  const bool existed = id.has_value();
+  if (!existed) {
+    id = backup::new_repository_id();
+    backup::write_repository_id(repository, *id);
+  }
+  std::cout << "repository " << backup::repository_id_text(*id) << (existed ? " exists already\n" : " created\n");
+  return std::cout.flush() ? 0 : 1;
+}
+
 /// Hidden from the help, because only a node runs it.
 CLI::App* add_service(CLI::App& app, backup_service::options& to) {
   auto* command = app.add_subcommand("serve", "What a node runs for its key `backup`.");
   command->group("");
   command->add_option("--data", to.data)->required();
-  command->add_option("--server", to.server)->required();
-  command->add_option("--name", to.name)->required();
+  command->add_option("--memory", to.memory_bytes);
   command->add_option("--reserve", to.reserve_bytes);
   command
       ->add_option_function<std::string>("--backup", [&to](const std::string& map) { to.config = parse_backup(map); })
@@ -158,11 +171,13 @@ run_command add_backup(CLI::App& app) {
   auto* pruning = add("prune", "Removes old ones, and the log that only they needed.");
   pruning->add_option("--keep", options->keep, "so many of the newest stay")->type_name("N");
   pruning->add_option("--keep-days", options->keep_days, "and all that are not so old")->type_name("DAYS");
+  auto* initializing = add("init", "Starts a new repository in the place of one that is lost for good.");
   auto* serving = add_service(*command, *service);
   return [=] {
     if (*serving) backup_service::run(*service);
     complete(options->place);
     if (*now) return take_now(*options);
+    if (*initializing) return init_repository(*options);
     if (*listing) return list(*options);
     return *verifying ? verify(*options) : prune(*options);
   };

@@ -1,27 +1,30 @@
 #pragma once
-/// How long transactions wait to be in the store of backups. The node looks at that itself: a store that hangs reports no failure, and
-/// neither does the process that waits for it. Pure.
+/// How long committed transactions wait to be archived. Every node measures this itself, because a repository that hangs, or a
+/// worker that has died, reports nothing.
 
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "schema/ids.hpp"
 
-namespace troupe::actors {
+namespace troupe::backup {
 
-class backup_lag {
+class archive_lag {
  public:
   enum class news : std::uint8_t { none, late, caught_up };
 
-  explicit backup_lag(std::int64_t log_every_ms)
+  explicit archive_lag(std::int64_t log_every_ms)
       : late_from_ms_(log_every_ms + std::clamp<std::int64_t>(5 * log_every_ms, 10'000, 60'000)) {}
 
-  /// `kept`: the last transaction in the store. That it is late is said again whenever the lag has doubled.
-  news look(std::int64_t now_ms, zxid_t committed, zxid_t kept) {
+  /// Returns `late` again whenever the lag has doubled.
+  news look(std::int64_t now_ms, zxid_t committed, zxid_t archived) {
     note(now_ms, committed);
-    while (!waiting_.empty() && waiting_.front().zxid <= kept) waiting_.pop_front();
+    while (!waiting_.empty() && waiting_.front().zxid <= archived) waiting_.pop_front();
     lag_ms_ = waiting_.empty() ? 0 : now_ms - waiting_.front().since_ms;
+    if (!waiting_.empty() && earliest_ && earliest_->zxid == archived)
+      lag_ms_ = std::max(lag_ms_, now_ms - earliest_->since_ms);
     if (lag_ms_ >= std::max(late_from_ms_, 2 * said_ms_)) {
       said_ms_ = lag_ms_;
       return news::late;
@@ -31,11 +34,10 @@ class backup_lag {
     return news::caught_up;
   }
 
-  /// Another node takes the backups.
-  void forget() {
-    waiting_.clear();
-    lag_ms_ = 0;
-    said_ms_ = 0;
+  /// The transaction after `archived` has waited since `since_ms`, as a peer or this node before its restart has measured.
+  void backdate(zxid_t archived, std::int64_t since_ms) {
+    if (!earliest_ || earliest_->zxid != archived || since_ms < earliest_->since_ms)
+      earliest_ = waiting{archived, since_ms};
   }
 
   std::int64_t lag_ms() const { return lag_ms_; }
@@ -44,8 +46,8 @@ class backup_lag {
  private:
   /// Transactions up to this one.
   struct waiting {
-    zxid_t zxid = 0;
-    std::int64_t since_ms = 0;
+    zxid_t zxid;
+    std::int64_t since_ms;
   };
   static constexpr std::size_t most_waiting = 4096;
 
@@ -57,8 +59,9 @@ class backup_lag {
 
   std::int64_t late_from_ms_;
   std::deque<waiting> waiting_;
+  std::optional<waiting> earliest_;
   std::int64_t lag_ms_ = 0;
   std::int64_t said_ms_ = 0;  ///< the lag that was last said to be late; 0: it is not
 };
 
-}  // namespace troupe::actors
+}  // namespace troupe::backup
