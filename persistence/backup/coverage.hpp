@@ -25,6 +25,9 @@ struct gap {
   zxid_t resumes = 0;         ///< the start of the next range. 0: there is none, so a base backup is needed
   bool new_timeline = false;  ///< the next range belongs to a restored or recovered ensemble; no file is missing
 
+  /// True if transactions were archived after the gap and can no longer be restored. False if the log just was not archived until the
+  /// next base backup, as with backups that are only taken by hand.
+  bool cuts_off_log() const { return until != resumes; }
   std::string text() const;
 };
 

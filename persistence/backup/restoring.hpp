@@ -42,7 +42,7 @@ void for_each_record(const store&, const contents&, zxid_t from, const std::func
 std::int64_t end_time_ms(const store&, const contents&, const restorable_range&);
 
 /// Restores all of it in memory. Beside that, an earlier base backup and the log between the two must lead to the same tree,
-/// if there is one that can be read. Throws archive_gap if a gap follows its log, and persistence::storage_error otherwise.
+/// if there is one that can be read. Throws archive_gap if a gap cuts off its log, and persistence::storage_error otherwise.
 struct verdict {
   zxid_t last = 0;
   std::size_t znodes = 0, sessions = 0;

@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import threading
 import time
 import unittest
 
@@ -143,6 +144,19 @@ class Archive(OneNode):
         said = self.output_of("restore", f"--from={self.store}", f"--into={self.dir}/1", f"--to-time={time_text(wanted.mtime)}")
         self.output_of("restore", f"--from={self.store}", f"--into={self.dir}/2", "--to-time=now", re.search(r"--mark=[^,]+", said)[0])
         self.assertEqual(self.output_of("diff", self.dir / "1", self.dir / "2"), "")
+
+    def test_a_backup_without_any_log_can_be_named_but_a_moment_after_it_cannot(self):
+        self.store = self.dir / "by-hand"
+        first = self.back_up()
+        between = self.client.set("/a", b"between")
+        for _ in range(3):
+            self.client.set("/a", b"later")
+        self.stop()
+        self.back_up()
+        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
+        self.assertEqual(self.run_troupe("backup", "verify", f"--to={self.store}", first)[::2], (0, ""))
+        self.output_of(*restore, f"--backup={first}")
+        self.assert_fails((*restore, f"--to-zxid={between.mzxid:#x}"), "gap in the log archive")
 
     def test_undelete_waits_for_the_archive_where_it_has_no_log_of_a_node(self):
         self.client.delete("/a")
@@ -309,6 +323,19 @@ class Repositories(OneNode):
         self.output_of("backup", "now", f"--data={self.data}", *options)
         outage = [option for option in options if not option.startswith("--list")] + ["--list=false"]
         self.assert_fails(("backup", "now", f"--data={self.data}", *outage), "list: the command failed")
+
+    def test_writes_during_a_backup_are_not_taken_for_corruption(self):
+        done = threading.Event()
+
+        def write():
+            while not done.is_set():
+                self.client.set("/a", b"more")
+        writer = threading.Thread(target=write)
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(done.set)
+        for _ in range(10):
+            self.back_up()
 
     def test_commands_work_without_a_directory_for_temporary_files(self):
         name = self.back_up()

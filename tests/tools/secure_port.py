@@ -190,6 +190,22 @@ tls-certificate = "{certificate}"
         (made / "ca.key").write_text("x")
         self.assert_refused(harness.run("certs", f"--dir={made}", "app"), "are no authority")
 
+    def test_undelete_works_with_only_tls_and_enforced_authentication(self):
+        self.start(f'tls-authorities = "{self.ours.file}"\nenforce-auth-schemes = ["x509"]\n', plain=False)
+        ann = self.ours.sign("ann")
+        client = self.client(ann)
+        client.start(60)
+        client.create("/app/entry", b"1", makepath=True)
+        acl = [make_acl("x509", "CN=ann", read=True, delete=True)]
+        client.set_acls("/app", acl)
+        place = (f"--repository={self.dir}/backups", f"--data={self.dir}/data")
+        self.assertEqual(harness.run("backup", "now", *place)[0], 0)
+        client.delete("/app", recursive=True)
+        code, _, err = harness.run("undelete", "/app", *place, f"--server=127.0.0.1:{self.port}", f"--tls-authorities={self.ours.file}",
+                                   f"--tls-certificate={ann}")
+        self.assertEqual(code, 0, err)
+        self.assertEqual((client.get("/app/entry")[0], client.get_acls("/app")[0]), (b"1", acl))
+
     def test_only_clients_with_a_certificate_of_the_authority_are_let_in(self):
         stranger = Authority(self.dir, "stranger").sign("intruder")
         self.start('tls-authorities = "authority.pem"', plain=False)

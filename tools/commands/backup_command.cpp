@@ -93,8 +93,8 @@ int verify(const backup_options& o) {
   const auto all = list_with_warnings(from);
   const auto m = wanted(all, o.name, {});
   for (const auto& gap : backup::coverage_of(all, last_verified_zxid(from)).gaps) {
-    if (gap.new_timeline) continue;
-    if (gap.after == all.end_of(m))
+    if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
+    if (gap.after == all.end_of(m) && gap.cuts_off_log())
       throw backup::archive_gap(gap.text() + "; put the missing files back, or take a new base backup");
     complain(gap.text());
   }
