@@ -181,7 +181,7 @@ struct space {
 };                     ///< log writer -> commit: the disk is nearly full, at each tick of that time; or it is no more
 struct checkpoint {
   tree::state_changes changes;
-};  ///< commit -> checkpointer
+};  ///< commit -> log writer -> checkpointer: a checkpoint is never ahead of the log on disk
 struct ensemble_level {
   level_t level;
 };  ///< commit -> checkpointer, before any checkpoint that has it; commit -> links

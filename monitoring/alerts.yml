@@ -37,7 +37,27 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on the disk of its data"
-          action: "Below min-free-space writes are refused. See docs/disaster.md, A disk is full."
+          action: "The node stops when its disk is full, and writes are refused if it is needed for a quorum. See docs/resources.md, Full disks."
+      - alert: TroupeDiskSlow
+        expr: troupe_disk_speed_state == 2
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is slow"
+          action: "Clients notice it once this node is needed for a quorum. See docs/resources.md, Slow disks."
+      - alert: TroupeMemoryNearlyFull
+        expr: troupe_memory_state == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 75% of its memory limit"
+          action: "At 90% new znodes and watches are refused. See docs/resources.md, Memory."
+      - alert: TroupeMemoryFull
+        expr: troupe_memory_state == 2 or increase(troupe_watches_refused[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is at its memory limit: new znodes or watches are refused"
+          action: "Delete znodes, find the client with the most watches, or raise `memory`. See docs/resources.md, Memory."
       - alert: TroupeBackupNotConfigured
         expr: max by (job) (troupe_backup_configured) == 0
         for: 1h

@@ -45,7 +45,9 @@ backup::coordinator_settings fast_coordinator_settings(node_id self, std::uint64
 
 backup::clock_reading clocks_of(const node& n) { return {n.ctx->monotonic_ms(), n.ctx->wall_ms()}; }
 
-zxid_t archivable_on(const node& n) { return n.processor->database().zxid(); }
+zxid_t archivable_on(const node& n) {
+  return std::min<zxid_t>(n.processor->database().zxid(), n.ctx->stats.commit_point);
+}
 
 }  // namespace
 

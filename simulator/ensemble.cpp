@@ -11,6 +11,7 @@
 #include "actors/node/startup.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
 #include "base/work.hpp"
+#include "cluster/health/memory_budget.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/repair/healing.hpp"
@@ -71,6 +72,7 @@ class ensemble::observed_log final : public persistence::log_store {
     if (ensemble_.on_truncating && std::any_of(ops.begin(), ops.end(), truncates)) ensemble_.on_truncating(node_.id);
     observer_.watching(node_, [&] { inner_->write(ops); });
     observer_.on_written(node_);
+    node_.busy_until_us = ensemble_.world_.now_us() + node_.busy_after_write_us;
   }
   zab::zab_peer::log_read_result read(zxid_t after, std::size_t max_bytes) override {
     return observer_.watching(node_, [&] { return inner_->read(after, max_bytes); });
@@ -159,6 +161,7 @@ class ensemble::virtual_surroundings final : public surroundings {
   std::int64_t monotonic_us() const override { return clock_us(world_, node_); }
   std::int64_t wall_ms() const override { return wall_start_ms + node_.wall_offset_ms + world_.now_ms(); }
   std::uint64_t free_bytes() const override {
+    if (node_.nearly_full) return min_free_bytes / 8;
     auto free = node_.on_disk.free_bytes();
     if (free < min_free_bytes) world_.count(world_.set.disk_full ? "disk low on space" : "disk filled by its node");
     return free;
@@ -312,6 +315,14 @@ node_config ensemble::config_of(node_id id) const {
   c.max_request_bytes = o.max_request_bytes;
   c.window_bytes = o.window_bytes, c.chunk_bytes = o.chunk_bytes, c.max_counter = o.max_counter;
   c.min_free_bytes = min_free_bytes;
+  c.slow_disk_ms = o.sync_timeout_ms / 10;
+  c.max_unsynced_bytes = o.max_unsynced_bytes;
+  if (o.small_memory != 0) {
+    const auto least_bytes = static_cast<std::size_t>(o.small_memory) << 10;
+    const auto room_bytes = least_bytes + least_bytes * (id % 3U) / 2;
+    c.memory_bytes =
+        (health::memory_budget::least_overhead_bytes + room_bytes) * 100 / health::memory_budget::limit_percent;
+  }
   c.scrub_bytes = 4096;  // a whole log takes some seconds
   c.enforces_quotas = o.enforces_quotas;
   c.local_sessions = o.local_sessions;
@@ -758,6 +769,7 @@ void ensemble::step() {
       world_.count("slow sync");
     }
     auto& n = at(static_cast<node_id>(s->node));
+    if (s->part == part_log) us += std::max<std::int64_t>(n.busy_until_us - world_.now_us(), 0);
     world_.after(us, [this, s, id = n.id, boot = n.boot] {
       auto& m = at(id);
       if (m.up && m.boot == boot && s->job && std::find(ready_.begin(), ready_.end(), s) == ready_.end())
@@ -858,7 +870,7 @@ bool ensemble::led(std::string* why) const {
 std::int64_t ensemble::leads_within_ms() const {
   auto& o = world_.set;
   auto c = config_of(ids_.front());
-  auto leftover = std::max({o.pause_ms, o.freeze_ms, o.stall_ms, o.down_ms});
+  auto leftover = std::max({o.pause_ms, o.freeze_ms, o.stall_ms, o.down_ms, o.sync_timeout_ms});
   auto silence = std::max({c.sync_timeout_ms, c.answer_timeout_ms, c.gather_timeout_ms}) + o.link_timeout_ms;
   return leftover + 10 * silence + c.init_timeout_ms;
 }

@@ -118,6 +118,8 @@ class observer {
   void breach(const char* check, const node&, const std::string& what);
   void apply(const node&, image&, const zab::persist_op&);
   void check_delivery(const node&, node_view&, zxid_t now);
+  void check_next_delivered(const node&, node_view&, zxid_t);
+  void check_memory(const node&);
   void check_read_only(const node&, const node_view&);
   void check_decision(const node&, node_view&);
   void check_accusations(const node&, node_view&);

@@ -91,6 +91,11 @@ options random_options(std::uint64_t seed) {
   if (of("slow frames").one_in(3)) o.slow_us = r.between(1000, 200'000);
   if (of("slow sync").one_in(3)) o.slow_sync_us = r.between(1000, 300'000);
   if (of("small disk").one_in(few ? 12 : 6)) o.small_disk = r.between<int>(120, 320);
+  if (of("small memory").one_in(few ? 16 : 8)) {
+    o.small_memory = r.between<int>(4, 24);
+    o.window_bytes = std::min<std::size_t>(o.window_bytes, 2000);  // it would take all of that memory
+  }
+  if (of("max unsynced bytes").one_in(2) && o.slow_disk) o.max_unsynced_bytes = r.between<std::size_t>(10'000, 60'000);
 
   // What is asked, and with which configuration.
   if (of("readers").one_in(2)) o.readers = r.between<int>(1, 2);

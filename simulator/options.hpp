@@ -89,7 +89,12 @@ struct options {
   std::int64_t sync_us = 200, slow_sync_us = 0;
   int stall = 0, io_error = 0, disk_full = 0, rot = 0, wipe = 0, lost_commit = 0;
   std::int64_t stall_ms = 1000;
-  int small_disk = 0;  ///< KiB: each disk has no more room than that, and nothing but its node fills it
+  int slow_disk = 0;                   ///< a disk, mostly the leader's, takes long for each write, for some seconds
+  std::size_t max_unsynced_bytes = 0;  ///< 0: as it ships
+  int small_disk = 0;                  ///< KiB: each disk has no more room than that, and nothing but its node fills it
+
+  // ---- memory
+  int small_memory = 0;  ///< KiB: each node has room for between this and twice as much of tree and buffers
 
   // ---- the observer
   std::set<std::string> disabled_checks;

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "simulator/backups.hpp"
+#include "simulator/bad_disk_check.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/ensemble_operator.hpp"
 #include "simulator/faults.hpp"
@@ -144,6 +145,7 @@ class run_of_one_seed {
     }
     judge();
     leave();
+    bad_disk_check(world_, nodes_, [this] { step(); }).run();
   }
 
   /// Nothing fails any more, and all is settled: clients change their nodes, work a little, and then only ping.

@@ -1,6 +1,6 @@
 #pragma once
 /// The numbers of a node that operators ask for. Every actor updates its own; the four-letter words may see them a moment
-/// apart from each other. Relaxed: nothing is ever decided by them.
+/// apart from each other. Relaxed: nothing is decided by them, except by `resources` and `commit_point`.
 
 #include <cstdint>
 #include <deque>
@@ -14,6 +14,7 @@
 #include "actors/admin/latency_summary.hpp"
 #include "actors/admin/other_nodes.hpp"
 #include "actors/admin/recent_events.hpp"
+#include "actors/admin/resource_meters.hpp"
 #include "base/recent_maximum.hpp"
 #include "base/relaxed.hpp"
 
@@ -56,6 +57,7 @@ struct node_stats {
   // ---- broadcast
   relaxed<std::uint64_t> learners, synced_followers, synced_observers, pending_syncs, lagging_learners;
   relaxed<std::uint64_t> proposal_count;
+  relaxed<std::int64_t> commit_point;  ///< the log on disk has committed records at least up to here. It only grows
   relaxed<std::int64_t> proposal_size_last{-1}, proposal_size_min{-1}, proposal_size_max{-1};  ///< bytes; -1: none yet
   relaxed<std::uint64_t> tree_differences;  ///< of a node's tree from that of the others at the same zxid
   relaxed<std::uint64_t> accusations;       ///< of peers that sent what no honest peer of this version sends
@@ -72,6 +74,7 @@ struct node_stats {
   relaxed<std::int64_t> log_base;                            ///< records up to it are gone, durably
   relaxed<std::uint64_t> scrubbed_log, scrubbed_state;       ///< bytes read again and found whole
   relaxed<std::uint64_t> checkpoints, log_size, state_size;  ///< sizes in bytes
+  resource_meters resources;
   backup_stats backups;
   // ---- for `troupe why`
   recent_events events;

@@ -111,6 +111,7 @@ struct node_config {
   std::size_t log_retain_bytes{};
   std::size_t map_size_bytes{};
   std::size_t min_free_bytes{};
+  std::int64_t slow_disk_ms{};
   std::size_t scrub_bytes{};
   bool ballast{};
   std::size_t memory_bytes{};  ///< 0: not set
@@ -157,6 +158,7 @@ struct node_config {
   // ---- not in files: other values are for simulations, which are short
   std::size_t window_bytes = std::size_t{8} << 20;    ///< of recent records that a leader keeps in memory
   std::size_t chunk_bytes = std::size_t{1} << 20;     ///< of one frame of records, of one piece of a checkpoint
+  std::size_t max_unsynced_bytes = 0;                 ///< zab_settings; 0: derived from `memory`
   std::uint32_t max_counter = 0xffffffff;             ///< last zxid counter of an epoch
   std::uint16_t known_level = troupe::known_level;    ///< older releases are played by less
   std::uint64_t trim_step = 256;                      ///< records: the log keeps at most that many more than log_retain

@@ -185,9 +185,11 @@ table<node_config> make_node_keys() {
        "Initial address space (not disk space) of each of the node's two databases. It doubles when a database outgrows "
        "it."},
       {"min-free-space", &c::min_free_bytes, byte_size{0, pib}, 256 * mib,
-       "Free space below which a leader refuses writes. Trimmed parts of the transaction log count as free. A follower "
-       "continues until a write fails and then stops, so monitor the disks of all nodes. Below twice this value, "
-       "`log-retain` is treated as 0."},
+       "Free space below which the node's disk counts as [nearly full](resources.md#full-disks). Trimmed parts of the "
+       "transaction log count as free. Below twice this value, `log-retain` is treated as 0."},
+      {"slow-disk", &c::slow_disk_ms, duration{0, day_ms}, 500,
+       "Duration above which a write of the transaction log is slow. A leader whose [disk stays slow]"
+       "(resources.md#slow-disks) transfers leadership. \"0s\" disables that."},
       {"scrub-rate", &c::scrub_bytes, byte_size{0, tib}, mib,
        "Amount of the transaction log and of the checkpoint that is re-read each second, to detect "
        "[corruption](disaster.md) while other nodes still have intact copies. \"0B\" disables scrubbing."},
@@ -195,7 +197,8 @@ table<node_config> make_node_keys() {
        "Whether to reserve 64 MiB in the file `ballast` in the data directory, which can be deleted when the disk is "
        "full."},
       {"memory", &c::memory_bytes, byte_size{64 * mib, pib}, unset{"the machine's memory, or the cgroup's limit"},
-       "Memory that the node may use. The limits on what clients can make the node hold are derived from it."},
+       "[Memory](resources.md#memory) that the node may use. The node warns at 75%, and new znodes and watches are refused "
+       "at 90%. The limits on the buffers of clients are derived from it."},
       {"backup", &c::backup, backup_map{}, unset{},
        "Destination, schedule and retention of [backups](backup.md), as a map with the keys of `backup`. Set the same "
        "value on all nodes."},

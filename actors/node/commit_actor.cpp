@@ -153,8 +153,10 @@ caf::behavior commit_actor::make_behavior() {
       },
       [this](boxed<msg::progress_wanted>&) {
         const auto& db = processor_.database();
+        // Backups read the log from disk, and the tree may be ahead of that.
+        const auto logged = std::min<zxid_t>(db.zxid(), ctx_->stats.commit_point);
         send(ctx_->backup,
-             box(msg::progress{role_, standalone_, db.zxid(), has_legacy_backup_worker(db), estimated_tree_bytes(db)}));
+             box(msg::progress{role_, standalone_, logged, has_legacy_backup_worker(db), estimated_tree_bytes(db)}));
       },
       [this](boxed<msg::outcome>& m) {
         begin_step();
@@ -170,7 +172,6 @@ caf::behavior commit_actor::make_behavior() {
         send(ctx_->notifier, std::move(m));
       },
       [this](boxed<msg::space>& m) {
-        processor_.on_space(m->low);
         checkpoints_.on_space(m->low, m->free);
         checkpoint_if_due();
       },
@@ -276,6 +277,9 @@ bool commit_actor::apply(zab::local_op& op) {
     processor_.on_in_step(std::move(in_step->nodes));
   } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
     processor_.on_end_of_member_change(end->transaction, effects_);
+  } else if (auto* limits = std::get_if<health::write_limits>(&op)) {
+    processor_.on_space(limits->space_low);
+    processor_.on_tree_limit(limits->tree_limit_bytes, limits->tree_limit_node);
   } else if (auto* r = std::get_if<zab::role_change>(&op)) {
     role_ = r->role;
     epoch_ = r->epoch;
@@ -408,7 +412,8 @@ void commit_actor::announce_sessions() {
 void commit_actor::checkpoint_if_due() {
   auto& db = processor_.database();
   if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
-  send(ctx_->checkpointer, box(msg::checkpoint{db.take_changes()}));
+  // The log writer passes it on once the log on disk has caught up with the tree.
+  send(ctx_->log_writer, box(msg::checkpoint{db.take_changes()}));
 }
 
 void commit_actor::update_stats() {
@@ -418,6 +423,7 @@ void commit_actor::update_stats() {
   s.node_count = db.node_count() + 1;  // ZooKeeper's count has the root twice
   s.ephemerals_count = db.ephemeral_count();
   s.data_size = db.data_size();
+  s.resources.tree_bytes = db.memory_bytes();
   s.sessions = db.session_count();
   s.local_sessions = processor_.local_sessions();
   if (processor_.read_only() && !s.read_only)

@@ -14,7 +14,7 @@
 ///         msg::report (gateway), which goes on to the session tracker or the notifier
 /// Sends   stream_batch -> notifier: everything that clients get to see, in one stream; msg::proposals and
 ///         msg::forwards and msg::tree_sums -> broadcast; msg::session_changes and msg::touched -> session tracker; msg::checkpoint ->
-///         checkpointer; msg::ensemble_level -> checkpointer, links; msg::fatal -> supervisor, if we are too old for the
+///         log writer, for the checkpointer; msg::ensemble_level -> checkpointer, links; msg::fatal -> supervisor, if we are too old for the
 ///         ensemble; msg::questions -> node actors; msg::committed -> feed, once for each committed_wanted
 /// Dies    with the node.
 /// Each message has a budget of work. The actor goes on with the rest when it receives its own turn_atom.

@@ -49,6 +49,8 @@ caf::behavior watch_notifier_actor::make_behavior() {
 
 delivery_batch watch_notifier_actor::begin_step() {
   notifier_.begin_step(ctx_->config.step_work);
+  const auto& meters = ctx_->stats.resources;
+  notifier_.limit_memory({meters.watch_limit_bytes, meters.restored_watch_limit_bytes});
   return {};
 }
 
@@ -101,6 +103,10 @@ void watch_notifier_actor::dispatch(delivery_batch&& out) {
   s.watched_paths = notifier_.watched_paths();
   s.watching_connections = notifier_.watching_connections();
   deliver(std::move(out));
+  auto& meters = ctx_->stats.resources;
+  meters.watch_bytes = notifier_.watch_bytes();
+  meters.event_bytes = notifier_.event_bytes();
+  meters.watches_refused = notifier_.watches_refused();
   auto wants = notifier_.take_wants();
   for (auto& r : wants.reads) send(ctx_->commit, box(msg::read_past_records{r, ctx_->config.chunk_bytes}));
   if (!wants.states.empty()) send(ctx_->commit, box(msg::states_wanted{std::move(wants.states)}));

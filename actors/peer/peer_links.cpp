@@ -140,6 +140,10 @@ void peer_links::on_tick(std::int64_t now_ms) {
     }
     if (l.state != link::phase::gone) ++i;  // drop takes it out of links_
   }
+  // The links share the bytes of each proposal, so the longest queue contains the others.
+  std::size_t longest_queue_bytes = 0;
+  for (const auto& l : links_) longest_queue_bytes = std::max(longest_queue_bytes, l->out.waiting());
+  stats_.resources.peer_output_bytes = longest_queue_bytes;
   if (!started_) return;
   if (led_ms_ == 0 || stats_.role != node_stats::role_is::looking) led_ms_ = now_ms;
   tell_who_is_missing(now_ms);

@@ -208,6 +208,8 @@ void commit_processor::on_expired(const std::vector<session_id>& sessions, std::
 
 void commit_processor::on_space(bool low) { impl_->preparer.space_low(low); }
 
+void commit_processor::on_tree_limit(std::uint64_t bytes, node_id node) { impl_->preparer.limit_tree(bytes, node); }
+
 std::size_t commit_processor::on_committed(const log_records& records, effects& fx, std::size_t first) {
   auto& parts = *impl_;
   parts.reads.begin_step();

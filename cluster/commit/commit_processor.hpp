@@ -141,8 +141,10 @@ class commit_processor {
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The
   /// epoch is that in which we serve; 0: one that is new for us.
   void on_role(role, effects&, epoch_t = 0);
-  /// Our disk is nearly full, or not any more: while leading, requests that need space are refused (SYSTEMERROR).
+  /// The ensemble lacks disk space, or not any more: while leading, requests that need space are refused (SYSTEMERROR).
   void on_space(bool low);
+  /// While leading, writes that would make the tree larger than `node` has room for are refused (SYSTEMERROR).
+  void on_tree_limit(std::uint64_t bytes, node_id node);
   /// A checkpoint took the place of our state (SNAP). Only while looking. effects.sessions has every session of it.
   void on_database(std::unique_ptr<tree::database>, effects&);
 

@@ -43,6 +43,7 @@ void preparation::start(const tree::database& db) {
   overdue_.clear();
   limits_change_ = false;
   pending_.reset(&db);
+  growth_.start(db);
   txn_.clear();
   owners_.clear();
 }
@@ -79,6 +80,11 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
     level_missing_ = std::max(level_missing_, needed);
     return answer(request, err::unimplemented, out);
   }
+  if (bounded && !growth_.admits(txn_.changes)) {
+    pending_.rollback();
+    refusal_ = growth_.refusal();
+    return answer(request, err::system_error, out, "the ensemble is at its memory limit");
+  }
   // The former ACLs that a transaction carries do not count against its request: ZooKeeper's transactions have none.
   auto acls = bounded ? txn_.acl_before_bytes(max_session_ephemeral_bytes) : 0;
   shared_bytes payload;
@@ -90,6 +96,7 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
     return answer(request, err::marshalling_error, out, "the transaction would be too large");
   }
   pending_.commit(payload);
+  growth_.reserve(txn_.changes, pending_.pending());
   if (pending_.enforces_quotas && std::any_of(txn_.changes.begin(), txn_.changes.end(), is_of_limits))
     limits_change_ = true;
   auto& next = out.emplace_back();

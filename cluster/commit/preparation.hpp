@@ -14,6 +14,7 @@
 
 #include "base/work.hpp"
 #include "cluster/commit/ensemble_view.hpp"
+#include "cluster/commit/growth_limit.hpp"
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/overlay.hpp"
 #include "cluster/commit/prepare_operation.hpp"
@@ -78,9 +79,11 @@ class preparation {
   void start(const tree::database&);
   void stop();
 
-  /// The disk of this node is nearly full: create, setData, setACL and multi are refused with SYSTEMERROR (-1) until it
+  /// The ensemble lacks disk space: create, setData, setACL and multi are refused with SYSTEMERROR (-1) until it
   /// is not, while reads, deletes, sessions and their ends go on.
   void space_low(bool low) { space_low_ = low; }
+  /// Writes that would make the tree larger than `node` has room for are refused with SYSTEMERROR.
+  void limit_tree(std::uint64_t bytes, node_id node) { growth_.set(bytes, node); }
 
   /// False: what comes is to wait, in its order, until something is applied or the next step begins.
   bool has_room() const { return may_add_pending() && !budget.is_spent(); }
@@ -104,6 +107,7 @@ class preparation {
   /// The oldest pending transaction is applied.
   void applied() {
     pending_.applied();
+    growth_.applied();
     if (before_next_orphans_ != 0) --before_next_orphans_;
     if (before_next_expiries_ != 0 && --before_next_expiries_ == 0) expiry_bytes_ = 0;
     if (pending_.pending() == 0) limits_change_ = false;
@@ -115,7 +119,7 @@ class preparation {
   void end_member_change(const shared_bytes& transaction, std::vector<prepared>& out);
   /// Proposes the founding record, unless the ensemble has an identity or cannot get one yet.
   void found_ensemble(const zab::ensemble_identity&, level_t applied_level, std::vector<prepared>& out);
-  /// Why the last change of the ensemble was refused, for the log; empty: none was since the last call.
+  /// Why the last change of the ensemble, or the last write for lack of memory, was refused, for the log; empty: none was since the last call.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
   const overlay& pending() const { return pending_; }
@@ -158,6 +162,7 @@ class preparation {
   std::int32_t max_request_bytes_;
   std::shared_ptr<const extension::request_types> types_;
   bool space_low_ = false;
+  growth_limit growth_;
   /// An enforced quota comes, goes or gets other limits. Only the database knows limits, and counts what is there for a new one: so
   /// requests wait until nothing is pending.
   bool limits_change_ = false;

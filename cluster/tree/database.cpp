@@ -4,6 +4,7 @@
 
 #include "base/work.hpp"
 #include "cluster/tree/database_impl.hpp"
+#include "cluster/tree/memory_cost.hpp"
 
 namespace troupe::tree {
 
@@ -41,7 +42,7 @@ void database::impl::clear() {
   dirty.clear();
   expiring.clear();
   limited.clear();
-  node_count = ephemeral_count = data_size = 0;
+  node_count = ephemeral_count = data_size = parent_path_size = 0;
   sum = 0;
 }
 
@@ -117,6 +118,7 @@ void database::impl::hang(znode* z, children& parent, std::size_t path_size) {
   children_changed(*parent.self);
   ++node_count;
   data_size += path_size + z->data_size;
+  parent_path_size += path_size - z->name().size();
 }
 
 void database::impl::own(znode* z, session_record& s) {
@@ -278,5 +280,10 @@ std::size_t database::node_count() const { return impl_->node_count; }
 std::size_t database::ephemeral_count() const { return impl_->ephemeral_count; }
 bool database::has_acls() const { return !impl_->acls.empty(); }
 std::size_t database::data_size() const { return impl_->data_size; }
+
+std::size_t database::memory_bytes() const {
+  return impl_->node_count * znode_cost_bytes + impl_->data_size - impl_->parent_path_size +
+         impl_->acls.memory_bytes() + impl_->sessions.size() * session_cost_bytes;
+}
 
 }  // namespace troupe::tree

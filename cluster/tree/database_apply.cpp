@@ -119,6 +119,7 @@ void database::impl::remove(std::string_view path, zxid_t zxid, applied_change& 
   acls.release(z->acl());
   --node_count;
   data_size -= path.size() + z->data_size;
+  parent_path_size -= path.size() - z->name().size();
   znode::free(memory, z);
 }
 

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 #include "cluster/commit/reply.hpp"
 #include "cluster/watch/notification.hpp"
@@ -67,6 +69,9 @@ struct watch_notifier::impl {
   std::size_t first_task = 0;      ///< of take_turns
   std::vector<conn_id> ended;      ///< their outboxes are to go
   std::vector<conn_id> overflown;  ///< too much waited for them
+  watch_memory_limits memory;
+  std::uint64_t watches_refused = 0;
+  std::optional<conn_id> fails_reply_of;  ///< its watch was refused, and the reply is the next item of the stream
 
   /// The frame of one event, appended to the batch when the first connection needs it and shared by all others.
   class event_frame {
@@ -108,6 +113,14 @@ struct watch_notifier::impl {
     out.items.push_back({.conn = piece.conn, .close = true});
   }
 
+  void give_reply(delivery_batch::item piece, delivery_batch& out) {
+    if (fails_reply_of == piece.conn && !is_ping_reply(out.bytes, piece)) {  // a ping may overtake that reply
+      fails_reply_of.reset();
+      piece.size = commit::cut_to_error(out.bytes, piece.at, zk::err::system_error);
+    }
+    give(piece, out);
+  }
+
   /// Not at once: watches may be firing.
   void refuse_overflown() {
     for (auto c : overflown) registry.refuse(c);
@@ -147,8 +160,20 @@ struct watch_notifier::impl {
       fire(parent_of(path), false, true, zk::event::node_children_changed, i.zxid, in.acls[i.index + 1], {}, out);
   }
 
-  void on_watch(conn_id conn, watch_table table, std::string_view path, delivery_batch& out) {
-    if (registry.add(conn, table, path) != watch_registry::added::refused) return;
+  void on_watch(const stream_item& watch, std::string_view path, delivery_batch& out) {
+    const auto conn = watch.conn;
+    const auto outcome =
+        registry.add(conn, watch.table, path, watch.refusable ? memory.new_bytes : memory.restored_bytes);
+    if (outcome == watch_registry::added::no_memory) {
+      ++watches_refused;
+      if (watch.refusable) {
+        fails_reply_of = conn;
+        return;
+      }
+      registry.refuse(conn);
+    } else if (outcome != watch_registry::added::refused) {
+      return;
+    }
     subs.drop(conn);
     out.items.push_back({.conn = conn, .close = true});
   }
@@ -221,7 +246,7 @@ void watch_notifier::impl::consume(stream_batch& in, const stream_item& i, reply
   if (!overflown.empty()) refuse_overflown();
   switch (i.what) {
     case stream_item::kind::reply:
-      if (!silenced(i.conn)) give(piece_of(i, replies, false, out), out);
+      if (!silenced(i.conn)) give_reply(piece_of(i, replies, false, out), out);
       break;
     case stream_item::kind::last_reply:
       // What is held is dropped: it would promise what was not told. This one ends the session, or shows nothing.
@@ -233,7 +258,7 @@ void watch_notifier::impl::consume(stream_batch& in, const stream_item& i, reply
       forget(i.conn);
       break;
     case stream_item::kind::watch:
-      on_watch(i.conn, i.table, in.path(i), out);
+      on_watch(i, in.path(i), out);
       break;
     case stream_item::kind::find_watch:
     case stream_item::kind::drop_watch:
@@ -353,5 +378,12 @@ std::size_t watch_notifier::backlog_bytes() const { return impl_->backlog.bytes(
 std::size_t watch_notifier::watch_count() const { return impl_->registry.count(); }
 std::size_t watch_notifier::watched_paths() const { return impl_->registry.paths(); }
 std::size_t watch_notifier::watching_connections() const { return impl_->registry.connections_with_watches(); }
+
+void watch_notifier::limit_memory(watch_memory_limits limits) { impl_->memory = limits; }
+std::size_t watch_notifier::watch_bytes() const { return impl_->registry.memory_bytes(); }
+std::size_t watch_notifier::event_bytes() const {
+  return impl_->subs.recent_bytes() + impl_->subs.held_bytes() + backlog_bytes();
+}
+std::uint64_t watch_notifier::watches_refused() const { return impl_->watches_refused; }
 
 }  // namespace troupe::watch

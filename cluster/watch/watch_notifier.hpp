@@ -69,6 +69,12 @@ class watch_notifier {
   std::size_t watching_connections() const;
   std::size_t backlog_bytes() const;  ///< of the stream that waits, and of outboxes
 
+  // ---- memory
+  void limit_memory(watch_memory_limits);
+  std::size_t watch_bytes() const;
+  std::size_t event_bytes() const;        ///< of the backlog, and of what subscriptions keep and hold back
+  std::uint64_t watches_refused() const;  ///< for lack of memory, since the start
+
  private:
   struct impl;
   std::unique_ptr<impl> impl_;

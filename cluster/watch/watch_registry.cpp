@@ -2,6 +2,21 @@
 
 namespace troupe::watch {
 
+namespace {
+
+/// In the sets of its connection and of its path.
+constexpr std::size_t watch_cost_bytes = 16;
+/// With a path of its own, beside the text.
+constexpr std::size_t unshared_watch_cost_bytes = 100;
+/// Enough for the watches of locks and elections, which a connection gets however short memory is.
+constexpr std::size_t guaranteed_watch_bytes = std::size_t{8} << 10;
+
+}  // namespace
+
+std::size_t watch_registry::memory_bytes() const {
+  return count() * watch_cost_bytes + paths_[0].memory_bytes() + paths_[lasting].memory_bytes();
+}
+
 std::uint32_t watch_registry::number_of(conn_id id) {
   auto [i, fresh] = numbers_.try_emplace(id, 0);
   if (!fresh) return i->second;
@@ -16,7 +31,8 @@ std::uint32_t watch_registry::number_of(conn_id id) {
   return i->second;
 }
 
-watch_registry::added watch_registry::add(conn_id id, watch_table table, std::string_view path) {
+watch_registry::added watch_registry::add(conn_id id, watch_table table, std::string_view path,
+                                          std::size_t memory_limit_bytes) {
   auto number = number_of(id);
   auto& c = connections_[number];
   if (c.refused) return added::ignored;
@@ -31,6 +47,14 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
     if (at != path_table::none) paths.release_if_unwatched(at);
     refuse(id);
     return added::refused;
+  }
+  const auto own_bytes = (watches + 1) * unshared_watch_cost_bytes + c.path_bytes + path.size();
+  if (own_bytes > c.peak_bytes) {
+    if (own_bytes > guaranteed_watch_bytes && memory_bytes() > memory_limit_bytes) {
+      paths.release_if_unwatched(at);
+      return added::no_memory;
+    }
+    c.peak_bytes = own_bytes;
   }
   if (watches == 0) ++watching_;
   if (table != watch_table::child && !watches_data(c, table, at)) {

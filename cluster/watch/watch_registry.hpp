@@ -28,18 +28,21 @@ class watch_registry {
     u32_set watches[2];          ///< one-shot and lasting ones: path number * 2 + side
     std::size_t path_bytes = 0;  ///< of its watches
     std::size_t data_paths = 0;  ///< its part of data_watch_counts::watches
+    std::size_t peak_bytes = 0;  ///< the most that its watches have taken, if it shared no path
     std::uint64_t last_event = 0;
     bool refused = false;  ///< passed a limit: stays without watches until it is dropped
   };
   enum class added : std::uint8_t {
-    yes,      ///< it is there now, or was already
-    refused,  ///< a limit is passed: the caller closes the connection. Said once
-    ignored,  ///< the connection was refused before
+    yes,        ///< it is there now, or was already
+    refused,    ///< a limit is passed: the caller closes the connection. Said once
+    ignored,    ///< the connection was refused before
+    no_memory,  ///< this watch was not added; the connection keeps its others
   };
 
   explicit watch_registry(watch_limits l) : limits_(l) {}
 
-  added add(conn_id, watch_table, std::string_view path);
+  /// `memory_limit_bytes`: one of watch_memory_limits.
+  added add(conn_id, watch_table, std::string_view path, std::size_t memory_limit_bytes = SIZE_MAX);
   /// Whether the connection has a watch on `path` in any of the tables.
   bool has(conn_id, watch_table_set, std::string_view path) const;
   /// Takes them away. False: there was none.
@@ -59,6 +62,7 @@ class watch_registry {
   std::size_t connections_with_watches() const { return watching_; }
   bool has_watches(conn_id) const;
   const data_watch_counts& data_watches() const { return data_watches_; }
+  std::size_t memory_bytes() const;
 
   /// f(path), once for each path of which the connection waits for the data table's events.
   template <class F>

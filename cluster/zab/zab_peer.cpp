@@ -1,5 +1,6 @@
 #include "cluster/zab/zab_peer.hpp"
 
+#include <algorithm>
 #include <map>
 #include <stdexcept>
 #include <utility>
@@ -65,6 +66,7 @@ struct zab_peer::impl {
   void end_conversation(std::int64_t now_ms, effects& fx) {
     fx.log.push_back("looking: " + *self.ended);
     self.ended.reset();
+    if (self.heir) self.transfers.on_transfer(now_ms);
     if (leading) leading->close(fx);
     if (learning) learning->close(now_ms, fx);
     leading.reset();
@@ -257,7 +259,22 @@ void zab_peer::on_tree_sums(const std::vector<tree::tree_sum>& list, effects& fx
   if (impl_->leading) impl_->leading->compare_trees(fx);
 }
 
+void zab_peer::on_resources(const health::node_health& measured, bool can_transfer) {
+  auto& self = impl_->self;
+  self.own_health = measured;
+  self.own_health.disk_speed = self.disk.current();
+  self.can_transfer = can_transfer;
+}
+
+bool zab_peer::has_batch_in_flight() const {
+  const auto& self = impl_->self;
+  return pending() != 0 && !self.durable(self.log.issued());
+}
+
 void zab_peer::tick(std::int64_t now_ms, effects& fx) {
+  auto& self = impl_->self;
+  self.disk.sample(now_ms, self.log.oldest_pending_ms());
+  self.own_health.disk_speed = self.disk.current();
   if (impl_->leading) impl_->leading->tick(now_ms, fx);
   if (impl_->learning) impl_->learning->tick(now_ms, fx);
   impl_->mends.tick(now_ms, fx);
@@ -271,6 +288,9 @@ bool zab_peer::lost() const { return impl_->self.lost(); }
 zxid_t zab_peer::last_logged() const { return impl_->self.log.last(); }
 zxid_t zab_peer::committed() const { return impl_->self.log.committed(); }
 zxid_t zab_peer::delivered() const { return impl_->self.log.delivered(); }
+zxid_t zab_peer::commit_point() const { return std::min(delivered(), impl_->self.log.durable()); }
+std::size_t zab_peer::log_memory_bytes() const { return impl_->self.log.memory_bytes(); }
+const health::node_health& zab_peer::health() const { return impl_->self.own_health; }
 epoch_t zab_peer::accepted_epoch() const { return impl_->self.accepted_epoch; }
 epoch_t zab_peer::current_epoch() const { return impl_->self.current_epoch; }
 commit::role zab_peer::role() const { return impl_->self.role; }

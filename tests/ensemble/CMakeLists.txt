@@ -18,6 +18,12 @@ if(TARGET troupe)
     troupe_python_test(ensemble ${program}.py)
   endforeach()
   troupe_python_test(ensemble work_budgets.py)
+  if(NOT TROUPE_SANITIZE)  # a sanitizer must be the first library of a process, and it multiplies the memory
+    troupe_python_test(ensemble memory_limit.py)
+    troupe_python_test(ensemble bad_disks.py $<TARGET_FILE:chaos_fault_shim>)
+    troupe_test_needs(ensemble/bad_disks chaos_fault_shim)
+    add_dependencies(ensemble_tests chaos_fault_shim)
+  endif()
   set_tests_properties(ensemble/crashes PROPERTIES COST 100)  # it waits for two minutes: first, beside all others
 
   find_library(ZOOKEEPER_MT zookeeper_mt)

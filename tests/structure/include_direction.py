@@ -17,10 +17,11 @@ ALLOWED = {
     "cluster/session": "",
     "cluster/backup": "",
     "cluster/members": "cluster",
+    "cluster/health": "cluster/members",
     "cluster/extension": "cluster/tree",
     "cluster/commit": "cluster cluster/tree cluster/session cluster/members cluster/extension",
     "cluster/watch": "cluster cluster/tree cluster/commit",
-    "cluster/zab": "cluster cluster/tree cluster/members cluster/commit",
+    "cluster/zab": "cluster cluster/tree cluster/members cluster/health cluster/commit",
 
     "persistence/store": "cluster cluster/tree cluster/zab",
     "persistence/lmdb": "persistence/store",

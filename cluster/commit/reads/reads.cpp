@@ -180,6 +180,9 @@ void answer_read(const tree::database& db, const reader_of_znodes& who, std::int
     write_reply_header(asked.out, xid, db.zxid(), error);
   }
   asked.out.end_frame(begin);
+  const bool restores_watches = op == zk::op::set_watches || op == zk::op::set_watches2;
+  if (auto* last = stream.items.empty() || restores_watches ? nullptr : &stream.items.back())
+    if (last->what == stream_item::kind::watch && last->conn == who.conn) last->refusable = true;
   push_reply(stream, who.conn, begin);
 }
 
