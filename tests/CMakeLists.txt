@@ -108,7 +108,7 @@ if(TARGET test_actors_extension)
   target_sources(test_actors_extension PRIVATE persistence/disk_faults.cpp)
   set_source_files_properties(persistence/disk_faults.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # it defines what others call
 endif()
-set_property(TEST actors/admin APPEND PROPERTY ENVIRONMENT TROUPE_SOURCE=${CMAKE_SOURCE_DIR})  # it reads docs/monitoring.md
+set_property(TEST actors/admin actors/config APPEND PROPERTY ENVIRONMENT TROUPE_SOURCE=${CMAKE_SOURCE_DIR})  # they read files of the tree
 troupe_unit_test(actors/recipes troupe_recipes)
 troupe_unit_test(tools/shell troupe_cli)
 troupe_unit_test(tools/commands troupe_commands)
@@ -121,6 +121,8 @@ if(TARGET troupe)
   troupe_python_test(tools tools/node_configuration.py)
   troupe_python_test(tools tools/ensemble_commands.py)
   troupe_python_test(tools tools/zoo_cfg.py)
+  troupe_python_test(tools tools/logins.py)
+  troupe_python_test(tools tools/container_entrypoint.py)
   troupe_python_test(tools tools/secure_port.py)
   troupe_python_test(tools tools/certificates.py)
   troupe_python_test(tools tools/reload.py)

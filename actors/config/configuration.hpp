@@ -17,6 +17,7 @@
 
 #include "actors/audit/audit_line.hpp"
 #include "actors/config/backup_config.hpp"
+#include "actors/kerberos/identity_rules.hpp"
 #include "actors/tls/certificates.hpp"
 #include "cluster/members/membership.hpp"
 #include "schema/endpoint.hpp"
@@ -66,6 +67,7 @@ struct node_config {
   // ---- client ports and HTTP; port 0 is disabled
   std::string client_address;
   std::uint16_t client_port{};
+  bool client_port_tls{};
   std::uint16_t secure_client_port{};
   std::string secure_client_address;
   tls::settings tls;
@@ -74,6 +76,7 @@ struct node_config {
   std::string actor_address;
   std::uint16_t http_port{};
   std::string http_address;
+  bool http_port_required{};
   bool http_tls{};
   bool http_tls_required{};
   tls::settings http_identity;  ///< only the certificate, the key and its password
@@ -88,9 +91,12 @@ struct node_config {
   std::vector<member_config> members;  ///< sorted by id; empty for a standalone node
   bool auto_bootstrap{};
   std::filesystem::path link_secret;
+  std::string link_secret_section;
   bool link_secret_required{};
   tls::settings link_tls;
   bool link_tls_required{};
+  bool link_verifies_names{};
+  bool reconfig{};
 
   // ---- timeouts
   std::int64_t tick_ms{};
@@ -130,9 +136,21 @@ struct node_config {
 
   // ---- authentication and audit
   std::string super_digest;
+  std::string digest_algorithm;
+  bool digest_auth{};
+  bool skips_acls{};
+  std::vector<std::string> ensemble_auth_names;
   std::vector<std::string> enforced_schemes;
   std::filesystem::path sasl_users;
+  std::string sasl_section;
+  std::vector<std::string> jaas_properties;
+  bool allows_failed_sasl{};
   std::string sasl_super_user;
+  std::vector<std::string> more_sasl_super_users;
+  std::filesystem::path kerberos_keytab;
+  std::string kerberos_principal;
+  std::filesystem::path kerberos_config;
+  kerberos::identity_settings kerberos_identities;
   std::string x509_super_user;
   std::filesystem::path audit_file;  ///< or "log"
   audit::form audit_form{};
@@ -169,8 +187,8 @@ struct node_config {
   // ---- derived
   bool alone() const { return members.size() < 2; }
   bool serves_actors() const { return actor_port != 0 || secure_actor_port != 0; }
-  bool speaks_tls() const { return secure_client_port != 0 || secure_actor_port != 0 || http_tls; }
-  bool has_tls_for_clients() const { return secure_client_port != 0 || secure_actor_port != 0; }
+  bool speaks_tls() const { return has_tls_for_clients() || http_tls; }
+  bool has_tls_for_clients() const { return client_port_tls || secure_client_port != 0 || secure_actor_port != 0; }
   /// Unless the key `console` decides, the console is served only where nobody but this machine's users can reach it.
   bool has_console() const;
   tls::settings http_tls_settings() const;

@@ -80,6 +80,13 @@ struct string_list {
   static std::string print(const std::vector<std::string>&);
 };
 
+/// Counts as not set while it is empty.
+struct definition_list : string_list {
+  static std::string print(const std::vector<std::string>& list) {
+    return list.empty() ? "" : string_list::print(list);
+  }
+};
+
 /// One of a few words, each of which stands for a value.
 template <class Value>
 struct choice {
@@ -110,7 +117,7 @@ struct host_and_port {
   static std::string print(const std::optional<endpoint>&);
 };
 
-/// "super:HASH" as ZooKeeper's DigestAuthenticationProvider prints it, with or without "digest:" in front.
+/// "USER:HASH" as ZooKeeper's DigestAuthenticationProvider prints it, with or without "digest:" in front.
 struct super_digest {
   static problem parse(const caf::config_value&, std::string&);
   static std::string print(const std::string& digest) { return string_value::print(digest); }

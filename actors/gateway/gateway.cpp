@@ -22,8 +22,8 @@ constexpr std::int64_t tick_ms = 250;  ///< how late a deadline may be noticed
 void check_options(const options& opts) {
   if (opts.max_connections == 0 || opts.max_connections + opts.connections_for_words > max_slots)
     throw std::logic_error("max_connections " + std::to_string(opts.max_connections) + " is 0 or more than slots");
-  if (opts.max_frame > group_limit)
-    throw std::logic_error("max_frame " + std::to_string(opts.max_frame) + " is over " + std::to_string(group_limit));
+  if (opts.max_frame > largest_frame)
+    throw std::logic_error("max_frame " + std::to_string(opts.max_frame) + " is over " + std::to_string(largest_frame));
 }
 
 /// Passes messages and the events of the loop to its parts. Each part uses only those declared before it.
@@ -38,9 +38,11 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         flow_(port_.opts, port_.counters, thread, std::move(load)),
         batcher_(port_, flow_),
         connections_(port_, *this, group_, flow_, batcher_),
-        acceptor_(
-            port_, std::move(listener),
-            [this](io::descriptor fd, io::peer_name peer) { connections_.admit(std::move(fd), std::move(peer)); }),
+        acceptor_(port_, std::move(listener),
+                  [this](io::descriptor fd, io::peer_name peer) {
+                    if (port_.opts.detect_tls) return port_.opts.detect_tls(std::move(fd), std::move(peer));
+                    connections_.admit(std::move(fd), std::move(peer));
+                  }),
         admin_(port_, group_, flow_, batcher_, connections_),
         reader_(port_, flow_, batcher_, connections_, admin_),
         writer_(port_, flow_, connections_, reader_) {

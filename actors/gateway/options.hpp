@@ -3,14 +3,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 
 #include "actors/admin/settings.hpp"
+#include "actors/io/socket.hpp"
 #include "schema/zookeeper.hpp"
 
 namespace troupe::gateway {
 
 inline constexpr std::size_t scratch_size = 256 << 10;  ///< most that one wake-up takes from one connection
 inline constexpr std::size_t group_limit = 16 << 20;    ///< a larger group is sent at once: positions in it are 32 bits
+/// The highest `max_frame`. Its transaction must fit into a frame between peers, which has at most 64 MiB.
+inline constexpr std::size_t largest_frame = 60 << 20;
 
 /// What is spoken at a port.
 enum class protocol : std::uint8_t {
@@ -21,6 +25,9 @@ enum class protocol : std::uint8_t {
 struct options {
   protocol spoken = protocol::zookeeper;
   const char* port_name() const { return spoken == protocol::actors ? "actor port" : "client port"; }
+
+  /// If set, it gets each accepted connection, and sends it back as `adopted` once it knows whether the client uses TLS.
+  std::function<void(io::descriptor, io::peer_name)> detect_tls{};
 
   // ---- connections
   std::size_t max_connections = 50'000;          ///< at least 1, at most 2^24 - 1

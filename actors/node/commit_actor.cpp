@@ -5,11 +5,12 @@
 
 #include <algorithm>
 #include <array>
+#include <caf/send.hpp>
 #include <stdexcept>
 #include <utility>
 
+#include "actors/config/credentials.hpp"
 #include "actors/config/memory_limit.hpp"
-#include "actors/config/sasl_users.hpp"
 #include "actors/peer/secret.hpp"
 
 namespace troupe::actors {
@@ -41,6 +42,16 @@ std::string random_bytes() {
   return {bytes.begin(), bytes.end()};
 }
 
+void read_accounts(const node_config& c, commit::settings& to) {
+  auto server = sasl_credentials_of(c);
+  to.users = std::move(server.users);
+  to.accepts_kerberos = !server.keytab.empty();
+  to.super_digest = c.super_digest;
+  to.x509_super_user = c.x509_super_user;
+  to.sasl_super_users = c.more_sasl_super_users;
+  if (!c.sasl_super_user.empty()) to.sasl_super_users.push_back(c.sasl_super_user);
+}
+
 commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   commit::settings s;
   s.committed_at_start = committed;
@@ -53,18 +64,17 @@ commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   s.max_ephemeral_bytes = c.max_ephemeral_bytes;
   s.closing_bytes = c.closing_bytes;
   s.enforces_quotas = c.enforces_quotas;
-  s.super_digest = c.super_digest;
   s.patience_without_leader_ms = patience_without_leader_ms;
   s.enforced_schemes = c.enforced_schemes;
-  s.x509_super_user = c.x509_super_user;
   s.audits = !c.audit_file.empty();
-  if (!c.sasl_users.empty()) {
-    auto found = read_sasl_users(c.sasl_users);
-    if (!found.error.empty()) throw std::runtime_error(found.error);
-    s.users = std::move(found.users);
-    s.super_user = c.sasl_super_user;
-    s.nonce_secret = random_bytes();
-  }
+  s.digest_algorithm = c.digest_algorithm;
+  s.accepts_digest = c.digest_auth;
+  s.skips_acls = c.skips_acls;
+  s.ensemble_names = c.ensemble_auth_names;
+  s.allows_failed_sasl = c.allows_failed_sasl;
+  s.allows_reconfig = c.reconfig;
+  read_accounts(c, s);
+  s.nonce_secret = random_bytes();
   if (c.read_only_mode) s.read_only_after_ms = std::max(c.tick_ms, shortest_search_ms);
   s.local_sessions = c.local_sessions;
   s.upgrades_local_sessions = c.upgrades_local_sessions;
@@ -72,7 +82,7 @@ commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   s.max_identities = c.max_identities;
   fit_to_memory(s, c.memory_bytes);
   s.alone = c.alone();
-  if (!c.link_secret.empty()) s.operator_token = peer::operator_token(peer::read_secret(c.link_secret), c.ensemble);
+  if (!c.link_secret.empty()) s.operator_token = peer::operator_token(link_secret_of(c), c.ensemble);
   return s;
 }
 
@@ -105,6 +115,12 @@ std::uint64_t estimated_tree_bytes(const tree::database& db) {
 constexpr std::int64_t level_log_ms = 10'000;
 
 }  // namespace
+
+void reload_accounts(const caf::actor& to, const node_config& fresh) {
+  commit::settings accounts;
+  read_accounts(fresh, accounts);
+  caf::anon_send(to, box(std::move(accounts)));
+}
 
 commit_actor::commit_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx,
                            std::unique_ptr<tree::database> db, zxid_t committed)
@@ -158,6 +174,12 @@ caf::behavior commit_actor::make_behavior() {
         send(ctx_->backup,
              box(msg::progress{role_, standalone_, logged, has_legacy_backup_worker(db), estimated_tree_bytes(db)}));
       },
+      [this](boxed<commit::kerberos_step>& step) {
+        begin_step();
+        processor_.on_kerberos_result(std::move(*step), effects_);
+        dispatch();
+      },
+      [this](boxed<commit::settings>& fresh) { processor_.replace_accounts(*fresh); },
       [this](boxed<msg::outcome>& m) {
         begin_step();
         processor_.on_outcome(m->id, m->error, m->body, effects_);
@@ -391,6 +413,7 @@ void commit_actor::dispatch() {
     for (auto& q : std::exchange(e.questions, {}))
       processor_.on_outcome(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node may be asked", e);
   if (!e.questions.empty()) send(ctx_->node_actors, box(msg::questions{std::move(e.questions)}));
+  for (auto& step : e.kerberos) send(ctx_->kerberos, box(std::move(step)));
   if (!e.stream.items.empty()) send(ctx_->notifier, box(std::move(e.stream)));
   if (!e.proposals.empty()) send(ctx_->broadcast, box(msg::proposals{epoch_, std::move(e.proposals)}));
   if (!e.forward.empty()) send(ctx_->broadcast, box(msg::forwards{epoch_, std::move(e.forward)}));

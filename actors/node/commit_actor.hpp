@@ -6,6 +6,7 @@
 /// role
 ///         changes, in order; msg::expired (session tracker); msg::replaced (broadcast: SNAP); msg::checkpointed;
 ///         msg::space (log writer);
+///         commit::kerberos_step (Kerberos actor), which we sent there; commit::settings (reloader): new accounts;
 ///         msg::peer_release (links): which level the ensemble may have;
 ///         msg::states_wanted (notifier), answered in the stream;
 ///         msg::read_past_records (notifier), passed to the log writer, whose msg::past_records go back with their ACLs;
@@ -32,6 +33,9 @@
 #include "persistence/checkpoint/checkpoint_schedule.hpp"
 
 namespace troupe::actors {
+
+/// Reads the users and superusers again, and sends them to the commit actor. Throws if their file is not valid.
+void reload_accounts(const caf::actor& to, const node_config& fresh);
 
 class commit_actor : public io::pinned_actor {
  public:

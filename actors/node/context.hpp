@@ -33,6 +33,7 @@ struct node_context {
   caf::actor feed, node_actors;         ///< null: the configuration names no actors
   caf::actor backup;                    ///< null: it names no backups
   caf::actor port_mover;                ///< null: no peer port. Not supervised: a name lookup may block it
+  caf::actor kerberos;                  ///< null: no keytab
   caf::actor log_reader;                ///< null: the log writer reads by itself
   /// Of the ports that `gateway` and `actor_gateway` belong to, those on the second I/O thread and further ones (io-threads).
   std::vector<caf::actor> more_gateways, more_actor_gateways;
@@ -47,7 +48,7 @@ struct node_context {
   std::vector<caf::actor*> others() {
     std::vector<caf::actor*> all{&gateway, &links,    &election,   &broadcast,   &commit,
                                  &tracker, &notifier, &log_writer, &checkpointer};
-    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup, &log_reader})
+    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup, &log_reader, &kerberos})
       if (*a) all.push_back(a);
     for (auto* list : {&more_gateways, &more_actor_gateways})
       for (auto& a : *list) all.push_back(&a);

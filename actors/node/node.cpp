@@ -26,6 +26,7 @@
 #include "actors/node/checkpointer.hpp"
 #include "actors/node/commit_actor.hpp"
 #include "actors/node/election_actor.hpp"
+#include "actors/node/kerberos_actor.hpp"
 #include "actors/node/listening.hpp"
 #include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
@@ -38,7 +39,6 @@
 #include "actors/node/supervisor.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
 #include "actors/peer/peer_links.hpp"
-#include "actors/peer/secret.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe {
@@ -96,12 +96,25 @@ void end_at_once(const std::exception& e) {
   std::_Exit(1);
 }
 
+/// Sets `http_port` to 0 if that port is optional and cannot be opened.
+std::unique_ptr<http::server> open_http_ports(node_config& config) {
+  if (config.http_port == 0 && config.metrics_port == 0) return nullptr;
+  try {
+    return std::make_unique<http::server>(config);
+  } catch (const std::runtime_error& e) {
+    if (config.http_port_required || config.http_port == 0) throw;
+    spdlog::warn(fmt::format("running without the admin port: {}; set admin.serverPort or http-port", e.what()));
+  }
+  config.http_port = 0;
+  return config.metrics_port != 0 ? std::make_unique<http::server>(config) : nullptr;
+}
+
 void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
 
 }  // namespace
 
 int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source) {
-  const auto config = with_known_members(with_start_addresses(given));
+  auto config = with_known_members(with_start_addresses(given));
   const auto client_address = persistence::read_client_address(config.data_dir);
   auto known = open_node_types(config);
   auto types = known.requests;
@@ -119,8 +132,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
                            log_state.last, log_state.current_epoch));
 
   auto ports = open_ports(config);
-  std::unique_ptr<http::server> web;
-  if (config.http_port != 0 || config.metrics_port != 0) web = std::make_unique<http::server>(config);
+  auto web = open_http_ports(config);
 
   caf::actor_system system(caf_config);
   io::io_thread loop(system);
@@ -156,6 +168,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     ctx->log_reader = system.spawn<log_reader, caf::detached>(ctx);
     ctx->log_writer = system.spawn<log_writer, caf::detached>(ctx, std::move(storage.log), applied);
     ctx->checkpointer = system.spawn<checkpointer, caf::detached>(ctx, std::move(storage.state));
+    if (const auto server = sasl_credentials_of(config); !server.keytab.empty())
+      ctx->kerberos = system.spawn<kerberos_actor, caf::detached>(ctx, server);
     ctx->notifier = system.spawn<watch_notifier_actor, caf::lazy_init>(host, ctx);
     ctx->commit =
         system.spawn<commit_actor, caf::lazy_init>(host, ctx, std::move(storage.database), log_state.committed);
@@ -165,7 +179,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     node_tls tls(*ctx);
     if (!config.audit_file.empty()) ctx->audit = std::make_unique<audit::trail>(config.audit_file, config.audit_form);
     links.boot = static_cast<std::uint64_t>(std::random_device{}()) << 32 | std::random_device{}();
-    if (!config.link_secret.empty()) links.secret = peer::read_secret(config.link_secret);
+    links.secret = link_secret_of(config);
     links.certificates = tls.of_links();
     caf::actor resolver;
     if (dials_names(links)) {
@@ -173,8 +187,13 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
       may_straggle(resolver);
     }
     ctx->links = peer::spawn_peer_links(system, loop, std::move(ports.peers), std::move(links), ctx->stats);
+    auto of_client_port = gateway_of(config);
+    if (config.client_port_tls)
+      of_client_port.detect_tls = [&tls](io::descriptor fd, io::peer_name from) {
+        tls.detect_tls(std::move(fd), std::move(from));
+      };
     const auto client_port =
-        gateway::spawn_gateways(system, loops, std::move(ports.clients), gateway_of(config), ctx->stats);
+        gateway::spawn_gateways(system, loops, std::move(ports.clients), of_client_port, ctx->stats);
     ctx->gateway = client_port.front();
     ctx->more_gateways = {client_port.begin() + 1, client_port.end()};
     std::vector<caf::actor> actor_port;
@@ -206,6 +225,9 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     reloader reload(source);
     reload.add("the log level", set_log_level, {"log-level"});
     tls.add_hooks(reload);
+    reload.add("users and superusers", [ctx](const node_config& fresh) { reload_accounts(ctx->commit, fresh); },
+               {"sasl-users", "sasl-section", "jaas-properties", "sasl-super-user", "sasl-super-users", "super-digest",
+                "x509-super-user"});
     const auto shut_down = [&](const char* name) {
       manager.stopping();
       caf::anon_send(ctx->supervisor, box(msg::shut_down{name}));

@@ -3,15 +3,15 @@
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/config/credentials.hpp"
 #include "actors/gateway/gateway.hpp"
-#include "actors/peer/secret.hpp"
 
 namespace troupe {
 
 node_tls::node_tls(actors::node_context& ctx) : ctx_(ctx) {
   const auto& c = ctx.config;
   auto of_ports = c.tls;
-  if (!c.link_secret.empty()) of_ports.ticket_secret = peer::read_secret(c.link_secret);
+  of_ports.ticket_secret = link_secret_of(c);
   tls::certificate_keeper::list all;
   const auto make = [&](const char* whose, const tls::settings& files, tls::other_end who) {
     return all.emplace_back(std::make_shared<tls::live_certificates>(whose, files, who));
@@ -32,7 +32,9 @@ void node_tls::add_hooks(reloader& reload) const {
                                 "tls-authorities",
                                 "tls-authorities-password",
                                 "tls-authorities-password-file",
-                                "tls-client-certificates"};
+                                "tls-client-certificates",
+                                "tls-protocols",
+                                "tls-ciphers"};
   if (of_clients_) {
     const auto apply = [certificates = of_clients_](const node_config& fresh) { certificates->reload(fresh.tls); };
     reload.add("TLS for clients", apply, keys);
@@ -49,13 +51,15 @@ void node_tls::add_hooks(reloader& reload) const {
     const auto apply = [certificates = of_links_](const node_config& fresh) { certificates->reload(fresh.link_tls); };
     reload.add("TLS between nodes", apply,
                {"link-certificate", "link-key", "link-key-password", "link-key-password-file", "link-authorities",
-                "link-authorities-password", "link-authorities-password-file"});
+                "link-authorities-password", "link-authorities-password-file", "link-protocols", "link-ciphers"});
   }
 }
 
 void node_tls::serve(caf::actor_system& system, node_ports& ports) {
   if (ports.secure_clients.fd) clients_ = open(system, ports.secure_clients, "secure client port", ctx_.gateway);
   if (ports.secure_actors.fd) actors_ = open(system, ports.secure_actors, "secure actor port", ctx_.actor_gateway);
+  io::listener none;  // the gateway keeps the client port, which a reconfiguration may move
+  if (ctx_.config.client_port_tls) shared_ = open(system, none, "client port", ctx_.gateway);
 }
 
 std::unique_ptr<tls::tls_port> node_tls::open(caf::actor_system& system, io::listener& at, const char* name,

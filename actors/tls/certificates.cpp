@@ -15,6 +15,7 @@
 #include "actors/io/tls_stream.hpp"
 #include "actors/tls/distinguished_name.hpp"
 #include "actors/tls/key_store.hpp"
+#include "actors/tls/negotiation.hpp"
 #include "actors/tls/tickets.hpp"
 
 namespace troupe::tls {
@@ -198,6 +199,7 @@ loaded load(const settings& s, other_end who) {
   SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
 
+  restrict_negotiation(*c, s);
   const auto own = read_identity(s);
   present(c, own, s);
   const auto authorities = read_authorities(s);

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace troupe::tls {
 
@@ -27,6 +28,8 @@ struct settings {
   std::filesystem::path key_password_file{};
   std::string authorities_password{};
   std::filesystem::path authorities_password_file{};
+  std::vector<std::string> protocols{};  ///< empty: TLS 1.2 and 1.3
+  std::vector<std::string> ciphers{};    ///< IANA's names; empty: OpenSSL's defaults
 };
 
 /// Who is at the other end.

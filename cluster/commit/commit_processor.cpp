@@ -32,6 +32,7 @@ void effects::clear() {
   proposals.clear();
   forward.clear();
   questions.clear();
+  kerberos.clear();
   sessions.clear();
   tree_sums.clear();
   level_missing = 0;
@@ -52,7 +53,7 @@ struct commit_processor::impl {
     preparer.closing_bytes = config.closing_bytes;
   }
 
-  const settings config;
+  settings config;
   const std::shared_ptr<const extension::request_types> types;
   node_clock clock;
   replica state;
@@ -131,6 +132,7 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
           parts.connections.open(item.conn, batch.view(item), parts.clock.uptime_ms(), fx);
         else
           push_plain(fx.stream, stream_item::kind::close, item.conn);
+        if (parts.config.skips_acls) parts.authentication.exempt_from_acls(item.conn, fx);
         break;
       case request_batch::kind::certificate:
         if (auto* client = parts.connections.find(item.conn))
@@ -242,6 +244,21 @@ std::optional<past_records_wanted> commit_processor::add_acls(past_records& past
 void commit_processor::on_outcome(std::uint64_t id, zk::err error, std::string_view body, effects& fx) {
   impl_->reads.begin_step();
   impl_->questions.on_answer(id, error, body, fx);
+}
+
+void commit_processor::on_kerberos_result(kerberos_step step, effects& fx) {
+  const auto conn = step.conn;
+  impl_->reads.begin_step();
+  impl_->authentication.on_kerberos_result(std::move(step), fx);
+  if (auto* client = impl_->connections.find(conn)) impl_->router.resume(*client, fx);
+}
+
+void commit_processor::replace_accounts(const settings& fresh) {
+  auto& config = impl_->config;
+  config.users = fresh.users;
+  config.super_digest = fresh.super_digest;
+  config.sasl_super_users = fresh.sasl_super_users;
+  config.x509_super_user = fresh.x509_super_user;
 }
 
 void commit_processor::on_role(role next, effects& fx, epoch_t epoch) { impl_->roles.on_role(next, epoch, fx); }

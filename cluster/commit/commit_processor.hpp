@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "cluster/commit/audited.hpp"
+#include "cluster/commit/kerberos_step.hpp"
 #include "cluster/commit/past_records.hpp"
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/stream.hpp"
@@ -46,21 +47,28 @@ struct settings {
   bool enforces_quotas = false;                             ///< their hard limits: else they only warn
   std::string super_digest{};  ///< "super:HASH": whose password may do everything. Empty: nobody's
   std::vector<std::string>
-      enforced_schemes{};         ///< a client must have an identity of one before anything else. Empty: none
-  tree::sasl_users users{};       ///< of SASL DIGEST-MD5. Empty: none is offered
-  std::string super_user{};       ///< the one of them who may do everything
+      enforced_schemes{};    ///< a client must have an identity of one before anything else. Empty: none
+  tree::sasl_users users{};  ///< of SASL DIGEST-MD5. Empty: none is offered
+  std::vector<std::string> sasl_super_users{};
   std::string x509_super_user{};  ///< the subject of the certificate whose owner may do everything. Empty: nobody's
   bool audits = false;            ///< effects.audit is wanted
   std::string nonce_secret{};     ///< nobody else's, another one in each life of the node
   /// Connections stay so long without a leader, and what they ask waits for the next one. 0: they are closed at once.
   std::int64_t patience_without_leader_ms = 0;
-  zxid_t committed_at_start = 0;         ///< no read-only client is served before the log is replayed up to here
-  std::int64_t read_only_after_ms = 0;   ///< without a leader, those who are content to read are served then. 0: never
-  bool local_sessions = false;           ///< new sessions are known to their node only
-  bool upgrades_local_sessions = false;  ///< until they create an ephemeral znode; else they can't
-  level_t known = known_level;           ///< tests play older releases
-  bool alone = false;                    ///< no other node can have what this one lacks
-  std::string operator_token{};          ///< who says it (scheme "operator") may do everything. Empty: nobody
+  zxid_t committed_at_start = 0;          ///< no read-only client is served before the log is replayed up to here
+  std::int64_t read_only_after_ms = 0;    ///< without a leader, those who are content to read are served then. 0: never
+  bool local_sessions = false;            ///< new sessions are known to their node only
+  bool upgrades_local_sessions = false;   ///< until they create an ephemeral znode; else they can't
+  level_t known = known_level;            ///< tests play older releases
+  bool alone = false;                     ///< no other node can have what this one lacks
+  std::string operator_token{};           ///< who says it (scheme "operator") may do everything. Empty: nobody
+  std::string digest_algorithm = "sha1";  ///< OpenSSL's name
+  bool accepts_digest = true;
+  bool accepts_kerberos = false;    ///< somebody answers effects.kerberos
+  bool allows_failed_sasl = false;  ///< the client continues without the identity, unless SASL is enforced
+  bool skips_acls = false;
+  bool allows_reconfig = true;                ///< false: only with the operator's token
+  std::vector<std::string> ensemble_names{};  ///< of the scheme "ensemble". Empty: every name is accepted
   std::int64_t container_check_interval_ms = sweep_interval_ms;
   std::size_t closing_bytes = std::size_t{16} << 20;        ///< preparation::closing_bytes
   std::size_t max_tombstone_bytes = std::size_t{16} << 20;  ///< of the ACLs of deleted znodes (acl_history.hpp)
@@ -72,6 +80,7 @@ struct effects {
   std::vector<prepared> proposals;         ///< leading -> broadcast
   std::vector<forwarded_request> forward;  ///< following -> leader
   std::vector<question> questions;         ///< -> actors of one's own in this node; each is answered by on_outcome
+  std::vector<kerberos_step> kerberos;     ///< -> Kerberos acceptor; each comes back by on_kerberos_result
   struct session_change {
     session_id session;
     std::int32_t timeout_ms;
@@ -138,6 +147,9 @@ class commit_processor {
   [[nodiscard]] std::optional<past_records_wanted> add_acls(past_records&);
   /// The answer to a question, or its error, whose body is a text.
   void on_outcome(std::uint64_t id, zk::err, std::string_view body, effects&);
+  void on_kerberos_result(kerberos_step, effects&);
+  /// Takes the SASL users and the superusers from `fresh`, for logins from now on.
+  void replace_accounts(const settings& fresh);
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The
   /// epoch is that in which we serve; 0: one that is new for us.
   void on_role(role, effects&, epoch_t = 0);

@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "cluster/commit/kerberos_step.hpp"
 #include "cluster/commit/request_queue.hpp"
 #include "cluster/commit/stream.hpp"
 #include "cluster/tree/acl.hpp"
@@ -21,6 +22,9 @@ inline constexpr std::size_t max_waiting_bytes = 64u << 20;
 inline constexpr auto not_authenticated = static_cast<zk::err>(-124);
 /// What a local session hears that wants to create an ephemeral znode.
 inline constexpr auto ephemeral_on_local_session = static_cast<zk::err>(-120);
+inline constexpr auto reconfig_disabled = static_cast<zk::err>(-123);
+/// What every connection has under skip-acl. No ACL restricts the scheme "super"; a real superuser's identity has no name.
+inline const zk::id acl_exemption{"super", "skipACL"};
 /// Of the identities that one connection adds, on average: they go with each of its requests to the leader.
 inline constexpr std::size_t max_bytes_per_identity = 64;
 /// What one step may append to stream.bytes for one connection before its next read closes it. The gateway closes it for less
@@ -55,7 +59,10 @@ struct connection {
 
   // ---- authentication
   credentials_pointer creds;
-  std::string sasl_nonce;  ///< of an exchange in progress
+  std::string sasl_nonce;                              ///< of an exchange in progress
+  std::shared_ptr<kerberos::exchange> kerberos_state;  ///< likewise
+  bool awaits_kerberos = false;                        ///< the acceptor has its token; later frames wait for the result
+  bool is_operator = false;                            ///< it has shown the token that is made of the peers' secret
 
   // ---- requests
   request_queue queue;

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "cluster/members/member_lines.hpp"
+#include "cluster/members/server_line.hpp"
 
 namespace troupe::members {
 
@@ -32,6 +33,7 @@ std::string leave(std::vector<member>& list, std::string_view ids) {
     const auto [rest, failed] = std::from_chars(text.data(), text.data() + text.size(), id);
     if (failed != std::errc{} || rest != text.data() + text.size())
       return "'" + std::string(text) + "' is no id: list those who leave as 4,5";
+    if (id == 0) id = node_of_server_zero;
     if (std::erase_if(list, [&](auto& m) { return m.id == id; }) == 0)
       return "node " + std::to_string(id) + " is no member";
   }

@@ -99,7 +99,8 @@ class reader {
   }
 
   void take_server(std::string_view line, std::uint32_t id, const std::string& value) {
-    if (id < 1 || id > 255) return fail(line, "has an id that is not 1 to 255");
+    if (id == 0) id = node_of_server_zero;
+    if (id > 255) return fail(line, "has an id that is not 0 to 255");
     const auto server = parse_server_line(value);
     if (!server) return fail(line, "is no line server.N=HOST:PORT:PORT[:ROLE][;CLIENTPORT]");
     member one;
@@ -111,6 +112,7 @@ class reader {
   }
 
   void take_weight(std::string_view line, std::uint32_t id, std::string_view value) {
+    if (id == 0) id = node_of_server_zero;
     const auto weight = number_in<std::uint32_t>(value);
     if (!weight || *weight > most_weight || id > 255) return fail(line, "has a weight that is not 0 to 1000");
     weights_[static_cast<node_id>(id)] = *weight;
@@ -122,7 +124,8 @@ class reader {
       const auto colon = std::min(value.find(':'), value.size());
       const auto id = number_in<node_id>(value.substr(0, colon));
       if (!id) return fail(line, "does not list ids, as in group.1=1:2:3");
-      if (!groups_.emplace(*id, group).second) return fail(line, "has a server that is in another group");
+      if (!groups_.emplace(*id == 0 ? node_of_server_zero : *id, group).second)
+        return fail(line, "has a server that is in another group");
       value.remove_prefix(std::min(colon + 1, value.size()));
     }
   }

@@ -8,6 +8,9 @@
 
 namespace troupe {
 
+/// ZooKeeper allows server.0, but the node id 0 means "no node". 255 would give session ids that ZooKeeper reads as TTLs.
+inline constexpr std::uint8_t node_of_server_zero = 254;
+
 struct server_line {
   endpoint address;  ///< for peers: Troupe speaks all of it at ZooKeeper's first port
   bool observer = false;

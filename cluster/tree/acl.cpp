@@ -95,11 +95,14 @@ std::optional<zk::acl_list> fix_acl(const zk::acl_list& list, std::span<const zk
   return out;
 }
 
-zk::id digest_id(std::string_view user_password) {
+zk::id digest_id(std::string_view user_password) { return digest_id(user_password, "sha1"); }
+
+zk::id digest_id(std::string_view user_password, const std::string& algorithm) {
   unsigned char hash[EVP_MAX_MD_SIZE];
   unsigned size = 0;
-  if (EVP_Digest(user_password.data(), user_password.size(), hash, &size, EVP_sha1(), nullptr) != 1)
-    throw std::logic_error("OpenSSL has no SHA-1");
+  const auto* type = EVP_get_digestbyname(algorithm.c_str());
+  if (type == nullptr || EVP_Digest(user_password.data(), user_password.size(), hash, &size, type, nullptr) != 1)
+    throw std::logic_error("OpenSSL has no hash " + algorithm);
   auto name = std::string(user_password.substr(0, user_password.find(':')));
   name += ':';
   name += to_base64({reinterpret_cast<const char*>(hash), size});

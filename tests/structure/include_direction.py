@@ -37,7 +37,8 @@ ALLOWED = {
 
     "actors/io": "",
     "actors/tls": "actors/io",
-    "actors/zkclient": "actors/io",
+    "actors/kerberos": "",
+    "actors/zkclient": "cluster/tree actors/io actors/kerberos",
     "actors/client": "cluster/tree actors/io",
     "actors/recipes": "actors/client",
     "actors/admin": "cluster/*",
@@ -46,12 +47,12 @@ ALLOWED = {
     "actors/gateway": "cluster/* actors actors/io actors/admin",
     "actors/peer": "cluster/* actors actors/io actors/tls actors/admin",
     "actors/config": "cluster/* persistence/store persistence/directory actors/io actors/tls actors/audit actors/admin actors/gateway "
-                     "actors/peer",
+                     "actors/peer actors/kerberos",
     "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
     "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
     "actors/backup": "cluster/* persistence/* actors actors/io actors/admin actors/config",
     "actors/node": "cluster/* persistence/* actors actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
-                   "actors/config actors/extension actors/http actors/backup",
+                   "actors/config actors/extension actors/http actors/backup actors/kerberos",
 
     "simulator/history": "",
     "simulator/disk": "persistence/*",

@@ -114,7 +114,7 @@ int verify(const backup_options& o) {
 
 int prune(const backup_options& o) {
   const auto& c = o.place.config;
-  const auto keep = o.keep != 0 ? o.keep : o.place.config_file.empty() ? 0 : c.keep;
+  const auto keep = o.keep != 0 ? o.keep : o.place.source.empty() ? 0 : c.keep;
   if (keep == 0) throw usage_error("backup prune: --keep=N is missing: how many of the newest stay");
   const auto younger = o.keep_days != 0 ? o.keep_days * ms_per_day : c.keep_for_ms;
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};

@@ -40,8 +40,7 @@ void add_place_options(CLI::App& command, backup_place& to, const std::string& a
       .add_option(alias.empty() ? "--repository" : "--repository," + alias, to.config.to,
                   "the backup repository: a directory, s3://bucket/prefix, or the configuration file of a node")
       ->type_name("WHERE");
-  command.add_option("--config-file", to.config_file, "of a node whose key `backup` names the repository")
-      ->type_name("FILE");
+  add_node_source_options(command, to.source, "of a node whose key `backup` names the repository");
   const auto add = [&](const char* name, std::string& command_line, const char* says) {
     command.add_option(name, command_line, says)->type_name("COMMAND");
   };
@@ -68,20 +67,15 @@ void add_access_options(CLI::App& command, backup_config& to) {
 
 void complete(backup_place& place) {
   std::error_code ignored;
-  if (place.config_file.empty() && std::filesystem::is_regular_file(place.config.to, ignored))
-    place.config_file = std::exchange(place.config.to, {});
-  if (place.config_file.empty()) return;
+  if (place.source.empty() && std::filesystem::is_regular_file(place.config.to, ignored))
+    place.source.config_file = std::exchange(place.config.to, {});
+  if (place.source.empty()) return;
   if (place.config.on()) throw usage_error("--config-file says where the backups are: leave the other options out");
-  node_actor_config caf;
-  const auto loaded = load_configuration(place.config_file, caf);
-  std::string problems;
-  for (const auto& error : loaded.errors) problems += (problems.empty() ? "" : "\n") + error;
-  if (!problems.empty()) throw usage_error(problems);
-  if (!loaded.config.backup.on())
-    throw usage_error(place.config_file.string() + ": has no key `backup`; docs/backup.md has an example");
-  const auto given = std::exchange(place.config, loaded.config.backup);
+  const auto& node = place.node.emplace(config_of(place.source));
+  if (!node.backup.on())
+    throw usage_error(place.source.file().string() + ": has no key `backup`; docs/backup.md has an example");
+  const auto given = std::exchange(place.config, node.backup);
   override_access(place.config, given);
-  place.node = loaded.config;
 }
 
 backup::store open_store(const backup_place& place, bool read_only) {

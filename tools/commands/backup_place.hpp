@@ -8,16 +8,17 @@
 
 #include "actors/config/configuration.hpp"
 #include "persistence/backup/restoring.hpp"
+#include "tools/commands/node_source.hpp"
 #include "tools/commands/progress_bar.hpp"
 
 namespace troupe::tools {
 
 struct backup_place {
-  std::filesystem::path config_file;  ///< of a node
-  std::optional<node_config> node;    ///< what that file says
+  node_source source;
+  std::optional<node_config> node;  ///< what that file says
   backup_config config;
 
-  bool is_named() const { return !config_file.empty() || config.on(); }
+  bool is_named() const { return !source.empty() || config.on(); }
 };
 
 /// Adds --repository with its older name `alias` (or none), --config-file, the four commands, and the options below.

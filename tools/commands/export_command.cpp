@@ -85,7 +85,7 @@ void print_znode(znode_line line, std::size_t exported_children) {
 int export_lines(const export_options& o) {
   std::size_t ephemerals = 0;
   if (o.data.empty()) {
-    client from(o.server.servers, o.server.identities, o.server.tls);
+    client from(connection_options(o.server));
     const auto found = while_showing("reading " + o.path, [&] { return read_subtree(from, o.path); });
     std::map<std::string_view, std::size_t> children;
     for (const auto& one : found.znodes)

@@ -90,7 +90,8 @@ void add_history_options(CLI::App& command, kept_history& to) {
   command.add_option("--data", to.place, "or the data-dir of a stopped node")
       ->type_name("DATA-DIR")
       ->excludes("--repository")
-      ->excludes("--config-file");
+      ->excludes("--config-file")
+      ->excludes("--zoo-cfg");
 }
 
 }  // namespace troupe::tools

@@ -7,15 +7,18 @@
 #include <optional>
 #include <thread>
 
+#include "actors/config/credentials.hpp"
 #include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
 #include "actors/zkclient/client.hpp"
+#include "cluster/commit/connection.hpp"
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/members/members_record.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
+#include "tools/commands/node_source.hpp"
 
 namespace troupe::tools {
 
@@ -27,8 +30,8 @@ using steady = std::chrono::steady_clock;
 constexpr auto ask_again_after = 250ms;
 
 struct ensemble_place {
-  std::filesystem::path directory;    ///< of `troupe up`
-  std::filesystem::path config_file;  ///< of a node of the ensemble
+  std::filesystem::path directory;  ///< of `troupe up`
+  node_source node;                 ///< of the ensemble
   server_options server;
 };
 
@@ -43,32 +46,26 @@ struct member_options {
 
 void add_place(CLI::App& command, ensemble_place& to) {
   command.add_option("--dir", to.directory, "the ensemble of this directory of `troupe up`")->type_name("DIR");
-  command
-      .add_option("--config-file", to.config_file,
-                  "the ensemble of the node with this configuration, whose link-secret shows that you may do it")
-      ->type_name("FILE");
+  add_node_source_options(
+      command, to.node, "the ensemble of the node with this configuration, whose link-secret shows that you may do it");
   add_server_options(command, to.server);
 }
 
 void prove_by(const node_config& c, client_options& to) {
   if (c.link_secret.empty()) return;
-  to.identities.push_back({"operator", peer::operator_token(peer::read_secret(c.link_secret), c.ensemble)});
+  to.identities.push_back({"operator", peer::operator_token(link_secret_of(c), c.ensemble)});
 }
 
 client_options connection_to(const ensemble_place& p) {
-  client_options out;
-  out.servers = p.server.servers;
-  for (const auto& identity : p.server.identities) out.identities.push_back({"digest", identity});
+  auto out = connection_options(p.server);
   if (!p.directory.empty()) {
     const auto nodes = read_ensemble(p.directory);
     if (out.servers.empty()) out.servers = connect_string(nodes);
     prove_by(nodes.front().config, out);
-  } else if (!p.config_file.empty()) {
-    node_actor_config caf;
-    const auto read = load_configuration(p.config_file, caf);
-    if (!read.errors.empty()) throw usage_error(read.errors.front());
-    if (out.servers.empty()) out.servers = own_address(with_known_addresses(read.config));
-    prove_by(read.config, out);
+  } else if (!p.node.empty()) {
+    const auto config = config_of(p.node);
+    if (out.servers.empty()) out.servers = own_address(with_known_addresses(config));
+    prove_by(config, out);
   }
   if (out.servers.empty())
     throw usage_error(
@@ -107,6 +104,8 @@ zab::membership members_of(client& of) {
 }
 
 std::string why_refused(zk::err e) {
+  if (e == commit::reconfig_disabled)
+    return "reconfiguration is disabled: set reconfigEnabled=true in zoo.cfg, or reconfig = true in node.conf";
   switch (e) {
     case zk::err::no_auth:
       return "it takes the super user: --auth=super:PASSWORD, or --config-file=FILE of a node whose link-secret you "

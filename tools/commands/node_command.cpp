@@ -21,12 +21,13 @@
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/processors.hpp"
-#include "actors/config/zoo_cfg.hpp"
 #include "actors/http/server.hpp"
+#include "actors/kerberos/environment.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/crash_message.hpp"
 #include "tools/commands/log_sink.hpp"
+#include "tools/commands/node_source.hpp"
 #include "tools/commands/patient_write.hpp"
 #include "tools/commands/process.hpp"
 
@@ -34,9 +35,7 @@ namespace troupe::tools {
 namespace {
 
 struct node_options {
-  std::filesystem::path config_file;  ///< empty: none
-  std::filesystem::path zoo_cfg;      ///< ZooKeeper's configuration in its place; empty: none
-  std::vector<std::string> settings;  ///< KEY=VALUE for group troupe, in the place of the file's
+  node_source source;
   bool print_config = false;
   bool is_new = false;  ///< it has never belonged to an ensemble, nor have the others
 };
@@ -174,20 +173,17 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
 
 configuration_result load_again(const node_options& options) {
   node_actor_config caf;
-  if (!options.zoo_cfg.empty()) return load_zoo_cfg(options.zoo_cfg, caf, options.settings).loaded;
-  return load_configuration(options.config_file, caf, options.settings);
+  return load_node_source(options.source, caf).loaded;
 }
 
 int node_command(const node_options& options) {
   node_actor_config caf;
   configuration_result loaded;
-  if (!options.zoo_cfg.empty()) {
-    auto translated = load_zoo_cfg(options.zoo_cfg, caf, options.settings);
+  if (!options.source.empty()) {
+    auto translated = load_node_source(options.source, caf);
     for (const auto& remark : translated.remarks) complain(remark);
     loaded = std::move(translated.loaded);
-  } else if (!options.config_file.empty()) {
-    loaded = load_configuration(options.config_file, caf, options.settings);
-  } else if (!options.print_config || !options.settings.empty()) {
+  } else if (!options.print_config || !options.source.settings.empty()) {
     complain("node: --config-file=FILE is missing; docs/configuration.md has every key, and --print-config");
     return 2;
   }
@@ -198,6 +194,7 @@ int node_command(const node_options& options) {
     return std::cout.flush() ? 0 : 1;
   }
   hold_reload_signal();
+  kerberos::use_configuration(loaded.config.kerberos_config);
   wait_for_predecessor(loaded.config);
   const auto starting = with_start_addresses(loaded.config);
   wait_for_own_names(starting);
@@ -220,20 +217,7 @@ run_command add_node(CLI::App& app) {
   auto options = std::make_shared<node_options>();
   auto* command =
       app.add_subcommand("node", "Runs one node in the foreground until SIGTERM or SIGINT. SIGHUP reloads it.");
-  auto* config_file =
-      command->add_option("--config-file", options->config_file, "its configuration: an INI file with a group [troupe]")
-          ->type_name("FILE");
-  command
-      ->add_option(
-          "--zoo-cfg", options->zoo_cfg,
-          "ZooKeeper's configuration instead (zoo.cfg); with --print-config: the same as a configuration of Troupe")
-      ->type_name("FILE")
-      ->excludes(config_file);
-  command
-      ->add_option("--set", options->settings,
-                   "a line of group [troupe] in the place of the file's, such as id=2; repeatable")
-      ->type_name("KEY=VALUE")
-      ->allow_extra_args(false);
+  add_node_source_options(*command, options->source, "its configuration: an INI file with a group [troupe]");
   command->add_flag("--print-config", options->print_config,
                     "prints every key with the value that holds (without a file: the defaults), and exits");
 

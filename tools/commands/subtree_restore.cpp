@@ -22,7 +22,7 @@ subtree_restore::subtree_restore(const tree::database& earlier, std::string top)
 }
 
 void subtree_restore::write(const server_options& server, bool remove_later, bool dry_run) const {
-  client to(server.servers, server.identities, server.tls);
+  client to(connection_options(server));
   const auto told = [](const std::string& what) { std::cout << what << "\n"; };
   const auto removed = remove_later ? remove_others(to, top_, znodes_, dry_run, told) : 0;
   const auto done = write_znodes(to, znodes_, dry_run, told, ancestors_);

@@ -159,7 +159,7 @@ subtree_restore find_earlier_subtree(const undelete_options& o) {
   live_history history(o);
   if (history.empty()) throw usage_error("undelete: the repository has no base backup yet");
   {
-    client ensemble(o.server.servers, o.server.identities, o.server.tls);
+    client ensemble(connection_options(o.server));
     const auto committed = committed_zxid(ensemble);
     if (when.zxid && *when.zxid >= committed)
       throw usage_error("undelete: --at=" + o.at + " is in the future: the ensemble is at " + to_hex(committed));

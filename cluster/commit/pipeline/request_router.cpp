@@ -26,7 +26,7 @@ bool is_ping_request(std::string_view frame) {
 }  // namespace
 
 bool request_router::is_blocked(const connection& client) const {
-  return service_.awaits_leader || client.phase == connection::state::connecting ||
+  return service_.awaits_leader || client.phase == connection::state::connecting || client.awaits_kerberos ||
          client.queued_read_work > budget_.units() / queued_reads_divisor;
 }
 
@@ -87,6 +87,8 @@ void request_router::on_write(connection& client, waiting&& request, std::string
   if (service_.read_only)
     return connections_.send_status(client, request.xid, replica_.zxid(), zk::err::not_read_only,
                                     after_reply::keep_open, fx);
+  if (request.op == zk::op::reconfig && !to_.authentication.may_reconfigure(client))
+    return to_.replies.reject(client, request.xid, replica_.zxid(), reconfig_disabled, fx);
   if (client.has_local_session) {
     const auto upgrade = to_.opener.upgrade_if_needed(client, request.op, body, fx);
     if (upgrade == session_opener::upgrade_result::connection_closed) return;

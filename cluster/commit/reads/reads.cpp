@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/commit/connection.hpp"
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/reply.hpp"
@@ -135,8 +136,10 @@ err read_ephemerals(reading& asked, jute::reader& body) {
 }
 
 err who_am_i(reading& asked, jute::reader&) {
-  asked.out.i32(static_cast<std::int32_t>(asked.who.creds.size()));
+  const auto hidden = std::count(asked.who.creds.begin(), asked.who.creds.end(), acl_exemption);
+  asked.out.i32(static_cast<std::int32_t>(std::ssize(asked.who.creds) - hidden));
   for (auto& id : asked.who.creds) {
+    if (id == acl_exemption) continue;
     auto name = std::string_view(id.name);
     asked.out.ustring(id.scheme);
     asked.out.ustring(id.scheme == "digest" ? name.substr(0, name.find(':')) : name);

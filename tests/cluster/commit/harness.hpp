@@ -108,7 +108,8 @@ class ensemble {
   std::function<void(node_id, stream_batch&&)> on_stream;  ///< gets what a node's notifier would get
   std::vector<log_record> records;                         ///< committed
   std::vector<troupe::commit::question> questions;         ///< asked of actors in the nodes
-  std::vector<std::string> warnings;                       ///< for the nodes' logs
+  std::vector<troupe::commit::kerberos_step> kerberos_steps;
+  std::vector<std::string> warnings;  ///< for the nodes' logs
 
   using types_of = std::function<std::shared_ptr<const extension::request_types>(node_id)>;
 
@@ -150,6 +151,11 @@ class ensemble {
     at(n).begin_step(unlimited);
     route(n, fx);
     return result;
+  }
+  void kerberos_result(node_id n, commit::kerberos_step step) {
+    commit::effects fx;
+    at(n).on_kerberos_result(std::move(step), fx);
+    route(n, fx);
   }
   void expire(session_id s) {
     commit::effects fx;
@@ -228,6 +234,7 @@ class ensemble {
 
   void route(node_id n, commit::effects& fx) {
     collect(n, fx);
+    for (auto& step : fx.kerberos) kerberos_steps.push_back(std::move(step));
     for (auto& q : fx.questions) questions.push_back(std::move(q));
     warnings.insert(warnings.end(), fx.log.begin(), fx.log.end());
     if (!fx.forward.empty()) {
