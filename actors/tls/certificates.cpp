@@ -56,6 +56,7 @@ std::string password_of(const std::string& password, const std::filesystem::path
 
 key_store read_store(const std::filesystem::path& file, const std::string& password, store_part part) {
   const auto bytes = read_bytes(file);
+  if (bytes.empty()) fail(file, "is empty");
   try {
     return parse_key_store(bytes, password, part);
   } catch (const std::runtime_error& e) {
@@ -97,6 +98,7 @@ own_identity read_identity(const settings& s) {
       read_store(s.certificate, password, is_one_file ? store_part::keys_and_certificates : store_part::certificates);
   if (store.certificates.empty()) fail(s.certificate, "holds no certificate");
   const auto keys = is_one_file ? store.keys : read_store(s.key, password, store_part::keys_and_certificates).keys;
+  if (keys.empty()) fail(s.key, "holds no private key; name a file that has the certificate's key");
 
   // Of several entries, use the one that stays valid longest.
   own_identity best;

@@ -1,12 +1,16 @@
 #include "actors/tls/live_certificates.hpp"
 
 #include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <chrono>
 #include <limits>
+#include <new>
 #include <utility>
 
 namespace troupe::tls {
@@ -28,6 +32,25 @@ std::vector<std::int64_t> version_of_files(const settings& s) {
                                    status.st_ctim.tv_sec, status.st_ctim.tv_nsec});
   }
   return version;
+}
+
+/// Why a node with the same CAs would refuse this node's certificate; empty if it would not. A node both dials and accepts.
+std::string why_peers_refuse(SSL_CTX& context) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(&context, &chain);
+  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
+                                                                                X509_STORE_CTX_free);
+    if (!check || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(&context), SSL_CTX_get0_certificate(&context),
+                                      chain) != 1)
+      throw std::bad_alloc();
+    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
+    X509_STORE_CTX_set_purpose(check.get(), purpose);
+    const bool is_accepted = X509_verify_cert(check.get()) == 1;
+    ERR_clear_error();
+    if (!is_accepted) return X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+  }
+  return {};
 }
 
 }  // namespace
@@ -83,6 +106,11 @@ void live_certificates::reload(settings fresh) {
   fresh.ticket_secret = settings_.ticket_secret;
   auto version = version_of_files(fresh);
   use(load(fresh, who_));
+  if (who_ == other_end::client && settings_.of_clients == demand::need && fresh.of_clients != demand::need) {
+    spdlog::warn(whose_ +
+                 ": clients without a certificate are now admitted; if that is not intended, check 'tls-authorities' "
+                 "and 'tls-client-certificates'");
+  }
   settings_ = std::move(fresh);
   version_ = std::move(version);
 }
@@ -90,8 +118,17 @@ void live_certificates::reload(settings fresh) {
 void live_certificates::remind() const {
   std::unique_lock lock(mutex_);
   const auto warning = now_.expires.warning();
+  const auto current = now_.context;
   lock.unlock();
   if (!warning.empty()) spdlog::warn(warning);
+  if (who_ != other_end::node) return;
+  // Open peer connections hide this fault until the next restart. It is only a warning, because the peers may have other CAs.
+  if (const auto why = why_peers_refuse(*current); !why.empty()) {
+    spdlog::warn(fmt::format(
+        "{}: 'link-certificate' fails verification against 'link-authorities' ({}). Nodes with the same CAs will "
+        "refuse new connections with this node; install a matching certificate or add its CA on all nodes",
+        whose_, why));
+  }
 }
 
 certificate_keeper::certificate_keeper(list all, std::function<void(std::int64_t)> tell)

@@ -210,6 +210,23 @@ class Trust(CertificateTest):
         self.assertEqual(harness.run("cli", f"--server=127.0.0.1:{self.secure}", f"--tls-authorities={self.dir}/issuing.crt",
                                      f"--tls-certificate={self.dir}/app.pem", "ls", "/")[:2], (0, "[zookeeper]\n"))
 
+    def test_a_peer_certificate_that_peers_would_refuse_is_reported_while_the_link_is_up(self):
+        self.join("link.pem", "node.pem")
+        self.start_pair('link-certificate = "link.pem"\nlink-authorities = "issuing.crt"')
+        self.assertNotIn("fails verification", self.log())
+        self.make("stranger", "root")
+        self.make("server", "issuing", (*LEAF, "-addext", "extendedKeyUsage=serverAuth"))
+        for name, why in ("stranger", "unable to get local issuer"), ("server", "certificate purpose"):
+            self.join("link.pem", name + ".pem")
+            self.assertRegex(self.reload(), "warning .*'link-certificate' fails verification .*" + why)
+
+    def test_a_reload_that_stops_requiring_client_certificates_warns(self):
+        self.start(self.with_tls("node.pem", 'tls-authorities = "issuing.crt"'))
+        self.assertNotIn("now admitted", self.reload())
+        self.configure(self.with_tls("node.pem"))
+        self.assertIn("clients without a certificate are now admitted", self.reload())
+        self.assertEqual(self.served_by(), "node")
+
     def test_the_expiry_of_cas_is_watched(self):
         self.make("brief", "root", CA, days=3)
         self.make("long", "brief")

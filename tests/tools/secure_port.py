@@ -373,6 +373,8 @@ tls-certificate = "{certificate}"
     def test_files_that_cannot_serve_are_refused_before_the_start(self):
         text = f'[troupe]\ndata-dir = "d"\nclient-port = 0\nsecure-client-port = {self.port}\n'
         (self.dir / "keystore.jceks").write_bytes(b"\xce\xce\xce\xce")
+        (self.dir / "empty.pem").touch()
+        subprocess.run(["openssl", "x509", "-in", self.dir / "node.pem", "-out", self.dir / "node.crt"], check=True)
         self.ours.make("other")
         subprocess.run(["openssl", "pkey", "-in", self.dir / "node.key", "-aes128", "-passout", "pass:x", "-out", self.dir / "locked.key"],
                        check=True)
@@ -380,6 +382,8 @@ tls-certificate = "{certificate}"
         for files, why in (('', "'tls-certificate' is missing"),
                            ('tls-certificate = "none.pem"\n', "none.pem: cannot be read: No such file"),
                            ('tls-certificate = "keystore.jceks"\n', "keytool -importkeystore"),
+                           ('tls-certificate = "empty.pem"\n', "empty.pem: is empty"),
+                           ('tls-certificate = "node.pem"\ntls-key = "node.crt"\n', "node.crt: holds no private key"),
                            ('tls-certificate = "node.pem"\ntls-key = "other.key"\n', "other.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "rsa.key"\n', "rsa.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "locked.key"\n', "without a password"),
