@@ -55,9 +55,13 @@ class BackupStory(harness.CommandTest):
         self.wait_until(f"nodes {nodes} report {zxid:#x} as archived",
                         lambda: all(self.metric(n, "healthy") and self.metric(n, "archived_zxid") >= zxid for n in nodes))
 
-    @staticmethod
-    def contents(client):
-        return {path: (data, client.get_acls(path)[0]) for path, (data, _) in harness.tree_through(client, "/app").items()}
+    def contents(self, client, path="/app", stats=False):
+        """One request at a time: over TLS, kazoo overlooks a second reply in the same record until its next ping."""
+        data, stat = client.get(path)
+        found = {path: (data, client.get_acls(path)[0], stat if stats else None)}
+        for child in client.get_children(path):
+            found.update(self.contents(client, f"{path}/{child}", stats))
+        return found
 
     def test_schedule_lose_the_backup_node_undelete_lose_all_nodes_restore(self):
         everyone = list(self.ensemble.nodes)
@@ -81,13 +85,14 @@ class BackupStory(harness.CommandTest):
         self.wait_for_archive(others, client.exists("/").pzxid)
         self.ensemble.tool("undelete", "/app", *self.s3.options("story"), f"--server={self.ensemble.host(others[0])}",
                            f"--auth={LOGIN}", f"--tls-authorities={self.ca}")
+        client.sync("/")
         self.assertEqual(self.contents(client), before)
         next_job = client.create("/app/queue/job-", b"after the undelete", sequence=True)
         self.assertGreater(next_job, last_job)
 
         # All nodes are lost, with their disks.
         self.wait_for_archive(others, client.exists(next_job).czxid)
-        expected = self.contents(client), harness.tree_through(client, "/app")
+        expected = self.contents(client, stats=True)
         for node in others:
             self.ensemble.signal(node, signal.SIGKILL)
         harness.close_client(client)
@@ -99,7 +104,7 @@ class BackupStory(harness.CommandTest):
         for node in everyone:
             self.ensemble.restart(node)
         client = self.client(lost)
-        self.assertEqual((self.contents(client), harness.tree_through(client, "/app")), expected)
+        self.assertEqual(self.contents(client, stats=True), expected)
 
         # The restored ensemble goes on in the same repository.
         self.wait_for_archive(everyone, client.set("/app/config", b"third").mzxid)
