@@ -85,6 +85,7 @@ inline constexpr level_row level_table[] = {
     {"Zab.introduction", 5},
     {"Introduction.members", 5},
     {"Introduction.serving", 5},
+    {"Change.op: ClickHouse", 5},
 };
 
 /// For the log of a node that can't take part any more.

@@ -10,6 +10,7 @@
 #include <map>
 #include <type_traits>
 
+#include "actors/admin/process_usage.hpp"
 #include "schema/levels.hpp"
 
 namespace troupe::admin {
@@ -139,6 +140,22 @@ std::string_view counted_as(zk::op op) {
       return "sync";
     case zk::op::who_am_i:
       return "who_am_i";
+    case zk::op::check_not_exists:
+      return "check_not_exists";
+    case zk::op::check_stat:
+      return "check_stat";
+    case zk::op::create_if_not_exists:
+      return "create_if_not_exists";
+    case zk::op::filtered_list:
+      return "filtered_list";
+    case zk::op::list_recursive:
+      return "list_recursive";
+    case zk::op::list_with_stat_and_data:
+      return "list_with_stat_and_data";
+    case zk::op::remove_recursive:
+      return "remove_recursive";
+    case zk::op::try_remove:
+      return "try_remove";
     case zk::op::ask:
     case zk::op::auth:
     case zk::op::call:
@@ -177,6 +194,65 @@ void add_operation_counters(std::vector<metric>& table) {
   for (const auto& [name, ops] : by_name)
     table.push_back(operation_counter(name, "Requests of this operation that were answered", ops));
   table.push_back(operation_counter("total", "Requests that were answered", counted));
+}
+
+// ---- ZooKeeper's Grafana dashboard
+
+void add_dashboard_metrics(std::vector<metric>& table) {
+  using stats = dashboard_stats;
+  const auto add = [&table](const char* name, kind type, std::string_view help, auto stats::*field) {
+    table.push_back({name, type, metric::origin::zookeeper, metric::scope::all, help,
+                     [field](input in) { return value_of(in.stats.dashboard.*field); }});
+  };
+  add("connection_request_count", kind::counter, "Clients that asked for a session", &stats::connect_requests);
+  add("connection_revalidate_count", kind::counter, "Clients that came back to a session at this node",
+      &stats::reconnects);
+  add("revalidate_count", kind::counter, "Sessions that it was asked to revalidate for other nodes, as leader",
+      &stats::revalidations);
+  add("sessionless_connections_expired", kind::counter,
+      "Connections that were closed because they sent no request in time", &stats::handshake_timeouts);
+  add("prep_processor_request_queued", kind::counter, "Requests that it has prepared, as leader", &stats::prepared);
+  add("sync_processor_request_queued", kind::counter, "Transactions that it has handed to the log writer",
+      &stats::logged);
+  add("request_commit_queued", kind::counter, "Committed transactions that it has handed to the commit processor",
+      &stats::delivered);
+  add("commit_count", kind::counter, "Transactions that it has committed, as leader", &stats::commits);
+  add("learner_proposal_received_count", kind::counter, "Proposals that it has received while serving",
+      &stats::proposals_received);
+  add("learner_commit_received_count", kind::counter, "Commits that it has received while serving",
+      &stats::commits_received);
+  add("diff_count", kind::counter, "Learners that it has synchronized from the transaction log", &stats::diffs);
+  add("snap_count", kind::counter, "Learners that it has sent a checkpoint", &stats::snaps);
+  add("dbinittime", kind::summary, "Loading the checkpoint and opening the transaction log at the start (ms)",
+      &stats::database_loads);
+  add("follower_sync_time", kind::summary, "From the first message to a leader until it serves (ms)", &stats::syncs);
+  add("quorum_ack_latency", kind::summary, "From a proposal to its commit, as leader (ms)", &stats::quorum_acks);
+  add("proposal_latency", kind::summary, "From preparation until a learner has the proposal, by wall clocks (ms)",
+      &stats::proposal_delays);
+  add("proposal_ack_creation_latency", kind::summary,
+      "From preparation until this node has the proposal on disk, by wall clocks (ms)", &stats::durable_delays);
+  add("commit_propagation_latency", kind::summary,
+      "From preparation until a learner has the commit, by wall clocks (ms)", &stats::commit_delays);
+  add("propagation_latency", kind::summary,
+      "From preparation until this node hands the transaction to its tree, by wall clocks (ms)", &stats::apply_delays);
+}
+
+/// The names that Prometheus' client libraries give.
+void add_process_metrics(std::vector<metric>& table) {
+  const auto add = [&table](const char* name, kind type, std::string_view help, decltype(metric::source) source) {
+    table.push_back({name, type, metric::origin::process, metric::scope::all, help, std::move(source)});
+  };
+  add("process_cpu_seconds_total", kind::counter, "User and system CPU time",
+      [](input) { return value_of(process_cpu_seconds()); });
+  add("process_start_time_seconds", kind::gauge, "Start of the node, since 1970",
+      [](input in) { return value_of(static_cast<double>(in.stats.started_wall_ms.load()) / 1000.0); });
+  add("process_open_fds", kind::gauge, "Open file descriptors", [](input in) { return value_of(in.open_descriptors); });
+  add("process_max_fds", kind::gauge, "Limit of open file descriptors",
+      [](input) { return value_of(descriptor_limit()); });
+  add("process_virtual_memory_bytes", kind::gauge, "Address space, including the memory maps of the data files",
+      [](input) { return value_of(process_memory().virtual_bytes); });
+  add("process_resident_memory_bytes", kind::gauge, "Resident memory, including mapped pages of the data files",
+      [](input) { return value_of(process_memory().resident_bytes); });
 }
 
 // ---- The table
@@ -407,6 +483,8 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.without_leader); }},
   };
   table.insert(table.end(), summaries.begin(), summaries.end());
+  add_dashboard_metrics(table);
+  add_process_metrics(table);
   return table;
 }
 
@@ -484,11 +562,18 @@ std::vector<sample> sample_metrics(const node_view& node) {
 std::vector<monitor_entry> monitor_entries(const node_view& node) {
   std::vector<monitor_entry> entries;
   for (const auto& [row, value] : sample_metrics(node)) {
-    if (row->from == metric::origin::prometheus_only) continue;
+    if (row->is_only_for_prometheus()) continue;
     if (const auto* times = std::get_if<summary>(&value)) {
       add_summary_entries(entries, row->name, *times);
     } else {
       entries.push_back({row->name, std::get<scalar>(value)});
+    }
+  }
+  for (const auto& row : total_metric_table()) {
+    for (const auto& one : row.source(node.stats.dashboard)) {
+      const auto name = one.key.empty() ? std::string(row.name) : fmt::format("{}_{}", one.key, row.name);
+      entries.push_back({"cnt_" + name, one.count});
+      entries.push_back({"sum_" + name, one.sum / row.divisor});
     }
   }
   for (const auto& type : node.stats.request_types) add_request_type_entries(entries, type);

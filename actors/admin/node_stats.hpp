@@ -11,6 +11,7 @@
 #include "actors/admin/batch_times.hpp"
 #include "actors/admin/client_numbers.hpp"
 #include "actors/admin/current_members.hpp"
+#include "actors/admin/dashboard_stats.hpp"
 #include "actors/admin/latency_summary.hpp"
 #include "actors/admin/other_nodes.hpp"
 #include "actors/admin/recent_events.hpp"
@@ -56,6 +57,7 @@ struct node_stats {
   relaxed<std::uint64_t> watch_count, watched_paths, watching_connections;
   // ---- broadcast
   relaxed<std::uint64_t> learners, synced_followers, synced_observers, pending_syncs, lagging_learners;
+  relaxed<std::int64_t> last_logged;
   relaxed<std::uint64_t> proposal_count;
   relaxed<std::int64_t> commit_point;  ///< the log on disk has committed records at least up to here. It only grows
   relaxed<std::int64_t> proposal_size_last{-1}, proposal_size_min{-1}, proposal_size_max{-1};  ///< bytes; -1: none yet
@@ -76,6 +78,7 @@ struct node_stats {
   relaxed<std::uint64_t> checkpoints, log_size, state_size;  ///< sizes in bytes
   resource_meters resources;
   backup_stats backups;
+  dashboard_stats dashboard;
   // ---- for `troupe why`
   recent_events events;
   batch_times written, committed;  ///< transactions, to this node's log; by a quorum

@@ -58,6 +58,16 @@ std::string summary_lines(const std::string& name, const summary& times) {
   return out + fmt::format("{}_sum {}\n{}_count {}\n", name, times.sum, name, times.count);
 }
 
+std::string total_lines(const total_metric& row, const node_stats& stats) {
+  auto out = help_and_type(row.name, "summary", row.help);
+  for (const auto& one : row.source(stats.dashboard)) {
+    const auto label = one.key.empty() ? std::string() : fmt::format("{{key=\"{}\"}}", escape_label(one.key));
+    const auto sum = static_cast<double>(one.sum) / static_cast<double>(row.divisor);
+    out += fmt::format("{0}_sum{1} {2}\n{0}_count{1} {3}\n", row.name, label, sum, one.count);
+  }
+  return out;
+}
+
 std::string request_type_lines(const request_type_metric& row, const node_stats& stats) {
   if (stats.request_types.empty() || row.prometheus_name.empty()) return {};
   auto out = help_and_type(row.prometheus_name, "counter", row.help);
@@ -84,6 +94,7 @@ std::string prometheus_text(const node_view& node) {
       out += fmt::format("{} {}\n", name, scalar_text(std::get<scalar>(value)));
     }
   }
+  for (const auto& row : total_metric_table()) out += total_lines(row, node.stats);
   for (const auto& row : request_type_metric_table()) out += request_type_lines(row, node.stats);
   return out;
 }

@@ -81,4 +81,24 @@ void report_watches(report& answer, const watch::watch_notifier& notifier,
     answer.watchers = list_watchers(answer.path, notifier, session_by_connection(sessions.begin(), sessions.end()));
 }
 
+void publish_traffic(dashboard_stats& stats, const commit::traffic_report& traffic) {
+  std::vector<keyed_total> reads;
+  std::vector<keyed_total> writes;
+  reads.reserve(traffic.size());
+  writes.reserve(traffic.size());
+  for (const auto& [name, count] : traffic) {
+    reads.push_back({name, count.reads, count.read_bytes});
+    writes.push_back({name, count.writes, count.written_bytes});
+  }
+  stats.namespace_reads.set(std::move(reads));
+  stats.namespace_writes.set(std::move(writes));
+}
+
+void publish_fired_watches(dashboard_stats& stats, const watch::watch_notifier& notifier) {
+  for (std::size_t i = 0; i < stats.fired_watches.size(); ++i) {
+    stats.fired_watches[i].count = notifier.fired()[i].changes;
+    stats.fired_watches[i].sum = notifier.fired()[i].watches;
+  }
+}
+
 }  // namespace troupe::admin

@@ -5,7 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "actors/admin/dashboard_stats.hpp"
 #include "actors/admin/reports.hpp"
+#include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/session/session_tracker.hpp"
 #include "cluster/tree/database.hpp"
 #include "cluster/watch/watch_notifier.hpp"
@@ -41,5 +43,8 @@ class watches_collector {
 
 /// Answers the queries watch_summary and watchers. `sessions` are those of this node's connections.
 void report_watches(report&, const watch::watch_notifier&, const std::vector<std::pair<conn_id, session_id>>& sessions);
+
+void publish_traffic(dashboard_stats&, const commit::traffic_report&);
+void publish_fired_watches(dashboard_stats&, const watch::watch_notifier&);
 
 }  // namespace troupe::admin

@@ -34,6 +34,9 @@ struct member_config {
   std::uint32_t weight = 1;  ///< of its vote, 0 to 1000
   std::uint32_t group =
       0;  ///< with groups, a majority of them decides, each by a majority of its own; 0: there are none
+  /// These two are only shown, in /zookeeper/config. Port 0: not given.
+  std::uint16_t election_port = 0;
+  endpoint clients{};
 };
 
 /// An actor of one's own in the node (actors/extension/node_actor.hpp).
@@ -159,6 +162,7 @@ struct node_config {
   bool read_only_mode{};
   bool local_sessions{};
   bool upgrades_local_sessions{};
+  bool clickhouse_keeper{};
   std::uint16_t max_level{};
 
   // ---- extensions
@@ -195,6 +199,8 @@ struct node_config {
   bool observer() const;     ///< our own role
   endpoint clients() const;  ///< where it serves them, as others are told
   zab::membership membership() const;
+  /// Only the ids, election ports and client addresses, for members::with_listed_ports.
+  std::vector<zab::member> listed_ports() const;
   /// The ensemble has changed since the file was written.
   void take_members(const zab::membership&);
 };

@@ -133,7 +133,8 @@ table<node_config> make_node_keys() {
       {"members", &c::members, member_list{}, unset{"none (standalone)"},
        "Nodes of the ensemble, as a list of maps with the keys `id`, `address` (\"host:port\" for peers), `role` "
        "(\"voter\", the default, or \"observer\"), `weight` (default 1) and `group`. With groups, a quorum is a majority "
-       "of the groups, each with a majority of its own voters."},
+       "of the groups, each with a majority of its own voters. `election-port` and `clients` (\"host:port\") are only shown, in "
+       "[/zookeeper/config](clients.md#zookeeperconfig)."},
       {"auto-bootstrap", &c::auto_bootstrap, boolean{}, true,
        "If false, nodes without data [bootstrap](ensembles.md#bootstrap) a new ensemble only if they are started with "
        "`--new`."},
@@ -322,6 +323,8 @@ table<node_config> make_node_keys() {
       {"upgrade-local-sessions", &c::upgrades_local_sessions, boolean{}, true,
        "If true, a local session becomes a global session before it creates an ephemeral znode. If false, local sessions "
        "cannot create ephemeral znodes."},
+      {"clickhouse-keeper", &c::clickhouse_keeper, boolean{}, false,
+       "If true, the znodes below `/keeper` tell ClickHouse that it may use [Keeper's extensions](clickhouse.md)."},
       {"max-level", &c::max_level, integer{0, 255}, 0,
        "Highest feature level that the ensemble may reach during an [upgrade](ensembles.md#to-install-another-release). "
        "With 0, the ensemble uses the highest level that all nodes support."},

@@ -103,6 +103,10 @@ void translate_members(translation& to, const server_lines& servers) {
     caf::config_value::dictionary member;
     member["id"] = caf::config_value{node_of_server(id)};
     member["address"] = caf::config_value{server.address.text()};
+    member["election-port"] = caf::config_value{std::int64_t{server.election_port}};
+    if (server.client_port != 0)
+      member["clients"] =
+          caf::config_value{endpoint{server.client_host.value_or("0.0.0.0"), server.client_port}.text()};
     member["role"] = caf::config_value{std::string(server.observer ? "observer" : "voter")};
     if (const auto weight = to.number("weight." + std::to_string(id))) member["weight"] = caf::config_value{*weight};
     if (const auto group = groups.find(id); group != groups.end()) member["group"] = caf::config_value{group->second};

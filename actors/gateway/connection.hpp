@@ -9,6 +9,7 @@
 
 #include "actors/admin/reports.hpp"
 #include "actors/gateway/actor_translator.hpp"
+#include "actors/gateway/keeper_framing.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/io/tls_stream.hpp"
@@ -93,6 +94,7 @@ class connection final : public io::fd_handler {
   caf::strong_actor_ptr paced_by;  ///< waits for msg::drained
   std::string in, out;
   std::unique_ptr<actor_translator> translator;  ///< of the actor port's connections
+  std::unique_ptr<keeper_framing> keeper;        ///< of a ClickHouse client whose frames are not ZooKeeper's
   std::size_t out_at = 0;                        ///< sent of `out`
   std::size_t largest = 0;                       ///< piece in `out`: the bounds are for what piles up beside it
   std::uint64_t sent = 0, taken = 0;             ///< bytes: to the socket; by the client, as of the last look

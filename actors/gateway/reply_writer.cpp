@@ -46,8 +46,13 @@ void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const 
       continue;
     }
     const std::string_view frame{bytes.data() + item.at, item.size};
-    conn->out.append(frame);
-    on_output_added(*conn, frame.size());
+    const auto size_before = conn->out.size();
+    if (conn->keeper) {
+      conn->keeper->append(frame, conn->out);
+    } else {
+      conn->out.append(frame);
+    }
+    on_output_added(*conn, conn->out.size() - size_before);
     if (!frame.empty()) count_sent(*conn);
     if (item.is_reply) tracker_.on_reply(*conn, frame, now_us);
     if (item.paced) conn->paced_by = port_.self.current_sender();

@@ -92,7 +92,19 @@ std::size_t request_reader::read_zookeeper_frames(connection& conn, std::string_
       return bytes.size();
     }
     if (bytes.size() - at - length_size < size) break;
-    const auto frame = bytes.substr(at + length_size, size);
+    auto frame = bytes.substr(at + length_size, size);
+    auto consumed = size;
+    if (is_first) conn.keeper = keeper_framing::for_handshake(frame);
+    if (conn.keeper) {
+      const auto taken = conn.keeper->take(bytes.substr(at + length_size), size);
+      if (taken.refusal) {
+        connections_.refuse(conn, taken.refusal);
+        return bytes.size();
+      }
+      if (taken.consumed == 0) break;
+      frame = taken.frame;
+      consumed = taken.consumed;
+    }
     batcher_.reserve(size);
     if (is_first) {
       announce(conn);
@@ -101,7 +113,7 @@ std::size_t request_reader::read_zookeeper_frames(connection& conn, std::string_
     batcher_.add(conn.id, request_batch::kind::frame, frame);
     conn.requests.push(port_.loop.now_us(), is_first ? zk::op::create_session : opcode_of(frame), size);
     flow_.add_requests(conn, 1, size);
-    at += length_size + size;
+    at += length_size + consumed;
     ++requests;
     if (flow_.must_pause(conn)) pause(conn);
   }
@@ -152,6 +164,7 @@ std::size_t request_reader::read_actor_frames(connection& conn, std::string_view
 
 /// Introduces the connection to the commit actor, before its first request.
 void request_reader::announce(const connection& conn) {
+  ++port_.stats.dashboard.connect_requests;
   batcher_.add(conn.id, request_batch::kind::opened, conn.peer.address);
   if (!conn.certificate.empty()) batcher_.add(conn.id, request_batch::kind::certificate, conn.certificate);
 }

@@ -19,7 +19,7 @@ constexpr std::size_t max_slow_events = 100;  ///< a second
 /// What ZooKeeper's `updatelatency` covers: operations that become transactions.
 bool is_update(zk::op op) {
   static const auto answers = [] {  // a table, because each reply asks
-    std::array<bool, 128> all{};
+    std::array<bool, operation_counts::opcode_limit> all{};
     for (std::size_t i = 0; i < all.size(); ++i) {
       const auto by = commit::about(static_cast<zk::op>(i)).by;
       all[i] = by == commit::service::change || by == commit::service::multi;
@@ -103,6 +103,7 @@ void request_tracker::on_connect_response(connection& conn, jute::reader& respon
   response.i32();  // protocolVersion
   conn.timeout_ms = response.i32();
   conn.session = response.i64();
+  if (conn.asked_session != 0) ++port_.stats.dashboard.reconnects;
   const auto from = fmt::format("{}:{}", conn.peer.address, conn.peer.port);
   auto& events = port_.stats.events;
   if (conn.timeout_ms > 0) {

@@ -67,7 +67,8 @@ broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* ho
     : io::pinned_actor(cfg, host),
       ctx_(std::move(ctx)),
       peer_(zab_settings_of(ctx_->config, ctx_->monotonic_ms()), log, applied),
-      commit_point_(log.committed) {
+      commit_point_(log.committed),
+      meter_(ctx_->stats.dashboard, *ctx_->around, log.last) {
   ctx_->stats.commit_point = peer_.commit_point();
 }
 
@@ -101,12 +102,14 @@ caf::behavior broadcast_actor::make_behavior() {
             send(ctx_->links, box(msg::drop_link{f.from}));
             continue;
           }
+          meter_.on_message(f.from, decoded_message);
           peer_.on_message(f.from, std::move(decoded_message), ctx_->monotonic_ms(), effects_);
           submit_gathered();
           dispatch();
         }
       },
       [this](boxed<msg::durable>& m) {
+        meter_.on_durable(m->token);
         peer_.on_durable(m->token, ctx_->monotonic_ms(), effects_);
         submit_gathered();
         dispatch();
@@ -208,6 +211,7 @@ void broadcast_actor::dispatch() {
     e.clear();
     return;
   }
+  meter_.on_effects(e);
   if (e.positions) ctx_->stats.others.set_positions(std::move(*e.positions), peer_.last_logged());
   if (e.members) announce_members(*e.members);
   ctx_->stats.commit_point.raise(peer_.commit_point());
@@ -300,6 +304,7 @@ void broadcast_actor::count_proposals(const std::vector<zab::persist_op>& ops) {
 void broadcast_actor::update_stats() {
   auto& s = ctx_->stats;
   s.learners = peer_.learners();
+  s.last_logged = peer_.last_logged();
   s.synced_followers = peer_.synced_followers();
   s.synced_observers = peer_.synced_observers();
   s.lagging_learners = peer_.lagging_learners();

@@ -16,6 +16,7 @@
 /// something is on disk stays in the zab_peer until the log writer says `durable`.
 
 #include "actors/io/pinned_actor.hpp"
+#include "actors/node/broadcast_meter.hpp"
 #include "actors/node/context.hpp"
 #include "actors/node/resource_monitor.hpp"
 #include "cluster/zab/zab_peer.hpp"
@@ -55,6 +56,7 @@ class broadcast_actor : public io::pinned_actor {
   bool belongs_ = true;                           ///< to the ensemble, as far as we know
   std::vector<commit::prepared> gathered_;        ///< waits for the batch in flight
   zxid_t commit_point_;                           ///< the last one that was recorded
+  broadcast_meter meter_;
 };
 
 }  // namespace troupe::actors

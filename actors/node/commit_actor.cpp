@@ -12,6 +12,7 @@
 #include "actors/config/credentials.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/peer/secret.hpp"
+#include "cluster/members/member_lines.hpp"
 
 namespace troupe::actors {
 
@@ -80,6 +81,8 @@ commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   s.upgrades_local_sessions = c.upgrades_local_sessions;
   s.known = c.known_level;
   s.max_identities = c.max_identities;
+  s.listed_members = c.listed_ports();
+  s.clickhouse_keeper = c.clickhouse_keeper;
   fit_to_memory(s, c.memory_bytes);
   s.alone = c.alone();
   if (!c.link_secret.empty()) s.operator_token = peer::operator_token(link_secret_of(c), c.ensemble);
@@ -201,6 +204,7 @@ caf::behavior commit_actor::make_behavior() {
         unless_role_changes(0, [this] {
           send(ctx_->tracker, box(msg::touched{processor_.take_touched(), false}));  // its tick, too
           processor_.on_tick(ctx_->wall_ms(), effects_);
+          admin::publish_traffic(ctx_->stats.dashboard, processor_.traffic());
           update_stats();
         });
       },
@@ -351,7 +355,7 @@ void commit_actor::on_members(const zab::membership& now) {
   for (auto& m : now.members) ids.push_back(m.id);
   releases_.set_members(ids);
   ctx_->stats.voters = now.voters();
-  ctx_->stats.members.set(now, ctx_->config.id);
+  ctx_->stats.members.set(members::with_listed_ports(now, ctx_->config.listed_ports()), ctx_->config.id);
   raise_level();
   dispatch();
 }
@@ -415,6 +419,7 @@ void commit_actor::dispatch() {
   if (!e.questions.empty()) send(ctx_->node_actors, box(msg::questions{std::move(e.questions)}));
   for (auto& step : e.kerberos) send(ctx_->kerberos, box(std::move(step)));
   if (!e.stream.items.empty()) send(ctx_->notifier, box(std::move(e.stream)));
+  if (!e.proposals.empty()) ctx_->stats.dashboard.prepared += e.proposals.size();
   if (!e.proposals.empty()) send(ctx_->broadcast, box(msg::proposals{epoch_, std::move(e.proposals)}));
   if (!e.forward.empty()) send(ctx_->broadcast, box(msg::forwards{epoch_, std::move(e.forward)}));
   if (!e.tree_sums.empty()) send(ctx_->broadcast, box(msg::tree_sums{std::move(e.tree_sums)}));

@@ -118,8 +118,10 @@ void log_writer::flush() {
   s.log_writes.add(us);
   if (us >= slow_write_us)
     s.events.add(recent_event::kind::node, 0, fmt::format("took {} ms to write to its log", us / 1000));
+  std::uint64_t appended = 0;
   for (auto& op : waiting_) {
     if (auto* a = std::get_if<zab::append_records>(&op)) {
+      appended += a->records.size();
       marks_.appended(a->records);
       if (!a->records.empty()) s.written.add({a->records.back().zxid, before, before + static_cast<std::int64_t>(us)});
     } else if (auto* t = std::get_if<zab::truncate_after>(&op)) {
@@ -133,6 +135,7 @@ void log_writer::flush() {
       if (said) ctx_->around->note_members(said->members);
     }
   }
+  if (appended != 0) s.dashboard.log_batches.add(appended);
   waiting_.clear();
   s.log_records = static_cast<std::uint64_t>(marks_.records());
   send(ctx_->broadcast, box(msg::durable{token_}));

@@ -69,6 +69,7 @@ gateway::options gateway_of(const node_config& c) {
   o.slow_request_ms = c.slow_request_ms;
   o.admin.words = c.four_letter_words;
   o.admin.hides_paths = !c.enforced_schemes.empty();
+  o.admin.clickhouse_keeper = c.clickhouse_keeper;
   o.admin.conf = conf_report_of(c);
   fit_to_memory(o, c.memory_bytes, c.serves_actors() ? 2 : 1);
   return o;
@@ -119,7 +120,9 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   auto known = open_node_types(config);
   auto types = known.requests;
   signals on_signal;
+  const auto opening = std::chrono::steady_clock::now();
   auto storage = persistence::open_storage(storage_of(config));
+  const auto load_time = std::chrono::steady_clock::now() - opening;
   if (!storage.warning.empty()) spdlog::warn(storage.warning);
   if (const auto remark = persistence::warn_of_network(config.data_dir); !remark.empty()) spdlog::warn(remark);
   if (!storage.healing.empty()) spdlog::error(storage.healing);
@@ -148,6 +151,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
       ctx->stats.longest_step_us.add(now_ms, duration_us);
       ctx->stats.largest_step_work.add(now_ms, work);
     });
+  ctx->stats.checkpoint_zxid = applied;
+  ctx->stats.dashboard.database_loads.add(static_cast<std::uint64_t>(load_time / std::chrono::microseconds(1)));
   ctx->stats.members.set(config.membership(), config.id);
   ctx->stats.members.set_own_addresses({config.clients(), config.peer_address});
   auto* runs_types = new node_executor(system, types->known, ctx->stats);

@@ -100,6 +100,7 @@ void watch_notifier_actor::deal_out(delivery_batch&& out) {
 void watch_notifier_actor::dispatch(delivery_batch&& out) {
   auto& s = ctx_->stats;
   s.watch_count = notifier_.watch_count();
+  admin::publish_fired_watches(s.dashboard, notifier_);
   s.watched_paths = notifier_.watched_paths();
   s.watching_connections = notifier_.watching_connections();
   deliver(std::move(out));

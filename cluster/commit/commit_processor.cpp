@@ -51,6 +51,8 @@ struct commit_processor::impl {
         pending(static_cast<std::uint64_t>(boot_ms) << request_id_shift) {
     preparer.ensemble.self = config.self;
     preparer.closing_bytes = config.closing_bytes;
+    preparer.ensemble.listed = config.listed_members;
+    preparer.reserve_keeper_paths(config.clickhouse_keeper);
   }
 
   settings config;
@@ -175,12 +177,15 @@ void commit_processor::found_ensemble(const zab::ensemble_identity& identity, ef
 
 void commit_processor::on_members(const zab::membership& now) {
   impl_->preparer.ensemble.members = now;
-  impl_->state.on_members(now);
+  impl_->state.on_members(impl_->preparer.ensemble.shown());
   impl_->opener.on_members(now);
 }
 
 void commit_processor::on_client_address(node_id node, const endpoint& where) {
-  if (where.port != 0) impl_->preparer.ensemble.clients[node] = where;
+  if (where.port == 0) return;
+  auto& ensemble = impl_->preparer.ensemble;
+  ensemble.clients[node] = where;
+  if (!ensemble.members.members.empty()) impl_->state.on_members(ensemble.shown());
 }
 
 void commit_processor::on_in_step(std::vector<node_id> nodes) { impl_->preparer.ensemble.in_step = std::move(nodes); }
@@ -288,5 +293,12 @@ role commit_processor::current_role() const { return impl_->service.current_role
 bool commit_processor::read_only() const { return impl_->service.read_only; }
 std::size_t commit_processor::local_sessions() const { return impl_->sessions.local_count(); }
 std::size_t commit_processor::outstanding() const { return impl_->pending.outstanding(); }
+
+traffic_report commit_processor::traffic() const {
+  const auto& db = database();
+  const bool root_is_public =
+      impl_->config.enforced_schemes.empty() && tree::allowed(db.acl_of(*db.find("/")), zk::perm::read, {});
+  return impl_->state.traffic().report(root_is_public);
+}
 
 }  // namespace troupe::commit

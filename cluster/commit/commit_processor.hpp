@@ -18,6 +18,7 @@
 
 #include "cluster/commit/audited.hpp"
 #include "cluster/commit/kerberos_step.hpp"
+#include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/commit/past_records.hpp"
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/stream.hpp"
@@ -72,6 +73,8 @@ struct settings {
   std::int64_t container_check_interval_ms = sweep_interval_ms;
   std::size_t closing_bytes = std::size_t{16} << 20;        ///< preparation::closing_bytes
   std::size_t max_tombstone_bytes = std::size_t{16} << 20;  ///< of the ACLs of deleted znodes (acl_history.hpp)
+  std::vector<zab::member> listed_members{};  ///< of the configuration file, for members::with_listed_ports
+  bool clickhouse_keeper = false;             ///< the znodes below /keeper announce ClickHouse's extensions
 };
 
 /// What one step wants done. Reused by the caller: `clear` keeps the capacity.
@@ -171,6 +174,8 @@ class commit_processor {
   bool read_only() const;  ///< without a leader we serve those who are content to read
   std::size_t local_sessions() const;
   std::size_t outstanding() const;  ///< requests that wait for a commit
+  /// Of each top-level znode, since the start. Without names if not everybody may list the root.
+  traffic_report traffic() const;
 
  private:
   struct impl;

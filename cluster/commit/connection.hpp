@@ -78,6 +78,7 @@ struct connection {
   std::unordered_map<std::int64_t, subscription> subscriptions;  ///< by their numbers
   std::size_t subscription_path_bytes = 0;
   bool may_have_persistent_watch = false;
+  bool is_clickhouse = false;  ///< it has asked for the znodes that announce Keeper's extensions
 };
 
 }  // namespace troupe::commit

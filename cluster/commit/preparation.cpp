@@ -129,6 +129,8 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
       if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
       return close(request, now_ms, out);
     case service::none:
+      if (request.op == zk::op::check) return single(request, now_ms, out);  // as ClickHouse Keeper serves it
+      return answer(request, err::unimplemented, out);
     case service::immediate:
     case service::read:
     case service::actor_port:
@@ -142,7 +144,8 @@ void preparation::sync(const request_view& request, std::vector<prepared>& out) 
   if (!body.ok()) return answer(request, err::marshalling_error, out);
   if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
   std::string record;
-  jute::writer(record).ustring(path);
+  jute::writer reply(record);
+  path.data() != nullptr ? reply.ustring(path) : reply.null_buffer();
   answer(request, err::ok, out, std::move(record));
 }
 
@@ -257,7 +260,14 @@ void preparation::single(const request_view& request, std::int64_t now_ms, std::
   pending_.begin();
   error = prepare_operation(operation_, {request.session, request.creds}, pending_, txn_);
   if (error != err::ok) return answer(request, error, out);
-  propose(request, now_ms, true, out);
+  if (txn_.changes.back().what != change_draft::kind::check) return propose(request, now_ms, true, out);
+  // Nothing changes, so no transaction is needed.
+  std::string result;
+  jute::writer record(result);
+  tree::applied_change unchanged;
+  unchanged.path = operation_.path;
+  about(request.op).result(record, unchanged);
+  answer(request, err::ok, out, std::move(result));
 }
 
 void preparation::multi(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {

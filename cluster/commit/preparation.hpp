@@ -84,6 +84,8 @@ class preparation {
   void space_low(bool low) { space_low_ = low; }
   /// Writes that would make the tree larger than `node` has room for are refused with SYSTEMERROR.
   void limit_tree(std::uint64_t bytes, node_id node) { growth_.set(bytes, node); }
+  /// Writes at and below /keeper are refused.
+  void reserve_keeper_paths(bool reserved) { pending_.reserves_keeper_paths = reserved; }
 
   /// False: what comes is to wait, in its order, until something is applied or the next step begins.
   bool has_room() const { return may_add_pending() && !budget.is_spent(); }
@@ -131,7 +133,8 @@ class preparation {
 
  private:
   // ---- prepare_members.cpp
-  zk::err check_operator(const request_view&, level_t needed);
+  zk::err check_session_and_level(const request_view&, level_t needed);
+  bool is_operator(const request_view&) const;
   bool is_in_step(node_id) const;
   void refuse(const request_view&, zk::err, const std::string& why, std::vector<prepared>& out);
   void reconfigure(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);

@@ -27,8 +27,11 @@ std::vector<member> staying(const zab::membership& now) {
 std::string leave(std::vector<member>& list, std::string_view ids) {
   while (!ids.empty()) {
     const auto end = std::min(ids.find(','), ids.size());
-    const auto text = ids.substr(0, end);
+    auto text = ids.substr(0, end);
     ids.remove_prefix(std::min(end + 1, ids.size()));
+    text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+    text = text.substr(0, text.find_last_not_of(" \t") + 1);
+    if (text.empty()) continue;
     node_id id = 0;
     const auto [rest, failed] = std::from_chars(text.data(), text.data() + text.size(), id);
     if (failed != std::errc{} || rest != text.data() + text.size())

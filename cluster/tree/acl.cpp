@@ -50,10 +50,19 @@ bool valid_distinguished_name(std::string_view name) {
   return in_value && !in_quotes;
 }
 
+/// A name with a realm must be a Kerberos principal: "user@REALM" or "service/host@REALM".
+bool valid_principal(std::string_view name) {
+  const auto at = name.find('@');
+  if (at == name.npos) return !name.empty();
+  const auto before_realm = name.substr(0, at);
+  return name.find_first_of("@/", at + 1) == name.npos &&
+         std::count(before_realm.begin(), before_realm.end(), '/') <= 1;
+}
+
 bool valid_entry(const zk::id& i) {
   if (world(i)) return true;
   if (i.scheme == "digest") return valid_digest(i.name);
-  if (i.scheme == "sasl") return !i.name.empty();
+  if (i.scheme == "sasl") return valid_principal(i.name);
   if (i.scheme == "x509") return valid_distinguished_name(i.name);
   if (i.scheme == "ip") return parse_ip_prefix(i.name).has_value();
   return false;

@@ -72,6 +72,7 @@ struct watch_notifier::impl {
   watch_memory_limits memory;
   std::uint64_t watches_refused = 0;
   std::optional<conn_id> fails_reply_of;  ///< its watch was refused, and the reply is the next item of the stream
+  fired_counts fired{};
 
   /// The frame of one event, appended to the batch when the first connection needs it and shared by all others.
   class event_frame {
@@ -137,10 +138,14 @@ struct watch_notifier::impl {
             std::span<const commit::path_acl> path_acls, delivery_batch& out) {
     event_frame frame(*this, out, what, zxid, path);
     read_filter filter(acl);
+    auto& count = fired[static_cast<std::size_t>(what) - 1];
+    const auto fired_before = count.watches;
     registry.fire(path, data, child, [&](const watch_registry::connection& c, std::string_view watched) {
+      ++count.watches;
       if (!path_acls.empty() && watched.size() < path.size() && !may_list_down_from(watched, path_acls, c)) return;
       if (filter.lets_pass(c.creds.get())) frame.deliver_to(c.id);
     });
+    if (count.watches != fired_before) ++count.changes;
   }
 
   void on_change(const stream_batch& in, const stream_item& i, delivery_batch& out) {
@@ -375,6 +380,7 @@ void watch_notifier::for_each_watcher(std::string_view path, const watcher_taker
 }
 
 std::size_t watch_notifier::backlog_bytes() const { return impl_->backlog.bytes() + impl_->bursts.memory_bytes(); }
+const fired_counts& watch_notifier::fired() const { return impl_->fired; }
 std::size_t watch_notifier::watch_count() const { return impl_->registry.count(); }
 std::size_t watch_notifier::watched_paths() const { return impl_->registry.paths(); }
 std::size_t watch_notifier::watching_connections() const { return impl_->registry.connections_with_watches(); }

@@ -26,6 +26,7 @@
 /// `close` or `last_reply`; its watches are dropped there, and again (harmless) at `closed`. The stream holds nothing
 /// for a connection after its `closed`: a watch left then would stay.
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -37,6 +38,13 @@
 #include "cluster/watch/watch_limits.hpp"
 
 namespace troupe::watch {
+
+/// Changes that fired watches, and the watches that they fired. Indexed by zk::event, less 1.
+struct fired_count {
+  std::uint64_t changes = 0;
+  std::uint64_t watches = 0;
+};
+using fired_counts = std::array<fired_count, 4>;
 
 class watch_notifier {
  public:
@@ -68,6 +76,7 @@ class watch_notifier {
   std::size_t watched_paths() const;
   std::size_t watching_connections() const;
   std::size_t backlog_bytes() const;  ///< of the stream that waits, and of outboxes
+  const fired_counts& fired() const;
 
   // ---- memory
   void limit_memory(watch_memory_limits);

@@ -14,7 +14,8 @@ if(TARGET troupe)
 
   foreach(program operations watches sessions access disclosure bad_input link_secret link_tls four_letter_words http_port prometheus console zkcli shell curator
           synchronization crashes failover members growing moving_ports stale_files small_disk healing change_feed
-          zookeeper_data read_only_restart lagging_follower replayed_watches)
+          zookeeper_data read_only_restart lagging_follower replayed_watches
+          protocol_corners clickhouse dashboard)
     troupe_python_test(ensemble ${program}.py)
   endforeach()
   troupe_python_test(ensemble work_budgets.py)

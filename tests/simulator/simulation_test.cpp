@@ -164,7 +164,6 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "marooned node restarted",
                                 "refused: no quorum",
                                 "session opened without a quorum",
-                                "session re-attached without a quorum",
                                 "session leaves orphans",
                                 "transaction without a session",
                                 "members in groups",

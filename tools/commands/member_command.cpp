@@ -100,7 +100,8 @@ zab::membership members_of(client& of) {
   if (list.members.empty())
     throw std::runtime_error(
         "the ensemble is a single node that has no address for others: give it one in `members`, and start it again");
-  return {std::move(list.members), {}, list.version};
+  // A leader of an earlier release knows the initial version only as 0.
+  return {std::move(list.members), {}, list.version == members::initial_config_version ? 0 : list.version};
 }
 
 std::string why_refused(zk::err e) {
@@ -281,8 +282,8 @@ run_command add_member(CLI::App& app) {
   };
   auto* listing = add_one("list", "Prints them.", false);
   auto* adding = add_one("add",
-                         "Makes a node a member, once it is in step: start it before, or meanwhile, with the\n"
-                         "others and itself in its `members`.",
+                         "Makes a node a member; a voter only once it is in step: start it before, or meanwhile,\n"
+                         "with the others and itself in its `members`.",
                          true);
   add_address(adding);
   adding->add_flag("--observer", options->observer, "it learns, and has no vote");

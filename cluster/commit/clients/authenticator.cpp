@@ -46,6 +46,7 @@ bool authenticator::authenticate(connection& client, std::string_view scheme, st
     return std::any_of(client.creds->begin(), client.creds->end(),
                        [](const zk::id& id) { return id.scheme == "x509"; });
   if (scheme == "digest" && settings_.accepts_digest) {
+    if (secret.data() == nullptr) return false;  // null, which ZooKeeper tells from empty
     auto identity = tree::digest_id(secret, settings_.digest_algorithm);
     const bool is_superuser = !settings_.super_digest.empty() && identity.name == settings_.super_digest;
     if (is_superuser && !add_superuser(client, fx)) return false;

@@ -70,7 +70,9 @@ void request_router::on_request(connection& client, std::int32_t xid, zk::op op,
   if (op == zk::op::create_container) op = zk::op::create2;  // the same reply; the flags say that it is a container
   if (is_call(client, op, body)) return on_call(client, xid, op, body, fx);
   if (op == zk::op::ask && on_actor_port(client.id)) return to_.questions.ask(client, xid, body, fx);
-  if (is_for_leader(about(op).by)) return on_write(client, {waiting::kind::write, op, xid, {}}, body, fx);
+  const bool is_lone_check = op == zk::op::check && client.is_clickhouse;
+  if (is_for_leader(about(op).by) || is_lone_check)
+    return on_write(client, {waiting::kind::write, op, xid, {}}, body, fx);
   to_.replies.serve_locally(client, xid, op, body, fx);
 }
 

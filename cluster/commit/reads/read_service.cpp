@@ -24,6 +24,8 @@ std::uint64_t read_service::estimate_work(const connection& client, zk::op op, s
     const auto* parent = replica_.db().find(jute::reader(body).ustring());
     return of_any_read + (parent ? replica_.db().child_count(*parent) / 2 : 0);
   }
+  if (op == zk::op::filtered_list || op == zk::op::list_with_stat_and_data || op == zk::op::list_recursive)
+    return unknown;
   if (op == zk::op::get_ephemerals || op == zk::op::multi_read || op == zk::op::subscribe) return unknown;
   return is_call(client, op, body) ? unknown : of_any_read + body.size() / 16;
 }
@@ -52,7 +54,13 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
     answer_call(client, *creds, xid, op, body, fx.stream);
   } else if (about(op).by == service::read) {
     if (op == zk::op::add_watch || op == zk::op::set_watches2) connections_.mark_persistent_watcher(client);
-    const reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
+    reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
+    reader.traffic = &replica_.traffic();
+    if (settings_.clickhouse_keeper) {
+      if (op == zk::op::get_data && is_keeper_path(jute::reader(body).ustring())) client.is_clickhouse = true;
+      reader.keeper = &keeper_.at_level(replica_.db().level());
+      reader.is_clickhouse = client.is_clickhouse;
+    }
     answer_read(replica_.db(), reader, xid, op, body, fx.stream);
   } else {
     return answer_other(client, xid, op, body, fx);

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "cluster/commit/call.hpp"
+#include "cluster/commit/clickhouse/features.hpp"
 #include "cluster/commit/clients/audit_recorder.hpp"
 #include "cluster/commit/clients/connection_table.hpp"
 #include "cluster/commit/clients/session_table.hpp"
@@ -55,6 +56,7 @@ class read_service {
   session_table& sessions_;
   subscription_service& subscriptions_;
   const audit_recorder& audit_;
+  keeper_znodes keeper_;
   std::uint64_t step_ = 0;
 };
 
