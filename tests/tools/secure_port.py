@@ -394,7 +394,8 @@ tls-certificate = "{certificate}"
 
     def test_a_zookeeper_configuration_with_tls_starts_a_node(self):
         zoo_cfg = self.write(f'''tickTime=2000
-dataDir=data
+dataDir={self.dir}/data
+admin.enableServer=false
 secureClientPort={self.port}
 secureClientPortAddress=127.0.0.1
 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory
