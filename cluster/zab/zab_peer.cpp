@@ -27,6 +27,7 @@ struct zab_peer::impl {
   zab::mending mends;
   introductions introducing;
   bool resting = false;  ///< our role ended, and we may not look yet
+  std::optional<std::int64_t> rests_until_ms;
   bool stopped = false;  ///< our data is obsolete: until the process has ended we take no role
   invariants facts;
 
@@ -73,6 +74,8 @@ struct zab_peer::impl {
     learning.reset();
     if (self.role != commit::role::looking) self.set_role(commit::role::looking, 0, 0, fx);
     self.leader = 0;
+    // Our vote may be the best one, and would bring leadership back to the same disk. The others are a quorum without us.
+    if (std::exchange(self.leaves_bad_disk, false)) rests_until_ms = now_ms + self.settings.answer_timeout_ms;
     resting = true;
     fx.rest = true;
     maybe_look(now_ms, fx);
@@ -82,6 +85,8 @@ struct zab_peer::impl {
   /// the best vote we would be elected again and again, and could never lead.
   void maybe_look(std::int64_t now_ms, effects& fx) {
     if (!resting || stopped || self.install.zxid || self.disk_hangs_for_ms(now_ms)) return;
+    if (rests_until_ms && now_ms < *rests_until_ms) return;
+    rests_until_ms.reset();
     resting = false;
     fx.rest = false;
     fx.look = true;
@@ -278,6 +283,7 @@ void zab_peer::tick(std::int64_t now_ms, effects& fx) {
   if (impl_->leading) impl_->leading->tick(now_ms, fx);
   if (impl_->learning) impl_->learning->tick(now_ms, fx);
   impl_->mends.tick(now_ms, fx);
+  if (impl_->rests_until_ms) impl_->maybe_look(now_ms, fx);
   impl_->settle(now_ms, fx);
 }
 
