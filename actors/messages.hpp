@@ -39,6 +39,16 @@ struct dealt_deliveries {
   std::vector<delivery_batch::item> items;
 };
 
+// ---- limits of tenants
+/// Reloader -> commit: the limits of the configuration. Commit -> notifier: the limits in force.
+struct tenant_limits {
+  commit::tenant_limits list;
+};
+/// Commit -> all gateways.
+struct throttled {
+  std::vector<commit::throttle_change> list;
+};
+
 // ---- peer links
 enum class channel : std::uint16_t { election = 3, zab = 4, backup = 6 };  ///< frame kinds of link.capnp
 struct peer_frame {

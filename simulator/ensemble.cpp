@@ -331,6 +331,8 @@ node_config ensemble::config_of(node_id id) const {
   if (o.sasl) c.sasl_users = sasl_users_file();
   if (o.closing_bytes != 0) c.closing_bytes = o.closing_bytes;
   if (o.step_work != 0) c.step_work = o.step_work;
+  c.write_window_bytes = o.write_window_bytes;
+  if (o.requests_per_second != 0) c.limits = {{.tenant = "ip:127.0.0.0/8", .requests = o.requests_per_second}};
   c.known_level = nodes_.at(id)->release;
   return c;
 }
@@ -634,6 +636,8 @@ void ensemble::from_node(node& n, caf::message& m) {
     ports_->deliver(n.id, *d);
     for (auto& i : d->items)  // its buffers have no end
       if (i.paced) caf::anon_send(n.ctx->notifier, box(msg::drained{i.conn}));
+  } else if (sent<msg::throttled>(m)) {
+    world_.count("throttled by a tenant's rate");
   } else if (auto* f = sent<msg::fatal>(m)) {
     on_fatal(n, f->why, f->damage);
   } else if (auto* members = sent<msg::members>(m)) {

@@ -38,8 +38,10 @@ struct options {
   bool rare_operations = false;   ///< clients ask them too, and set a quota
   bool enforces_quotas = false;
   bool local_sessions = false;
-  std::size_t closing_bytes = 0;  ///< a session with more of ephemerals leaves orphans; 0: as it ships
-  std::uint64_t step_work = 0;    ///< the budget of one step (base/work.hpp); 0: as it ships
+  std::size_t closing_bytes = 0;          ///< a session with more of ephemerals leaves orphans; 0: as it ships
+  std::uint64_t step_work = 0;            ///< the budget of one step (base/work.hpp); 0: as it ships
+  std::size_t write_window_bytes = 0;     ///< beyond it the leader queues writes by session; 0: as it ships
+  std::uint64_t requests_per_second = 0;  ///< a limit on all clients of a node together; 0: none
   std::size_t max_outstanding = 4096, max_outstanding_total = 20'000;  ///< of a connection, of a node: more is not read
 
   // ---- subscriptions

@@ -31,6 +31,8 @@
   ROW(certs)                    \
   ROW(member)                   \
   ROW(lead)                     \
+  ROW(limit)                    \
+  ROW(top)                      \
   ROW(cli)
 
 namespace troupe::tools {

@@ -310,6 +310,17 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.connections_refused); }},
       {"connection_drop_count", kind::counter, zookeeper, all, "Closed for a bound or a bad frame",
        [](input in) { return value_of(in.stats.connections_dropped); }, "[limits](clients.md#bounds)"},
+      {"throttled_requests_total", kind::counter, troupe, all, "Requests that a tenant's rate has delayed",
+       [](input in) { return value_of(in.stats.tenants.get()->delayed_requests); }, "[limits](limits.md)"},
+      {"throttled_connections", kind::gauge, troupe, all, "Connections whose requests wait for a tenant's rate",
+       [](input in) { return value_of(in.stats.tenants.get()->throttled_connections); }},
+      {"tenant_disconnects_total", kind::counter, troupe, all,
+       "Connections closed for a tenant's limit on connections or watches",
+       [](input in) {
+         return value_of(in.stats.tenants.get()->closed_connections + in.stats.tenants.closed_for_watches.load());
+       }},
+      {"queued_writes", kind::gauge, troupe, all, "Writes that wait in the leader's fair queue",
+       [](input in) { return value_of(in.stats.tenants.get()->queued_writes); }},
       {"auth_failed_count", kind::counter, zookeeper, all, "Credentials that were wrong",
        [](input in) { return value_of(in.stats.auth_failures); }},
       {"last_client_response_size", kind::gauge, zookeeper, all, "Bytes of the last reply",

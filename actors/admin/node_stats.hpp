@@ -16,6 +16,7 @@
 #include "actors/admin/other_nodes.hpp"
 #include "actors/admin/recent_events.hpp"
 #include "actors/admin/resource_meters.hpp"
+#include "actors/admin/tenant_stats.hpp"
 #include "base/recent_maximum.hpp"
 #include "base/relaxed.hpp"
 
@@ -49,6 +50,7 @@ struct node_stats {
   relaxed<std::uint64_t> node_count, ephemerals_count, data_size, sessions, local_sessions;
   relaxed<bool> read_only{false};         ///< there is no leader, and readers are served all the same
   relaxed<std::uint64_t> ensemble_level;  ///< schema/levels.hpp
+  tenant_stats tenants;
   // ---- I/O threads: of one turn of a loop
   recent_maximum longest_step_us, largest_step_work;
   // ---- session tracker

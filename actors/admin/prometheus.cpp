@@ -79,6 +79,22 @@ std::string request_type_lines(const request_type_metric& row, const node_stats&
   return out;
 }
 
+/// `subject`: "client" or "path".
+std::string top_lines(std::string_view subject, const std::vector<commit::usage>& top,
+                      const commit::tenant_report& report) {
+  std::string out;
+  if (top.empty()) return out;
+  for (const auto& [unit, amount] :
+       {std::pair{"requests", &commit::usage::requests}, {"bytes", &commit::usage::bytes}}) {
+    const auto name = fmt::format("troupe_top_{}_{}_per_second", subject, unit);
+    out += help_and_type(name, "gauge", fmt::format("Estimated {} per second of the busiest {}s", unit, subject));
+    for (const auto& one : top)
+      out += fmt::format("{}{{{}=\"{}\"}} {:.1f}\n", name, subject, escape_label(one.name),
+                         report.per_second(one.*amount));
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string prometheus_text(const node_view& node) {
@@ -96,6 +112,9 @@ std::string prometheus_text(const node_view& node) {
   }
   for (const auto& row : total_metric_table()) out += total_lines(row, node.stats);
   for (const auto& row : request_type_metric_table()) out += request_type_lines(row, node.stats);
+  const auto tenants = node.stats.tenants.get();
+  out += top_lines("client", tenants->for_anybody.clients, *tenants);
+  out += top_lines("path", tenants->for_anybody.paths, *tenants);
   return out;
 }
 

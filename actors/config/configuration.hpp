@@ -19,6 +19,7 @@
 #include "actors/config/backup_config.hpp"
 #include "actors/kerberos/identity_rules.hpp"
 #include "actors/tls/certificates.hpp"
+#include "cluster/commit/tenants/tenant_limit.hpp"
 #include "cluster/members/membership.hpp"
 #include "schema/endpoint.hpp"
 #include "schema/expiring.hpp"
@@ -132,6 +133,7 @@ struct node_config {
   std::size_t max_outstanding{};
   std::size_t max_request_bytes{};
   std::size_t max_identities{};
+  commit::tenant_limits limits;
   std::int64_t slow_request_ms{};
   std::vector<std::string> four_letter_words;
   std::size_t max_ephemeral_bytes{};
@@ -184,6 +186,7 @@ struct node_config {
   std::uint32_t max_counter = 0xffffffff;             ///< last zxid counter of an epoch
   std::uint16_t known_level = troupe::known_level;    ///< older releases are played by less
   std::uint64_t trim_step = 256;                      ///< records: the log keeps at most that many more than log_retain
+  std::size_t write_window_bytes = 0;                 ///< for the simulator; 0: the default of commit::settings
   std::size_t closing_bytes = std::size_t{16} << 20;  ///< of ephemerals that go with their session; more become orphans
   std::uint64_t step_work = 20'000;  ///< the budget of one step of an actor (base/work.hpp): about 2 ms
   std::int64_t answer_timeout_ms = 300, gather_timeout_ms = 1000;  ///< zab_settings

@@ -234,12 +234,16 @@ table<node_config> make_node_keys() {
       {"max-connections", &c::max_connections, integer{1, 1'000'000}, 50'000,
        "Maximum total number of client connections. The node lowers it to what `ulimit -n` allows."},
       {"max-outstanding", &c::max_outstanding, integer{1, 100'000'000}, 20'000,
-       "Maximum number of requests in progress on this node. At the limit, the node stops reading from clients."},
+       "Maximum number of requests in progress on this node. At the limit, the node stops reading from clients. A "
+       "sixteenth is reserved for connections with few requests."},
       {"max-request-size", &c::max_request_bytes, byte_size{kib, gateway::largest_frame}, zk::max_frame,
        "Maximum size of a client's request frame, up to \"60MiB\". ZooKeeper calls it `jute.maxbuffer`."},
       {"max-identities", &c::max_identities, integer{1, 10'000}, 64,
        "Maximum number of identities, of 64 bytes on average, that a connection can add with `addauth`. One more is "
        "refused with AUTHFAILED, which closes the connection and is final for Java clients."},
+      {"limits", &c::limits, limit_list{}, unset{"[]"},
+       "[Limits per tenant](limits.md), as a list of maps with the keys `tenant`, `requests`, `bytes`, `watches` and "
+       "`connections`."},
       {"slow-request", &c::slow_request_ms, duration{1, day_ms}, second_ms,
        "Requests that take longer are reported in the server log, at most one per second."},
       {"four-letter-words", &c::four_letter_words,

@@ -154,6 +154,11 @@ struct request_type_list {
   static std::string print(const std::vector<request_type_config>&);
 };
 
+struct limit_list {
+  static problem parse(const caf::config_value&, commit::tenant_limits&);
+  static std::string print(const commit::tenant_limits&);
+};
+
 struct actor_list {
   static problem parse(const caf::config_value&, std::vector<named_actor_config>&);
   static std::string print(const std::vector<named_actor_config>&);

@@ -47,6 +47,7 @@ void request_tracker::on_reply(connection& conn, std::string_view frame, std::in
     complete_oldest(conn, now_us, error == 0 ? zxid : 0);
   }
   conn.reply_bytes = std::max(frame.size(), conn.reply_bytes - conn.reply_bytes / 64);
+  conn.share.on_reply(frame.size());
   port_.counters.responses.add(static_cast<std::int64_t>(frame.size()));
   conn.stats.last_response_ms = now_us / 1000;
   if (is_connect_response) return on_connect_response(conn, in);

@@ -127,6 +127,7 @@ struct server::impl {
     if (const auto why_not = guard.refusal(origin_of(asked), wish); !why_not.empty())
       return fixed(error_response(403, why_not));
     if (asked.path == "/why" && only_reads(asked)) return {&statistics, [this](const request& r) { return why(r); }};
+    if (asked.path == "/top" && only_reads(asked)) return {&console, [this](const request& r) { return top(r); }};
     if (asked.path == "/" || asked.path.starts_with("/console")) return console_route(asked);
     return fixed(unknown_path());
   }
@@ -235,6 +236,11 @@ struct server::impl {
     if (const auto session = parse_session_id(given)) return {200, json_type, events_json(config, events.of(*session))};
     return error_response(400,
                           fmt::format("'{}' is no session: say /why?session=0x..., /why?slow or /why?lately", given));
+  }
+
+  response top(const request& asked) {
+    auto answer = api.top({asked.address, asked.basic_credentials(), asked.certificate}, context());
+    return {answer.status, json_type, std::move(answer.json)};
   }
 
   response console_api_call(const request& asked) {

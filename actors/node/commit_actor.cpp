@@ -83,6 +83,9 @@ commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   s.max_identities = c.max_identities;
   s.listed_members = c.listed_ports();
   s.clickhouse_keeper = c.clickhouse_keeper;
+  s.limits = c.limits;
+  if (c.write_window_bytes != 0) s.write_window_bytes = c.write_window_bytes;
+  if (c.memory_bytes != 0) s.max_queued_write_bytes = std::min(s.max_queued_write_bytes, c.memory_bytes / 4);
   fit_to_memory(s, c.memory_bytes);
   s.alone = c.alone();
   if (!c.link_secret.empty()) s.operator_token = peer::operator_token(link_secret_of(c), c.ensemble);
@@ -196,6 +199,10 @@ caf::behavior commit_actor::make_behavior() {
         m->sessions = processor_.sessions_of_connections();
         send(ctx_->notifier, std::move(m));
       },
+      [this](boxed<msg::tenant_limits>& m) {
+        processor_.on_configured_limits(std::move(m->list), effects_);
+        dispatch();
+      },
       [this](boxed<msg::space>& m) {
         checkpoints_.on_space(m->low, m->free);
         checkpoint_if_due();
@@ -205,6 +212,7 @@ caf::behavior commit_actor::make_behavior() {
           send(ctx_->tracker, box(msg::touched{processor_.take_touched(), false}));  // its tick, too
           processor_.on_tick(ctx_->wall_ms(), effects_);
           admin::publish_traffic(ctx_->stats.dashboard, processor_.traffic());
+          publish_tenant_report();
           update_stats();
         });
       },
@@ -418,6 +426,8 @@ void commit_actor::dispatch() {
       processor_.on_outcome(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node may be asked", e);
   if (!e.questions.empty()) send(ctx_->node_actors, box(msg::questions{std::move(e.questions)}));
   for (auto& step : e.kerberos) send(ctx_->kerberos, box(std::move(step)));
+  if (e.limits) announce_limits(std::move(*e.limits));
+  if (!e.throttled.empty()) announce_throttled(std::move(e.throttled));
   if (!e.stream.items.empty()) send(ctx_->notifier, box(std::move(e.stream)));
   if (!e.proposals.empty()) ctx_->stats.dashboard.prepared += e.proposals.size();
   if (!e.proposals.empty()) send(ctx_->broadcast, box(msg::proposals{epoch_, std::move(e.proposals)}));
@@ -426,6 +436,25 @@ void commit_actor::dispatch() {
   if (!e.sessions.empty()) send(ctx_->tracker, box(msg::session_changes{false, std::move(e.sessions)}));
   e.clear();
   if (processor_.wants_turn() || !inputs_.empty() || !dumps_.empty()) turn_.ask(*this);
+}
+
+void commit_actor::announce_limits(commit::tenant_limits limits) {
+  spdlog::info(fmt::format("tenants with limits: {}", limits.size()));
+  send(ctx_->notifier, box(msg::tenant_limits{std::move(limits)}));
+  next_tenant_report_ms_ = 0;
+}
+
+void commit_actor::announce_throttled(std::vector<commit::throttle_change> changes) {
+  const auto message = box(msg::throttled{std::move(changes)});  // one for all: nobody changes it
+  for (const auto& gateway : ctx_->gateways()) send(gateway, message);
+}
+
+void commit_actor::publish_tenant_report() {
+  constexpr std::int64_t interval_ms = 1'000;
+  const auto now_ms = ctx_->monotonic_ms();
+  if (now_ms < next_tenant_report_ms_) return;
+  next_tenant_report_ms_ = now_ms + interval_ms;
+  ctx_->stats.tenants.set(processor_.report_tenants());
 }
 
 void commit_actor::announce_sessions() {

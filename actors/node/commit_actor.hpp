@@ -73,6 +73,9 @@ class commit_actor : public io::pinned_actor {
 
   void dispatch();
   void tell_feed();
+  void announce_limits(commit::tenant_limits);
+  void announce_throttled(std::vector<commit::throttle_change>);
+  void publish_tenant_report();
   void announce_sessions();
   void checkpoint_if_due();
   void update_stats();
@@ -91,6 +94,7 @@ class commit_actor : public io::pinned_actor {
   bool inputs_go_first_ = false;
   next_turn turn_;
   std::deque<dump> dumps_;
+  std::int64_t next_tenant_report_ms_ = 0;
   commit::role role_ = commit::role::looking;
   bool standalone_ = ctx_->config.alone();
   epoch_t epoch_ = 0;  ///< of our role

@@ -44,6 +44,15 @@ struct node_context {
   std::int64_t monotonic_ms() const { return around->monotonic_us() / 1000; }
   std::int64_t wall_ms() const { return around->wall_ms(); }
 
+  /// Of both ports and all I/O threads.
+  std::vector<caf::actor> gateways() const {
+    auto all = more_gateways;
+    all.insert(all.end(), more_actor_gateways.begin(), more_actor_gateways.end());
+    all.push_back(gateway);
+    if (actor_gateway) all.push_back(actor_gateway);
+    return all;
+  }
+
   /// All but the supervisor.
   std::vector<caf::actor*> others() {
     std::vector<caf::actor*> all{&gateway, &links,    &election,   &broadcast,   &commit,

@@ -82,6 +82,15 @@ gateway::options actor_gateway_of(const node_config& c) {
   return o;
 }
 
+reloader::hook limits_hook(const node_context& ctx) {
+  return [commit = ctx.commit, gateways = ctx.gateways()](const node_config& fresh) {
+    caf::anon_send(commit, box(msg::tenant_limits{fresh.limits}));
+    for (const auto& one : gateways)
+      caf::anon_send(
+          one, box(gateway::reloaded{fresh.max_client_connections, fresh.max_outstanding, fresh.slow_request_ms}));
+  };
+}
+
 /// Whether the links need look-ups: they have none for addresses.
 bool dials_names(const peer::options& o) {
   return std::any_of(o.members.begin(), o.members.end(), [&](auto& m) {
@@ -233,6 +242,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     reload.add("users and superusers", [ctx](const node_config& fresh) { reload_accounts(ctx->commit, fresh); },
                {"sasl-users", "sasl-section", "jaas-properties", "sasl-super-user", "sasl-super-users", "super-digest",
                 "x509-super-user"});
+    reload.add("the limits on clients", limits_hook(*ctx),
+               {"limits", "max-client-connections", "max-outstanding", "slow-request"});
     const auto shut_down = [&](const char* name) {
       manager.stopping();
       caf::anon_send(ctx->supervisor, box(msg::shut_down{name}));

@@ -1,5 +1,7 @@
 #include "actors/node/watch_notifier_actor.hpp"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -24,6 +26,7 @@ caf::behavior watch_notifier_actor::make_behavior() {
         notifier_.on_past_records(std::move(*m), out);
         dispatch(std::move(out));
       },
+      [this](boxed<msg::tenant_limits>& m) { notifier_.set_tenant_limits(m->list); },
       [this](boxed<msg::drained>& m) {
         auto out = begin_step();
         notifier_.on_drained(m->conn, out);
@@ -108,10 +111,20 @@ void watch_notifier_actor::dispatch(delivery_batch&& out) {
   meters.watch_bytes = notifier_.watch_bytes();
   meters.event_bytes = notifier_.event_bytes();
   meters.watches_refused = notifier_.watches_refused();
+  report_tenant_refusals();
   auto wants = notifier_.take_wants();
   for (auto& r : wants.reads) send(ctx_->commit, box(msg::read_past_records{r, ctx_->config.chunk_bytes}));
   if (!wants.states.empty()) send(ctx_->commit, box(msg::states_wanted{std::move(wants.states)}));
   if (wants.turn || !listings_.empty()) turn_.ask(*this);
+}
+
+void watch_notifier_actor::report_tenant_refusals() {
+  for (const auto& line : notifier_.take_tenant_refusals()) {
+    ++ctx_->stats.tenants.closed_for_watches;
+    if (ctx_->monotonic_ms() < log_again_ms_) continue;  // clients must not fill the log
+    log_again_ms_ = ctx_->monotonic_ms() + 1'000;
+    spdlog::warn(line);
+  }
 }
 
 }  // namespace troupe::actors

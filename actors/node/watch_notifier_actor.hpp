@@ -34,11 +34,13 @@ class watch_notifier_actor : public io::pinned_actor {
   delivery_batch begin_step();
   void answer(boxed<msg::report>);
   void collect_listing();
+  void report_tenant_refusals();
   void deliver(delivery_batch&&);
   void deal_out(delivery_batch&&);
   void dispatch(delivery_batch&&);
 
   context_ptr ctx_;
+  std::int64_t log_again_ms_ = 0;
   watch::watch_notifier notifier_;
   next_turn turn_;
   std::deque<listing> listings_;

@@ -8,6 +8,7 @@
 #include "cluster/commit/pipeline/failover.hpp"
 #include "cluster/commit/pipeline/look_ahead.hpp"
 #include "cluster/commit/pipeline/transaction_applier.hpp"
+#include "cluster/commit/tenants/throttle.hpp"
 
 namespace troupe::commit {
 
@@ -38,6 +39,8 @@ void effects::clear() {
   level_missing = 0;
   audit.clear();
   log.clear();
+  throttled.clear();
+  limits.reset();
 }
 
 /// Each part refers only to parts above it.
@@ -67,7 +70,8 @@ struct commit_processor::impl {
   connection_table connections{subscriptions};
   session_table sessions{config, clock, state, connections};
   authenticator authentication{config, connections, audit};
-  read_service reads{config, types, clock, state, connections, sessions, subscriptions, audit};
+  tenant_meters meters;
+  read_service reads{config, types, clock, state, connections, sessions, subscriptions, audit, meters};
   reply_sequencer replies{connections, reads};
   actor_questions questions{state, connections, pending, replies};
   write_submitter writes{config, service, clock, connections, pending, preparer};
@@ -79,6 +83,7 @@ struct commit_processor::impl {
                         audit,
                         preparer.budget,
                         {opener, authentication, reads, replies, writes, questions}};
+  throttle tenants{config, clock, state, connections, sessions, meters, router};
   write_completer completer{state, connections, pending, audit, opener, replies, router};
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
@@ -124,6 +129,7 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
   auto& parts = *impl_;
   parts.reads.begin_step();
   parts.clock.set_wall_ms(now_ms);
+  parts.tenants.release(fx);
   constexpr std::size_t header_bytes = 8;  // xid and opcode
   for (const auto& item : batch.items) {
     look_ahead(parts.state.db(), batch.items, item,
@@ -142,9 +148,12 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
         break;
       case request_batch::kind::closed:
         parts.connections.on_closed(item.conn, fx);
+        parts.tenants.on_closed(item.conn);
         break;
       case request_batch::kind::frame:
-        if (auto* client = parts.connections.find(item.conn)) parts.router.on_frame(*client, batch.view(item), fx);
+        if (auto* client = parts.connections.find(item.conn);
+            client && parts.tenants.admit(*client, batch.view(item), fx))
+          parts.router.on_frame(*client, batch.view(item), fx);
         break;
       case request_batch::kind::alive:
         if (auto* client = parts.connections.find(item.conn)) parts.sessions.touch(*client);
@@ -199,6 +208,9 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.clock.on_tick(now_ms);
   parts.roles.on_tick(fx);
   parts.sessions.expire_local(fx);
+  parts.reads.begin_step();
+  parts.tenants.on_tick(fx);
+  parts.writes.on_tick();
   if (parts.service.leads()) {
     parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, fx.proposals);
     parts.preparer.delete_orphans(now_ms, fx.proposals);
@@ -226,6 +238,7 @@ std::size_t commit_processor::on_committed(const log_records& records, effects& 
     look_ahead(parts.state.db(), records, record, [](auto& next) { return likely_path(next.payload); });
     parts.applier.apply(record, fx);
   }
+  parts.tenants.update_limits(fx);
   parts.writes.drain_backlog(fx);
   parts.clean_up(fx);
   return applied;
@@ -279,6 +292,16 @@ void commit_processor::on_database(std::unique_ptr<tree::database> database, eff
   parts.state.db().for_each_session([&](session_id session, const tree::database::session_info& info) {
     fx.sessions.push_back({session, info.timeout_ms, true});
   });
+}
+
+void commit_processor::on_configured_limits(tenant_limits limits, effects& fx) {
+  impl_->tenants.set_configured_limits(std::move(limits), fx);
+}
+
+tenant_report commit_processor::report_tenants() const {
+  auto report = impl_->tenants.report();
+  report.queued_writes = impl_->writes.queued();
+  return report;
 }
 
 std::vector<session_id> commit_processor::take_touched() { return impl_->sessions.take_touched(); }

@@ -22,6 +22,7 @@
 #include "cluster/commit/past_records.hpp"
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/stream.hpp"
+#include "cluster/commit/tenants/tenant_report.hpp"
 #include "cluster/extension/executor.hpp"
 #include "cluster/log_record.hpp"
 #include "cluster/members/membership.hpp"
@@ -75,6 +76,15 @@ struct settings {
   std::size_t max_tombstone_bytes = std::size_t{16} << 20;  ///< of the ACLs of deleted znodes (acl_history.hpp)
   std::vector<zab::member> listed_members{};  ///< of the configuration file, for members::with_listed_ports
   bool clickhouse_keeper = false;             ///< the znodes below /keeper announce ClickHouse's extensions
+  tenant_limits limits{};                     ///< of the configuration
+  std::size_t write_window_bytes = std::size_t{256} << 10;  ///< the narrow window of pipeline/write_scheduler.hpp
+  std::size_t max_queued_write_bytes = std::size_t{1} << 30;
+};
+
+/// A tenant's rate has begun or ceased to hold the requests of a connection.
+struct throttle_change {
+  conn_id conn = 0;
+  bool is_throttled = false;
 };
 
 /// What one step wants done. Reused by the caller: `clear` keeps the capacity.
@@ -89,11 +99,13 @@ struct effects {
     std::int32_t timeout_ms;
     bool open;
   };
-  std::vector<session_change> sessions;   ///< -> session tracker
-  std::vector<tree::tree_sum> tree_sums;  ///< -> broadcast: of our tree, oldest first
-  level_t level_missing = 0;              ///< a request was refused, because the ensemble is below this; 0: none was
-  std::vector<audited> audit;             ///< -> the audit trail
-  std::vector<std::string> log;           ///< warnings about what clients do; the caller may leave some out
+  std::vector<session_change> sessions;    ///< -> session tracker
+  std::vector<tree::tree_sum> tree_sums;   ///< -> broadcast: of our tree, oldest first
+  level_t level_missing = 0;               ///< a request was refused, because the ensemble is below this; 0: none was
+  std::vector<audited> audit;              ///< -> the audit trail
+  std::vector<std::string> log;            ///< warnings about what clients do; the caller may leave some out
+  std::vector<throttle_change> throttled;  ///< -> gateways
+  std::optional<tenant_limits> limits;     ///< -> watch notifier: the limits in force, if they have changed
   void clear();
 };
 
@@ -162,6 +174,10 @@ class commit_processor {
   void on_tree_limit(std::uint64_t bytes, node_id node);
   /// A checkpoint took the place of our state (SNAP). Only while looking. effects.sessions has every session of it.
   void on_database(std::unique_ptr<tree::database>, effects&);
+
+  /// The configuration was reloaded.
+  void on_configured_limits(tenant_limits, effects&);
+  tenant_report report_tenants() const;
 
   /// Sessions of our connections that sent anything since the last call.
   std::vector<session_id> take_touched();

@@ -114,6 +114,7 @@ class overlay {
   /// The oldest pending transaction is applied. Throws std::logic_error if none is pending.
   void applied();
   std::uint64_t pending() const { return committed_ - applied_; }
+  std::uint64_t applied_count() const { return applied_; }
   std::size_t pending_bytes() const { return pending_bytes_; }           ///< of the transactions
   std::size_t size() const { return nodes_.size() + sessions_.size(); }  ///< entries; 0 when nothing is pending
 

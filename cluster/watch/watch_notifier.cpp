@@ -381,6 +381,11 @@ void watch_notifier::for_each_watcher(std::string_view path, const watcher_taker
 
 std::size_t watch_notifier::backlog_bytes() const { return impl_->backlog.bytes() + impl_->bursts.memory_bytes(); }
 const fired_counts& watch_notifier::fired() const { return impl_->fired; }
+void watch_notifier::set_tenant_limits(const commit::tenant_limits& limits) {
+  impl_->registry.set_tenant_limits(limits);
+}
+std::vector<std::string> watch_notifier::take_tenant_refusals() { return impl_->registry.take_tenant_refusals(); }
+
 std::size_t watch_notifier::watch_count() const { return impl_->registry.count(); }
 std::size_t watch_notifier::watched_paths() const { return impl_->registry.paths(); }
 std::size_t watch_notifier::watching_connections() const { return impl_->registry.connections_with_watches(); }

@@ -30,9 +30,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/commit/stream.hpp"
+#include "cluster/commit/tenants/tenant_limit.hpp"
 #include "cluster/watch/data_watch_counts.hpp"
 #include "cluster/watch/subscriptions.hpp"
 #include "cluster/watch/watch_limits.hpp"
@@ -65,6 +68,10 @@ class watch_notifier {
   void take_turns(delivery_batch& out);
   subscriptions::wants take_wants();
   const subscriptions& subscribed() const;
+
+  // ---- limits of tenants: as in watch_registry.hpp
+  void set_tenant_limits(const commit::tenant_limits&);
+  std::vector<std::string> take_tenant_refusals();
 
   /// What getData and exists have left for one connection (ZooKeeper's data table), in no order.
   void for_each_data_watch(conn_id, const std::function<void(std::string_view path)>&) const;

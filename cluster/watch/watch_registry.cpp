@@ -43,7 +43,7 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
   if (at != path_table::none && c.watches[kind].contains(key(at, side))) return added::yes;
   auto watches = std::size_t{c.watches[0].size()} + c.watches[lasting].size();
   if (at == path_table::none || watches >= limits_.watches_per_connection ||
-      c.path_bytes + path.size() > limits_.path_bytes_per_connection) {
+      c.path_bytes + path.size() > limits_.path_bytes_per_connection || !fits_tenants(c, path)) {
     if (at != path_table::none) paths.release_if_unwatched(at);
     refuse(id);
     return added::refused;
@@ -64,6 +64,7 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
   }
   c.watches[kind].insert(key(at, side));
   c.path_bytes += path.size();
+  tenants_.count(c.tenants, path, 1);
   paths[at].watchers[side].insert(number);
   ++counts_[static_cast<std::size_t>(table)];
   return added::yes;
@@ -97,7 +98,39 @@ bool watch_registry::remove(conn_id id, watch_table_set tables, std::string_view
 }
 
 void watch_registry::identify(conn_id id, std::shared_ptr<const tree::credentials> creds) {
-  connections_[number_of(id)].creds = std::move(creds);
+  auto& c = connections_[number_of(id)];
+  c.creds = std::move(creds);
+  if (tenants_.empty()) return;
+  count_for_tenants(c, -1);
+  c.tenants = tenants_.membership_of(c.creds.get());
+  count_for_tenants(c, 1);
+}
+
+void watch_registry::set_tenant_limits(const commit::tenant_limits& limits) {
+  if (!tenants_.set_limits(limits)) return;
+  for (auto& c : connections_) {
+    c.tenants = tenants_.membership_of(c.creds.get());
+    count_for_tenants(c, 1);
+  }
+}
+
+/// For all watches of the connection.
+void watch_registry::count_for_tenants(const connection& c, std::int64_t sign) {
+  for (std::size_t kind = 0; kind < 2; ++kind) {
+    if (tenants_.has_subtrees()) {
+      c.watches[kind].for_each([&](std::uint32_t k) { tenants_.count(c.tenants, paths_[kind][k / 2].path(), sign); });
+    } else {
+      tenants_.count(c.tenants, {}, sign * static_cast<std::int64_t>(c.watches[kind].size()));
+    }
+  }
+}
+
+bool watch_registry::fits_tenants(const connection& c, std::string_view path) {
+  const auto* exceeded = tenants_.empty() ? nullptr : tenants_.exceeded_by(c.tenants, path);
+  if (!exceeded) return true;
+  tenant_refusals_.push_back("closed a client's connection: tenant " + exceeded->tenant + " is at its limit of " +
+                             std::to_string(exceeded->watches) + " watches on this node; see `troupe limit`");
+  return false;
 }
 
 std::shared_ptr<const tree::credentials> watch_registry::credentials_of(conn_id id) const {
@@ -135,6 +168,7 @@ void watch_registry::forget_watches(std::uint32_t conn) {
   c.path_bytes = 0;
   if (c.data_paths != 0) --data_watches_.connections;
   data_watches_.watches -= std::exchange(c.data_paths, 0);
+  count_for_tenants(c, -1);
   for (std::size_t kind = 0; kind < 2; ++kind) {
     auto watches = std::move(c.watches[kind]);
     watches.for_each([&](std::uint32_t k) {
@@ -150,6 +184,7 @@ void watch_registry::forget(std::uint32_t conn, watch_table table, std::uint32_t
   auto kind = kind_of(table);
   c.watches[kind].erase(key(path, side_of(table)));
   c.path_bytes -= paths_[kind][path].size;
+  tenants_.count(c.tenants, paths_[kind][path].path(), -1);
   --counts_[static_cast<std::size_t>(table)];
   if (c.watches[0].empty() && c.watches[lasting].empty()) --watching_;
   if (table == watch_table::child || watches_data(c, table, path)) return;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "cluster/commit/stream.hpp"
 #include "cluster/watch/data_watch_counts.hpp"
 #include "cluster/watch/path_table.hpp"
+#include "cluster/watch/tenant_watches.hpp"
 #include "cluster/watch/watch_limits.hpp"
 
 namespace troupe::watch {
@@ -30,6 +32,7 @@ class watch_registry {
     std::size_t data_paths = 0;  ///< its part of data_watch_counts::watches
     std::size_t peak_bytes = 0;  ///< the most that its watches have taken, if it shared no path
     std::uint64_t last_event = 0;
+    tenant_watches::membership tenants;
     bool refused = false;  ///< passed a limit: stays without watches until it is dropped
   };
   enum class added : std::uint8_t {
@@ -54,6 +57,11 @@ class watch_registry {
   void refuse(conn_id);
   bool refused(conn_id) const;
   bool any_refused() const { return refused_ > 0; }
+
+  /// Counts all watches again if the limits on watches have changed. Watches beyond a new limit stay.
+  void set_tenant_limits(const commit::tenant_limits&);
+  /// For the server log: one line for each connection that a tenant's limit has refused since the last call.
+  std::vector<std::string> take_tenant_refusals() { return std::exchange(tenant_refusals_, {}); }
 
   bool any(watch_table t) const { return counts_[static_cast<int>(t)] > 0; }
   bool any_lasting() const { return paths_[lasting].size() > 0; }
@@ -165,8 +173,12 @@ class watch_registry {
   void forget(std::uint32_t conn, watch_table, std::uint32_t path);
   std::uint32_t number_of(conn_id);  ///< known or new
   void forget_watches(std::uint32_t conn);
+  bool fits_tenants(const connection&, std::string_view path);
+  void count_for_tenants(const connection&, std::int64_t sign);
 
   watch_limits limits_;
+  tenant_watches tenants_;
+  std::vector<std::string> tenant_refusals_;
   path_table paths_[2];  ///< of one-shot watches, of lasting ones
   std::deque<connection> connections_;
   std::vector<std::uint32_t> unused_;

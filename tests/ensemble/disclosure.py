@@ -120,10 +120,10 @@ COMMANDS = {
 
 # Below /console/api/.
 CONSOLE_READS = {"overview": NOTHING, "connections": NOTHING, "watchers": NOTHING, "ephemerals": PATHS, "children": BY_ACL,
-                 "znode": BY_ACL, "changes": BY_ACL}
+                 "znode": BY_ACL, "changes": BY_ACL, "top": NOTHING}
 CONSOLE_WRITES = {"create": NOTHING, "set": NOTHING, "delete": NOTHING}
 
-ROUTES = dict.fromkeys("/ /metrics /healthz /readyz /commands /commands/ /why".split(), NOTHING)
+ROUTES = dict.fromkeys("/ /metrics /healthz /readyz /commands /commands/ /why /top".split(), NOTHING)
 ROUTE_PREFIXES = {"/console", "/console/api/"}  # the tables above, and the console's static files
 
 

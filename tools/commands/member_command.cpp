@@ -7,9 +7,7 @@
 #include <optional>
 #include <thread>
 
-#include "actors/config/credentials.hpp"
 #include "actors/config/listen_addresses.hpp"
-#include "actors/peer/secret.hpp"
 #include "actors/zkclient/client.hpp"
 #include "cluster/commit/connection.hpp"
 #include "cluster/members/member_change.hpp"
@@ -18,7 +16,7 @@
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
-#include "tools/commands/node_source.hpp"
+#include "tools/commands/ensemble_place.hpp"
 
 namespace troupe::tools {
 
@@ -29,12 +27,6 @@ using steady = std::chrono::steady_clock;
 
 constexpr auto ask_again_after = 250ms;
 
-struct ensemble_place {
-  std::filesystem::path directory;  ///< of `troupe up`
-  node_source node;                 ///< of the ensemble
-  server_options server;
-};
-
 struct member_options {
   ensemble_place where;
   int id = 0;
@@ -43,35 +35,6 @@ struct member_options {
   std::optional<std::uint32_t> weight, group;
   int patience_s = 60;
 };
-
-void add_place(CLI::App& command, ensemble_place& to) {
-  command.add_option("--dir", to.directory, "the ensemble of this directory of `troupe up`")->type_name("DIR");
-  add_node_source_options(
-      command, to.node, "the ensemble of the node with this configuration, whose link-secret shows that you may do it");
-  add_server_options(command, to.server);
-}
-
-void prove_by(const node_config& c, client_options& to) {
-  if (c.link_secret.empty()) return;
-  to.identities.push_back({"operator", peer::operator_token(link_secret_of(c), c.ensemble)});
-}
-
-client_options connection_to(const ensemble_place& p) {
-  auto out = connection_options(p.server);
-  if (!p.directory.empty()) {
-    const auto nodes = read_ensemble(p.directory);
-    if (out.servers.empty()) out.servers = connect_string(nodes);
-    prove_by(nodes.front().config, out);
-  } else if (!p.node.empty()) {
-    const auto config = config_of(p.node);
-    if (out.servers.empty()) out.servers = own_address(with_known_addresses(config));
-    prove_by(config, out);
-  }
-  if (out.servers.empty())
-    throw usage_error(
-        "which ensemble? --config-file=FILE of one of its nodes, --dir=DIR of `troupe up`, or --server=HOST:PORT");
-  return out;
-}
 
 struct ensemble_answer {
   zk::err error = zk::err::ok;

@@ -1,7 +1,5 @@
 /// `troupe why`: what nodes remember of themselves, of a session, or of requests that were slow, in one list by time.
 
-#include <curl/curl.h>
-
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
@@ -13,21 +11,16 @@
 
 #include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/ensemble_directory.hpp"
+#include "tools/commands/http_nodes.hpp"
 
 namespace troupe::tools {
 namespace {
 
 struct why_options {
-  std::string session;              ///< as clients and logs print it; empty: whatever happened
-  bool slow = false;                ///< in its place: requests that were slow
-  std::filesystem::path directory;  ///< of `troupe up`; empty: only `nodes`
-  std::vector<std::string> nodes;   ///< HOST:PORT, their HTTP ports; with https:// in front, those with TLS
-  std::string authorities;          ///< PEM file: who signs their certificates; empty: those whom this machine trusts
+  std::string session;  ///< as clients and logs print it; empty: whatever happened
+  bool slow = false;    ///< in its place: requests that were slow
+  http_nodes nodes;
 };
-
-constexpr long why_timeout_s = 10;
-constexpr std::size_t max_why_bytes = 64 << 20;
 
 struct told_event {
   std::int64_t at_ms;
@@ -48,90 +41,10 @@ std::string moment_text(std::int64_t at_ms) {
   return all;
 }
 
-struct asked_node {
-  endpoint where;
-  bool tls = false;
-};
-
-/// HOST:PORT, also of an address as a browser shows it.
-std::string authority_of(std::string address) {
-  for (const std::string_view scheme : {"http://", "https://"}) {
-    if (address.starts_with(scheme)) address.erase(0, scheme.size());
-  }
-  return address.substr(0, address.find('/'));
-}
-
-std::vector<asked_node> nodes_of(const why_options& options) {
-  std::vector<asked_node> found;
-  if (!options.directory.empty()) {
-    for (const auto& n : read_ensemble(options.directory)) {
-      if (n.config.http_port == 0)
-        throw usage_error(n.name() + " has no HTTP port: give it an http-port in " + n.config_file().string());
-      found.push_back({{n.config.http_address, n.config.http_port}, n.config.http_tls});
-    }
-  }
-  for (const auto& text : options.nodes) {
-    const bool tls = text.starts_with("https://");
-    const auto where = parse_endpoint(authority_of(text));
-    if (!where) throw usage_error("--node=" + text + " is not HOST:PORT, the HTTP port of a node");
-    found.push_back({*where, tls});
-  }
-  if (found.empty()) throw usage_error("say which nodes to ask: --dir=DIR of `troupe up`, or --node=HOST:PORT");
-  return found;
-}
-
-std::string cause_of(CURLcode error) {
-  switch (error) {
-    case CURLE_COULDNT_CONNECT:
-      return "the node is down, or this is not its http-port";
-    case CURLE_SSL_CONNECT_ERROR:
-      return "it speaks no TLS; leave https:// out";
-    case CURLE_PEER_FAILED_VERIFICATION:
-      return "its certificate is not for this name, or not of an authority in --tls-authorities=FILE";
-    case CURLE_OPERATION_TIMEDOUT:
-    case CURLE_GOT_NOTHING:
-    case CURLE_RECV_ERROR:
-    case CURLE_UNSUPPORTED_PROTOCOL:
-      return "the node hangs, or this is not its http-port, or it wants https:// in front";
-    default:
-      return curl_easy_strerror(error);
-  }
-}
-
-/// Returning less than was given makes libcurl fail.
-std::size_t append_to_answer(char* data, std::size_t, std::size_t size, void* answer) {
-  auto& text = *static_cast<std::string*>(answer);
-  if (text.size() + size > max_why_bytes) return 0;
-  text.append(data, size);
-  return size;
-}
-
-CURLcode http_get(const std::string& url, const std::string& authorities, std::string& answer) {
-  const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl(curl_easy_init(), curl_easy_cleanup);
-  if (!curl) return CURLE_FAILED_INIT;
-  curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
-  curl_easy_setopt(curl.get(), CURLOPT_NOPROXY, "*");
-  curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, why_timeout_s);
-  curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, append_to_answer);
-  curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &answer);
-  if (!authorities.empty()) {
-    curl_easy_setopt(curl.get(), CURLOPT_CAINFO, authorities.c_str());
-    curl_easy_setopt(curl.get(), CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-  }
-  return curl_easy_perform(curl.get());
-}
-
 /// What is wrong, or nothing.
-std::string ask_why(const asked_node& node, const std::string& authorities, const std::string& question,
-                    std::vector<told_event>& events) {
-  const auto& where = node.where;
-  std::string answer;
-  const auto error =
-      http_get((node.tls ? "https://" : "http://") + where.text() + "/why?" + question, authorities, answer);
-  if (error != CURLE_OK) return where.text() + " does not answer: " + cause_of(error);
-  const auto told = nlohmann::json::parse(answer, nullptr, false);
-  if (!told.contains("events"))
-    return where.text() + ": " + (told.contains("error") ? told["error"].get<std::string>() : "is no node of Troupe");
+std::string ask_why(const asked_node& node, const std::string& question, std::vector<told_event>& events) {
+  nlohmann::json told;
+  if (auto wrong = get_json(node, "/why?" + question, {}, "events", told); !wrong.empty()) return wrong;
   for (const auto& one : told["events"])
     events.push_back({one["at_ms"], told["node"], one["text"], one["kind"] == "node", one["session"]});
   return {};
@@ -164,8 +77,8 @@ int why_command(const why_options& options) {
   const auto question = question_of(options);
   std::vector<told_event> events;
   bool all_answered = true;
-  for (const auto& where : nodes_of(options)) {
-    const auto wrong = ask_why(where, options.authorities, question, events);
+  for (const auto& where : nodes_of(options.nodes)) {
+    const auto wrong = ask_why(where, question, events);
     if (wrong.empty()) continue;
     complain(wrong);
     all_answered = false;
@@ -194,15 +107,7 @@ run_command add_why(CLI::App& app) {
   command->add_option("session", options->session, "as clients and logs print it, such as 0x1000a2b3c4d0001")
       ->type_name("SESSION");
   command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");
-  command->add_option("--dir", options->directory, "asks the nodes of this directory of `troupe up`")->type_name("DIR");
-  command
-      ->add_option("--node", options->nodes,
-                   "asks the node with this HTTP port; https:// in front: with TLS; repeatable")
-      ->type_name("HOST:PORT")
-      ->allow_extra_args(false);
-  command->add_option("--tls-authorities", options->authorities, "of these nodes: who signs their certificates")
-      ->type_name("FILE")
-      ->envname("TROUPE_TLS_AUTHORITIES");
+  add_http_nodes_options(*command, options->nodes);
   return [options] { return why_command(*options); };
 }
 

@@ -65,6 +65,7 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
   } else {
     return answer_other(client, xid, op, body, fx);
   }
+  meters_.on_read_reply(client, op, body, fx.stream.bytes.size() - reply_begin);
   if (audit_.enabled() && error_in_reply(std::string_view(fx.stream.bytes).substr(reply_begin)) == zk::err::no_auth)
     audit_.record_refusal(client, creds, op, body, zk::err::no_auth, fx);
   count_work(1 + work_of_bytes(fx.stream.bytes.size() - reply_begin));
