@@ -143,7 +143,7 @@ TEST_CASE("a value of the wrong type is refused whatever the type of the key") {
   CHECK(contains(complaint("ensemble = 7"), "'ensemble' must be a string"));
   CHECK(contains(complaint("min-free-space = 256"), "'min-free-space' must be a size"));
   CHECK(contains(complaint("min-free-space = \"99999999999999TiB\""), "'min-free-space' must be a size"));
-  CHECK(contains(complaint("max-request-size = \"17MiB\""), "'max-request-size' must be a size"));
+  CHECK(contains(complaint("max-request-size = \"61MiB\""), "'max-request-size' must be a size"));
   CHECK(contains(complaint("four-letter-words = \"srvr\""), "'four-letter-words' must be a list"));
   CHECK(contains(complaint("super-digest = \"super:secret\""), "'super-digest' must be \"super:\" and the base64"));
   CHECK(contains(complaint("enforce-auth-schemes = [\"kerberos\"]"), "'enforce-auth-schemes' must be a list"));
