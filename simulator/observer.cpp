@@ -322,7 +322,11 @@ void observer::on_wipe(node_id id) {
   v.before_wipe = std::move(before);
 }
 
-void observer::on_recovered(node_id id, epoch_t epoch) { nodes_.at(id).disk = {{}, last_committed(), epoch, epoch}; }
+void observer::on_recovered(node_id id, const log_record& beginning) {
+  if (last_committed() < beginning.zxid) committed_.push_back(beginning);
+  const auto epoch = epoch_of(beginning.zxid);
+  nodes_.at(id).disk = {{}, beginning.zxid, epoch, epoch};
+}
 
 void observer::on_copy(node_id id) { copies_[id] = nodes_.at(id); }
 

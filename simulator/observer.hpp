@@ -43,7 +43,8 @@ class observer {
   void on_crash(const node&, bool power);
   void on_damage(node_id);  ///< rot or a lost commit: what is missing after the next start must have been noticed
   void on_wipe(node_id);
-  void on_recovered(node_id, epoch_t);  ///< its directory was made of the inherited transactions
+  /// Its directory was made of the inherited transactions and `beginning`, which ends their sessions.
+  void on_recovered(node_id, const log_record& beginning);
   void on_copy(node_id);
   void on_copy_put_back(node_id);
 

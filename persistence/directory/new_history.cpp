@@ -6,10 +6,11 @@
 #include <vector>
 
 #include "cluster/tree/walk.hpp"
+#include "schema/flat_message.hpp"
 
 namespace troupe::persistence {
 
-void begin_new_history(tree::database& database, epoch_t epoch, state_store& checkpoint) {
+log_record begin_new_history(tree::database& database, epoch_t epoch, state_store& checkpoint) {
   // A walk also finds the ephemerals of sessions that have ended already.
   std::vector<std::string> ephemerals;
   if (database.ephemeral_count() != 0)
@@ -32,6 +33,7 @@ void begin_new_history(tree::database& database, epoch_t epoch, state_store& che
   std::vector<tree::applied_change> applied;
   database.apply(make_zxid(epoch, 1), transaction.asReader(), applied);
   checkpoint.write(database.take_delta());
+  return {make_zxid(epoch, 1), wire::flatten(message)};
 }
 
 }  // namespace troupe::persistence
