@@ -33,6 +33,11 @@ class time_scanner {
     rest_.remove_prefix(digits);
     return true;
   }
+  /// A field of a date or time, as strptime reads it for release 0.2: after blanks, and with or without a leading zero.
+  bool field(int& to) {
+    rest_.remove_prefix(std::min(rest_.find_first_not_of(' '), rest_.size()));
+    return number(std::min<std::size_t>(digits_ahead(), 2), to);
+  }
   std::string_view rest() const { return rest_; }
 
  private:
@@ -57,13 +62,14 @@ std::optional<std::int64_t> parse_age_ms(std::string_view text) {
 
 struct written_time {
   std::tm fields{};
+  int second = 0;  ///< not in `fields`, because a leap second would change the minute
   std::optional<int> millisecond;
-  std::optional<int> offset_s;  ///< from UTC; nothing: local time
+  std::optional<int> offset_s = 0;  ///< from UTC; nothing: local time
+  bool has_zone = false;
 };
 
 bool parse_date(time_scanner& in, std::tm& to) {
-  if (!in.number(4, to.tm_year) || !in.skip("-") || !in.number(2, to.tm_mon) || !in.skip("-") ||
-      !in.number(2, to.tm_mday))
+  if (!in.number(4, to.tm_year) || !in.skip("-") || !in.field(to.tm_mon) || !in.skip("-") || !in.field(to.tm_mday))
     return false;
   to.tm_year -= 1900;
   to.tm_mon -= 1;
@@ -71,10 +77,10 @@ bool parse_date(time_scanner& in, std::tm& to) {
 }
 
 bool parse_time_of_day(time_scanner& in, written_time& to) {
-  to.fields.tm_sec = 0;
-  if (!in.number(2, to.fields.tm_hour) || !in.skip(":") || !in.number(2, to.fields.tm_min)) return false;
+  if (!in.field(to.fields.tm_hour) || !in.skip(":") || !in.field(to.fields.tm_min)) return false;
   if (!in.skip(":")) return true;
-  if (!in.number(2, to.fields.tm_sec)) return false;
+  constexpr int last_leap_second = 61;
+  if (!in.field(to.second) || to.second > last_leap_second) return false;
   if (!in.skip(".") && !in.skip(",")) return true;
   const auto digits = in.digits_ahead();
   int fraction = 0;
@@ -87,7 +93,12 @@ bool parse_time_of_day(time_scanner& in, written_time& to) {
 
 bool parse_zone(time_scanner& in, written_time& to) {
   in.skip(" ");
-  if (in.skip("Z") || in.skip("UTC")) to.offset_s = 0;
+  to.has_zone = !in.rest().empty();
+  if (in.rest() == "local") {
+    to.offset_s.reset();
+    return true;
+  }
+  if (!in.skip("Z")) in.skip("UTC");
   if (in.rest().empty()) return true;
   const bool west = in.skip("-");
   int hours = 0;
@@ -99,7 +110,7 @@ bool parse_zone(time_scanner& in, written_time& to) {
 }
 
 std::optional<written_time> parse_written_time(std::string_view text, std::int64_t now_ms) {
-  time_scanner in(text);
+  time_scanner in(text.substr(std::min(text.find_first_not_of(" \t\n"), text.size())));
   written_time out;
   const bool has_date = in.digits_ahead() == 4;
   if (has_date && !parse_date(in, out.fields)) return {};
@@ -124,9 +135,15 @@ std::set<std::int64_t> moments_of(const written_time& written) {
     const std::int64_t seconds = written.offset_s ? ::timegm(&fields) - *written.offset_s : std::mktime(&fields);
     if (fields.tm_mon == asked.tm_mon && fields.tm_mday == asked.tm_mday && fields.tm_hour == asked.tm_hour &&
         fields.tm_min == asked.tm_min)
-      found.insert(seconds);
+      found.insert(seconds + written.second);
   }
   return found;
+}
+
+bool local_time_is_utc(std::int64_t time_ms) {
+  const std::time_t seconds = time_ms / 1000;
+  std::tm local{};
+  return ::localtime_r(&seconds, &local) == nullptr || local.tm_gmtoff == 0;
 }
 
 }  // namespace
@@ -137,12 +154,15 @@ time_argument parse_time_argument(const std::string& text, std::int64_t now_ms) 
   if (!written)
     throw usage_error("'" + text +
                       "' is not a time; write 2026-01-31T23:59:59.123Z, 2026-01-31T23:59:59+02:00, "
-                      "\"2026-01-31 23:59\" or 23:59 (local time), or \"10 minutes ago\"");
+                      "\"2026-01-31 23:59 local\", \"23:59 local\", or \"10 minutes ago\"");
   const auto moments = moments_of(*written);
   if (moments.empty()) throw usage_error("'" + text + "' does not exist in the calendar or in this time zone");
   if (moments.size() > 1)
     throw usage_error("'" + text + "' occurred twice in this time zone; add the offset, such as +02:00");
   const auto first_ms = *moments.begin() * 1000 + written->millisecond.value_or(0);
+  if (!written->has_zone && !local_time_is_utc(first_ms))
+    complain("'" + text + "' has no time zone and is read as UTC: " + utc_text(first_ms) + ". For local time, write '" +
+             text + " local'");
   if (first_ms > now_ms)
     throw usage_error("'" + text + "' is in the future: it means " + utc_text(first_ms) + ", and now is " +
                       utc_text(now_ms));
