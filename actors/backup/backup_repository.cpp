@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/crc32c.hpp"
+
 namespace troupe::backup_service {
 
 backup::store open_repository(const backup_config& config, const std::filesystem::path& scratch,
@@ -20,6 +22,10 @@ backup::store open_repository(const backup_config& config, const std::filesystem
   target.patience_ms = config.patience_ms;
   target.cancelled = std::move(cancelled);
   return {backup::open_target(target), std::move(key)};
+}
+
+std::uint32_t location_of(const backup_config& config) {
+  return persistence::crc32c(config.to.string() + config.s3_endpoint + config.list);
 }
 
 }  // namespace troupe::backup_service

@@ -1,6 +1,7 @@
 #pragma once
 /// Opens the backup repository that a configuration names.
 
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 
@@ -13,5 +14,8 @@ namespace troupe::backup_service {
 /// Throws std::invalid_argument unless the configuration has either `to` or all four commands.
 backup::store open_repository(const backup_config&, const std::filesystem::path& scratch,
                               std::function<bool()> cancelled, bool read_only = false);
+
+/// backup::archive_state::location of this configuration.
+std::uint32_t location_of(const backup_config&);
 
 }  // namespace troupe::backup_service

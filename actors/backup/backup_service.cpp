@@ -16,7 +16,6 @@
 #include "actors/backup/backup_repository.hpp"
 #include "actors/backup/pipe_frames.hpp"
 #include "base/clock.hpp"
-#include "base/crc32c.hpp"
 #include "persistence/backup/pacing.hpp"
 #include "persistence/backup/worker.hpp"
 #include "persistence/directory/data_directory.hpp"
@@ -173,7 +172,7 @@ backup::keeper_settings keeper_settings_of(const backup_config& c) {
   settings.when = {c.every_ms, c.every_transactions, c.log_every_ms, c.prove_every_ms};
   settings.keep = c.keep;
   settings.keep_for_ms = c.keep_for_ms;
-  settings.location = persistence::crc32c(c.to.string() + c.s3_endpoint + c.list);
+  settings.location = location_of(c);
   return settings;
 }
 

@@ -245,6 +245,7 @@ void keeper::prove() {
   const auto all = listing_;  // the log goes on meanwhile
   if (all.bases.empty()) throw persistence::storage_error("the backups have gone from the repository");
   const auto& newest = all.bases.back();
+  now_.test_requested = false;
   now_.prove_after_ms = now_.now_ms + std::min(settings_.when.prove_every_ms, interrupted_test_waits_ms);
   publish();
   std::optional<verdict> found;

@@ -75,7 +75,6 @@ class keeper {
   // ---- keeper_survey.cpp: what the repository holds
   bool survey(bool may_write);
   bool read_repository(bool may_write);
-  void require_presence(const contents&, std::optional<std::uint64_t> id) const;
   std::optional<landmark> check_last_pieces(contents&, bool may_write);
   std::optional<landmark> end_of_piece(const log_piece&, bool warn);
   bool node_has_reached(const landmark&);
@@ -83,6 +82,7 @@ class keeper {
   void accept_repository(std::optional<std::uint64_t> id, bool may_write);
   void plan_from_listing(bool may_write);
   void read_proof();
+  void request_test(std::int64_t failed_ms);
   bool listing_is_unchanged();
   void set_listing(contents);
   const manifest* newest_base() const;
@@ -114,6 +114,7 @@ class keeper {
   bool starts_timeline_ = false;     ///< the newest base backup in `listing_` is from before a restore or recovery
   std::vector<log_piece> unmerged_;  ///< that follow on each other
   std::optional<std::int64_t> lags_since_ms_;
+  std::int64_t requested_ms_ = 0;  ///< the last proof::failed_ms that has led to a restore test
 
   step long_work_ = step::nothing;  ///< in progress; `log`: it is merged
   zxid_t begun_at_ = 0;             ///< what was committed at its beginning

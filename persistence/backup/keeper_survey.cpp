@@ -58,7 +58,8 @@ bool keeper::read_repository(bool may_write) {
   store_.forget_manifests();
   auto all = store_.list();
   const auto id = read_repository_id(store_);
-  require_presence(all, id);
+  if (state_.repository_id != 0 && state_.location == settings_.location)
+    require_presence(all, id, state_.repository_id, state_.base_name);
   if (may_write)
     for (const auto& problem : all.problems) callbacks_.log({severity::warning, problem});
 
@@ -93,17 +94,6 @@ bool keeper::read_repository(bool may_write) {
                       persistence::zxid_text(state_.archived));
   plan_from_listing(may_write);
   return true;
-}
-
-/// An empty directory in the place of the known repository is a mount point without its mount, or a repository that was deleted.
-void keeper::require_presence(const contents& all, std::optional<std::uint64_t> id) const {
-  if (id || state_.repository_id == 0 || state_.location != settings_.location) return;
-  const auto is_ours = [&](const manifest& base) { return base.name == state_.base_name; };
-  if (std::any_of(all.bases.begin(), all.bases.end(), is_ours)) return;  // only the id was lost
-  throw persistence::storage_error("the backup repository " + repository_id_text(state_.repository_id) +
-                                   " is missing: " + repository_id_name +
-                                   " is not at the configured location. Mount the repository; if it is lost for "
-                                   "good, start a new one with `troupe backup init`");
 }
 
 /// A command may have been cut off in its `put`: of the last piece, or of a merged one whose parts are still there. Such a piece is
@@ -206,6 +196,7 @@ void keeper::read_proof() {
   } catch (const persistence::storage_error& e) {
     callbacks_.log({severity::warning, e.what()});  // the next restore test writes it anew
   }
+  if (found) request_test(found->failed_ms);
   const auto* newest = newest_base();
   if (!found || newest == nullptr || found->proven_ms <= now_.proven_ms || found->proven_ms > now_.now_ms) return;
   const auto is_tested = [&](const manifest& base) {
@@ -216,6 +207,14 @@ void keeper::read_proof() {
   if (found->name != newest->name || found->proven_ms <= now_.failed_ms) return;
   now_.failed_trials = 0;
   now_.damaged = false;
+}
+
+/// The test by hand may have failed for a reason of its own, such as a wrong key, so only the ensemble's test counts.
+void keeper::request_test(std::int64_t failed_ms) {
+  if (failed_ms <= std::max({requested_ms_, now_.proven_ms, now_.failed_ms}) || failed_ms > now_.now_ms) return;
+  requested_ms_ = failed_ms;
+  now_.test_requested = true;
+  if (state_.verify_skipped) now_.prove_after_ms = 0;  // the checksums are still checked
 }
 
 bool keeper::listing_is_unchanged() {

@@ -128,13 +128,15 @@ std::string to_json(const proof& p) {
   out["proven"] = p.proven_ms;
   out["name"] = p.name;
   out["last"] = persistence::zxid_text(p.last);
+  if (p.failed_ms != 0) out["failed"] = p.failed_ms;
   return out.dump(2) + "\n";
 }
 
 std::optional<proof> parse_proof(std::string_view text) {
   try {
     const auto in = nlohmann::json::parse(text);
-    return proof{in.at("proven").get<std::int64_t>(), in.at("name").get<std::string>(), zxid_in(in, "last")};
+    return proof{in.at("proven").get<std::int64_t>(), in.at("name").get<std::string>(), zxid_in(in, "last"),
+                 in.value("failed", std::int64_t{0})};
   } catch (const std::exception&) {
     return {};
   }

@@ -42,6 +42,8 @@ struct proof {
   std::int64_t proven_ms = 0;
   std::string name;  ///< of the base backup
   zxid_t last = 0;   ///< the log was replayed up to it
+  /// When `troupe backup verify` has failed since then; 0: it has not. This asks the ensemble for a restore test.
+  std::int64_t failed_ms = 0;
 };
 std::string to_json(const proof&);
 /// Nothing: it is none.

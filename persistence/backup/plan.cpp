@@ -17,7 +17,7 @@ bool base_is_due(const policy& p, const situation& s) {
 
 bool trial_is_due(const policy& p, const situation& s) {
   if (s.now_ms < s.prove_after_ms) return false;
-  if (s.failed_trials == 0) return s.now_ms - s.proven_ms >= p.prove_every_ms;
+  if (s.failed_trials == 0) return s.test_requested || s.now_ms - s.proven_ms >= p.prove_every_ms;
   if (!s.damaged) return true;
   // A trial fetches all of a backup: it waits a minute where other work waits a second.
   return s.now_ms - s.failed_ms >= std::min(p.prove_every_ms, 60 * pause_after(s.failed_trials));

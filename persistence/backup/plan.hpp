@@ -34,6 +34,7 @@ struct situation {
   std::int64_t failed_ms = 0;       ///< the last of them
   bool damaged = false;             ///< no base backup was taken since then
   std::int64_t prove_after_ms = 0;  ///< no restore test starts earlier
+  bool test_requested = false;      ///< a restore test by hand has failed
 };
 
 enum class step : std::uint8_t { nothing, base, log, prove };

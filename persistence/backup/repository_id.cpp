@@ -1,5 +1,6 @@
 #include "persistence/backup/repository_id.hpp"
 
+#include <algorithm>
 #include <random>
 
 #include "base/hex.hpp"
@@ -33,6 +34,17 @@ void require_repository_id(const store& from, std::uint64_t id) {
   if (fetch_repository_id(from) == id) return;
   throw persistence::storage_error("the repository no longer has the id " + repository_id_text(id) +
                                    "; check that the right file system is mounted");
+}
+
+void require_presence(const contents& all, std::optional<std::uint64_t> found, std::uint64_t known,
+                      const std::string& known_base) {
+  if (found) return;
+  const auto is_ours = [&](const manifest& base) { return base.name == known_base; };
+  if (std::any_of(all.bases.begin(), all.bases.end(), is_ours)) return;  // only the id was lost
+  throw persistence::storage_error("the backup repository " + repository_id_text(known) +
+                                   " is missing: " + repository_id_name +
+                                   " is not at the configured location. Mount the repository; if it is lost for "
+                                   "good, start a new one with `troupe backup init`");
 }
 
 std::uint64_t new_repository_id() {

@@ -16,6 +16,10 @@ std::optional<std::uint64_t> read_repository_id(const store&);
 void write_repository_id(store&, std::uint64_t id);
 /// Throws persistence::storage_error unless the repository has this id. Needs no listing.
 void require_repository_id(const store&, std::uint64_t id);
+/// An empty directory in the place of the known repository is a mount point without its mount, or a repository that was deleted.
+/// Throws persistence::storage_error if neither an id was `found` nor the base backup of the `known` repository is listed.
+void require_presence(const contents&, std::optional<std::uint64_t> found, std::uint64_t known,
+                      const std::string& known_base);
 /// Random, and not 0.
 std::uint64_t new_repository_id();
 std::string repository_id_text(std::uint64_t id);

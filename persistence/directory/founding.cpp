@@ -89,6 +89,15 @@ void move_into_place(const fs::path& directory) {
   sync_directory(directory);
 }
 
+/// The newest DIR/before-TIME; empty if there is none.
+fs::path last_set_aside(const fs::path& directory) {
+  fs::path last;
+  std::error_code ec;
+  for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec))
+    if (at->path().filename().string().starts_with(set_aside_prefix) && at->path() > last) last = at->path();
+  return last;
+}
+
 void remove_leftovers(const fs::path& directory) {
   std::error_code ignored;
   if (!fs::exists(directory / unfinished, ignored)) return;
@@ -101,6 +110,11 @@ void remove_leftovers(const fs::path& directory) {
 void refuse_unfinished(const fs::path& directory) {
   std::error_code ignored;
   if (!fs::exists(directory / unfinished, ignored)) return;
+  if (const auto aside = last_set_aside(directory); !aside.empty())
+    throw storage_error(directory.string() +
+                        ": holds a restore or recovery that did not finish. Its earlier data is in " + aside.string() +
+                        "; run the restore again, or `troupe recover --data=" + aside.string() +
+                        " --into=" + directory.string() + "`");
   throw storage_error(directory.string() +
                       ": holds an import or a restoration that did not come to its end; run it again, or remove the "
                       "directory's content");

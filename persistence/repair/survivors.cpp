@@ -9,6 +9,7 @@
 #include "cluster/members/members_record.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/founding.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/log/journal.hpp"
@@ -50,6 +51,7 @@ std::optional<shared_bytes> survivors::opened::find(zxid_t zxid) const {
 survivors::survivors(const std::vector<std::filesystem::path>& directories, const progress& told) {
   for (const auto& directory : directories) {
     if (!check_directory(directory)) fail_file(directory, "open", ENOENT);
+    refuse_unfinished(directory);
     std::error_code ignored;
     if (!std::filesystem::exists(directory / "log", ignored) && !std::filesystem::exists(directory / "state", ignored))
       throw storage_error(directory.string() + ": holds no data of a node; name its data-dir");

@@ -129,6 +129,18 @@ class DamagedRepository(ScheduledBackups):
         self.assertGreaterEqual(self.metric(1, "failures_total"), 1)
         self.assertGreaterEqual(int(self.files("*.backup")[-1].stem.split("-")[1], 16), last)
 
+    def test_a_failed_verify_by_hand_leads_to_a_new_base_backup(self):
+        self.start()
+        self.archive(self.client())
+        self.wait_until("a restore test", lambda: self.files("proof.json"))
+        self.files("*.backup")[-1].write_bytes(b"")
+        verify = ("backup", "verify", f"--to={self.repository}")
+        self.assertEqual(harness.run(*verify)[0], 1)
+        self.wait_until("the ensemble's own test", lambda: "has failed its restore test" in self.logs())
+        self.wait_until("the test of a new backup", lambda: self.logs().count("has passed its restore test") == 2)
+        self.wait_until("health", lambda: self.metric(1, "healthy"))
+        self.ensemble.tool(*verify)
+
     def test_foreign_names_reach_no_command(self):
         foreign = ["$(touch${IFS}ran).backup", "*.backup"]
         for name in foreign:
@@ -150,6 +162,9 @@ class DamagedRepository(ScheduledBackups):
         self.restart()
         client = self.client()
         self.wait_until("a warning, or a file", lambda: "is missing" in self.logs() or self.files("*"))
+        code, _, err = harness.run("backup", "now", f"--config-file={self.ensemble.path(1, 'node.conf')}")
+        self.assertEqual(code, 1, err)
+        self.assertIn("is missing", err)
         self.assertEqual(self.files("*"), [])
         self.wait_until("the alert", lambda: self.metric(1, "repository_available") == 0)
         self.assertEqual([self.metric(1, "healthy"), self.metric(1, "archived_zxid")], [0, 0])

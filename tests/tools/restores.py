@@ -107,7 +107,7 @@ class Archive(OneNode):
         for moment in ((), (f"--to-time={time_text(after.mtime)}",), (f"--to-zxid={after.mzxid:#x}",)):
             self.assert_fails(restore + moment, gap, "--allow-gap")
             self.assertFalse((self.dir / "new").exists())
-            reached = re.search(rf"as of {end:#x} \((\S+)\)", self.output_of(*restore, *moment, "--allow-gap", "--dry-run"))[1]
+            reached = re.search(rf"as of {end:#x} would be.*\n.* {end:#x} \((\S+)\)", self.output_of(*restore, *moment, "--allow-gap", "--dry-run"))[1]
         listing = self.output_of("backup", "list", f"--repository={self.store}")
         self.assertRegex(listing, rf"restorable from \S+ until {reached} .*\n.*{gap}")
         self.output_of(*restore, f"--to-zxid={before.mzxid:#x}")
@@ -130,13 +130,39 @@ class Archive(OneNode):
         self.stop()
         restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
         india = time_text(wanted.mtime, datetime.timezone(datetime.timedelta(hours=5, minutes=30)))
-        for text in (india, india.replace("+05:30", " +0530"), india.replace("+05:30", "").replace("T", " ")):
+        for text in (india, india.replace("+05:30", " +0530"), india.replace("+05:30", " local").replace("T", " ")):
             self.assertIn(f"({time_text(wanted.mtime)})", self.output_of(*restore, f"--to-time={text}", TZ="IST-5:30"))
         self.assertIn("has no later transaction", self.output_of(*restore, "--to-time=0 seconds ago"))
         for text, why in (("10 hours ago", "no backup reaches"), (time_text(last.mtime + 3_600_000), "in the future"),
-                          ("2025-02-30 10:00", "does not exist"), ("2025-03-30 02:30", "does not exist"),
-                          ("2025-10-26 02:30", "occurred twice"), ("10 ms ago", "is not a time")):
+                          ("2025-02-30 10:00", "does not exist"), ("2025-03-30 02:30 local", "does not exist"),
+                          ("2025-10-26 02:30 local", "occurred twice"), ("10 ms ago", "is not a time")):
             self.assert_refused(self.run_troupe(*restore, f"--to-time={text}", TZ="CET-1CEST,M3.5.0,M10.5.0/3"), why)
+
+    def test_a_time_without_a_zone_is_utc_as_in_release_0_2(self):
+        wanted, _ = self.write_archived(b"wanted")
+        self.write_archived(b"last")
+        self.stop()
+        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
+        without_zone = f"--to-time={time_text(wanted.mtime)[:-1]}"
+        code, out, err = self.run_troupe(*restore, without_zone, TZ="IST-5:30")
+        self.assertEqual(code, 0, err)
+        self.assertIn(f"as of {wanted.mzxid:#x} would be restored", out)
+        self.assertRegex(err, f"read as UTC: {time_text(wanted.mtime)}.* local'")
+        self.assertEqual(self.run_troupe(*restore, without_zone, TZ="UTC0")[2], "")
+        for text, meaning in ((" 2021-1-5T 3:4:5", "2021-01-05T03:04:05"), ("2016-12-31T23:59:60", "2017-01-01T00:00:00")):
+            self.assertIn(f"read as UTC: {meaning}", self.run_troupe(*restore, f"--to-time={text}", TZ="IST-5:30")[2])
+
+    def test_a_lost_end_of_the_archive_is_noticed_if_the_node_remembers_it(self):
+        stat, piece = self.write_archived(b"last")
+        recorded = stat.mzxid.to_bytes(8, "little")
+        harness.wait_until(lambda: recorded in (self.data / "archive").read_bytes(), "the node has recorded it")
+        self.node.kill(1)
+        for file in self.store.glob("*.log"):
+            if file >= piece:
+                file.unlink()
+        config = f"--config-file={self.node.path(1, 'node.conf')}"
+        self.assert_fails(("backup", "verify", config), "are missing")
+        self.assert_fails(("restore", config, f"--into={self.dir}/new"), "are missing")
 
     def test_a_mark_gives_another_machine_the_same_tree_whatever_its_clock_says(self):
         wanted, _ = self.write_archived(b"wanted")
@@ -289,6 +315,33 @@ class NewEnsemble(OneNode):
         self.assertEqual(marks[0], marks[1])
         self.assertNotEqual(marks[0], marks[2])
 
+    def test_a_recovery_does_not_make_the_survivor_look_newer_than_the_repository(self):
+        self.stop()
+        self.output_of("recover", f"--data={self.data}", f"--into={self.dir}/recovered")
+        self.node.up()
+        self.connect().set("/a", b"later")
+        self.back_up()
+        again = ("recover", f"--data={self.dir}/recovered", f"--repository={self.store}")
+        self.assertIn("each may have writes that the other lacks", self.output_of(*again))
+        self.assert_fails((*again, "--in-place"), "another timeline")
+
+    def test_a_killed_recovery_in_place_names_the_files_that_it_has_set_aside(self):
+        self.stop()
+        self.output_of("recover", f"--data={self.data}", "--in-place")
+        (self.data / "identity").unlink()
+        (self.data / "unfinished").mkdir()
+        [aside] = self.data.glob("before-*")
+        self.assert_fails(("recover", f"--data={self.data}", "--in-place"), f"troupe recover --data={aside} --into={self.data}")
+        self.output_of("recover", f"--data={aside}", f"--into={self.data}")
+        self.assertIn('/a "first"', self.output_of("tree", f"--data={self.data}"))
+
+    def test_undelete_refuses_the_history_of_a_trial_restore(self):
+        self.back_up()
+        self.output_of("restore", f"--from={self.store}", f"--into={self.dir}/trial")
+        self.output_of("backup", "now", f"--data={self.dir}/trial", f"--to={self.dir}/later")
+        shutil.copytree(self.dir / "later", self.store, dirs_exist_ok=True)
+        self.assert_fails(("undelete", "/a", f"--repository={self.store}", *self.server), "another ensemble or timeline")
+
     def test_replace_keeps_the_directory_itself_and_its_owner(self):
         """A mount point cannot be renamed. Making one takes privileges, so the test looks at the inode."""
         name = self.back_up()
@@ -323,6 +376,20 @@ class Repositories(OneNode):
         self.output_of("backup", "now", f"--data={self.data}", *options)
         outage = [option for option in options if not option.startswith("--list")] + ["--list=false"]
         self.assert_fails(("backup", "now", f"--data={self.data}", *outage), "list: the command failed")
+
+    def test_a_backup_by_hand_refuses_the_repository_of_another_history(self):
+        for _ in range(5):
+            self.client.set("/a", b"more")
+        self.back_up()
+        self.stop()
+        shutil.rmtree(self.data)
+        self.node.up()
+        client = self.connect()
+        for writes in (1, 10):  # behind the backup, and then ahead of it
+            for _ in range(writes):
+                client.set("/", b"other")
+            self.assert_fails(("backup", "now", f"--data={self.data}", f"--to={self.store}"), "is of another ensemble")
+        self.assertEqual(len(list(self.store.iterdir())), 2)
 
     def test_writes_during_a_backup_are_not_taken_for_corruption(self):
         done = threading.Event()

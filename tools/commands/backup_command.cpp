@@ -10,6 +10,7 @@
 #include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "persistence/backup/taking.hpp"
+#include "persistence/directory/founding.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/backup_place.hpp"
@@ -41,6 +42,21 @@ std::string described(const backup::manifest& m, zxid_t end) {
          zxid_text(end) + ", " + std::to_string(m.bytes) + " bytes" + (m.key.empty() ? "" : ", key " + m.key);
 }
 
+/// Most ensembles have the same name, and all begin with the same zxids. A restore would pass over a backup of another history, or
+/// apply the wrong log to it. `last`: the last transaction of the new backup.
+void require_same_history(const std::filesystem::path& data, zxid_t last, const backup::contents& all) {
+  backup::node_log log(data);
+  const auto own_end = log.record_at(last);
+  for (const auto& base : all.bases) {
+    const auto ours = base.records != 0 && base.last <= last ? log.record_at(base.last) : std::nullopt;
+    const bool differs = ours && backup::time_of(*ours) != base.last_ms;
+    const bool went_back = last < base.last && own_end && backup::time_of(*own_end) > base.taken_ms;
+    if (differs || went_back)
+      throw persistence::storage_error("the backup " + base.name + " is of another ensemble than " + data.string() +
+                                       "; give each ensemble its own repository");
+  }
+}
+
 int take_now(backup_options& o) {
   const auto data = o.data.empty() && o.place.node ? o.place.node->data_dir : o.data;
   if (data.empty()) throw usage_error("backup now: --data=DATA-DIR is missing: the data-dir of a node, which may run");
@@ -49,14 +65,18 @@ int take_now(backup_options& o) {
   if (!o.place.config.to.empty() && !o.place.config.in_s3()) std::filesystem::create_directories(o.place.config.to, ec);
   if (ec) persistence::fail_file(o.place.config.to, "create", ec.value());
   auto to = open_store(o.place);
-  if (const auto all = to.list(); !all.bases.empty() && !backup::needs_new_timeline(data, all.bases))
-    backup::require_same_ensemble(data, all.bases.back());
+  require_known_repository(o.place, data, to);
+  const auto all = to.list();
+  // A restored directory that no node has started on may be a trial, which must not take the repository over.
+  const bool starts_timeline = backup::needs_new_timeline(data, all.bases) && !persistence::belongs_to_nobody(data);
+  if (!all.bases.empty() && !starts_timeline) backup::require_same_ensemble(data, all.bases.back());
   // What the node has on disk may be ahead of what the ensemble has committed, by some milliseconds.
   auto committed = std::numeric_limits<zxid_t>::max();
   const auto report = o.place.node ? probe(*o.place.node, probe_patience_ms) : std::nullopt;
   if (report) committed = report->zxid;
-  const auto m =
-      with_progress("backup", [&](const auto& told) { return to.take(data, committed, system_clock_ms(), told); });
+  const auto ends_at = [&](zxid_t last) { require_same_history(data, last, all); };
+  const auto m = with_progress(
+      "backup", [&](const auto& told) { return to.take(data, committed, system_clock_ms(), told, ends_at); });
   std::cout << described(m, m.last) << "\n";
   return 0;
 }
@@ -77,28 +97,51 @@ void print_coverage(const backup::store& from, const backup::contents& all, cons
 
 int list(const backup_options& o) {
   auto from = open_store(o.place, true);
+  const auto known_archived = known_archived_zxid(o.place, from);
   const auto all = list_with_warnings(from);
   for (const auto& m : all.bases) std::cout << described(m, all.end_of(m)) << "\n";
   const auto proof = from.last_proof();
   if (proof)
     std::cout << "last proven " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
               << zxid_text(proof->last) << "\n";
-  print_coverage(from, all, backup::coverage_of(all, proof ? proof->last : 0));
+  print_coverage(from, all, backup::coverage_of(all, known_archived));
   if (all.bases.empty()) complain("the repository has no base backup: nothing can be restored");
   return std::cout.flush() ? 0 : 1;
 }
 
+/// Otherwise the ensemble would report healthy backups until its next scheduled restore test.
+void request_restore_test(backup::store& in) {
+  try {
+    auto proof = in.last_proof();
+    if (!proof) return;  // a test is due anyway
+    proof->failed_ms = system_clock_ms();
+    in.keep_proof(*proof);
+  } catch (const persistence::storage_error& e) {
+    complain(std::string("the failure is not recorded in the repository: ") + e.what());
+  }
+}
+
+backup::verdict run_restore_test(backup::store& from, const backup::contents& all, const backup::manifest& m) {
+  try {
+    return with_progress("verifying", [&](const auto& told) { return backup::verify(from, all, m, told); });
+  } catch (const std::exception&) {
+    if (m.name == all.bases.back().name && !was_told_to_stop()) request_restore_test(from);
+    throw;
+  }
+}
+
 int verify(const backup_options& o) {
   auto from = open_store(o.place, true);
+  const auto known_archived = known_archived_zxid(o.place, from);
   const auto all = list_with_warnings(from);
   const auto m = wanted(all, o.name, {});
-  for (const auto& gap : backup::coverage_of(all, last_verified_zxid(from)).gaps) {
+  for (const auto& gap : backup::coverage_of(all, known_archived).gaps) {
     if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
     if (gap.after == all.end_of(m) && gap.cuts_off_log())
       throw backup::archive_gap(gap.text() + "; put the missing files back, or take a new base backup");
     complain(gap.text());
   }
-  const auto found = with_progress("verifying", [&](const auto& told) { return backup::verify(from, all, m, told); });
+  const auto found = run_restore_test(from, all, m);
   if (!found.problem.empty()) complain(found.problem);
   std::cout << m.name << " is whole up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
             << counted(found.sessions, "session")

@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/backup/archive_file.hpp"
 #include "actors/backup/backup_repository.hpp"
 #include "base/clock.hpp"
 #include "base/hex.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
@@ -31,6 +33,18 @@ std::filesystem::path scratch_of(const backup_place& place) {
   } catch (const persistence::storage_error&) {
     return place.node->data_dir;
   }
+}
+
+/// What the node has recorded of the repository at this place; empty if it uses another one, or none.
+backup::archive_state recorded_state(const backup_place& place, const std::filesystem::path& data) {
+  if (::access(data.c_str(), R_OK | X_OK) != 0) return {};
+  try {
+    auto state = actors::read_archive_file(data).record.state;
+    if (state.location == backup_service::location_of(place.config)) return state;
+  } catch (const std::exception& e) {
+    complain(e.what());  // no restore depends on that file
+  }
+  return {};
 }
 
 }  // namespace
@@ -92,14 +106,22 @@ backup::contents list_with_warnings(backup::store& from) {
   return all;
 }
 
-zxid_t last_verified_zxid(const backup::store& from) {
+zxid_t known_archived_zxid(const backup_place& place, const backup::store& from) {
+  zxid_t known = 0;
   try {
-    const auto proof = from.last_proof();
-    return proof ? proof->last : 0;
+    const auto recorded = place.node ? recorded_state(place, place.node->data_dir) : backup::archive_state{};
+    if (recorded.archived != 0 && backup::read_repository_id(from) == recorded.repository_id) known = recorded.archived;
+    if (const auto proof = from.last_proof()) known = std::max(known, proof->last);
   } catch (const persistence::storage_error& e) {
-    complain(e.what());  // no restore depends on that file
-    return 0;
+    complain(e.what());  // no restore depends on these files
   }
+  return known;
+}
+
+void require_known_repository(const backup_place& place, const std::filesystem::path& data, backup::store& in) {
+  const auto recorded = recorded_state(place, data);
+  if (recorded.repository_id != 0)
+    backup::require_presence(in.list(), backup::read_repository_id(in), recorded.repository_id, recorded.base_name);
 }
 
 backup::manifest wanted(const backup::contents& all, const std::string& name, const backup::moment& when) {

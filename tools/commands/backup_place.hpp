@@ -35,8 +35,12 @@ backup::store open_store(const backup_place&, bool read_only = false);
 /// Lists the repository, and prints the files that cannot be read.
 backup::contents list_with_warnings(backup::store&);
 
-/// The last transaction that a restore test has seen in the repository; 0 if unknown.
-zxid_t last_verified_zxid(const backup::store&);
+/// The last transaction that a restore test, or the node of the configuration file, has seen in the repository; 0 if unknown.
+/// Call it before listing the repository, which may grow in between.
+zxid_t known_archived_zxid(const backup_place&, const backup::store&);
+
+/// Throws persistence::storage_error if the node with this data directory knows a repository at this place, and it is not there.
+void require_known_repository(const backup_place&, const std::filesystem::path& data, backup::store&);
 
 /// The newest that reaches to the moment, or the one that is named. Throws usage_error or backup::archive_gap.
 backup::manifest wanted(const backup::contents&, const std::string& name, const backup::moment&);

@@ -7,6 +7,7 @@
 
 #include "base/hex.hpp"
 #include "cluster/members/membership.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/new_history.hpp"
 #include "persistence/directory/set_aside.hpp"
@@ -37,6 +38,7 @@ struct recovery_choice {
   std::unique_ptr<persistence::memory_state> rows;  ///< null: this source is of no use
   zxid_t zxid = 0;
   std::string moment;
+  std::string timeline;  ///< as in backup::manifest
   std::size_t znodes = 0;
   std::uint64_t sum = 0;
   epoch_t last_epoch = 0;  ///< that the source knows of, even if it is of no use
@@ -92,6 +94,7 @@ recovery_choice choice_of_data(const recover_options& o) {
     out.last_epoch = std::max({out.last_epoch, s.accepted_epoch, epoch_of(s.last), epoch_of(s.checkpoint)});
   try {
     print_loss(all);
+    out.timeline = persistence::read_mark(all.newest().directory);
     auto rows = std::make_unique<persistence::memory_state>();
     const auto made = while_reading("rebuilding", [&](const auto& told) { return all.rebuild(*rows, told); });
     for (const auto& note : made.notes) std::cout << note << "\n";
@@ -114,15 +117,17 @@ recovery_choice choice_of_repository(const recover_options& o) {
     return out;
   }
   auto from = open_store(o.place, true);
+  const auto known_archived = known_archived_zxid(o.place, from);
   const auto all = list_with_warnings(from);
   if (all.bases.empty()) {
     std::cout << "The repository has no base backup.\n";
     return out;
   }
   for (const auto& base : all.bases) out.last_epoch = std::max(out.last_epoch, last_epoch_of(all, base));
-  const auto covered = backup::coverage_of(all, last_verified_zxid(from));
+  const auto covered = backup::coverage_of(all, known_archived);
   if (const auto* gap = covered.open_gap()) std::cout << gap->text() << "\n";
   const auto& base = all.bases.back();
+  out.timeline = base.timeline;
   try {
     auto rows = std::make_unique<persistence::memory_state>();
     const auto restored = while_reading("reading the backup", [&](const auto& told) {
@@ -139,6 +144,11 @@ recovery_choice choice_of_repository(const recover_options& o) {
   return out;
 }
 
+/// A restore or recovery lies between the two. It has raised the zxids without adding a write, so they do not tell which has more.
+bool differ_in_timeline(const recovery_choice& data, const recovery_choice& archive) {
+  return data.rows && archive.rows && data.timeline != archive.timeline;
+}
+
 void print_choice(const char* name, const recovery_choice& choice, const char* other_name,
                   const recovery_choice& other) {
   if (!choice.rows) return;
@@ -152,6 +162,9 @@ void print_choice(const char* name, const recovery_choice& choice, const char* o
 
 /// Zxids alone do not prove that a repository belongs to this ensemble, so only the operator may prefer it.
 const recovery_choice& chosen(const recover_options& o, const recovery_choice& data, const recovery_choice& archive) {
+  if (o.use.empty() && differ_in_timeline(data, archive))
+    throw usage_error(
+        "the repository is of another timeline than the data directories; choose --use=repository or --use=data");
   if (o.use.empty() && archive.zxid > data.zxid)
     throw usage_error("the repository is ahead of the data directories; choose --use=repository or --use=data");
   const auto& choice = o.use == "repository" ? archive : data;
@@ -216,7 +229,12 @@ int recover(recover_options& o) {
   if (o.data.empty()) throw usage_error("recover: --data=DATA-DIR is missing; without any data, use `troupe restore`");
   const auto data = choice_of_data(o);
   const auto archive = choice_of_repository(o);
-  if (o.place.is_named()) {
+  if (differ_in_timeline(data, archive)) {
+    std::cout
+        << "A restore or recovery lies between the data directories and the repository, so each may have writes that "
+           "the other lacks. Compare them with `troupe diff`. The files from before it may be in "
+           "DATA-DIR/before-TIME.\n";
+  } else if (o.place.is_named()) {
     print_choice("data", data, "the repository", archive);
     print_choice("repository", archive, "the data directories", data);
   }

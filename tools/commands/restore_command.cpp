@@ -81,11 +81,9 @@ backup::moment moment_of(const restore_options& o) {
 class restore_job {
  public:
   explicit restore_job(const restore_options& options)
-      : options_(options),
-        when_(moment_of(options)),
-        store_(open_store(options.place, true)),
-        all_(list_with_warnings(store_)) {
-    when_.known_archived = last_verified_zxid(store_);
+      : options_(options), when_(moment_of(options)), store_(open_store(options.place, true)) {
+    when_.known_archived = known_archived_zxid(options.place, store_);
+    all_ = list_with_warnings(store_);
     if (const auto marked = zxid_in_mark(options.mark)) follow_mark(*marked);
     base_ = wanted(all_, options.name, when_);
   }
@@ -100,12 +98,14 @@ class restore_job {
     }
     if (options_.dry_run) {
       const auto restored = read_tree();
-      std::cout << counted(restored->tree().node_count(), "znode") << " as of " << moment_text(*restored, base_)
+      std::cout << counted(restored->tree().node_count(), "znode") << " as of " << zxid_text(reached_)
                 << " would be restored; nothing was changed\n";
+      print_reached();
       return;
     }
     auto mark = options_.mark;
     for (const auto& directory : options_.into) restore_node(directory, epoch, mark);
+    print_reached();
     report_shortfall();
     std::cout << "On another machine: the same with --mark=" << mark << ", or an empty data-dir\n";
   }
@@ -134,7 +134,7 @@ class restore_job {
     auto restored = with_progress("reading the backup", [&](const auto& told) {
       return backup::restore(store_, all_, base_, when_, nullptr, told);
     });
-    reached_ = restored->tree().zxid();
+    note_reached(*restored);
     report_shortfall();
     return restored;
   }
@@ -146,10 +146,9 @@ class restore_job {
       progress_bar bar("restoring");
       persistence::found_marked_directory(directory, epoch, [&](persistence::state_store& to) {
         const auto restored = backup::restore(store_, all_, base_, when_, &to, std::ref(bar));
-        reached_ = restored->tree().zxid();
-        const auto moment = moment_text(*restored, base_);
+        note_reached(*restored);
         persistence::begin_new_history(restored->tree(), epoch, to);
-        summary = counted(restored->tree().node_count(), "znode") + " as of " + moment;
+        summary = counted(restored->tree().node_count(), "znode") + " as of " + zxid_text(reached_);
         bar(1, 1);  // the last moment at which it can be interrupted
         if (mark.empty()) mark = new_mark(reached_, epoch);
         return mark;
@@ -163,6 +162,14 @@ class restore_job {
     std::cout << directory.string() << ": " << summary << ", ready for a node to start on"
               << (aside.empty() ? "" : "; what it had is in " + aside.string()) << "\n";
   }
+
+  void note_reached(const backup::replay& restored) {
+    reached_ = restored.tree().zxid();
+    reached_text_ = moment_text(restored, base_);
+  }
+
+  /// The time has a line of its own, because scripts parse the line before it.
+  void print_reached() const { std::cout << "The last transaction is " << reached_text_ << ".\n"; }
 
   /// Says so if the archive ended before the moment.
   void report_shortfall() const {
@@ -180,6 +187,7 @@ class restore_job {
   backup::contents all_;
   backup::manifest base_;
   zxid_t reached_ = 0;
+  std::string reached_text_;
 };
 
 int restore_command(restore_options& o) {
@@ -229,8 +237,8 @@ run_command add_restore(CLI::App& app) {
       command->add_option("--to-zxid", options->to_zxid, "as it was right after this transaction")->type_name("ZXID");
   command
       ->add_option("--to-time", options->to_time,
-                   "as it was then: 2026-01-31T23:59:59Z, with an offset such as +02:00, without a zone for local\n"
-                   "time, or \"10 minutes ago\"")
+                   "as it was then: 2026-01-31T23:59:59Z, with an offset such as +02:00, \"2026-01-31 23:59 local\",\n"
+                   "or \"10 minutes ago\". Without a zone: UTC")
       ->type_name("TIME")
       ->excludes(zxid);
   command->add_flag("--allow-gap", options->allow_gap,

@@ -91,6 +91,15 @@ class live_history {
     return {restored->tree(), options_.path};
   }
 
+  /// Another ensemble may have started a timeline in the repository, and its deletions and data are not ours.
+  void require_same_timeline(zxid_t committed) const {
+    if (epoch_of(archived()) <= epoch_of(committed)) return;
+    throw std::runtime_error("the repository ends at " + to_hex(archived()) + ", and the ensemble is only at " +
+                             to_hex(committed) +
+                             ": its newest backups are of another ensemble or timeline. Name this ensemble's "
+                             "repository, or use `troupe restore --path` with --to-zxid");
+  }
+
   bool empty() const { return all_.bases.empty(); }
 
  private:
@@ -161,6 +170,7 @@ subtree_restore find_earlier_subtree(const undelete_options& o) {
   {
     client ensemble(connection_options(o.server));
     const auto committed = committed_zxid(ensemble);
+    history.require_same_timeline(committed);
     if (when.zxid && *when.zxid >= committed)
       throw usage_error("undelete: --at=" + o.at + " is in the future: the ensemble is at " + to_hex(committed));
     while_showing("waiting for the log archive",
