@@ -79,7 +79,7 @@ groups:
         annotations:
           summary: "The backup repository of {{ $labels.job }} is missing, unreadable, or belongs to another ensemble"
           action: "Check its mount or its credentials. If it is lost for good, run `troupe backup init`."
-      - alert: TroupeBackupUnverified
+      - alert: TroupeBackupNotProven
         expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0
         for: 3h
         labels: {severity: warning}
