@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/commit/tenants/tenant_limit.hpp"
 #include "cluster/tree/memory_cost.hpp"
 
 namespace troupe::commit {
@@ -23,10 +24,12 @@ std::uint64_t most_growth_of(std::span<const change_draft> changes) {
   return bytes;
 }
 
-/// The same, less the data that is replaced.
+/// The same, less the data that is replaced. The tenants' limits are free: the operator needs them to stop the client
+/// that fills the memory.
 std::uint64_t growth_of(std::span<const change_draft> changes, const tree::database& db) {
   std::uint64_t bytes = 0;
   for (const auto& change : changes) {
+    if (change.path == limits_path) continue;
     const auto* replaced = change.what == change_draft::kind::set_data ? db.find(change.path) : nullptr;
     bytes += most_growth_of(change) - (replaced ? std::min(db.data_of(*replaced).size(), change.data.size()) : 0);
   }

@@ -74,6 +74,11 @@ class MemoryLimit(harness.EnsembleTest):
         self.assertIn("memory is full", self.ensemble.log(self.small))
         self.assertIn("node %d has room for" % self.small, self.ensemble.log(self.leader))
 
+        with self.assertRaises(SystemZookeeperError):
+            while True:
+                client.create("/n-", bytes(400), sequence=True)
+        self.ensemble.tool("limit", "set", "/" + "x" * 500, "--requests=1", "--dir=" + self.ensemble.directory)
+
         newcomer = self.client(self.small)
         self.assertEqual(newcomer.get(paths[0])[0], value)
         newcomer.set(paths[0], b"y" * len(value))
