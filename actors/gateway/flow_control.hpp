@@ -27,18 +27,20 @@ class flow_control {
     conn.outstanding_bytes += bytes;
     own_.outstanding += count;
     if (conn.throttled) own_.throttled += count;
-    own_.outstanding_bytes += bytes;
+    request_bytes_of(conn) += bytes;
   }
   void remove_requests(connection& conn, std::size_t count, std::size_t bytes) {
     conn.outstanding -= count;
     conn.outstanding_bytes -= bytes;
     own_.outstanding -= count;
     if (conn.throttled) own_.throttled -= count;
-    own_.outstanding_bytes -= bytes;
+    request_bytes_of(conn) -= bytes;
   }
   void set_throttled(connection& conn, bool throttled) {
     if (conn.throttled) own_.throttled -= conn.outstanding;
+    request_bytes_of(conn) -= conn.outstanding_bytes;
     conn.throttled = throttled;
+    request_bytes_of(conn) += conn.outstanding_bytes;
     if (conn.throttled) own_.throttled += conn.outstanding;
   }
   void add_input(std::size_t bytes) { own_.partial += bytes; }
@@ -53,11 +55,12 @@ class flow_control {
   }
   /// The same for the memory that the connections take.
   void publish_buffered_bytes() {
-    const auto bytes = own_.partial + own_.outstanding_bytes + own_.unsent;
+    const auto bytes = input_bytes() + own_.outstanding_bytes + own_.unsent;
     counters_.buffered_bytes = counters_.buffered_bytes + bytes - std::exchange(published_bytes_, bytes);
   }
   void clear() {
     own_ = {};
+    throttled_bytes_ = 0;
     publish_outstanding();
     publish_buffered_bytes();
   }
@@ -72,7 +75,9 @@ class flow_control {
     publish_buffered_bytes();
     if (!load_) return;
     own_.waits = waits;
-    load_->tell(thread_, own_);
+    auto told = own_;
+    told.partial = input_bytes();
+    load_->tell(thread_, told);
     if (others_.waits && !port_is_full(without_reserve())) load_->wake_waiting(thread_);
   }
 
@@ -106,10 +111,17 @@ class flow_control {
            conn.unsent() <= opts_.pause_output / 2 && conn.expected_output() <= opts_.max_expected_output / 2;
   }
 
-  bool exceeds_input_limit() const { return own_.partial + others_.partial > opts_.max_partial_total; }
+  bool exceeds_input_limit() const { return input_bytes() + others_.partial > opts_.max_partial_total; }
 
   /// Whether the other threads hold less unfinished input than this one does, on average.
-  bool has_most_input() const { return !load_ || own_.partial * (load_->threads() - 1) >= others_.partial; }
+  bool has_most_input() const { return !load_ || input_bytes() * (load_->threads() - 1) >= others_.partial; }
+
+  /// At the limit on input, the connection with the largest share is closed. If most of the input waits for tenants'
+  /// rates, the others have no share: one large request of theirs is not the cause.
+  std::size_t share_of_input(const connection& conn) const {
+    if (conn.throttled) return conn.in.size() + conn.outstanding_bytes;
+    return throttled_bytes_ > own_.partial ? 0 : conn.in.size();
+  }
 
   bool exceeds_output_limit(const connection& conn) const {
     const auto one_reply = std::min(conn.largest, conn.unsent());
@@ -127,6 +139,13 @@ class flow_control {
     std::size_t requests;
     std::size_t bytes;
   };
+
+  /// Requests may wait for a tenant's rate for hours. As outstanding bytes they would stop all other connections for that
+  /// long, so they count as input.
+  std::size_t& request_bytes_of(const connection& conn) {
+    return conn.throttled ? throttled_bytes_ : own_.outstanding_bytes;
+  }
+  std::size_t input_bytes() const { return own_.partial + throttled_bytes_; }
 
   request_limit limit_of(const connection& conn) const {
     if (conn.throttled) return {opts_.max_throttled, opts_.max_throttled_bytes};
@@ -159,6 +178,7 @@ class flow_control {
   const std::shared_ptr<port_load> load_;
   held_for_clients own_;
   held_for_clients others_;  ///< as they last reported
+  std::size_t throttled_bytes_ = 0;
   std::size_t published_outstanding_ = 0;
   std::size_t published_bytes_ = 0;
 };

@@ -14,6 +14,8 @@ using phase = connection::phase;
 constexpr std::size_t length_size = 4;        ///< of the field that precedes a frame
 constexpr std::size_t kept_input = 64 << 10;  ///< an empty buffer with more capacity than this is released
 constexpr const char* too_much_input = "all connections together sent too much that is not a whole frame";
+constexpr const char* too_much_throttled =
+    "the requests that wait for tenants' rates take too much memory; see `troupe limit`, or raise `memory`";
 
 zk::op opcode_of(std::string_view request) {
   jute::reader in(request);
@@ -80,9 +82,9 @@ void request_reader::enforce_input_limit() {
   if (!flow_.has_most_input()) return;  // another thread closes one at its next read
   connection* largest = nullptr;
   connections_.table().for_each([&](connection& conn) {
-    if (!largest || conn.in.size() > largest->in.size()) largest = &conn;
+    if (!largest || flow_.share_of_input(conn) > flow_.share_of_input(*largest)) largest = &conn;
   });
-  if (largest) connections_.refuse(*largest, too_much_input);
+  if (largest) connections_.refuse(*largest, largest->throttled ? too_much_throttled : too_much_input);
 }
 
 // ---- Framing
@@ -233,8 +235,12 @@ void request_reader::set_throttled(conn_id id, bool throttled) {
   auto* conn = connections_.find(id);
   if (!conn || conn->state != phase::open) return;
   flow_.set_throttled(*conn, throttled);
-  if (conn->paused) return resume(*conn);
-  if (flow_.must_pause(*conn)) pause(*conn);
+  if (conn->paused) {
+    resume(*conn);
+  } else if (flow_.must_pause(*conn)) {
+    pause(*conn);
+  }
+  if (throttled && flow_.exceeds_input_limit()) enforce_input_limit();
 }
 
 void request_reader::pause(connection& conn) {

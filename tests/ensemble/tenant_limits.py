@@ -181,5 +181,28 @@ class TenantLimits(harness.EnsembleTest):
             self.assertNotIn("digest:busy", public)
 
 
+class SmallMemory(harness.EnsembleTest):
+    processes = True
+    size = 1
+    settings = {"memory": '"128MiB"', "ballast": "false"}
+
+    def connect(self, login):
+        client = RawClient(self.ensemble.address(1))
+        self.addCleanup(client.socket.close)
+        client.connect(timeout_ms=40_000)
+        client.request(AUTH, bytes(4) + string("digest") + string(login), AUTH_XID)
+        return client
+
+    def test_large_throttled_requests_do_not_stop_other_clients(self):
+        self.ensemble.tool("limit", "set", "digest:slow", "--bytes=1B", "--dir=" + self.ensemble.directory)
+        other = self.connect("other:x")
+        for number in range(20):  # more than the limits on outstanding bytes and on input
+            self.connect("slow:x").send_request(CREATE, create_body("/slow", bytes(900_000)))
+            self.assertEqual(other.request(EXISTS, path_and_watch("/"))[0], 0, number)
+        self.ensemble.wait_for(lambda: "wait for tenants' rates" in self.ensemble.log(1), "a slowed connection is closed")
+        self.assertEqual(other.request(CREATE, create_body("/other", bytes(1_000_000)))[0], 0)
+        self.ensemble.tool("limit", "remove", "digest:slow", "--dir=" + self.ensemble.directory)
+
+
 if __name__ == "__main__":
     harness.main()
