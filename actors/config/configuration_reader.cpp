@@ -162,6 +162,17 @@ class reader {
       wrong("troupe.link-authorities", "'link-certificate' is missing: say which certificate this node shows");
   }
 
+  /// The HTTP port opens first, so an optional one would take the port from the listener that needs it.
+  void drop_optional_http_port_if_taken() {
+    auto& c = result_.config;
+    const auto self = std::find_if(c.members.begin(), c.members.end(), [&](const auto& m) { return m.id == c.id; });
+    const bool is_for_peers = c.peer_address ? c.peer_address->port == c.http_port
+                                             : self != c.members.end() && self->address.port == c.http_port;
+    const bool is_for_clients = c.http_port == c.client_port || c.http_port == c.secure_client_port ||
+                                c.http_port == c.actor_port || c.http_port == c.secure_actor_port;
+    if (!c.http_port_required && (is_for_peers || is_for_clients)) c.http_port = 0;
+  }
+
   /// What no key can tell alone. Only for a file whose keys are right, so that no error is a consequence of another.
   void cross_check() {
     auto& c = result_.config;
@@ -179,6 +190,7 @@ class reader {
       wrong("troupe.client-port", "'client-port' is 0 and there is no 'secure-client-port': nobody could connect");
     }
     check_tls();
+    drop_optional_http_port_if_taken();
     if (!c.super_digest.empty() &&
         tree::digest_id(c.super_digest, c.digest_algorithm).name.size() != c.super_digest.size())
       wrong("troupe.super-digest",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <sstream>
 #include <utility>
 
 #include "actors/config/configuration_reader.hpp"
@@ -89,17 +90,31 @@ void translate_four_letter_words(translation& to) {
   to.set_list("four-letter-words", words, key);
 }
 
+/// The names of ZooKeeper's system properties that a shell script mentions outside its comment lines.
+std::vector<std::string> properties_in_script(const std::filesystem::path& script) {
+  std::vector<std::string> names;
+  std::istringstream lines(read_configuration_file(script).text);
+  for (std::string line; std::getline(lines >> std::ws, line);) {
+    if (line.starts_with('#')) continue;
+    for (auto at = line.find("-D"); at != std::string::npos; at = line.find("-D", at + 2)) {
+      auto name = line.substr(at + 2, line.find_first_of("= \t\"'", at) - at - 2);
+      if (name.starts_with("zookeeper.") || name.starts_with("java.security.") || name.starts_with("jute."))
+        names.push_back(std::move(name));
+    }
+  }
+  return names;
+}
+
 /// ZooKeeper's scripts run these files, which often name the JAAS file. A node does not run shell scripts.
 void report_unread_flags(translation& to) {
-  for (const auto* name : {"java.env", "zookeeper-env.sh", "environment"}) {
-    const auto script = to.directory() / name;
-    const auto text = read_configuration_file(script).text;
-    if (text.find("-Dzookeeper.") == std::string::npos && text.find("-Djava.security.") == std::string::npos &&
-        text.find("-Djute.") == std::string::npos)
-      continue;
-    to.remarks.push_back(script.string() +
-                         " is ignored, but has system properties: pass them with -D, or export "
-                         "them in SERVER_JVMFLAGS");
+  for (const auto* file : {"java.env", "zookeeper-env.sh", "environment"}) {
+    const auto script = to.directory() / file;
+    std::string missing;
+    for (const auto& name : properties_in_script(script))
+      if (!to.flags().contains(name)) missing += (missing.empty() ? "" : ", ") + name;
+    if (missing.empty()) continue;
+    to.remarks.push_back(script.string() + " is ignored, but has system properties (" + missing +
+                         "): pass them with -D, or export them in SERVER_JVMFLAGS");
   }
 }
 
@@ -114,7 +129,7 @@ void translate_all(translation& to) {
   translate_ports(to, self);
   translate_access(to, self);
   to.judge_remaining_keys();
-  if (to.flags().empty()) report_unread_flags(to);
+  report_unread_flags(to);
 }
 
 }  // namespace

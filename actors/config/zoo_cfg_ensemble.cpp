@@ -19,12 +19,14 @@ bool is_present(const std::filesystem::path& path) {
 
 std::int64_t node_of_server(std::int64_t id) { return id == 0 ? node_of_server_zero : id; }
 
-/// From the working directory, as in ZooKeeper, unless the data is found only beside the file.
+/// From the working directory, as in ZooKeeper, unless the data is beside the file, where earlier releases put it.
 std::filesystem::path locate_data(const translation& to, const std::string& path) {
   std::error_code ignored;
   auto from_here = (std::filesystem::current_path(ignored) / path).lexically_normal();
   auto beside_file = (to.directory() / path).lexically_normal();
-  for (const auto* mark : {"troupe", "version-2", "myid"}) {
+  if (is_directory(beside_file / "troupe", ignored)) return beside_file;
+  if (is_directory(from_here / "troupe", ignored)) return from_here;
+  for (const auto* mark : {"version-2", "myid"}) {
     if (is_present(from_here / mark)) return from_here;
     if (is_present(beside_file / mark)) return beside_file;
   }

@@ -99,8 +99,18 @@ std::int64_t translate_metrics_port(translation& to) {
   const auto port = to.number("metricsProvider.httpPort").value_or(is_prometheus ? default_metrics_port : 0);
   if (port == 0) return 0;
   to.set_number("metrics-port", port, "metricsProvider.httpPort");
-  to.set_text("metrics-address", to.text("metricsProvider.httpHost", all_addresses), "metricsProvider.httpHost");
+  // Left unset, it follows the http-address of --set.
+  const auto host = to.text("metricsProvider.httpHost", to.is_overridden("http-address") ? "" : all_addresses);
+  if (!host.empty()) to.set_text("metrics-address", host, "metricsProvider.httpHost");
   return port;
+}
+
+/// The admin port is at all addresses, as in ZooKeeper, unless something else than ZooKeeper's admin keys asks for it.
+std::string default_admin_address(translation& to, std::int64_t metrics_port) {
+  const bool is_named = to.find("admin.serverPort") != nullptr;
+  const bool is_troupes = to.is_overridden("http-port") || to.is_overridden("console");
+  if (is_named || (!is_troupes && metrics_port != default_admin_port)) return all_addresses;
+  return metrics_port != 0 ? to.text("metricsProvider.httpHost", all_addresses) : "127.0.0.1";
 }
 
 void translate_http_ports(translation& to) {
@@ -108,11 +118,13 @@ void translate_http_ports(translation& to) {
   if (!to.is_true("admin.enableServer", true)) return;
   const auto given = to.number("admin.serverPort");
   const auto port = given.value_or(default_admin_port);
-  if (port == metrics_port) to.set_number("metrics-port", 0, "");  // the admin port serves the metrics too
+  const bool serves_metrics = to.overridden_number("http-port").value_or(port) == metrics_port;
+  if (serves_metrics) to.set_number("metrics-port", 0, "");
   to.set_number("http-port", port, "admin.serverPort");
-  to.set_text("http-address", to.text("admin.serverAddress", all_addresses), "admin.serverAddress");
+  to.set_text("http-address", to.text("admin.serverAddress", default_admin_address(to, metrics_port)),
+              "admin.serverAddress");
   // Several servers on one machine often leave this port at its default, and only one of them gets it.
-  if (!given && !to.is_overridden("http-port")) to.set_flag("http-port-required", false, "");
+  if (!given && !serves_metrics && !to.is_overridden("http-port")) to.set_flag("http-port-required", false, "");
   to.copy_text("admin.commandURL", "http-commands-path");
   const bool only_tls = to.is_true("admin.forceHttps");
   if (!to.is_true("admin.portUnification") && !only_tls) return;

@@ -203,6 +203,21 @@ bool translation::is_overridden(const std::string& key) const {
                      [&](const std::string& line) { return line.substr(0, line.find_first_of(" =")) == key; });
 }
 
+std::optional<std::int64_t> translation::overridden_number(const std::string& key) const {
+  std::optional<std::int64_t> last;
+  for (const auto& line : overrides_)
+    if (line.starts_with(key + "=")) last = parse_number(line.substr(key.size() + 1));
+  return last;
+}
+
+/// Java checks revocation for the whole process, so a key of TLS counts as soon as any port uses TLS.
+bool translation::guards_closed_port(const std::string& key) const {
+  const auto is_set = [&](const std::string& ours) { return settings.count(ours) != 0 || is_overridden(ours); };
+  if (key.starts_with("admin.")) return !is_set("http-port");
+  return key.starts_with("ssl.") && !is_set("tls-certificate") && !is_set("link-certificate") &&
+         !is_set("http-certificate");
+}
+
 void translation::refuse(const property& one, const std::string& why) {
   errors.push_back(one.place + (is_secret(one.key) ? "" : "=" + one.value) + ": " + why);
 }
@@ -222,7 +237,10 @@ void translation::judge_remaining_keys() {
     } else if (row->what == verdict::no_effect) {
       ignore(one, keys::without_markdown(std::string(row->note)));
     } else if (row->what == verdict::refused && !one.value.empty() && lower_case(one.value) != row->harmless) {
-      refuse(one, keys::without_markdown(std::string(row->note)));
+      if (guards_closed_port(key))
+        ignore(one, "it belongs to a feature that this configuration does not enable");
+      else
+        refuse(one, keys::without_markdown(std::string(row->note)));
     }
   }
 }

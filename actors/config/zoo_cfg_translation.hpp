@@ -56,6 +56,7 @@ class translation {
   void copy_path(const std::string& from, const std::string& key);
   void copy_flag(const std::string& from, const std::string& key);
   bool is_overridden(const std::string& key) const;
+  std::optional<std::int64_t> overridden_number(const std::string& key) const;
 
   void refuse(const property&, const std::string& why);
   void ignore(const property&, const std::string& why);
@@ -70,6 +71,7 @@ class translation {
  private:
   void add_flag(const std::string& name, const std::string& value);
   void add_line(const property&, const std::string& line);
+  bool guards_closed_port(const std::string& key) const;
 
   std::filesystem::path file_;
   std::vector<std::string> overrides_;

@@ -27,6 +27,12 @@ class EntryPoint(ZooCfgTest):
                      'max-request-size = "2MiB"', "snapshot-distance = 7", "enforce-quota = true", "http-port = 0"):
             self.assertIn(line, lines)
 
+    def test_a_protection_that_is_asked_for_in_bitnamis_way_stops_the_start(self):
+        done = subprocess.run([ENTRYPOINT, "--print-config"], env=self.variables(ZOO_ENABLE_AUTH="yes"), capture_output=True, text=True)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("ZOO_ENABLE_AUTH=yes", done.stderr)
+        self.printed(self.variables(ZOO_ENABLE_AUTH="no"))
+
     def test_a_mounted_zoo_cfg_overrides_the_variables_and_its_java_env_is_run(self):
         (self.dir / "conf").mkdir()
         self.write(f"dataDir={self.dir}/data-1\nclientPort=2182\ntickTime=700\n", "conf/zoo.cfg")

@@ -86,7 +86,8 @@ class ZooCfg(harness.CommandTest):
             self.wait_for_mode(port, "leader", "follower", tls=tls)
 
     def test_one_that_asks_for_more_than_there_is_is_refused_and_what_is_ignored_is_told(self):
-        file = self.write("dataDir=d\nclientPort=2181\nssl.crl=true\nautopurge.purgeInterval=1\n", "zoo.cfg")
+        file = self.write("dataDir=d\nclientPort=2181\nssl.crl=true\nautopurge.purgeInterval=1\n"
+                          "secureClientPort=2281\nssl.keyStore.location=/n.pem\nssl.clientAuth=none\n", "zoo.cfg")
         self.assert_refused(harness.run("node", f"--zoo-cfg={file}"), f"{file}:3: ssl.crl=true: Troupe does not check",
                             f"{file}:4: autopurge.purgeInterval is ignored: ")
         self.assertFalse((self.dir / "d").exists())
@@ -145,6 +146,35 @@ class ZooCfg(harness.CommandTest):
         self.assertIn(f'data-dir = "{home}/data/troupe"', self.translated("", cwd=home)[1])
         (self.dir / "data" / "troupe").mkdir(parents=True)
         self.assertIn(f'data-dir = "{self.dir}/data/troupe"', self.translated("", cwd=home)[1])
+        (home / "data" / "troupe").mkdir(parents=True)
+        self.assertIn(f'data-dir = "{self.dir}/data/troupe"', self.translated("", cwd=home)[1])
+
+    def test_the_default_admin_port_exposes_nothing_more_and_displaces_no_other_port(self):
+        (self.dir / "data").mkdir()
+        self.write("1", "data/myid")
+        loopback = 'http-address = "127.0.0.1"'
+        for lines, flags, holds in (("", ["--set=http-port=9100"], loopback),
+                                    ("", ["--set=console=true"], loopback),
+                                    ("", [], 'http-address = "0.0.0.0"'),
+                                    ("metricsProvider.httpPort=8080\nmetricsProvider.httpHost=127.0.0.1", [], loopback),
+                                    ("metricsProvider.httpPort=7000", ["--set=http-address=127.0.0.1"], 'metrics-address = "127.0.0.1"'),
+                                    ("metricsProvider.httpPort=7000", ["--set=http-port=7000"], "metrics-port = 0"),
+                                    ("clientPort=8080", [], "http-port = 0"),
+                                    ("", ["--set=actor-port=8080"], "http-port = 0"),
+                                    ("server.1=a:8080:3888\nserver.2=b:8080:3888", [], "http-port = 0")):
+            with self.subTest(lines=lines, flags=flags):
+                self.assertIn(holds, self.translated(lines, *flags)[1].splitlines())
+
+    def test_a_guard_of_a_closed_port_does_not_stop_the_start(self):
+        for lines in "ssl.crl=true", "admin.enableServer=false\nadmin.needClientAuth=true":
+            with self.subTest(lines):
+                code, _, remarks = self.translated(lines)
+                self.assertEqual(code, 0)
+                self.assertIn("does not enable", remarks)
+
+    def test_properties_that_only_java_env_has_are_named(self):
+        self.write('# -Djute.maxbuffer=1\nJVMFLAGS="-Dzookeeper.snapCount=5 -Dzookeeper.sessionRequireClientSASLAuth=true"\n', "java.env")
+        self.assertIn("(zookeeper.sessionRequireClientSASLAuth)", self.translated("", "-Dzookeeper.snapCount=5")[2])
 
     def test_set_takes_strings_and_lists_without_quotes(self):
         printed = self.translated("", "--set=sasl-users=/a/file#1", "--set=ensemble=12", "--set=four-letter-words=ruok,srvr",
