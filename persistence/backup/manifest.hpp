@@ -28,7 +28,7 @@ struct manifest {
   std::string key;              ///< which one encrypts it (secret::id); empty: none
   level_t level = first_level;  ///< of the rows: releases that know less can't read them
   /// The mark of the restore or recovery that founded the ensemble (ensemble_mark.hpp); empty: there was none.
-  std::string timeline;
+  std::string timeline{};
 };
 
 std::string to_json(const manifest&);
