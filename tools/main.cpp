@@ -26,13 +26,10 @@
   ROW(check)                    \
   ROW(backup)                   \
   ROW(restore)                  \
-  ROW(undelete)                 \
   ROW(recover)                  \
   ROW(certs)                    \
   ROW(member)                   \
   ROW(lead)                     \
-  ROW(limit)                    \
-  ROW(top)                      \
   ROW(cli)
 
 namespace troupe::tools {

@@ -1,1 +1,0 @@
-../support/single_node.py
