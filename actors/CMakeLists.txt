@@ -34,21 +34,25 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
+pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET GLOBAL krb5-gssapi krb5)
+troupe_add_folder(troupe_kerberos STATIC actors/kerberos COLD)
+target_link_libraries(troupe_kerberos PUBLIC troupe_base PRIVATE PkgConfig::kerberos)
+
 # The blocking ZooKeeper client of the tools and the console.
 troupe_add_folder(troupe_zkclient STATIC actors/zkclient HEADERS pure)
-target_link_libraries(troupe_zkclient PUBLIC troupe_io troupe_schema)
+target_link_libraries(troupe_zkclient PUBLIC troupe_io troupe_schema troupe_kerberos PRIVATE troupe_tree)
 
 # A node. Each other folder is a target, troupe_actors_<folder>. Some of them depend on each other
 # (tests/structure/include_direction.py), so programs link to their archive, troupe_actors.
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
-pkg_check_modules(httplib REQUIRED IMPORTED_TARGET GLOBAL cpp-httplib)
+pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
 set(libraries troupe_io troupe_zkclient troupe_commit troupe_watch troupe_zab troupe_persistence troupe_backup spdlog::spdlog
-    PkgConfig::httplib PkgConfig::systemd OpenSSL::SSL ${CMAKE_DL_LIBS})
+    PkgConfig::microhttpd PkgConfig::systemd OpenSSL::SSL ${CMAKE_DL_LIBS})
 set(cold_folders admin backup config http)
 add_library(troupe_actors STATIC)
 target_link_libraries(troupe_actors PUBLIC ${libraries})
 troupe_subfolders(folders */*.cpp)
-list(REMOVE_ITEM folders io client recipes zkclient)
+list(REMOVE_ITEM folders io client recipes kerberos zkclient)
 foreach(folder IN LISTS folders)
   if(folder IN_LIST cold_folders)
     troupe_add_folder(troupe_actors_${folder} OBJECT actors/${folder} HEADERS node COLD)

@@ -39,8 +39,18 @@ struct dealt_deliveries {
   std::vector<delivery_batch::item> items;
 };
 
+// ---- limits of tenants
+/// Reloader -> commit: the limits of the configuration. Commit -> notifier: the limits in force.
+struct tenant_limits {
+  commit::tenant_limits list;
+};
+/// Commit -> all gateways.
+struct throttled {
+  std::vector<commit::throttle_change> list;
+};
+
 // ---- peer links
-enum class channel : std::uint16_t { election = 3, zab = 4 };  ///< frame kinds of link.capnp
+enum class channel : std::uint16_t { election = 3, zab = 4, backup = 6 };  ///< frame kinds of link.capnp
 struct peer_frame {
   node_id from;
   channel what;
@@ -48,8 +58,9 @@ struct peer_frame {
 };
 struct peer_frames {
   std::vector<peer_frame> list;
-};  ///< links -> election, broadcast
+};  ///< links -> election, broadcast, backup
 struct peer_send {
+  static constexpr node_id everyone = 0;  ///< for channel::backup: each peer whose release accepts it
   struct one {
     node_id to;
     channel what;
@@ -76,7 +87,7 @@ struct drop_link {
 };  ///< broadcast -> links
 struct client_address {
   endpoint where;
-};  ///< port mover -> links, backup keeper: this node serves clients there from now on
+};  ///< port mover -> links: this node serves clients there from now on
 
 // ---- election
 struct look {
@@ -180,7 +191,7 @@ struct space {
 };                     ///< log writer -> commit: the disk is nearly full, at each tick of that time; or it is no more
 struct checkpoint {
   tree::state_changes changes;
-};  ///< commit -> checkpointer
+};  ///< commit -> log writer -> checkpointer: a checkpoint is never ahead of the log on disk
 struct ensemble_level {
   level_t level;
 };  ///< commit -> checkpointer, before any checkpoint that has it; commit -> links
@@ -190,13 +201,15 @@ struct checkpointed {
 };                                                         ///< checkpointer -> commit, log writer
 struct backed_up {
   zxid_t last = std::numeric_limits<zxid_t>::max();  ///< the backups still need the log after it
-};                                                   ///< backup keeper -> log writer
-struct progress_wanted {};                           ///< backup keeper -> commit
+};                                                   ///< backup -> log writer
+struct progress_wanted {};                           ///< backup -> commit
 struct progress {
   commit::role role;
   bool standalone;  ///< this node is the only member
   zxid_t committed;
-};  ///< commit -> backup keeper, once for each progress_wanted
+  bool legacy_backup_worker = false;  ///< a node of release 0.2 takes the backups
+  std::uint64_t tree_bytes = 0;       ///< estimated
+};                                    ///< commit -> backup, once for each progress_wanted
 struct snapshot_read {
   zab::read_snapshot what;
 };  ///< broadcast -> checkpointer
@@ -253,6 +266,7 @@ struct report {
   const admin::four_letter_word* word = nullptr;           ///< a row of a constant table
   std::vector<std::pair<conn_id, session_id>> sessions{};  ///< commit -> notifier: of this node's connections
   std::size_t gateways_asked = 0;                          ///< apart from the first
+  std::optional<std::string> printed{};  ///< the text of `word`, if it is long and a worker has printed it
 };
 
 /// Anyone -> supervisor: the node must stop, and why.

@@ -7,9 +7,14 @@ endfunction()
 troupe_add_folder(troupe_tree STATIC cluster/tree PIC)  # programs get it: cmake/package.cmake
 target_link_libraries(troupe_tree PUBLIC troupe_schema OpenSSL::Crypto)
 
+# The name troupe_backup belongs to persistence/backup.
+troupe_add_folder(troupe_backup_state STATIC cluster/backup HEADERS pure)
+target_link_libraries(troupe_backup_state PUBLIC troupe_schema)
+
 troupe_pure_library(session)
 troupe_pure_library(members)
+troupe_pure_library(health troupe_members)
 troupe_pure_library(extension troupe_tree)
 troupe_pure_library(commit troupe_extension troupe_tree troupe_session troupe_members)
 troupe_pure_library(watch troupe_commit)
-troupe_pure_library(zab troupe_commit)
+troupe_pure_library(zab troupe_commit troupe_health)

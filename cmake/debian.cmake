@@ -3,6 +3,7 @@
 set(service_files COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES ${CMAKE_SOURCE_DIR}/packaging/node.conf DESTINATION /etc/troupe ${service_files})
 install(FILES ${CMAKE_SOURCE_DIR}/packaging/troupe.service DESTINATION lib/systemd/system ${service_files})
+install(PROGRAMS ${CMAKE_SOURCE_DIR}/packaging/container/entrypoint DESTINATION share/troupe/container ${service_files})
 # The pages that messages name, and what they lead to.
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/monitoring DESTINATION share/doc/troupe ${service_files})
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/troupe ${service_files})
@@ -34,7 +35,7 @@ set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME troupe)
 set(CPACK_DEBIAN_SERVER_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "adduser")
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "adduser, ca-certificates")  # the certificates: for backups in S3
 set(CPACK_COMPONENT_SERVER_DESCRIPTION "A node of a coordination service that ZooKeeper's clients use unchanged, as a service of systemd.")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
     "${CMAKE_SOURCE_DIR}/packaging/debian/postinst;${CMAKE_SOURCE_DIR}/packaging/debian/prerm;${CMAKE_SOURCE_DIR}/packaging/debian/postrm;${CMAKE_SOURCE_DIR}/packaging/debian/conffiles")

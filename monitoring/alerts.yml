@@ -9,9 +9,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          action: "The others serve while they are a majority. Its log says why it ended: start it again."
+          action: "The others serve only while they are a majority. Its log says why it ended: start it again."
       - alert: TroupeNoLeader
-        expr: sum by (job) (troupe_leading) == 0
+        # A node that is down has no troupe_leading. It still has `up`, unless service discovery has removed the target.
+        expr: sum by (job) (troupe_leading or up{job=~".*troupe.*"} == 0 or max_over_time(troupe_leading[15m]) * 0) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -36,21 +37,62 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on the disk of its data"
-          action: "Below min-free-space writes are refused. See docs/disaster.md, A disk is full."
+          action: "The node stops when its disk is full, and writes are refused if it is needed for a quorum. See docs/resources.md, Full disks."
+      - alert: TroupeDiskSlow
+        expr: troupe_disk_speed_state == 2
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is slow"
+          action: "Clients notice it once this node is needed for a quorum. See docs/resources.md, Slow disks."
+      - alert: TroupeMemoryNearlyFull
+        expr: troupe_memory_state == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 75% of its memory limit"
+          action: "At 90% new znodes and watches are refused. See docs/resources.md, Memory."
+      - alert: TroupeMemoryFull
+        expr: troupe_memory_state == 2 or increase(troupe_watches_refused[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is at its memory limit: new znodes or watches are refused"
+          action: "Delete znodes, find the client with the most watches, or raise `memory`. See docs/resources.md, Memory."
+      - alert: TroupeBackupNotConfigured
+        expr: max by (job) (troupe_backup_configured) == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} takes no backups"
+          action: "Set the key `backup` on every node (docs/backup.md). Remove this rule if the data needs none."
+      - alert: TroupeBackupUnhealthy
+        expr: max by (job) (troupe_backup_healthy) == 0
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has no current backup that is known to be restorable"
+          action: "The server log of node troupe_backup_node says why. See docs/backup.md, Troubleshooting."
+      - alert: TroupeBackupRepositoryUnavailable
+        expr: max by (job) (troupe_backup_repository_available) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup repository of {{ $labels.job }} is missing, unreadable, or belongs to another ensemble"
+          action: "Check its mount or its credentials. If it is lost for good, run `troupe backup init`."
       - alert: TroupeBackupNotProven
-        expr: min by (job) (troupe_backup_proven_age) > 172800000 or min by (job) (troupe_backup_proven_age) < 0
+        expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0
         for: 3h
         labels: {severity: warning}
         annotations:
-          summary: "No backup of {{ $labels.job }} was proven to restore for two days"
-          action: "`troupe backup verify` says what is wrong; the log of the node with troupe_backup_here 1 why none is taken."
+          summary: "No backup of {{ $labels.job }} has passed a restore test for two days"
+          action: "Run `troupe backup verify`. If troupe_backup_verify_skipped is 1, the test does not fit into `memory`."
       - alert: TroupeBackupLate
-        expr: troupe_backup_late == 1
+        expr: max by (job) (troupe_backup_late) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The newest transactions of {{ $labels.job }} are in no backup"
-          action: "The store hangs, is slow, full or gone: try it from {{ $labels.instance }}, whose log says what failed."
+          action: "The repository hangs, or is slow, full or gone. The server log of node troupe_backup_node says what failed."
       - alert: TroupeTreesDiffer
         expr: increase(troupe_tree_differences[1h]) > 0
         labels: {severity: critical}

@@ -13,10 +13,13 @@ foreach(folder IN LISTS folders)
   set_property(GLOBAL APPEND PROPERTY TROUPE_HOT_TARGETS troupe_persistence_${folder})
 endforeach()
 
-# Backups. Apart, because only they need zstd.
+# Backups. Apart, because only they need zstd, and libcurl and expat for S3.
 find_library(ZSTD zstd REQUIRED)
+find_package(CURL 7.88 REQUIRED)
+find_package(EXPAT REQUIRED)
 troupe_add_folder(troupe_backup STATIC persistence/backup HEADERS pure)
-target_link_libraries(troupe_backup PUBLIC troupe_persistence PRIVATE ${ZSTD} OpenSSL::Crypto)
+target_link_libraries(troupe_backup PUBLIC troupe_backup_state troupe_persistence
+                      PRIVATE ${ZSTD} OpenSSL::Crypto CURL::libcurl EXPAT::EXPAT)
 
 # ZooKeeper's files, read and written. Apart, because only they need zlib and snappy.
 find_package(ZLIB REQUIRED)

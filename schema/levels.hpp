@@ -40,6 +40,14 @@ inline constexpr level_row level_table[] = {
     {"Pong.digestZxid", 1},
     {"Pong.digest", 1},
     {"Pong.digestForm", 1},
+    {"Pong.health", 1},
+    {"Health.diskSpeed", 1},
+    {"Health.diskSpace", 1},
+    {"Health.memory", 1},
+    {"Health.diskFreeBytes", 1},
+    {"Health.memoryUsedBytes", 1},
+    {"Health.memoryLimitBytes", 1},
+    {"Health.treeLimitBytes", 1},
     {"Zab.recordsWanted", 2},
     {"Zab.recordsFound", 2},
     {"RecordsFound.records", 2},
@@ -73,9 +81,11 @@ inline constexpr level_row level_table[] = {
     {"EnsembleIdentity.since", 5},
     {"EnsembleIdentity.createdMs", 5},
     {"EnsembleIdentity.automatic", 5},
+    {"Hello.version: accepts the frames of backup.capnp", 5},  // whatever the level of the ensemble
     {"Zab.introduction", 5},
     {"Introduction.members", 5},
     {"Introduction.serving", 5},
+    {"Change.op: ClickHouse", 5},
 };
 
 /// For the log of a node that can't take part any more.

@@ -4,7 +4,8 @@
 # the ensemble may link as well, and learns like an observer: so it is in step when it becomes one.
 #
 # Frame, both ways: 8 bytes (UInt32 length of what follows, UInt16 kind, UInt16 zero; little-endian), then one Cap'n
-# Proto message in its flat form. Kinds: 1 Hello, 2 Heartbeat (no body), 3 election.capnp, 4 zab.capnp, 5 Proof.
+# Proto message in its flat form. Kinds: 1 Hello, 2 Heartbeat (no body), 3 election.capnp, 4 zab.capnp, 5 Proof,
+# 6 backup.capnp (only to a peer that knows level 5).
 # The first frame each way is Hello: the dialer speaks first, and the acceptor answers after it has checked it. Whatever
 # does not fit (length over the limit, unknown kind, another ensemble, another id than expected) closes the connection.
 # A new link of a pair replaces the older one. A link that is silent for its timeout is closed; both ends send Heartbeat

@@ -33,7 +33,8 @@ struct Transaction {
 }
 
 struct Change {
-  op @0 :Int32;            # the opcode of the (sub-)request that caused it, which decides the form of its result
+  op @0 :Int32;            # the opcode of the (sub-)request that caused it, which decides the form of its result;
+                           # 0: it has no result, as the descendants in a RemoveRecursive
   path @1 :Text;
   union {
     check @2 :Void;        # a check of a multi: changes nothing, but has a result

@@ -122,6 +122,18 @@ struct Pong {
   digestZxid @2 :Int64;        # the last zxid at which the speaker has summed up its tree; 0: none
   digest @3 :UInt64;
   digestForm @4 :UInt8;        # how it was made: those of different forms are not compared
+  health @5 :Health;           # earlier releases do not send it
+}
+
+struct Health {
+  # cluster/health/node_health.hpp. The three states are 0 (ok), 1 (warning) or 2 (critical).
+  diskSpeed @0 :UInt8;
+  diskSpace @1 :UInt8;
+  memory @2 :UInt8;
+  diskFreeBytes @3 :UInt64;
+  memoryUsedBytes @4 :UInt64;
+  memoryLimitBytes @5 :UInt64;
+  treeLimitBytes @6 :UInt64;
 }
 
 struct Request {

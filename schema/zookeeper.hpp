@@ -43,6 +43,14 @@ enum class op : std::int32_t {
   set_watches2 = 105,
   add_watch = 106,
   who_am_i = 107,
+  filtered_list = 500,  ///< from here on ClickHouse Keeper's (cluster/commit/clickhouse)
+  check_not_exists = 501,
+  create_if_not_exists = 502,
+  remove_recursive = 503,
+  check_stat = 504,
+  try_remove = 505,
+  list_with_stat_and_data = 506,
+  list_recursive = 507,
   call = 1'000,  ///< from here on Troupe's own, for the actor port only (client.capnp), unless something else is said
   subscribe = 1'001,
   unsubscribe = 1'002,
@@ -127,6 +135,13 @@ using acl_list = std::vector<acl>;
 inline void write(jute::writer& w, const acl_list& list) {
   w.i32(static_cast<std::int32_t>(list.size()));
   for (auto& a : list) w.i32(a.perms), w.ustring(a.who.scheme), w.ustring(a.who.name);
+}
+
+/// The path of a request in which ZooKeeper treats a null path as a marshalling error.
+inline std::string_view read_path(jute::reader& r) {
+  const auto path = r.ustring();
+  if (path.data() == nullptr) r.fail();
+  return path;
 }
 
 /// Null reads as an empty list.

@@ -1,204 +1,268 @@
 #include "simulator/backups.hpp"
 
-#include <cstdlib>
+#include <algorithm>
 #include <limits>
-#include <stdexcept>
+#include <optional>
 #include <utility>
-#include <vector>
 
-#include "persistence/backup/keeper.hpp"
-#include "persistence/backup/restoring.hpp"
-#include "persistence/directory/stopped_directory.hpp"
+#include "cluster/backup/coordinator.hpp"
+#include "persistence/backup/worker.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
-#include "simulator/tree_hash.hpp"
 
 namespace troupe::sim {
 
 namespace {
 
-namespace fs = std::filesystem;
-
-/// In memory where the system has a directory there: each file is synced.
-fs::path new_directory() {
-  std::error_code ignored;
-  const fs::path memory = "/dev/shm";
-  const auto parent = fs::is_directory(memory, ignored) ? memory : fs::temp_directory_path();
-  auto name = (parent / "troupe-simulated-backups-XXXXXX").string();
-  if (::mkdtemp(name.data()) == nullptr) throw std::runtime_error(name + ": cannot be created");
-  return name;
-}
-
-backup::store open_store(const fs::path& directory) {
-  backup::target_options options;
-  options.directory = directory;
-  return {backup::open_directory(options), {}};
-}
-
 /// So that a seed of some seconds sees all of it, several times.
-backup::keeper_settings random_settings(random_stream r) {
+backup::keeper_settings random_keeper_settings(random_stream r) {
   backup::keeper_settings s;
   s.when.every_ms = r.between(300, 4000);
   s.when.every_transactions = r.one_in(2) ? r.between<std::uint64_t>(5, 100) : 0;
-  s.when.log_every_ms = r.between(10, 500);
-  s.when.prove_every_ms = r.between(1000, 10'000);
+  s.when.log_every_ms = r.between(10, 200);
+  s.when.prove_every_ms = r.between(500, 4000);
   s.keep = r.between<std::size_t>(1, 4);
   s.piece_bytes = r.between<std::size_t>(1, 5000);
-  s.lag_patience_ms = std::numeric_limits<std::int64_t>::max();  // here a node that is cut off may have the turn
+  s.lag_patience_ms = std::numeric_limits<std::int64_t>::max();  // here a node that is cut off may be the worker
   s.pieces_to_merge = r.between<std::size_t>(2, 10);
+  s.longest_retry_ms = 100;
   return s;
 }
 
-backup::keeper_surroundings surroundings_of(world& w, node& n) {
-  backup::keeper_surroundings around;
-  around.now_ms = [&w, &n] { return wall_start_ms + n.wall_offset_ms + w.now_ms(); };
-  around.tell = [&w](const std::string& line) { w.trace([&] { return "  backups say: " + line; }); };
-  around.committed = [&n] { return n.processor->database().zxid(); };
-  around.log_failed = [](const std::string& why) { throw persistence::storage_error(why); };
-  return around;
+/// The real timers, about seven times as fast.
+backup::coordinator_settings fast_coordinator_settings(node_id self, std::uint64_t incarnation) {
+  backup::coordinator_settings s;
+  s.self = self;
+  s.incarnation = incarnation;
+  s.archive_every_ms = 200;
+  s.heartbeat_ms = 70;
+  s.takeover_ms = 300;
+  s.settle_ms = 150;
+  s.give_up_ms = 1500;
+  s.tenure_ms = 100;
+  s.save_every_ms = 1500;
+  return s;
+}
+
+backup::clock_reading clocks_of(const node& n) { return {n.ctx->monotonic_ms(), n.ctx->wall_ms()}; }
+
+zxid_t archivable_on(const node& n) {
+  return std::min<zxid_t>(n.processor->database().zxid(), n.ctx->stats.commit_point);
 }
 
 }  // namespace
 
-/// The process beside one node. It ends with it.
-class backups::worker {
- public:
-  worker(world& w, node& n, const fs::path& directory)
-      : node_(n),
-        boot_(n.boot),
-        store_(open_store(directory)),
-        disk_(persistence::only_read(n.on_disk.medium())),
-        keeper_(store_, {small_storage(n.id).directory, *disk_}, random_settings(w.chance_of("settings of backups")),
-                surroundings_of(w, n)) {}
+/// The backup actor and the backup process of one node, for one life of that node.
+struct backups::agent {
+  agent(node& n, std::uint64_t incarnation, const backup::saved_record& saved)
+      : host(n),
+        boot(n.boot),
+        settings(fast_coordinator_settings(n.id, incarnation)),
+        coordinator(settings, saved, clocks_of(n)),
+        disk(persistence::only_read(n.on_disk.medium())) {}
 
-  bool lives() const { return node_.up && node_.boot == boot_; }
-  bool can_work() const { return lives() && !node_.paused && !node_.stalled; }
-  const node& beside() const { return node_; }
-  zxid_t kept() const { return keeper_.now().kept; }
-  /// Work takes no time here. So that it sees the node go on, it may begin with what the node knew `behind` transactions ago.
-  void work(std::uint32_t behind) {
-    const auto now = node_.processor->database().zxid();
-    keeper_.work(counter_of(now) > behind ? now - behind : now);
-  }
+  node& host;
+  std::uint64_t boot;
+  backup::coordinator_settings settings;
+  backup::coordinator coordinator;
 
- private:
-  node& node_;
-  std::uint64_t boot_;
-  backup::store store_;
-  std::unique_ptr<persistence::medium> disk_;
-  backup::keeper keeper_;
+  std::unique_ptr<persistence::medium> disk;
+  std::optional<backup::assignment> job;
+  std::optional<backup::worker> worker;
+  backup::archive_state reported;  ///< by that worker
+  std::int64_t blocked_until_ms = 0;
+
+  // ---- what the checks remember, by the node's clock
+  backup::assignment announced;
+  std::optional<std::int64_t> orphaned_since_ms;  ///< this node leads, and the worker is down
+  zxid_t unarchived = 0;
+  std::int64_t unarchived_since_ms = 0;
 };
 
 backups::backups(world& w, ensemble& e)
-    : world_(w), nodes_(e), chance_(w.chance_of("backups")), directory_(new_directory()) {}
-
-backups::~backups() {
-  now_.reset();
-  former_.reset();
-  std::error_code ignored;
-  fs::remove_all(directory_, ignored);
+    : world_(w),
+      nodes_(e),
+      chance_(w.chance_of("backups")),
+      repository_(w),
+      check_(w, e, repository_),
+      injects_faults_(chance_.one_in(2)) {
+  nodes_.on_backup_frame = [this](node_id to, node_id from, const shared_bytes& body) {
+    auto* receiver = agent_of(to);
+    if (receiver == nullptr) return;
+    if (from == receiver->announced.worker) receiver->orphaned_since_ms.reset();
+    receiver->coordinator.on_heartbeat(from, backup::decode_heartbeat(body), receiver->host.ctx->monotonic_ms());
+  };
 }
+
+backups::~backups() = default;
 
 void backups::start() { tick(); }
 
+backups::agent* backups::agent_of(node_id id) const {
+  const auto found = agents_.find(id);
+  if (found == agents_.end()) return nullptr;
+  auto& one = *found->second;
+  return one.host.up && one.host.boot == one.boot ? &one : nullptr;
+}
+
 void backups::tick() {
   if (over_) return;
-  if (!now_ || !now_->lives() || chance_.one_in(20)) pass_on();
-  if (now_ && now_->can_work()) work(*now_);
-  if (former_ && former_->can_work()) work(*former_);
-  former_.reset();
-  world_.after(chance_.between(5000, 200'000), [this] { tick(); });
-}
-
-void backups::pass_on() {
-  auto& next = nodes_.at(nodes_.any_node(chance_));
-  if (!next.up) return;
-  world_.count("backups taken over");
-  if (chance_.one_in(2)) former_ = std::move(now_);
-  now_ = std::make_unique<worker>(world_, next, directory_);
-}
-
-/// It may fail only by what damage has made of its node's disk.
-void backups::work(worker& w) {
-  try {
-    w.work(over_ ? 0 : chance_.between<std::uint32_t>(0, 3));
-    world_.count("work on backups");
-    if (w.kept() > nodes_.watch().last_committed())
-      breach("what is kept ends at " + persistence::zxid_text(w.kept()) + ", which is not committed");
-  } catch (const persistence::storage_error& e) {
-    world_.count("work on backups that failed");
-    if (!w.beside().damaged) breach("node " + std::to_string(w.beside().id) + ": " + e.what());
+  if (injects_faults_ && !calm_ && chance_.one_in(15)) repository_.inject_fault();
+  for (const auto id : nodes_.ids()) {
+    auto& n = nodes_.at(id);
+    if (!n.up || n.paused || n.release < known_level) continue;  // the release before has no backup actor
+    if (agent_of(id) == nullptr) {
+      if (chance_.one_in(4)) saved_.erase(id);
+      agents_[id] = std::make_unique<agent>(n, chance_(), saved_[id]);
+    }
+    tick(*agents_[id]);
   }
+  world_.after(chance_.between(10'000, 60'000), [this] { tick(); });
+}
+
+void backups::tick(agent& a) {
+  backup::node_progress progress;
+  progress.serving = a.host.role != commit::role::looking;
+  progress.leading = a.host.role == commit::role::leading;
+  progress.standalone = nodes_.ids().size() == 1;
+  progress.committed = archivable_on(a.host);
+  const auto effects = a.coordinator.on_tick(progress, clocks_of(a.host));
+  for (const auto& line : effects.log) world_.trace([&] { return "  backups say: " + line.text; });
+  if (effects.save) saved_[a.host.id] = *effects.save;
+  if (effects.broadcast) {
+    if (a.announced != effects.broadcast->assigned) a.orphaned_since_ms.reset();
+    a.announced = effects.broadcast->assigned;
+    const auto body = backup::encode(*effects.broadcast);
+    for (const auto peer : nodes_.ids())
+      if (peer != a.host.id) nodes_.links().send(a.host.id, peer, msg::channel::backup, body);
+  }
+  check_lag(a, progress.committed);
+  check_takeover(a);
+  if (a.job != a.coordinator.job()) start_worker(a);
+  if (a.worker && !a.host.stalled && world_.now_ms() >= a.blocked_until_ms) run_worker(a);
+}
+
+/// Whether or not it is the worker, and whether or not the worker lives.
+void backups::check_lag(agent& a, zxid_t committed) {
+  const auto now_ms = a.host.ctx->monotonic_ms();
+  const auto stored = repository_.highest_ever_stored();
+  if (a.unarchived <= stored) {
+    a.unarchived = committed;
+    a.unarchived_since_ms = now_ms;
+  }
+  const auto status = a.coordinator.current_status(now_ms);
+  const auto lag_ms = now_ms - a.unarchived_since_ms;
+  if (status.lag_ms < lag_ms)
+    world_.breach("backups_current", "node " + std::to_string(a.host.id) + " reports a lag of " +
+                                         std::to_string(status.lag_ms) + " ms, although " +
+                                         persistence::zxid_text(a.unarchived) + " has waited for " +
+                                         std::to_string(lag_ms) + " ms");
+  if (status.archive.archived > std::min(stored, nodes_.watch().last_committed()))
+    world_.breach("backups_restore", "node " + std::to_string(a.host.id) + " reports the recovery point " +
+                                         persistence::zxid_text(status.archive.archived) +
+                                         ", which is not committed or not stored");
+}
+
+void backups::check_takeover(agent& a) {
+  const auto worker = a.announced.worker;
+  if (a.host.role != commit::role::leading || (worker != 0 && nodes_.at(worker).up)) return a.orphaned_since_ms.reset();
+  const auto now_ms = a.host.ctx->monotonic_ms();
+  if (!a.orphaned_since_ms) a.orphaned_since_ms = now_ms;
+  if (now_ms - *a.orphaned_since_ms > a.settings.takeover_ms + a.settings.settle_ms)
+    world_.breach("backups_current", "leader " + std::to_string(a.host.id) + " has left the backups to node " +
+                                         std::to_string(worker) + ", which is down, for " +
+                                         std::to_string(now_ms - *a.orphaned_since_ms) + " ms");
+}
+
+void backups::start_worker(agent& a) {
+  a.worker.reset();
+  a.job = a.coordinator.job();
+  if (!a.job) return;
+  world_.count("backups taken over");
+  a.reported = a.coordinator.order().known;
+  backup::keeper_callbacks callbacks;
+  callbacks.now_ms = [&a] { return a.host.ctx->wall_ms(); };
+  callbacks.log = [this](const backup::notice& line) { world_.trace([&] { return "  backups say: " + line.text; }); };
+  callbacks.committed = [&a] { return archivable_on(a.host); };
+  callbacks.new_id = [this] { return chance_() | 1; };
+  callbacks.report = [this, &a, job = *a.job](const backup::archive_state& state) {
+    // After a jump of the wall clock, the time of the last listing changes without a listing.
+    const bool listed = state.checked_ms != a.reported.checked_ms && world_.times("wall clock jump") == 0;
+    a.reported = state;
+    a.coordinator.on_report(job, state, a.host.ctx->monotonic_ms());
+    if (listed) check_.on_listed(state);
+  };
+  a.worker.emplace([this] { return repository_.open(); },
+                   backup::node_files(small_storage(a.host.id).directory, *a.disk),
+                   random_keeper_settings(world_.chance_of("settings of backups")), std::move(callbacks), a.reported);
+}
+
+/// Work takes no time here. So that the worker sees the node go on, it may begin with what the node knew some transactions ago.
+void backups::run_worker(agent& a) {
+  const auto before = a.reported;
+  const auto proofs = repository_.proofs_written();
+  const auto committed = archivable_on(a.host);
+  const auto behind = calm_ ? 0 : chance_.between<std::uint32_t>(0, 3);
+  a.worker->step(counter_of(committed) > behind ? committed - behind : committed, false);
+  if (!calm_ && chance_.one_in(30)) a.blocked_until_ms = world_.now_ms() + chance_.between(0, 500);
+
+  const auto& state = a.reported;
+  const bool failed = state.consecutive_failures > before.consecutive_failures;
+  world_.count(failed ? "work on backups that failed" : "work on backups");
+  if (failed && !a.host.damaged && !repository_.ever_disturbed())
+    world_.breach("backups_restore", "node " + std::to_string(a.host.id) + ": " + state.problem);
+  if (repository_.take_stray_upload() && before.repository_id != 0)
+    world_.breach("backups_current", "node " + std::to_string(a.host.id) + " writes into an empty mount point");
+  const bool verified = repository_.proofs_written() != proofs && !failed;
+  const bool listed = state.checked_ms != before.checked_ms && world_.times("wall clock jump") == 0;
+  if (verified || (listed && chance_.one_in(4))) check_.restore_reported(state, verified);
+}
+
+void backups::end_faults() {
+  calm_ = true;
+  repository_.end_faults();
+  proofs_during_faults_ = repository_.proofs_written();
+  // As an operator would, with `troupe backup init`.
+  auto store = repository_.inspect();
+  if (repository_.ever_disturbed() && !backup::read_repository_id(store))
+    backup::write_repository_id(store, chance_() | 1);
+}
+
+bool backups::has_sound_node() const {
+  return std::any_of(nodes_.ids().begin(), nodes_.ids().end(), [&](node_id id) {
+    const auto& n = nodes_.at(id);
+    return n.up && !n.damaged && n.release == known_level;
+  });
+}
+
+bool backups::settled(std::string* why) const {
+  if (nodes_.watch().committed().empty() || !has_sound_node()) return true;
+  if (repository_.ever_disturbed() && repository_.proofs_written() == proofs_during_faults_) {
+    *why = "no restore test has passed";
+    return false;
+  }
+  for (const auto id : nodes_.ids()) {
+    const auto& n = nodes_.at(id);
+    if (!n.up || n.release < known_level) continue;
+    const auto* a = agent_of(id);
+    const auto status = a != nullptr ? a->coordinator.current_status(n.ctx->monotonic_ms()) : backup::status{};
+    if (status.healthy && status.archive.archived == nodes_.watch().last_committed()) continue;
+    *why = "node " + std::to_string(id) + " reports " + (status.healthy ? "healthy" : "unhealthy") + " backups up to " +
+           persistence::zxid_text(status.archive.archived) + " " + status.archive.problem;
+    return false;
+  }
+  return true;
 }
 
 void backups::judge() {
   over_ = true;
-  if (nodes_.watch().committed().empty()) return;
-  finish();
-  restore();
-}
-
-/// A base backup, if there is none yet or the log does not lead on; the log behind it.
-void backups::finish() {
-  constexpr int most_steps = 6;
-  const auto last = nodes_.watch().last_committed();
-  bool sound = false;
   for (const auto id : nodes_.ids()) {
-    auto& n = nodes_.at(id);
-    if (!n.up) continue;
-    sound = sound || !n.damaged;
-    worker one(world_, n, directory_);
-    for (int i = 0; i < most_steps && one.kept() < last; ++i) work(one);
-    if (one.kept() >= last) return;
+    const auto* a = agent_of(id);
+    if (a == nullptr || !has_sound_node()) continue;
+    check_.restore_reported(a->coordinator.current_status(a->host.ctx->monotonic_ms()).archive, true);
+    break;
   }
-  if (sound) breach("no node can bring the backups up to " + persistence::zxid_text(last));
-}
-
-void backups::restore() {
-  const auto wanted = moments();
-  tree::database history;
-  std::vector<tree::applied_change> changes;
-  for (const auto& r : nodes_.watch().committed()) {
-    persistence::apply_record(history, r, changes);
-    if (wanted.contains(r.zxid)) compare(r.zxid, history);
-  }
-}
-
-/// Some at random; and to where each base backup leads, which has to be something that was committed.
-std::set<zxid_t> backups::moments() {
-  constexpr int at_random = 3;
-  const auto& committed = nodes_.watch().committed();
-  std::set<zxid_t> all;
-  for (const auto& r : committed) all.insert(r.zxid);
-  std::set<zxid_t> out;
-  for (int i = 0; i < at_random; ++i) out.insert(committed[chance_.draw(committed.size())].zxid);
-  auto store = open_store(directory_);
-  const auto kept = store.list();
-  for (const auto& problem : kept.problems) breach(problem);
-  for (const auto& m : kept.bases) {
-    for (const auto end : {m.checkpoint, m.last, kept.end_of(m)}) {
-      if (end != 0 && !all.contains(end))
-        breach("the backup " + m.name + " leads to " + persistence::zxid_text(end) + ", which was never committed");
-      out.insert(end);
-    }
-  }
-  return out;
-}
-
-void backups::compare(zxid_t zxid, const tree::database& history) {
-  auto store = open_store(directory_);
-  const auto kept = store.list();
-  const auto m = backup::choose(kept, {zxid, {}});
-  if (!m) return world_.count("moment that no backup reaches");
-  world_.count("moment restored");
-  const auto moment = "the backup " + m->name + ", restored to " + persistence::zxid_text(zxid) + ", ";
-  try {
-    const auto restored = backup::restore(store, kept, *m, {zxid, {}});
-    const auto& tree = restored->tree();
-    if (tree.zxid() != zxid) return breach(moment + "ends at " + persistence::zxid_text(tree.zxid()));
-    if (tree_hash(tree) != tree_hash(history)) breach(moment + "is another tree than that of the committed history");
-  } catch (const persistence::storage_error& e) {
-    breach(moment + "fails: " + e.what());
-  }
+  check_.restore_at_random();
+  check_.judge();
 }
 
 }  // namespace troupe::sim

@@ -1,44 +1,55 @@
 #pragma once
-/// Backups of the ensemble while it lives through its faults, by what the nodes of a real one run for them
-/// (persistence/backup/keeper.hpp), into a directory in memory. One node has the turn; when it dies, or just so, another takes
-/// over, and the first may do a last thing before it knows.
+/// Backups of the ensemble while it lives through its faults. Each node runs the state machine of its backup actor
+/// (cluster/backup/coordinator.hpp), whose heartbeats cross the simulated network, and the assigned node runs the worker of its
+/// backup process (persistence/backup/worker.hpp). In half of the seeds the repository has faults too.
 
-#include <filesystem>
+#include <map>
 #include <memory>
-#include <set>
 #include <string>
 
+#include "cluster/backup/messages.hpp"
+#include "simulator/backup_check.hpp"
 #include "simulator/ensemble.hpp"
+#include "simulator/memory_repository.hpp"
 
 namespace troupe::sim {
 
 class backups {
  public:
+  /// Once nothing fails any more. The assignment may have to pass several nodes with damaged disks.
+  static constexpr std::int64_t settles_within_ms = 120'000;
+
   backups(world&, ensemble&);
   ~backups();
   backups(const backups&) = delete;
 
   void start();
-  /// Once everything has converged: what was committed can be backed up to its end; and what is kept restores, as of
-  /// random transactions, to the trees of the committed history.
+  void end_faults();
+  /// Every node reports healthy backups up to the last committed transaction, and a restore test has passed since the faults.
+  bool settled(std::string* why) const;
   void judge();
 
  private:
-  class worker;
+  struct agent;
+  agent* agent_of(node_id) const;
+  bool has_sound_node() const;
   void tick();
-  void pass_on();
-  void work(worker&);
-  void finish();
-  void restore();
-  std::set<zxid_t> moments();
-  void compare(zxid_t, const tree::database& history);
-  void breach(const std::string& what) { world_.breach("backups_restore", what); }
+  void tick(agent&);
+  void check_lag(agent&, zxid_t committed);
+  void check_takeover(agent&);
+  void start_worker(agent&);
+  void run_worker(agent&);
 
   world& world_;
   ensemble& nodes_;
   random_stream chance_;
-  std::filesystem::path directory_;
-  std::unique_ptr<worker> now_, former_;
+  memory_repository repository_;
+  backup_check check_;
+  std::map<node_id, std::unique_ptr<agent>> agents_;
+  std::map<node_id, backup::saved_record> saved_;  ///< as in the data directories
+  bool injects_faults_;
+  std::uint64_t proofs_during_faults_ = 0;
+  bool calm_ = false;
   bool over_ = false;
 };
 

@@ -41,7 +41,17 @@ constexpr std::array list{
     check_info{"commit_logged", "A node that serves has logged all that it takes for committed."},
     check_info{"epochs_grow", "On disk the current epoch is at most the accepted one, and neither falls."},
     check_info{"log_rules", "Records follow on one another, and truncation spares what was delivered."},
-    check_info{"delivery_durable", "A node delivers only what is on its own disk (ZOOKEEPER-4712, 4882)."},
+    check_info{"delivery_durable",
+               "A node delivers only what is on its own disk, or continues the log there in the epoch that its disk is "
+               "in and is on another node's disk (ZOOKEEPER-4712, 4882)."},
+    check_info{"checkpoint_logged",
+               "A node writes a checkpoint only of transactions that the log on its own disk has reached."},
+    check_info{"memory_limit", "Apart from sessions, the tree never outgrows the largest memory limit of the nodes."},
+    check_info{"bad_disk_costs_nothing",
+               "While only the leader's disk is stalled, slow or nearly full, writes are committed and applied."},
+    check_info{
+        "leaves_bad_disk",
+        "A leader whose disk stays slow or nearly full hands leadership to a healthy node, and does not get it back."},
     check_info{"recovery",
                "After a crash a disk holds what was written before, or that and all of the write under way."},
     check_info{
@@ -72,6 +82,9 @@ constexpr std::array list{
         "backups_restore",
         "Backups are taken while nodes die and others take over; they lead to committed transactions only, and restore "
         "to the tree that the history has there."},
+    check_info{"backups_current",
+               "The leader replaces a dead backup worker in time, no node understates the lag, a lost file is reported "
+               "at the next listing, and without faults every node comes to report healthy, complete backups."},
     check_info{"protocol", "Every call is answered once, in order, with the body that belongs to it."},
     check_info{"calm",
                "While nothing fails and no role changes, a client that re-attached elsewhere keeps its connection "
@@ -88,6 +101,9 @@ constexpr std::array list{
     check_info{"queues_bounded",
                "No queue of a node grows without end, whatever is stalled, cut off or asked: mailboxes, requests that "
                "wait for the leader, proposals that wait for followers."},
+    check_info{"work_budget",
+               "No step of the commit actor or the watch notifier exceeds its budget of work by more than one request "
+               "or transaction can take."},
     check_info{"comes_to_rest",
                "The actors of a node run out of work at every moment: no loop of messages has no end."},
     check_info{"leads_in_time",

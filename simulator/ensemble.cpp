@@ -10,6 +10,8 @@
 #include "actors/node/session_tracker_actor.hpp"
 #include "actors/node/startup.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
+#include "base/work.hpp"
+#include "cluster/health/memory_budget.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/repair/healing.hpp"
@@ -26,6 +28,13 @@ enum ensemble_code : std::uint64_t { code_turn = 1, code_start, code_end, code_r
 
 /// Turns of actors at one point of virtual time: a node that works without end never lets it pass.
 constexpr std::uint64_t most_turns = 1'000'000;
+
+/// A step may exceed its budget by its last item: a request or transaction of the workload with the replies that it
+/// releases, or one read of the log. The end of a session may also cover every ephemeral, and the state of a subscription
+/// every znode.
+std::uint64_t work_of_last_item(const options& o, const tree::database& db) {
+  return 140 + 12 * work_of_bytes(o.data_bytes) + 12 * db.ephemeral_count() + 2 * db.node_count();
+}
 
 template <class T>
 T* sent(caf::message& m) {
@@ -63,6 +72,7 @@ class ensemble::observed_log final : public persistence::log_store {
     if (ensemble_.on_truncating && std::any_of(ops.begin(), ops.end(), truncates)) ensemble_.on_truncating(node_.id);
     observer_.watching(node_, [&] { inner_->write(ops); });
     observer_.on_written(node_);
+    node_.busy_until_us = ensemble_.world_.now_us() + node_.busy_after_write_us;
   }
   zab::zab_peer::log_read_result read(zxid_t after, std::size_t max_bytes) override {
     return observer_.watching(node_, [&] { return inner_->read(after, max_bytes); });
@@ -135,6 +145,10 @@ std::int64_t clock_us(const world& w, const node& n) {
 watch::subscription_limits subscription_limits_of(const options& o) {
   watch::subscription_limits l;
   if (o.subscription_bytes) l.recent_bytes = l.pace_bytes = l.turn_bytes = l.batch_bytes = o.subscription_bytes;
+  if (o.step_work != 0) {
+    l.steps_before_burst = o.step_work % 3;
+    l.outbox_pace_bytes = 10 * o.step_work;
+  }
   return l;
 }
 
@@ -147,6 +161,7 @@ class ensemble::virtual_surroundings final : public surroundings {
   std::int64_t monotonic_us() const override { return clock_us(world_, node_); }
   std::int64_t wall_ms() const override { return wall_start_ms + node_.wall_offset_ms + world_.now_ms(); }
   std::uint64_t free_bytes() const override {
+    if (node_.nearly_full) return min_free_bytes / 8;
     auto free = node_.on_disk.free_bytes();
     if (free < min_free_bytes) world_.count(world_.set.disk_full ? "disk low on space" : "disk filled by its node");
     return free;
@@ -222,6 +237,7 @@ ensemble::ensemble(stage& s, world& w)
   r.shake_hands = [this](node_id a, node_id b) { return shake_hands(at(a), at(b)); };
   r.frame = [this](node_id to, node_id from, msg::channel what, const shared_bytes& body) {
     when_awake(to, from, [this, to, from, what, body] {
+      if (what == msg::channel::backup) return on_backup_frame(to, from, body);
       auto& c = *at(to).ctx;
       if (what == msg::channel::zab && at(to).role == commit::role::leading)
         observer_of(at(to)).on_receive(at(to), from, zab::decode_message(body));
@@ -299,6 +315,14 @@ node_config ensemble::config_of(node_id id) const {
   c.max_request_bytes = o.max_request_bytes;
   c.window_bytes = o.window_bytes, c.chunk_bytes = o.chunk_bytes, c.max_counter = o.max_counter;
   c.min_free_bytes = min_free_bytes;
+  c.slow_disk_ms = o.sync_timeout_ms / 10;
+  c.max_unsynced_bytes = o.max_unsynced_bytes;
+  if (o.small_memory != 0) {
+    const auto least_bytes = static_cast<std::size_t>(o.small_memory) << 10;
+    const auto room_bytes = least_bytes + least_bytes * (id % 3U) / 2;
+    c.memory_bytes =
+        (health::memory_budget::least_overhead_bytes + room_bytes) * 100 / health::memory_budget::limit_percent;
+  }
   c.scrub_bytes = 4096;  // a whole log takes some seconds
   c.enforces_quotas = o.enforces_quotas;
   c.local_sessions = o.local_sessions;
@@ -306,6 +330,9 @@ node_config ensemble::config_of(node_id id) const {
   c.super_digest = super_digest(o);
   if (o.sasl) c.sasl_users = sasl_users_file();
   if (o.closing_bytes != 0) c.closing_bytes = o.closing_bytes;
+  if (o.step_work != 0) c.step_work = o.step_work;
+  c.write_window_bytes = o.write_window_bytes;
+  if (o.requests_per_second != 0) c.limits = {{.tenant = "ip:127.0.0.0/8", .requests = o.requests_per_second}};
   c.known_level = nodes_.at(id)->release;
   return c;
 }
@@ -609,6 +636,8 @@ void ensemble::from_node(node& n, caf::message& m) {
     ports_->deliver(n.id, *d);
     for (auto& i : d->items)  // its buffers have no end
       if (i.paced) caf::anon_send(n.ctx->notifier, box(msg::drained{i.conn}));
+  } else if (sent<msg::throttled>(m)) {
+    world_.count("throttled by a tenant's rate");
   } else if (auto* f = sent<msg::fatal>(m)) {
     on_fatal(n, f->why, f->damage);
   } else if (auto* members = sent<msg::members>(m)) {
@@ -744,6 +773,7 @@ void ensemble::step() {
       world_.count("slow sync");
     }
     auto& n = at(static_cast<node_id>(s->node));
+    if (s->part == part_log) us += std::max<std::int64_t>(n.busy_until_us - world_.now_us(), 0);
     world_.after(us, [this, s, id = n.id, boot = n.boot] {
       auto& m = at(id);
       if (m.up && m.boot == boot && s->job && std::find(ready_.begin(), ready_.end(), s) == ready_.end())
@@ -778,7 +808,10 @@ void ensemble::run(seat& s) {
   observer_of(n).before_step(n, s.part, stage_.waiting(s));
   if (s.part == part_commit)
     if (auto* e = stage_.next<msg::expired>(s)) observer_of(n).on_expiry(n, e->list);
+  const auto work_before = work_done();
+  const auto last_item_before = work_of_last_item(world_.set, n.processor->database());
   if (stage_.run(s)) fresh_.push_back(&s);
+  const auto work = work_done() - work_before;
   if (n.on_disk.down()) {  // in the middle of an operation of its disk
     world_.count("crash in a write");
     crash(n.id, n.on_disk.down_by() == sim::crash::power);
@@ -786,7 +819,19 @@ void ensemble::run(seat& s) {
   }
   if (!n.up) return;
   if (stage_.has_ended(s)) return on_fatal(n, "an actor of this node ended");
+  if (s.part == part_commit || s.part == part_notifier) check_work(n, s.part, work, last_item_before);
   observer_of(n).after_step(n, s.part);
+}
+
+void ensemble::check_work(const node& n, std::size_t part, std::uint64_t work, std::uint64_t last_item_before) {
+  const auto budget = n.ctx->config.step_work;
+  if (work < budget) return;
+  world_.count(part == part_commit ? "budget spent by commit" : "budget spent by watch notifier");
+  const auto allowed = budget + std::max(last_item_before, work_of_last_item(world_.set, n.processor->database()));
+  if (work > allowed)
+    world_.breach("work_budget", "node " + std::to_string(n.id) + ", " + name_of(part) + ": a step did " +
+                                     std::to_string(work) + " units of work; its budget is " + std::to_string(budget) +
+                                     ", and with its last item " + std::to_string(allowed));
 }
 
 node_id ensemble::leader() const {
@@ -829,7 +874,7 @@ bool ensemble::led(std::string* why) const {
 std::int64_t ensemble::leads_within_ms() const {
   auto& o = world_.set;
   auto c = config_of(ids_.front());
-  auto leftover = std::max({o.pause_ms, o.freeze_ms, o.stall_ms, o.down_ms});
+  auto leftover = std::max({o.pause_ms, o.freeze_ms, o.stall_ms, o.down_ms, o.sync_timeout_ms});
   auto silence = std::max({c.sync_timeout_ms, c.answer_timeout_ms, c.gather_timeout_ms}) + o.link_timeout_ms;
   return leftover + 10 * silence + c.init_timeout_ms;
 }

@@ -67,6 +67,7 @@ class ensemble {
   ports& doors() { return *ports_; }
   std::function<void(node_id)> on_elected;     ///< by the others; it gathers its followers
   std::function<void(node_id)> on_truncating;  ///< it is about to truncate its log
+  std::function<void(node_id to, node_id from, const shared_bytes&)> on_backup_frame;
   observer& watch() { return observers_[current_]; }
   /// Everyone in service but the forsaken is up, in one epoch, with all that was committed, and nothing is under way.
   bool converged(std::string* why) const;
@@ -97,6 +98,7 @@ class ensemble {
   void when_awake(node_id, node_id link, std::function<void()>);
   void wake(node&, node_id link);
   void run(seat&);
+  void check_work(const node&, std::size_t part, std::uint64_t work, std::uint64_t last_item_before);
   void gathers(node&);
   void follow_members(const node&);
   void on_fatal(node&, const std::string& why, persistence::damage = persistence::damage::none);

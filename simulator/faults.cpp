@@ -214,10 +214,22 @@ void faults::watch_recovery() {
     recovering_ = 0;
 }
 
+bool faults::slow_down_disk(node_id id) {
+  auto& chance = slow_disk_.chance;
+  auto& n = nodes_.at(nodes_.leader() != 0 && !chance.one_in(3) ? nodes_.leader() : id);
+  if (n.busy_after_write_us != 0) return false;
+  n.busy_after_write_us = chance.between(1, world_.set.sync_timeout_ms) * 1000;
+  world_.after(chance.between(100'000, 4'000'000), [this, &n] {
+    if (active_) n.busy_after_write_us = 0;
+  });
+  return true;
+}
+
 void faults::disk_faults() {
   auto id = nodes_.any_node(victims_);
   auto& n = nodes_.at(id);
   if (stall_.happens() && nodes_.stall(id, stall_.chance.between(1, world_.set.stall_ms))) fired("disk stalled");
+  if (slow_disk_.happens() && slow_down_disk(id)) fired("slow disk");
   if (n.up && recovering_ != id && io_error_.happens()) fail_disk(n, io_error_.chance, 5);
   if (n.up && recovering_ != id && disk_full_.happens()) {
     n.on_disk.limit(n.on_disk.used_bytes() + disk_full_.chance.draw(30000));
@@ -252,7 +264,10 @@ void faults::suspend() {
   active_ = false;
   nodes_.links().heal();
   nodes_.doors().release_all();
-  for (auto id : nodes_.ids()) nodes_.at(id).on_disk.heal();
+  for (auto id : nodes_.ids()) {
+    nodes_.at(id).on_disk.heal();
+    nodes_.at(id).busy_after_write_us = 0;
+  }
 }
 
 void faults::stop() {

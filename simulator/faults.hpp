@@ -23,6 +23,7 @@ class faults {
  private:
   void tick();
   void disk_faults();
+  bool slow_down_disk(node_id);
   void network_faults();
   void node_faults();
   // ---- occasions.cpp
@@ -83,6 +84,7 @@ class faults {
   fault wall_jump_{world_, &options::wall_jump};
   fault freeze_clock_{world_, &options::freeze_clock};
   fault stall_{world_, &options::stall};
+  fault slow_disk_{world_, &options::slow_disk};
   fault io_error_{world_, &options::io_error};
   fault disk_full_{world_, &options::disk_full};
   fault rot_{world_, &options::rot};

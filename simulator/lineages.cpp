@@ -4,14 +4,13 @@
 #include <algorithm>
 
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/new_history.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "simulator/ensemble.hpp"
 
 namespace troupe::sim {
 
 namespace {
-
-constexpr epoch_t epochs_to_spare = 100;
 
 /// What persistence::survivors reads from a real directory.
 struct salvage {
@@ -39,18 +38,19 @@ salvage salvage_from(node& survivor) {
   return out;
 }
 
-/// What persistence::found_directory writes into a real one.
-void found(node& n, const salvage& from, epoch_t epoch, const std::string& mark) {
+/// What persistence::found_directory writes into a real one. Returns the transaction that begins the new history.
+log_record found(node& n, const salvage& from, epoch_t epoch, const std::string& mark) {
   const auto opened = open_stopped(n);
   for (const auto& chunk : from.checkpoint) opened.state->install_chunk(chunk);
   const auto tree = opened.state->load();
   std::vector<tree::applied_change> changes;
   for (const auto& record : from.records) persistence::apply_record(*tree, record, changes);
-  opened.state->write(tree->take_delta());
+  auto beginning = persistence::begin_new_history(*tree, epoch, *opened.state);
   const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{epoch}, zab::reset_log{tree->zxid()},
                                              zab::set_current_epoch{epoch}};
   opened.log->write(begin);
   persistence::write_mark(small_storage(n.id).directory, mark, n.on_disk.medium());
+  return beginning;
 }
 
 }  // namespace
@@ -66,11 +66,10 @@ void ensemble::recover(node_id survivor, const std::vector<node_id>& into, const
   membership_ = {members};
   current_ = observers_.size();
   observers_.emplace_back(world_, membership_, ids_, std::move(inherited));
-  const auto epoch = saved.accepted_epoch + epochs_to_spare;
+  const auto epoch = saved.accepted_epoch + persistence::epochs_between_histories;
   for (auto id : into) {
     wipe(id);
-    found(at(id), saved, epoch, std::to_string(current_));
-    watch().on_recovered(id, epoch);
+    watch().on_recovered(id, found(at(id), saved, epoch, std::to_string(current_)));
   }
 }
 

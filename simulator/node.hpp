@@ -72,6 +72,11 @@ struct node {
   std::map<node_id, std::deque<std::function<void()>>> parked;  ///< what came while it was paused, by link; 0: clients
   bool damaged = false;  ///< rot or a lost commit hit its disk since it was last wiped, whether that was noticed or not
 
+  // ---- its disk
+  std::int64_t busy_after_write_us = 0;  ///< a slow disk: after each write the log writer gets no turn for so long
+  std::int64_t busy_until_us = 0;
+  bool nearly_full = false;  ///< the disk reports next to no free space, but takes all writes
+
   // ---- its clocks
   std::int64_t clock_offset_us = 0, wall_offset_ms = 0;
   int drift_permille = 0;

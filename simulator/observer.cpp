@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/tree/memory_cost.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "simulator/tree_hash.hpp"
 
@@ -294,6 +295,8 @@ void observer::on_checkpoint(const node& n, zxid_t zxid, bool installed) {
   if (zxid > last_committed()) breach("checkpoint_committed", n, "writes a checkpoint of " + z(zxid));
   if (!installed && zxid > v.delivered)
     breach("checkpoint_committed", n, "writes a checkpoint of " + z(zxid) + " but delivered " + z(v.delivered));
+  if (!installed && zxid > v.disk.last())
+    breach("checkpoint_logged", n, "writes a checkpoint of " + z(zxid) + ", but its log ends at " + z(v.disk.last()));
   v.checkpoint = zxid;
   if (installed) v.installed = zxid;
 }
@@ -319,7 +322,11 @@ void observer::on_wipe(node_id id) {
   v.before_wipe = std::move(before);
 }
 
-void observer::on_recovered(node_id id, epoch_t epoch) { nodes_.at(id).disk = {{}, last_committed(), epoch, epoch}; }
+void observer::on_recovered(node_id id, const log_record& beginning) {
+  if (last_committed() < beginning.zxid) committed_.push_back(beginning);
+  const auto epoch = epoch_of(beginning.zxid);
+  nodes_.at(id).disk = {{}, beginning.zxid, epoch, epoch};
+}
 
 void observer::on_copy(node_id id) { copies_[id] = nodes_.at(id); }
 
@@ -455,6 +462,7 @@ void observer::after_step(const node& n, std::size_t part) {
     bool due = now != v.delivered && counter_of(now) % compared_every == 0;
     if (now != v.delivered) check_delivery(n, v, now);
     if (n.processor->read_only()) check_read_only(n, v);
+    if (world_.set.small_memory != 0) check_memory(n);
     v.served = std::max(v.served, now);
     // A checkpoint was taken of it: what a restart makes of that must be the same.
     bool saved = std::exchange(v.unsaved, n.processor->database().delta_size()) > 0 && v.unsaved == 0;
@@ -484,6 +492,29 @@ void observer::check_failed_writes(const node& n, node_view& v) {
   breach("failed_write_stops", n, "goes on after its disk failed");
 }
 
+void observer::check_memory(const node& n) {
+  const auto& db = n.processor->database();
+  const auto bytes = db.memory_bytes() - db.session_count() * tree::session_cost_bytes;
+  if (bytes > 2 * (static_cast<std::size_t>(world_.set.small_memory) << 10))
+    breach("memory_limit", n, "its tree takes " + std::to_string(bytes) + " bytes");
+}
+
+void observer::check_next_delivered(const node& n, node_view& v, zxid_t zxid) {
+  if (v.position < committed_.size()) {
+    auto expected = committed_[v.position].zxid;
+    if (expected != zxid) {
+      breach("total_order", n, "delivers " + z(zxid) + " where " + z(expected) + " was committed");
+      v.position = position_after(zxid);
+      return;
+    }
+  } else {
+    if (!persistence::follows(last_committed(), zxid))
+      breach("no_gap", n, z(zxid) + " is committed behind " + z(last_committed()));
+    committed_.push_back({zxid, contents_.at(zxid)});
+  }
+  ++v.position;
+}
+
 void observer::check_delivery(const node& n, node_view& v, zxid_t now) {
   if (now == v.installed && !v.disk.records.contains(now)) {  // a checkpoint took the place of its tree
     if (now > last_committed()) breach("checkpoint_committed", n, "installed " + z(now));
@@ -491,20 +522,12 @@ void observer::check_delivery(const node& n, node_view& v, zxid_t now) {
     return compare_tree(n);
   }
   if (now < v.delivered) breach("total_order", n, "its tree falls from " + z(v.delivered) + " to " + z(now));
-  for (auto it = v.disk.records.upper_bound(v.delivered); it != v.disk.records.end() && it->first <= now; ++it) {
-    if (v.position < committed_.size()) {
-      auto expected = committed_[v.position].zxid;
-      if (expected != it->first) {
-        breach("total_order", n, "delivers " + z(it->first) + " where " + z(expected) + " was committed");
-        v.position = position_after(it->first);
-        continue;
-      }
-    } else {
-      if (!persistence::follows(last_committed(), it->first))
-        breach("no_gap", n, z(it->first) + " is committed behind " + z(last_committed()));
-      committed_.push_back({it->first, contents_.at(it->first)});
-    }
-    ++v.position;
+  for (auto it = v.disk.records.upper_bound(v.delivered); it != v.disk.records.end() && it->first <= now; ++it)
+    check_next_delivered(n, v, it->first);
+  if (now > v.disk.last() && epoch_of(now) == v.disk.current && !world_.set.read_only_mode) {
+    world_.count("delivered ahead of the disk");
+    const auto after = std::max({v.delivered, v.disk.last(), make_zxid(epoch_of(now), 0)});
+    for (auto zxid = after + 1; zxid <= now && contents_.contains(zxid); ++zxid) check_next_delivered(n, v, zxid);
   }
   if (v.position != position_after(now) || (v.position && committed_[v.position - 1].zxid != now))
     breach("delivery_durable", n, "delivers " + z(now) + ", which is not on its disk");

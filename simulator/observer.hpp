@@ -43,7 +43,8 @@ class observer {
   void on_crash(const node&, bool power);
   void on_damage(node_id);  ///< rot or a lost commit: what is missing after the next start must have been noticed
   void on_wipe(node_id);
-  void on_recovered(node_id, epoch_t);  ///< its directory was made of the inherited transactions
+  /// Its directory was made of the inherited transactions and `beginning`, which ends their sessions.
+  void on_recovered(node_id, const log_record& beginning);
   void on_copy(node_id);
   void on_copy_put_back(node_id);
 
@@ -118,6 +119,8 @@ class observer {
   void breach(const char* check, const node&, const std::string& what);
   void apply(const node&, image&, const zab::persist_op&);
   void check_delivery(const node&, node_view&, zxid_t now);
+  void check_next_delivered(const node&, node_view&, zxid_t);
+  void check_memory(const node&);
   void check_read_only(const node&, const node_view&);
   void check_decision(const node&, node_view&);
   void check_accusations(const node&, node_view&);

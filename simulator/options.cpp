@@ -91,6 +91,11 @@ options random_options(std::uint64_t seed) {
   if (of("slow frames").one_in(3)) o.slow_us = r.between(1000, 200'000);
   if (of("slow sync").one_in(3)) o.slow_sync_us = r.between(1000, 300'000);
   if (of("small disk").one_in(few ? 12 : 6)) o.small_disk = r.between<int>(120, 320);
+  if (of("small memory").one_in(few ? 16 : 8)) {
+    o.small_memory = r.between<int>(4, 24);
+    o.window_bytes = std::min<std::size_t>(o.window_bytes, 2000);  // it would take all of that memory
+  }
+  if (of("max unsynced bytes").one_in(2) && o.slow_disk) o.max_unsynced_bytes = r.between<std::size_t>(10'000, 60'000);
 
   // What is asked, and with which configuration.
   if (of("readers").one_in(2)) o.readers = r.between<int>(1, 2);
@@ -111,6 +116,10 @@ options random_options(std::uint64_t seed) {
   o.enforces_quotas = o.rare_operations && of("enforced quotas").one_in(2);
   o.local_sessions = of("local sessions").one_in(8);
   if (of("orphans").one_in(5)) o.closing_bytes = r.between<std::size_t>(1, 200);
+  if (of("step work").one_in(2))
+    o.step_work = r.one_in(2) ? r.between<std::uint64_t>(1, 8) : r.between<std::uint64_t>(9, 100);
+  if (of("write window").one_in(3)) o.write_window_bytes = r.between<std::size_t>(1, 100);
+  if (of("request rate").one_in(8)) o.requests_per_second = r.between<std::uint64_t>(20, 300);
   o.groups = of("groups").one_in(3);
   o.super_user = o.identities > 1 && of("super user").one_in(4);
   o.sasl = o.identities > 0 && of("sasl").one_in(3);

@@ -38,7 +38,10 @@ struct options {
   bool rare_operations = false;   ///< clients ask them too, and set a quota
   bool enforces_quotas = false;
   bool local_sessions = false;
-  std::size_t closing_bytes = 0;  ///< a session with more of ephemerals leaves orphans; 0: as it ships
+  std::size_t closing_bytes = 0;          ///< a session with more of ephemerals leaves orphans; 0: as it ships
+  std::uint64_t step_work = 0;            ///< the budget of one step (base/work.hpp); 0: as it ships
+  std::size_t write_window_bytes = 0;     ///< beyond it the leader queues writes by session; 0: as it ships
+  std::uint64_t requests_per_second = 0;  ///< a limit on all clients of a node together; 0: none
   std::size_t max_outstanding = 4096, max_outstanding_total = 20'000;  ///< of a connection, of a node: more is not read
 
   // ---- subscriptions
@@ -88,7 +91,12 @@ struct options {
   std::int64_t sync_us = 200, slow_sync_us = 0;
   int stall = 0, io_error = 0, disk_full = 0, rot = 0, wipe = 0, lost_commit = 0;
   std::int64_t stall_ms = 1000;
-  int small_disk = 0;  ///< KiB: each disk has no more room than that, and nothing but its node fills it
+  int slow_disk = 0;                   ///< a disk, mostly the leader's, takes long for each write, for some seconds
+  std::size_t max_unsynced_bytes = 0;  ///< 0: as it ships
+  int small_disk = 0;                  ///< KiB: each disk has no more room than that, and nothing but its node fills it
+
+  // ---- memory
+  int small_memory = 0;  ///< KiB: each node has room for between this and twice as much of tree and buffers
 
   // ---- the observer
   std::set<std::string> disabled_checks;

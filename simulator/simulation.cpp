@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "simulator/backups.hpp"
+#include "simulator/bad_disk_check.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/ensemble_operator.hpp"
 #include "simulator/faults.hpp"
@@ -136,9 +137,15 @@ class run_of_one_seed {
     for (auto id : nodes_.ids())
       if (nodes_.at(id).up) nodes_.watch().compare_tree(nodes_.at(id));  // all are, but with `converges` switched off
     if (world_.chance_of("calm").one_in(4)) calm();
-    if (backups_) backups_->judge();
+    if (backups_) {
+      backups_->end_faults();
+      until([&](std::string* why) { return backups_->settled(why) && settled(why); },
+            nodes_.converges_within_ms() + backups::settles_within_ms, "backups_current");
+      backups_->judge();
+    }
     judge();
     leave();
+    bad_disk_check(world_, nodes_, [this] { step(); }).run();
   }
 
   /// Nothing fails any more, and all is settled: clients change their nodes, work a little, and then only ping.

@@ -26,10 +26,13 @@
   ROW(check)                    \
   ROW(backup)                   \
   ROW(restore)                  \
+  ROW(undelete)                 \
   ROW(recover)                  \
   ROW(certs)                    \
   ROW(member)                   \
   ROW(lead)                     \
+  ROW(limit)                    \
+  ROW(top)                      \
   ROW(cli)
 
 namespace troupe::tools {

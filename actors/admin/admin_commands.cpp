@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
+#include "base/printable.hpp"
 #include "cluster/commit/operation_table.hpp"
 
 namespace troupe::admin {
@@ -166,7 +167,7 @@ json run_observers(const command_input& in) {
 json run_zabstate(const command_input& in) {
   const bool standalone = in.node.stats.members.is_standalone();
   const bool observer = in.node.stats.members.is_observer();
-  const char* phase = in.node.stats.read_only ? "ELECTION" : "BROADCAST";
+  const char* phase = in.node.has_leader() && !in.node.stats.read_only ? "BROADCAST" : "ELECTION";
   return {{"voting", !standalone && !observer}, {"zabstate", standalone ? "" : phase}};
 }
 
@@ -246,41 +247,43 @@ json run_hash(const command_input&) { return {{"digests", json::array()}}; }
 json run_nothing(const command_input&) { return json::object(); }
 
 struct command {
-  enum class trait : std::uint8_t { none, changes_state, shows_paths };
+  enum class trait : std::uint8_t { none, asks_actors, changes_state, shows_paths };
   std::vector<std::string> names;  ///< the primary name, then aliases
   json (*run)(const command_input&);
   trait is = trait::none;
+  bool needs_quorum = true;
 };
 
 const std::vector<command>& command_table() {
   using trait = command::trait;
+  constexpr bool without_quorum = false;  // as in ZooKeeper
   static const std::vector<command> table{
       {{"configuration", "conf", "config"}, run_configuration},
       {{"connection_stat_reset", "crst"}, run_reset<query::reset_connection_stats>, trait::changes_state},
-      {{"connections", "cons"}, run_connections},
+      {{"connections", "cons"}, run_connections, trait::asks_actors},
       {{"dirs"}, run_dirs},
       {{"dump"}, run_dump, trait::shows_paths},
-      {{"environment", "env", "envi"}, run_environment},
-      {{"get_trace_mask", "gtmk"}, run_get_trace_mask},
+      {{"environment", "env", "envi"}, run_environment, trait::none, without_quorum},
+      {{"get_trace_mask", "gtmk"}, run_get_trace_mask, trait::none, without_quorum},
       {{"hash"}, run_hash},
       {{"initial_configuration", "icfg"}, run_initial_configuration},
       {{"is_read_only", "isro"}, run_is_read_only},
       {{"last_snapshot", "lsnp"}, run_last_snapshot},
       {{"leader", "lead"}, run_leader},
-      {{"monitor", "mntr"}, run_monitor},
+      {{"monitor", "mntr"}, run_monitor, trait::none, without_quorum},
       {{"observer_connection_stat_reset", "orst"}, run_nothing, trait::changes_state},
       {{"observers", "obsr"}, run_observers},
       {{"ruok"}, run_nothing},
       {{"server_stats", "srvr"}, run_server_stats},
-      {{"set_trace_mask", "stmk"}, run_set_trace_mask, trait::changes_state},
+      {{"set_trace_mask", "stmk"}, run_set_trace_mask, trait::changes_state, without_quorum},
       {{"stat_reset", "srst"}, run_reset<query::reset_server_stats>, trait::changes_state},
-      {{"stats", "stat"}, run_stats},
-      {{"system_properties", "sysp"}, run_nothing},
+      {{"stats", "stat"}, run_stats, trait::asks_actors},
+      {{"system_properties", "sysp"}, run_nothing, trait::none, without_quorum},
       {{"voting_view"}, run_voting_view},
-      {{"watch_summary", "wchs"}, run_watch_summary},
+      {{"watch_summary", "wchs"}, run_watch_summary, trait::asks_actors},
       {{"watches", "wchc"}, run_watches, trait::shows_paths},
       {{"watches_by_path", "wchp"}, run_watches_by_path, trait::shows_paths},
-      {{"zabstate", "zabs"}, run_zabstate},
+      {{"zabstate", "zabs"}, run_zabstate, trait::none, without_quorum},
   };
   return table;
 }
@@ -293,7 +296,9 @@ const command* find_command(const std::string& name) {
 }
 
 /// Names and paths need not be valid UTF-8.
-std::string json_text(const json& answer) { return answer.dump(2, ' ', false, json::error_handler_t::replace) + "\n"; }
+std::string json_text(const json& answer) {
+  return printable_json(answer.dump(2, ' ', false, json::error_handler_t::replace)) + "\n";
+}
 
 command_answer command_error(int status, const std::string& name, const std::string& error) {
   return {status, json_text({{"command", name}, {"error", error}})};
@@ -329,12 +334,13 @@ json scalar_json(const scalar& value) {
 
 command_answer run_command(const std::string& name, const std::string& argument, const command_context& context) {
   const auto* found = find_command(name);
-  if (found == nullptr) return command_error(404, name, "Unknown command: " + name);
+  // ZooKeeper reports both an unknown command and a lost quorum with status 200. Liveness probes on ruok rely on that.
+  if (found == nullptr) return command_error(200, name, "Unknown command: " + name);
   const auto& primary_name = found->names.front();
   if (found->is == command::trait::shows_paths && context.node.config.hides_paths)
     return command_error(403, primary_name, fmt::format("This command is disabled because {}", paths_hidden_reason));
-  if (!context.node.serves_clients())
-    return command_error(503, primary_name, "This ZooKeeper instance is not currently serving requests");
+  if (found->needs_quorum && !context.node.serves_clients())
+    return command_error(200, name, "This ZooKeeper instance is not currently serving requests");
   json answer = found->run({context, argument});
   answer["command"] = primary_name;
   if (!answer.contains("error")) answer["error"] = nullptr;
@@ -345,6 +351,11 @@ std::vector<std::string> command_names() {
   std::vector<std::string> names;
   for (const auto& row : command_table()) names.push_back(row.names.front());
   return names;
+}
+
+bool may_wait(const std::string& name) {
+  const auto* found = find_command(name);
+  return found != nullptr && found->is != command::trait::none;
 }
 
 bool changes_state(const std::string& name) {

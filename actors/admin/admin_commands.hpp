@@ -29,6 +29,8 @@ command_answer run_command(const std::string& name, const std::string& argument,
 
 /// Without aliases.
 std::vector<std::string> command_names();
+/// Whether the command may wait for the node's actors.
+bool may_wait(const std::string& name);
 /// Whether the command resets or sets something. Like ZooKeeper, the node does that for a GET too.
 bool changes_state(const std::string& name);
 

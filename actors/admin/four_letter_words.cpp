@@ -10,6 +10,8 @@
 
 #include "actors/admin/metrics.hpp"
 #include "base/hex.hpp"
+#include "base/printable.hpp"
+#include "cluster/commit/clickhouse/features.hpp"
 #include "cluster/commit/operation_table.hpp"
 
 namespace troupe::admin {
@@ -140,7 +142,7 @@ std::string print_wchc(const word_input& in) {
   std::string out;
   for (std::size_t i = 0; i < watches.size(); ++i) {
     if (i == 0 || watches[i].session != watches[i - 1].session) out.append(to_hex(watches[i].session)).append("\n");
-    out.append("\t").append(watches[i].path).append("\n");
+    out.append("\t").append(printable(watches[i].path)).append("\n");
   }
   return out + "\n";
 }
@@ -150,10 +152,41 @@ std::string print_wchp(const word_input& in) {
   sort_by_path(watches);
   std::string out;
   for (std::size_t i = 0; i < watches.size(); ++i) {
-    if (i == 0 || watches[i].path != watches[i - 1].path) out.append(watches[i].path).append("\n");
+    if (i == 0 || watches[i].path != watches[i - 1].path) out.append(printable(watches[i].path)).append("\n");
     out.append("\t").append(to_hex(watches[i].session)).append("\n");
   }
   return out + "\n";
+}
+
+// ---- ClickHouse Keeper's words
+
+commit::keeper_features announced_features(const node_view& node) {
+  if (!node.config.clickhouse_keeper) return {};
+  return commit::features_at(static_cast<level_t>(node.stats.ensemble_level.load()));
+}
+
+std::string print_apiv(const word_input& in) {
+  return std::to_string(commit::api_version(announced_features(in.node)));
+}
+
+std::string print_ftfl(const word_input& in) {
+  const auto features = announced_features(in.node);
+  std::string out;
+  for (std::size_t i = 0; i < features.size(); ++i)
+    out += fmt::format("{}\t{}\n", commit::feature_name(i), features[i] ? 1 : 0);
+  return out;
+}
+
+/// Raft's log index is the zxid here, and its term is the epoch.
+std::string print_lgif(const word_input& in) {
+  const auto& stats = in.node.stats;
+  const zxid_t committed = stats.zxid;
+  const zxid_t last = std::max<zxid_t>(stats.last_logged, committed);
+  const zxid_t first = std::min<zxid_t>(stats.log_base + 1, last);
+  return fmt::format(
+      "first_log_idx\t{0}\nfirst_log_term\t{1}\nlast_log_idx\t{2}\nlast_log_term\t{3}\nlast_committed_log_idx\t{4}\n"
+      "leader_committed_log_idx\t{4}\ntarget_committed_log_idx\t{4}\nlast_snapshot_idx\t{5}\n",
+      first, epoch_of(first), last, epoch_of(last), committed, stats.checkpoint_zxid.load());
 }
 
 // ---- Other words
@@ -190,15 +223,18 @@ std::string print_srst(const word_input&) { return "Server stats reset.\n"; }
 std::string print_hash(const word_input&) { return {}; }
 
 constexpr four_letter_word word_table[]{
+    {.name = "apiv", .print = print_apiv, .works_without_leader = true},
     {.name = "conf", .print = print_conf, .works_without_leader = true},
     {.name = "cons", .print = print_cons, .needs = query::connections},
     {.name = "crst", .print = print_crst, .needs = query::reset_connection_stats},
     {.name = "dirs", .print = print_dirs},
     {.name = "dump", .print = print_dump, .needs = query::dump, .also_lists_connections = true, .shows_paths = true},
     {.name = "envi", .print = print_envi, .works_without_leader = true},
+    {.name = "ftfl", .print = print_ftfl, .works_without_leader = true},
     {.name = "gtmk", .print = print_trace_mask},
     {.name = "hash", .print = print_hash},
     {.name = "isro", .print = print_isro, .works_without_leader = true},
+    {.name = "lgif", .print = print_lgif},
     {.name = "mntr", .print = print_mntr},
     {.name = "ruok", .print = print_ruok, .works_without_leader = true},
     {.name = "srst", .print = print_srst, .needs = query::reset_server_stats},

@@ -12,10 +12,10 @@ namespace troupe {
 
 class latency_summary {
  public:
-  void add(std::uint64_t us) {
-    more(buckets_[bucket_of(us)], 1);
-    more(count_, 1);
-    more(sum_us_, us);
+  void add(std::uint64_t us, std::uint64_t times = 1) {
+    more(buckets_[bucket_of(us)], times);
+    more(count_, times);
+    more(sum_us_, us * times);
     if (us > read(max_us_)) write(max_us_, us);
     if (us < read(min_us_)) write(min_us_, us);
   }

@@ -10,6 +10,7 @@
 #include <map>
 #include <type_traits>
 
+#include "actors/admin/process_usage.hpp"
 #include "schema/levels.hpp"
 
 namespace troupe::admin {
@@ -80,6 +81,8 @@ std::int64_t age_ms(std::int64_t wall_ms) {
   return wall_ms == 0 ? -1 : std::max<std::int64_t>(0, wall_clock_ms() - wall_ms);
 }
 
+std::int64_t age_seconds(std::int64_t wall_ms) { return wall_ms == 0 ? -1 : age_ms(wall_ms) / 1000; }
+
 // ---- Operations
 
 /// The NAME of the metric op_count_NAME; empty if the operation is not counted. The switch has no default, so that the
@@ -137,6 +140,22 @@ std::string_view counted_as(zk::op op) {
       return "sync";
     case zk::op::who_am_i:
       return "who_am_i";
+    case zk::op::check_not_exists:
+      return "check_not_exists";
+    case zk::op::check_stat:
+      return "check_stat";
+    case zk::op::create_if_not_exists:
+      return "create_if_not_exists";
+    case zk::op::filtered_list:
+      return "filtered_list";
+    case zk::op::list_recursive:
+      return "list_recursive";
+    case zk::op::list_with_stat_and_data:
+      return "list_with_stat_and_data";
+    case zk::op::remove_recursive:
+      return "remove_recursive";
+    case zk::op::try_remove:
+      return "try_remove";
     case zk::op::ask:
     case zk::op::auth:
     case zk::op::call:
@@ -175,6 +194,65 @@ void add_operation_counters(std::vector<metric>& table) {
   for (const auto& [name, ops] : by_name)
     table.push_back(operation_counter(name, "Requests of this operation that were answered", ops));
   table.push_back(operation_counter("total", "Requests that were answered", counted));
+}
+
+// ---- ZooKeeper's Grafana dashboard
+
+void add_dashboard_metrics(std::vector<metric>& table) {
+  using stats = dashboard_stats;
+  const auto add = [&table](const char* name, kind type, std::string_view help, auto stats::*field) {
+    table.push_back({name, type, metric::origin::zookeeper, metric::scope::all, help,
+                     [field](input in) { return value_of(in.stats.dashboard.*field); }});
+  };
+  add("connection_request_count", kind::counter, "Clients that asked for a session", &stats::connect_requests);
+  add("connection_revalidate_count", kind::counter, "Clients that came back to a session at this node",
+      &stats::reconnects);
+  add("revalidate_count", kind::counter, "Sessions that it was asked to revalidate for other nodes, as leader",
+      &stats::revalidations);
+  add("sessionless_connections_expired", kind::counter,
+      "Connections that were closed because they sent no request in time", &stats::handshake_timeouts);
+  add("prep_processor_request_queued", kind::counter, "Requests that it has prepared, as leader", &stats::prepared);
+  add("sync_processor_request_queued", kind::counter, "Transactions that it has handed to the log writer",
+      &stats::logged);
+  add("request_commit_queued", kind::counter, "Committed transactions that it has handed to the commit processor",
+      &stats::delivered);
+  add("commit_count", kind::counter, "Transactions that it has committed, as leader", &stats::commits);
+  add("learner_proposal_received_count", kind::counter, "Proposals that it has received while serving",
+      &stats::proposals_received);
+  add("learner_commit_received_count", kind::counter, "Commits that it has received while serving",
+      &stats::commits_received);
+  add("diff_count", kind::counter, "Learners that it has synchronized from the transaction log", &stats::diffs);
+  add("snap_count", kind::counter, "Learners that it has sent a checkpoint", &stats::snaps);
+  add("dbinittime", kind::summary, "Loading the checkpoint and opening the transaction log at the start (ms)",
+      &stats::database_loads);
+  add("follower_sync_time", kind::summary, "From the first message to a leader until it serves (ms)", &stats::syncs);
+  add("quorum_ack_latency", kind::summary, "From a proposal to its commit, as leader (ms)", &stats::quorum_acks);
+  add("proposal_latency", kind::summary, "From preparation until a learner has the proposal, by wall clocks (ms)",
+      &stats::proposal_delays);
+  add("proposal_ack_creation_latency", kind::summary,
+      "From preparation until this node has the proposal on disk, by wall clocks (ms)", &stats::durable_delays);
+  add("commit_propagation_latency", kind::summary,
+      "From preparation until a learner has the commit, by wall clocks (ms)", &stats::commit_delays);
+  add("propagation_latency", kind::summary,
+      "From preparation until this node hands the transaction to its tree, by wall clocks (ms)", &stats::apply_delays);
+}
+
+/// The names that Prometheus' client libraries give.
+void add_process_metrics(std::vector<metric>& table) {
+  const auto add = [&table](const char* name, kind type, std::string_view help, decltype(metric::source) source) {
+    table.push_back({name, type, metric::origin::process, metric::scope::all, help, std::move(source)});
+  };
+  add("process_cpu_seconds_total", kind::counter, "User and system CPU time",
+      [](input) { return value_of(process_cpu_seconds()); });
+  add("process_start_time_seconds", kind::gauge, "Start of the node, since 1970",
+      [](input in) { return value_of(static_cast<double>(in.stats.started_wall_ms.load()) / 1000.0); });
+  add("process_open_fds", kind::gauge, "Open file descriptors", [](input in) { return value_of(in.open_descriptors); });
+  add("process_max_fds", kind::gauge, "Limit of open file descriptors",
+      [](input) { return value_of(descriptor_limit()); });
+  add("process_virtual_memory_bytes", kind::gauge, "Address space, including the memory maps of the data files",
+      [](input) { return value_of(process_memory().virtual_bytes); });
+  add("process_resident_memory_bytes", kind::gauge, "Resident memory, including mapped pages of the data files",
+      [](input) { return value_of(process_memory().resident_bytes); });
 }
 
 // ---- The table
@@ -232,6 +310,17 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.connections_refused); }},
       {"connection_drop_count", kind::counter, zookeeper, all, "Closed for a bound or a bad frame",
        [](input in) { return value_of(in.stats.connections_dropped); }, "[limits](clients.md#bounds)"},
+      {"throttled_requests_total", kind::counter, troupe, all, "Requests that a tenant's rate has delayed",
+       [](input in) { return value_of(in.stats.tenants.get()->delayed_requests); }, "[limits](limits.md)"},
+      {"throttled_connections", kind::gauge, troupe, all, "Connections whose requests wait for a tenant's rate",
+       [](input in) { return value_of(in.stats.tenants.get()->throttled_connections); }},
+      {"tenant_disconnects_total", kind::counter, troupe, all,
+       "Connections closed for a tenant's limit on connections or watches",
+       [](input in) {
+         return value_of(in.stats.tenants.get()->closed_connections + in.stats.tenants.closed_for_watches.load());
+       }},
+      {"queued_writes", kind::gauge, troupe, all, "Writes that wait in the leader's fair queue",
+       [](input in) { return value_of(in.stats.tenants.get()->queued_writes); }},
       {"auth_failed_count", kind::counter, zookeeper, all, "Credentials that were wrong",
        [](input in) { return value_of(in.stats.auth_failures); }},
       {"last_client_response_size", kind::gauge, zookeeper, all, "Bytes of the last reply",
@@ -261,6 +350,15 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.sessions_expired); }},
       {"local_sessions", kind::gauge, zookeeper, all, "Sessions that only this node knows",
        [](input in) { return value_of(in.stats.local_sessions); }},
+      // I/O threads
+      {"longest_step_seconds", kind::gauge, troupe, all,
+       "The longest time for which an I/O thread did not read its sockets, in the last one to two minutes",
+       [](input in) { return value_of(static_cast<double>(in.stats.longest_step_us.at(in.now_ms)) / 1e6); },
+       "[work budgets](architecture.md#work-budgets)"},
+      {"largest_step_work", kind::gauge, troupe, all,
+       "The most work that an I/O thread did in such a step, in units of about 100 ns; other load on the machine does "
+       "not raise it",
+       [](input in) { return value_of(in.stats.largest_step_work.at(in.now_ms)); }},
       // Disk
       {"log_records", kind::gauge, troupe, all, "Transactions in the log",
        [](input in) { return value_of(in.stats.log_records); }},
@@ -277,23 +375,81 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.disk_free); }},
       {"disk_reserve_bytes", kind::gauge, troupe, all, "Below so much writes are refused (min-free-space)",
        [](input in) { return value_of(in.stats.disk_reserve); }},
+      {"disk_space_state", kind::gauge, troupe, all, "0; 1 below twice min-free-space; 2 below min-free-space",
+       [](input in) { return value_of(static_cast<int>(in.stats.others.own_health().disk_space)); },
+       "[full disks](resources.md#full-disks)"},
+      {"disk_speed_state", kind::gauge, troupe, all,
+       "0; 1 after slow writes of the transaction log; 2 while the disk counts as slow",
+       [](input in) { return value_of(static_cast<int>(in.stats.others.own_health().disk_speed)); },
+       "[slow disks](resources.md#slow-disks)"},
       {"scrubbed_bytes", kind::counter, troupe, all, "Read again from disk, and found whole",
        [](input in) { return value_of(in.stats.scrubbed_log + in.stats.scrubbed_state); }},
       {"last_zxid", kind::gauge, troupe, all, "The last transaction that it has applied",
        [](input in) { return value_of(in.stats.zxid); }},
+      // Memory
+      {"memory_state", kind::gauge, troupe, all, "0; 1 near the memory limit; 2 at the limit, where growth is refused",
+       [](input in) { return value_of(static_cast<int>(in.stats.others.own_health().memory)); },
+       "[memory](resources.md#memory)"},
+      {"memory_limit_bytes", kind::gauge, troupe, all, "Memory that the node may use",
+       [](input in) { return value_of(in.stats.others.own_health().memory_limit_bytes); }},
+      {"memory_used_bytes", kind::gauge, troupe, all, "Memory that counts against the limit",
+       [](input in) { return value_of(in.stats.others.own_health().memory_used_bytes); }},
+      {"memory_tree_bytes", kind::gauge, troupe, all, "Memory of znodes, ACLs and sessions",
+       [](input in) { return value_of(in.stats.resources.tree_bytes); }},
+      {"memory_watches_bytes", kind::gauge, troupe, all, "Memory of watches",
+       [](input in) { return value_of(in.stats.resources.watch_bytes); }},
+      {"memory_events_bytes", kind::gauge, troupe, all,
+       "Memory of events kept for subscriptions and persistent watches",
+       [](input in) { return value_of(in.stats.resources.event_bytes); }},
+      {"memory_buffers_bytes", kind::gauge, troupe, all, "Memory of connection buffers and recent transactions",
+       [](input in) { return value_of(in.stats.resources.buffer_bytes); }},
+      {"memory_overhead_bytes", kind::gauge, troupe, all, "Memory that the process uses beside those four parts",
+       [](input in) { return value_of(in.stats.resources.overhead_bytes); }},
+      {"watches_refused", kind::counter, troupe, all, "Watches refused for lack of memory",
+       [](input in) { return value_of(in.stats.resources.watches_refused); }},
       // Backups
-      {"backup_age", kind::gauge, troupe, backups, "Of the newest base backup; -1: there is none",
-       [](input in) { return value_of(age_ms(in.stats.backups.base_ms)); }, "[backups](backup.md)"},
-      {"backup_proven_age", kind::gauge, troupe, backups, "Since a backup was last restored on trial; -1: never",
-       [](input in) { return value_of(age_ms(in.stats.backups.proven_ms)); }},
-      {"backup_failures", kind::counter, troupe, backups, "Tries that failed; each is tried again",
-       [](input in) { return value_of(in.stats.backups.failures); }},
-      {"backup_lag", kind::gauge, troupe, backups, "How long the oldest transaction has waited for the store",
-       [](input in) { return value_of(in.stats.backups.lag_ms); }},
-      {"backup_late", kind::gauge, troupe, backups, "1 while that is far more than log-every",
-       [](input in) { return value_of(in.stats.backups.late); }, "[backup status](backup.md#look-at-them)"},
-      {"backup_here", kind::gauge, troupe, backups, "1 where the backups are taken",
-       [](input in) { return value_of(in.stats.backups.ours); }},
+      {"backup_configured", kind::gauge, troupe, all, "1 if the configuration has the key backup",
+       [](input in) { return value_of(in.stats.backups.wanted); }, "[backups](backup.md#monitoring)"},
+      {"backup_healthy", kind::gauge, troupe, backups,
+       "1 if a node takes the backups, they are restorable and current, and nothing is failing",
+       [](input in) { return value_of(in.backups.healthy); }},
+      {"backup_repository_available", kind::gauge, troupe, backups,
+       "0 if the repository is missing, unreadable, or belongs to another ensemble",
+       [](input in) { return value_of(in.backups.archive.checked_ms != 0 && !in.backups.archive.unavailable); }},
+      {"backup_archived_zxid", kind::gauge, troupe, backups, "The last transaction that a restore reaches; 0: none",
+       [](input in) { return value_of(in.backups.archive.restorable() ? in.backups.archive.archived : 0); }},
+      {"backup_recovery_point_seconds", kind::gauge, troupe, backups, "The Unix time of that transaction; 0: none",
+       [](input in) { return value_of(in.backups.archive.restorable() ? in.backups.archive.archived_ms / 1000 : 0); }},
+      {"backup_lag_seconds", kind::gauge, troupe, backups, "How long the oldest transaction has waited to be archived",
+       [](input in) { return value_of(static_cast<double>(in.backups.lag_ms) / 1000); }},
+      {"backup_late", kind::gauge, troupe, backups, "1 while the lag is far above archive-every",
+       [](input in) { return value_of(in.backups.late); }},
+      {"backup_age_seconds", kind::gauge, troupe, backups, "Age of the newest base backup; -1: there is none",
+       [](input in) { return value_of(age_seconds(in.backups.archive.base_ms)); }},
+      {"backup_verified_age_seconds", kind::gauge, troupe, backups, "Time since a restore test passed; -1: never",
+       [](input in) { return value_of(age_seconds(in.backups.archive.verified_ms)); }},
+      {"backup_verify_failed", kind::gauge, troupe, backups, "1 from a failed restore test until one passes",
+       [](input in) { return value_of(in.backups.archive.failed_verifications != 0); }},
+      {"backup_verify_skipped", kind::gauge, troupe, backups, "1 if the last restore test did not fit into memory",
+       [](input in) { return value_of(in.backups.archive.verify_skipped); }},
+      {"backup_gaps", kind::gauge, troupe, backups, "Gaps in the archived log; troupe backup list shows them",
+       [](input in) { return value_of(in.backups.archive.gaps); }},
+      {"backup_failures_total", kind::counter, troupe, backups, "Failed attempts in the ensemble; each is retried",
+       [](input in) { return value_of(in.backups.archive.failures); }},
+      {"backup_node", kind::gauge, troupe, backups, "The id of the node that takes the backups; 0: none",
+       [](input in) { return value_of(in.backups.worker); }},
+      {"backup_active", kind::gauge, troupe, backups, "1 on that node",
+       [](input in) { return value_of(in.backups.active); }},
+      {"backup_age", kind::gauge, troupe, backups, "Former name of backup_age_seconds (ms)",
+       [](input in) { return value_of(age_ms(in.backups.archive.base_ms)); }},
+      {"backup_proven_age", kind::gauge, troupe, backups, "Former name of backup_verified_age_seconds (ms)",
+       [](input in) { return value_of(age_ms(in.backups.archive.verified_ms)); }},
+      {"backup_failures", kind::counter, troupe, backups, "Former name of backup_failures_total",
+       [](input in) { return value_of(in.backups.archive.failures); }},
+      {"backup_lag", kind::gauge, troupe, backups, "Former name of backup_lag_seconds (ms)",
+       [](input in) { return value_of(in.backups.lag_ms); }},
+      {"backup_here", kind::gauge, troupe, backups, "Former name of backup_active",
+       [](input in) { return value_of(in.backups.active); }},
       // Leader
       {"leader_uptime", kind::gauge, zookeeper, leader, "Time since it leads (ms)",
        [](input in) { return value_of(in.now_ms - in.stats.leading_since_ms); }},
@@ -338,6 +494,8 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.without_leader); }},
   };
   table.insert(table.end(), summaries.begin(), summaries.end());
+  add_dashboard_metrics(table);
+  add_process_metrics(table);
   return table;
 }
 
@@ -415,11 +573,18 @@ std::vector<sample> sample_metrics(const node_view& node) {
 std::vector<monitor_entry> monitor_entries(const node_view& node) {
   std::vector<monitor_entry> entries;
   for (const auto& [row, value] : sample_metrics(node)) {
-    if (row->from == metric::origin::prometheus_only) continue;
+    if (row->is_only_for_prometheus()) continue;
     if (const auto* times = std::get_if<summary>(&value)) {
       add_summary_entries(entries, row->name, *times);
     } else {
       entries.push_back({row->name, std::get<scalar>(value)});
+    }
+  }
+  for (const auto& row : total_metric_table()) {
+    for (const auto& one : row.source(node.stats.dashboard)) {
+      const auto name = one.key.empty() ? std::string(row.name) : fmt::format("{}_{}", one.key, row.name);
+      entries.push_back({"cnt_" + name, one.count});
+      entries.push_back({"sum_" + name, one.sum / row.divisor});
     }
   }
   for (const auto& type : node.stats.request_types) add_request_type_entries(entries, type);

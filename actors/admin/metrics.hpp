@@ -36,6 +36,7 @@ std::string scalar_text(const scalar&);
 struct metric_input : node_view {
   explicit metric_input(const node_view& node) : node_view(node), clients(node.stats.of_clients) {}
   const all_client_numbers clients;
+  const backup::status backups = stats.backups.get();
 };
 
 struct metric {
@@ -49,6 +50,7 @@ struct metric {
     zookeeper,        ///< ZooKeeper has a metric of this name
     troupe,           ///< Prometheus gets the name with the prefix "troupe_"
     prometheus_only,  ///< the same, and no other output has it
+    process,          ///< one of Prometheus' standard metrics, which no other output has
   };
   /// Which nodes report the metric.
   enum class scope : std::uint8_t { all, ensemble, leader, tls, backups };
@@ -61,7 +63,9 @@ struct metric {
   std::function<metric_value(const metric_input&)> source;
   std::string_view see_also{};  ///< a Markdown link, for the manual
 
-  std::string prometheus_name() const { return from == origin::zookeeper ? name : "troupe_" + name; }
+  std::string prometheus_name() const { return has_prefix() ? "troupe_" + name : name; }
+  bool has_prefix() const { return from == origin::troupe || from == origin::prometheus_only; }
+  bool is_only_for_prometheus() const { return from == origin::prometheus_only || from == origin::process; }
 };
 
 /// In the order of the output.
@@ -77,6 +81,16 @@ struct request_type_metric {
 };
 
 const std::vector<request_type_metric>& request_type_metric_table();
+
+/// A summary that has only a count and a sum, perhaps for each value of the label `key`. The table is in total_metrics.cpp.
+struct total_metric {
+  std::string_view name;  ///< ZooKeeper's
+  std::string_view help;
+  std::function<std::vector<keyed_total>(const dashboard_stats&)> source;
+  std::uint64_t divisor = 1;  ///< of the sum
+};
+
+const std::vector<total_metric>& total_metric_table();
 
 struct sample {
   const metric* of;

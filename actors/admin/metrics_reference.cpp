@@ -39,9 +39,9 @@ std::string_view scope_name(metric::scope where) {
 }
 
 std::string reference_row(const metric& row) {
-  const char* mark = row.from == metric::origin::zookeeper ? "" : "\\*";
+  const char* mark = row.has_prefix() ? "\\*" : "";
   std::string meaning(row.help);
-  if (row.from == metric::origin::prometheus_only) meaning += ". Only in `/metrics`";
+  if (row.is_only_for_prometheus()) meaning += ". Only in `/metrics`";
   if (!row.see_also.empty()) meaning += fmt::format(". See {}", row.see_also);
   return fmt::format("| `{}`{} | {} | {} | {} |\n", row.name, mark, kind_name(row.type), scope_name(row.where),
                      meaning);
@@ -57,6 +57,8 @@ std::string reference_row(const request_type_metric& row) {
 std::string metrics_reference() {
   std::string text = "| metric | type | nodes | meaning |\n|---|---|---|---|\n";
   for (const auto& row : metric_table()) text += reference_row(row);
+  for (const auto& row : total_metric_table())
+    text += fmt::format("| `{}` | count and sum | all | {} |\n", row.name, row.help);
   text += "\n| metric of each [request type](request-types.md) | in `/metrics`, with the label `type` | meaning |\n";
   text += "|---|---|---|\n";
   for (const auto& row : request_type_metric_table()) text += reference_row(row);

@@ -1,18 +1,23 @@
 #pragma once
 /// The numbers of a node that operators ask for. Every actor updates its own; the four-letter words may see them a moment
-/// apart from each other. Relaxed: nothing is ever decided by them.
+/// apart from each other. Relaxed: nothing is decided by them, except by `resources` and `commit_point`.
 
 #include <cstdint>
 #include <deque>
 #include <string>
 #include <utility>
 
+#include "actors/admin/backup_stats.hpp"
 #include "actors/admin/batch_times.hpp"
 #include "actors/admin/client_numbers.hpp"
 #include "actors/admin/current_members.hpp"
+#include "actors/admin/dashboard_stats.hpp"
 #include "actors/admin/latency_summary.hpp"
 #include "actors/admin/other_nodes.hpp"
 #include "actors/admin/recent_events.hpp"
+#include "actors/admin/resource_meters.hpp"
+#include "actors/admin/tenant_stats.hpp"
+#include "base/recent_maximum.hpp"
 #include "base/relaxed.hpp"
 
 namespace troupe {
@@ -23,16 +28,6 @@ struct request_type_stats {
   const std::string name;
   relaxed<std::uint64_t> calls, failures, timeouts;  ///< as run by this node; timeouts are failures, too
   relaxed<std::uint64_t> total_us, max_us;           ///< that everything else waited for them
-};
-
-/// Of the ensemble's backups, whichever node takes them. Times are since 1970; 0: never.
-struct backup_stats {
-  relaxed<bool> wanted;  ///< by the configuration
-  relaxed<bool> ours;    ///< this node takes them
-  relaxed<std::int64_t> base_ms, proven_ms;
-  relaxed<std::int64_t> lag_ms;  ///< how long the one behind it has waited
-  relaxed<bool> late;            ///< that is far more than the policy says
-  relaxed<std::uint64_t> failures;
 };
 
 struct node_stats {
@@ -55,13 +50,18 @@ struct node_stats {
   relaxed<std::uint64_t> node_count, ephemerals_count, data_size, sessions, local_sessions;
   relaxed<bool> read_only{false};         ///< there is no leader, and readers are served all the same
   relaxed<std::uint64_t> ensemble_level;  ///< schema/levels.hpp
+  tenant_stats tenants;
+  // ---- I/O threads: of one turn of a loop
+  recent_maximum longest_step_us, largest_step_work;
   // ---- session tracker
   relaxed<std::uint64_t> sessions_expired;  ///< by this node, as leader
   // ---- notifier
   relaxed<std::uint64_t> watch_count, watched_paths, watching_connections;
   // ---- broadcast
   relaxed<std::uint64_t> learners, synced_followers, synced_observers, pending_syncs, lagging_learners;
+  relaxed<std::int64_t> last_logged;
   relaxed<std::uint64_t> proposal_count;
+  relaxed<std::int64_t> commit_point;  ///< the log on disk has committed records at least up to here. It only grows
   relaxed<std::int64_t> proposal_size_last{-1}, proposal_size_min{-1}, proposal_size_max{-1};  ///< bytes; -1: none yet
   relaxed<std::uint64_t> tree_differences;  ///< of a node's tree from that of the others at the same zxid
   relaxed<std::uint64_t> accusations;       ///< of peers that sent what no honest peer of this version sends
@@ -78,7 +78,9 @@ struct node_stats {
   relaxed<std::int64_t> log_base;                            ///< records up to it are gone, durably
   relaxed<std::uint64_t> scrubbed_log, scrubbed_state;       ///< bytes read again and found whole
   relaxed<std::uint64_t> checkpoints, log_size, state_size;  ///< sizes in bytes
+  resource_meters resources;
   backup_stats backups;
+  dashboard_stats dashboard;
   // ---- for `troupe why`
   recent_events events;
   batch_times written, committed;  ///< transactions, to this node's log; by a quorum
@@ -94,6 +96,8 @@ struct node_stats {
   void reset() {
     auth_failures = 0, connections_refused = 0, connections_dropped = 0;
     proposal_count = 0, proposal_size_last = -1, proposal_size_min = -1, proposal_size_max = -1;
+    longest_step_us.reset();
+    largest_step_work.reset();
     log_writes.reset();
     checkpoint_writes.reset();
   }

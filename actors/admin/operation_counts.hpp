@@ -13,7 +13,7 @@ namespace troupe {
 class operation_counts {
  public:
   /// Opcodes from here on, which are Troupe's own, share one counter.
-  static constexpr std::int32_t opcode_limit = 128;
+  static constexpr std::int32_t opcode_limit = 512;
 
   void add(zk::op op) {
     auto& count = counts_[place_of(op)];

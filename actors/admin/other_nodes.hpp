@@ -13,7 +13,8 @@ namespace troupe {
 class other_nodes {
  public:
   struct view {
-    std::bitset<256> linked;  ///< by id
+    std::bitset<256> linked;         ///< by id
+    health::node_health own_health;  ///< that of the others is in `positions`
     // Only a leader knows these.
     std::vector<zab::learner_position> positions;
     zxid_t logged = 0;  ///< by the leader itself, at the same moment
@@ -27,6 +28,14 @@ class other_nodes {
     const std::lock_guard lock(mutex_);
     now_.positions = std::move(positions);
     now_.logged = logged;
+  }
+  void set_own_health(const health::node_health& health) {
+    const std::lock_guard lock(mutex_);
+    now_.own_health = health;
+  }
+  health::node_health own_health() const {
+    const std::lock_guard lock(mutex_);
+    return now_.own_health;
   }
   view get() const {
     const std::lock_guard lock(mutex_);

@@ -58,6 +58,16 @@ std::string summary_lines(const std::string& name, const summary& times) {
   return out + fmt::format("{}_sum {}\n{}_count {}\n", name, times.sum, name, times.count);
 }
 
+std::string total_lines(const total_metric& row, const node_stats& stats) {
+  auto out = help_and_type(row.name, "summary", row.help);
+  for (const auto& one : row.source(stats.dashboard)) {
+    const auto label = one.key.empty() ? std::string() : fmt::format("{{key=\"{}\"}}", escape_label(one.key));
+    const auto sum = static_cast<double>(one.sum) / static_cast<double>(row.divisor);
+    out += fmt::format("{0}_sum{1} {2}\n{0}_count{1} {3}\n", row.name, label, sum, one.count);
+  }
+  return out;
+}
+
 std::string request_type_lines(const request_type_metric& row, const node_stats& stats) {
   if (stats.request_types.empty() || row.prometheus_name.empty()) return {};
   auto out = help_and_type(row.prometheus_name, "counter", row.help);
@@ -65,6 +75,22 @@ std::string request_type_lines(const request_type_metric& row, const node_stats&
     const std::uint64_t value = type.*row.source;
     const auto text = row.is_microseconds ? fmt::format("{}", static_cast<double>(value) / 1e6) : std::to_string(value);
     out += fmt::format("{}{{type=\"{}\"}} {}\n", row.prometheus_name, escape_label(type.name), text);
+  }
+  return out;
+}
+
+/// `subject`: "client" or "path".
+std::string top_lines(std::string_view subject, const std::vector<commit::usage>& top,
+                      const commit::tenant_report& report) {
+  std::string out;
+  if (top.empty()) return out;
+  for (const auto& [unit, amount] :
+       {std::pair{"requests", &commit::usage::requests}, {"bytes", &commit::usage::bytes}}) {
+    const auto name = fmt::format("troupe_top_{}_{}_per_second", subject, unit);
+    out += help_and_type(name, "gauge", fmt::format("Estimated {} per second of the busiest {}s", unit, subject));
+    for (const auto& one : top)
+      out += fmt::format("{}{{{}=\"{}\"}} {:.1f}\n", name, subject, escape_label(one.name),
+                         report.per_second(one.*amount));
   }
   return out;
 }
@@ -84,7 +110,11 @@ std::string prometheus_text(const node_view& node) {
       out += fmt::format("{} {}\n", name, scalar_text(std::get<scalar>(value)));
     }
   }
+  for (const auto& row : total_metric_table()) out += total_lines(row, node.stats);
   for (const auto& row : request_type_metric_table()) out += request_type_lines(row, node.stats);
+  const auto tenants = node.stats.tenants.get();
+  out += top_lines("client", tenants->for_anybody.clients, *tenants);
+  out += top_lines("path", tenants->for_anybody.paths, *tenants);
   return out;
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/printable.hpp"
 #include "schema/zookeeper_records.hpp"
 
 namespace troupe::audit {
@@ -67,7 +68,10 @@ pairs keys_of(const audited& a, const std::string& user) {
 
 /// Names and paths are what clients say: nothing in them ends the line, or looks like the next key.
 void append_harmless(std::string& to, const std::string& value) {
-  for (const char c : value) to += static_cast<unsigned char>(c) < ' ' || c == '\x7f' ? '?' : c;
+  auto text = value;
+  std::replace_if(
+      text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
+  to += printable(text);
 }
 
 std::string utc(std::int64_t wall_ms) {
@@ -83,7 +87,7 @@ std::string line_of(const audited& a, form f, const std::string& user, std::int6
     nlohmann::ordered_json line = {{"time", utc(wall_ms)}};
     for (const auto& [key, value] : all) line[std::string(key)] = value;
     if (a.error != zk::err::ok) line["code"] = static_cast<std::int32_t>(a.error);
-    return line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+    return printable_json(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
   }
   std::string line;
   for (const auto& [key, value] : all) {

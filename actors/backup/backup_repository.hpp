@@ -1,6 +1,7 @@
 #pragma once
 /// Opens the backup repository that a configuration names.
 
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 
@@ -10,8 +11,11 @@
 namespace troupe::backup_service {
 
 /// `scratch`: where files are prepared; empty for the default. `cancelled` is polled while a command runs.
-/// Throws std::invalid_argument unless the configuration has either a directory or all four commands.
+/// Throws std::invalid_argument unless the configuration has either `to` or all four commands.
 backup::store open_repository(const backup_config&, const std::filesystem::path& scratch,
-                              std::function<bool()> cancelled);
+                              std::function<bool()> cancelled, bool read_only = false);
+
+/// backup::archive_state::location of this configuration.
+std::uint32_t location_of(const backup_config&);
 
 }  // namespace troupe::backup_service

@@ -5,17 +5,19 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <csignal>
 #include <fstream>
-#include <iostream>
-#include <sstream>
+#include <mutex>
+#include <thread>
 
 #include "actors/backup/backup_repository.hpp"
-#include "actors/backup/backup_turn.hpp"
+#include "actors/backup/pipe_frames.hpp"
 #include "base/clock.hpp"
-#include "persistence/backup/keeper.hpp"
 #include "persistence/backup/pacing.hpp"
+#include "persistence/backup/worker.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/store/log_store.hpp"
 
@@ -23,9 +25,7 @@ namespace troupe::backup_service {
 
 namespace {
 
-constexpr auto end_patience = std::chrono::seconds(2);
-constexpr std::int64_t turn_patience_ms = 120'000;
-constexpr std::int64_t warn_again_ms = std::int64_t{6} * 3600 * 1000;
+constexpr auto exit_timeout = std::chrono::seconds(2);
 
 /// Linux lets even a process of low priority finish its time slice, of milliseconds, before a thread of the node that has woken up.
 /// So this one takes the processor from nobody when it wakes, and asks for the shortest slices, which Linux has since 6.12.
@@ -52,127 +52,104 @@ void lower_priority() {
   std::ofstream("/proc/self/oom_score_adj") << 1000;
 }
 
-/// What the node says, on standard input: "ROLE ZXID", once a second.
-class node_reports {
+/// The node's latest order. A thread reads them, so that long work sees the commit point move.
+class order_reader {
  public:
-  node_reports() : thread_([this] { read(); }) { thread_.detach(); }
-
-  struct state {
-    std::string role;
-    zxid_t committed = 0;
-  };
-  /// The next word, or the last one after a second.
-  state next() {
-    std::unique_lock hold(mutex_);
-    changed_.wait_for(hold, std::chrono::seconds(1));
-    return now_;
+  order_reader() {
+    std::thread([this] { read(); }).detach();
   }
-  zxid_t committed() const {
+
+  /// Waits for a new order. Nothing: the node has closed the pipe.
+  std::optional<backup::work_order> next() {
+    std::unique_lock hold(mutex_);
+    changed_.wait(hold, [this] { return fresh_ || ended_; });
+    fresh_ = false;
+    if (ended_) return std::nullopt;
+    return order_;
+  }
+  /// 0 if this process may not write to the repository.
+  zxid_t to_archive() const {
     const std::lock_guard hold(mutex_);
-    return now_.committed;
+    return order_.observe_only ? 0 : order_.committed;
+  }
+  std::uint64_t tree_bytes() const {
+    const std::lock_guard hold(mutex_);
+    return order_.tree_bytes;
   }
   bool ended() const { return ended_; }
 
  private:
   void read() {
-    for (std::string line; std::getline(std::cin, line);) {
-      std::istringstream words(line);
-      state s;
-      words >> s.role >> std::hex >> s.committed;
+    frame_buffer frames;
+    while (frames.fill(STDIN_FILENO)) {
+      while (const auto message = frames.next()) {
+        const std::lock_guard hold(mutex_);
+        order_ = backup::decode_work_order(*message);
+        fresh_ = true;
+        changed_.notify_all();
+      }
+    }
+    {
       const std::lock_guard hold(mutex_);
-      now_ = s;
+      ended_ = true;
       changed_.notify_all();
     }
-    ended_ = true;
-    changed_.notify_all();
-    // A disk that hangs must not keep us.
-    std::this_thread::sleep_for(end_patience);
+    // A disk that hangs must not keep the process.
+    std::this_thread::sleep_for(exit_timeout);
     std::_Exit(0);
   }
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  state now_;
+  backup::work_order order_;
+  bool fresh_ = false;
   std::atomic<bool> ended_{false};
-  std::thread thread_;
 };
 
-void tell(const std::string& line) { std::cout << line << std::endl; }
-
-class worker {
+/// A restore test builds a second tree. If that exceeds the memory limit, systemd or Kubernetes may kill the node together with
+/// this process.
+class memory_guard {
  public:
-  worker(const options& o, const node_reports& node, backup_turn& turn)
-      : options_(o),
-        policy_{o.config.every_ms, o.config.every_transactions, o.config.log_every_ms, o.config.prove_every_ms},
-        node_(node),
-        turn_(turn) {}
+  explicit memory_guard(std::uint64_t limit_bytes) : limit_(limit_bytes) {}
 
-  void work(zxid_t committed) {
-    if (!tell_turn()) {
-      if (keeper_) keeper_->forget();
-      warn_of_turn();
-      return repeat(turn_.news());
-    }
-    if (system_clock_ms() < again_ms_) return;
-    turn_.busy(true);
-    try {
-      begin();
-      keeper_->work(committed);
-      if (failures_ != 0 && now().failed_trials == 0) tell("info backups work again");
-      failures_ = 0;
-      warn_of_age();
-    } catch (const std::exception& e) {
-      if (turn_.anothers()) tell("info another node has taken over");
-      if (!must_stop()) fail(e.what());
-    }
-    turn_.busy(false);
-    publish();
+  std::string shortage_at_start(std::uint64_t tree_bytes) const { return shortage(tree_bytes); }
+
+  /// The estimate may be too low: a backup can hold a larger tree than the node has now.
+  std::string shortage_now() {
+    constexpr std::int64_t measure_every_ms = 20;
+    const auto now_ms = steady_clock_ms();
+    if (now_ms - measured_ms_ < measure_every_ms) return {};
+    measured_ms_ = now_ms;
+    return shortage(anonymous_bytes(::getpid()));
   }
 
  private:
-  backup::situation now() const { return keeper_ ? keeper_->now() : backup::situation{}; }
-
-  void fail(const std::string& why) {
-    const auto pause = backup::pause_after(++failures_);
-    ++all_failures_;
-    again_ms_ = system_clock_ms() + pause;
-    if (why == last_failure_ && failures_ % 10 != 1) return;  // it is known
-    last_failure_ = why;
-    tell("warn " + why + " (tried again in " + std::to_string(pause / 1000) + " s)");
+  /// Mapped files do not count, because the kernel can drop their pages.
+  static std::uint64_t anonymous_bytes(pid_t process) {
+    std::uint64_t size = 0;
+    std::uint64_t resident = 0;
+    std::uint64_t of_files = 0;
+    std::ifstream("/proc/" + std::to_string(process) + "/statm") >> size >> resident >> of_files;
+    return (resident - of_files) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
   }
 
-  void begin() {
-    if (keeper_) return;
-    const auto scratch = options_.data / "spool";
-    std::filesystem::remove_all(scratch);  // what a process that was killed has left
-    std::filesystem::create_directories(scratch);
-    store_.emplace(open_repository(options_.config, scratch, [this] { return must_stop(); }));
-    const auto& c = options_.config;
-    backup::keeper_settings settings;
-    settings.when = policy_;
-    settings.keep = c.keep;
-    settings.keep_for_ms = c.keep_for_ms;
-    backup::keeper_surroundings around{system_clock_ms, tell};
-    around.go_on = [this] { go_on(); };
-    around.leave_room = [this] { leave_room(); };
-    around.rest = [this](bool hurried) { rest(hurried); };
-    around.give_way = [this] { give_way(); };
-    around.committed = [this] { return turn_.ours() ? node_.committed() : 0; };
-    around.log_kept = [](zxid_t last) { tell("log " + std::to_string(last)); };
-    around.log_failed = [this](const std::string& why) {
-      fail(why);
-      publish();
-    };
-    keeper_.emplace(*store_, options_.data, settings, std::move(around));
+  std::string shortage(std::uint64_t needed) const {
+    if (limit_ == 0) return {};
+    const auto node = anonymous_bytes(::getppid());
+    const auto reserve = limit_ / 8;
+    if (node + needed + reserve <= limit_) return {};
+    const auto mib = [](std::uint64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; };
+    return "it needs at least " + mib(needed) + " of memory, the node uses " + mib(node) + ", and the limit is " +
+           mib(limit_) + " with a reserve of " + mib(reserve);
   }
 
-  /// Not for a moment without a connection: minutes of work would be lost by each election.
-  bool must_stop() const { return node_.ended() || turn_.anothers(); }
+  std::uint64_t limit_;
+  std::int64_t measured_ms_ = 0;
+};
 
-  void go_on() const {
-    if (must_stop()) throw persistence::storage_error("the node ends, or another has taken over");
-  }
-
+/// Leaves the CPU to the node between the steps of the work.
+class pacer {
+ public:
   void rest(bool hurried) {
     std::this_thread::sleep_for(backup::rest_after(backup::pacing_clock::now() - rested_, hurried));
     rested_ = backup::pacing_clock::now();
@@ -185,82 +162,71 @@ class worker {
     courtesy_.waited(backup::pacing_clock::now() - before);
   }
 
-  /// What is put is made on the node's disk first, which a slow store must not fill.
-  void leave_room() const {
-    if (persistence::free_bytes(options_.data) < options_.reserve_bytes)
-      throw persistence::storage_error(options_.data.string() + ": no room to make a backup: " +
-                                       std::to_string(options_.reserve_bytes >> 20) + " MiB stay free for the node");
-  }
-
-  /// A node that does not serve says so itself, and does not stay so for minutes.
-  void warn_of_turn() {
-    const auto problem = turn_.problem();
-    const auto now = system_clock_ms();
-    if (problem.empty()) turn_again_ms_ = now + turn_patience_ms;
-    if (now < turn_again_ms_) return;
-    turn_again_ms_ = now + warn_again_ms;
-    tell("warn this node cannot take part in backups: " + problem);
-  }
-
-  void warn_of_age() {
-    const auto& s = now();
-    const auto age = s.now_ms - s.proven_ms;
-    if (s.proven_ms == 0 || age < 2 * policy_.prove_every_ms || s.now_ms < age_again_ms_) return;
-    age_again_ms_ = s.now_ms + warn_again_ms;
-    tell("warn the last backup that was proven to restore is of " + utc_text(s.proven_ms));
-  }
-
-  void publish() {
-    std::ostringstream news;
-    news << "base " << now().base_ms << "\nproven " << now().proven_ms << "\nfailures " << all_failures_ << "\n";
-    turn_.publish(news.str());
-    repeat(news.str());
-  }
-
-  /// Before any work, which may hang. Back with whether the turn is ours.
-  bool tell_turn() {
-    const bool ours = turn_.ours();
-    if (ours != told_turn_) tell(ours ? "turn 1" : "turn 0");
-    told_turn_ = ours;
-    return ours;
-  }
-
-  /// To our node.
-  void repeat(const std::string& news) {
-    if (news == told_) return;
-    told_ = news;
-    std::istringstream lines(news);
-    for (std::string line; std::getline(lines, line);) tell(line);
-  }
-
-  const options& options_;
-  backup::policy policy_;
-  const node_reports& node_;
-  backup_turn& turn_;
-  std::optional<backup::store> store_;
-  std::optional<backup::keeper> keeper_;
+ private:
   backup::pacing_clock::time_point rested_ = backup::pacing_clock::now();
   backup::courtesy courtesy_;
-  unsigned failures_ = 0;
-  std::uint64_t all_failures_ = 0;
-  std::int64_t again_ms_ = 0, age_again_ms_ = 0, turn_again_ms_ = system_clock_ms() + turn_patience_ms;
-  std::string last_failure_, told_;
-  std::optional<bool> told_turn_;
 };
+
+backup::keeper_settings keeper_settings_of(const backup_config& c) {
+  backup::keeper_settings settings;
+  settings.when = {c.every_ms, c.every_transactions, c.log_every_ms, c.prove_every_ms};
+  settings.keep = c.keep;
+  settings.keep_for_ms = c.keep_for_ms;
+  settings.location = location_of(c);
+  return settings;
+}
+
+/// Files are made on the node's disk first, which a slow repository must not fill.
+void check_disk_space(const options& o) {
+  if (persistence::free_bytes(o.data) >= o.reserve_bytes) return;
+  throw persistence::storage_error(o.data.string() + ": no room to make a backup: " +
+                                   std::to_string(o.reserve_bytes >> 20) + " MiB stay free for the node");
+}
+
+void serve(const options& o, order_reader& orders) {
+  auto order = orders.next();
+  if (!order) return;
+  memory_guard memory(o.memory_bytes);
+  pacer pace;
+  backup::keeper_callbacks callbacks;
+  callbacks.now_ms = system_clock_ms;
+  callbacks.log = [](const backup::notice& line) { write_frame(STDOUT_FILENO, backup::encode(backup::report(line))); };
+  callbacks.report = [](const backup::archive_state& state) {
+    write_frame(STDOUT_FILENO, backup::encode(backup::report(state)));
+  };
+  callbacks.check_cancelled = [&] {
+    if (orders.ended()) throw persistence::storage_error("the assignment has ended");
+  };
+  callbacks.check_disk_space = [&] { check_disk_space(o); };
+  callbacks.rest = [&](bool hurried) { pace.rest(hurried); };
+  callbacks.give_way = [&] { pace.give_way(); };
+  callbacks.committed = [&] { return orders.to_archive(); };
+  callbacks.memory_shortage = [&](bool starting) {
+    return starting ? memory.shortage_at_start(orders.tree_bytes()) : memory.shortage_now();
+  };
+  const auto open = [&] {
+    const auto scratch = o.data / "spool";
+    std::filesystem::remove_all(scratch);  // what a process that was killed has left
+    std::filesystem::create_directories(scratch);
+    return open_repository(o.config, scratch, [&] { return orders.ended(); });
+  };
+  backup::worker worker(open, o.data, keeper_settings_of(o.config), std::move(callbacks), order->known);
+  for (; order; order = orders.next()) worker.step(order->committed, order->observe_only);
+}
 
 }  // namespace
 
 void run(const options& o) {
   lower_priority();
-  node_reports node;
-  backup_turn turn(o.server, o.name);
-  worker w(o, node, turn);
-  while (!node.ended()) {
-    const auto now = node.next();
-    turn.leading(now.role == "leading");
-    if (!now.role.empty()) w.work(now.committed);
+  // A report to a node that has gone must not kill this process before it has ended its commands.
+  static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
+  order_reader orders;
+  try {
+    serve(o, orders);
+  } catch (const persistence::storage_error&) {
+    if (!orders.ended()) std::_Exit(1);
   }
-  std::_Exit(0);  // the session at the node ends with the node, or by its timeout
+  std::_Exit(0);
 }
 
 }  // namespace troupe::backup_service

@@ -1,10 +1,10 @@
 #pragma once
-/// The backup process. The node's backup keeper starts it as `troupe backup serve`, and restarts it if it exits, so the
-/// node never waits for a repository, command or disk that hangs. backup_keeper.hpp describes the lines they exchange.
+/// The backup process. The backup actor starts it as `troupe backup serve` for one assignment, so that the node never waits for a
+/// repository, command or disk that hangs. It reads backup::work_order from its standard input, and writes backup::report to its
+/// standard output. It reads the node's data directory, and uses none of the node's ports.
 
 #include <cstdint>
 #include <filesystem>
-#include <string>
 
 #include "actors/config/backup_config.hpp"
 
@@ -13,9 +13,8 @@ namespace troupe::backup_service {
 struct options {
   backup_config config;
   std::filesystem::path data;       ///< the node's data directory
-  std::string server;               ///< the node's client port
-  std::string name;                 ///< "node 1"
   std::uint64_t reserve_bytes = 0;  ///< must stay free on the node's disk
+  std::uint64_t memory_bytes = 0;   ///< that the node and this process may use together; 0: no limit is known
 };
 
 /// Exits the process when standard input ends.

@@ -11,7 +11,9 @@ namespace troupe {
 struct backup_config {
   backup_config();  ///< with the defaults
 
-  std::filesystem::path to;
+  std::filesystem::path to;  ///< a directory, or "s3://bucket/prefix"
+  std::string s3_endpoint, s3_region;
+  std::filesystem::path s3_ca, s3_credentials_file;
   std::string put, get, list, remove;
   std::filesystem::path key_file;
   std::int64_t every_ms{};
@@ -22,6 +24,7 @@ struct backup_config {
   std::int64_t prove_every_ms{};
   std::int64_t patience_ms{};
 
+  bool in_s3() const { return to.native().starts_with("s3://"); }
   bool on() const { return !to.empty() || !put.empty() || !get.empty() || !list.empty() || !remove.empty(); }
 };
 

@@ -15,7 +15,17 @@ const table<backup_config>& backup_keys() {
   // clang-format off
   static const table<c> rows{
       {"to", &c::to, directory_path, unset{},
-       "Directory of the backup repository. Set either `to` or all of `put`, `get`, `list` and `remove`."},
+       "The backup repository: a directory, or `s3://bucket/prefix`. Set either `to` or all of `put`, `get`, `list` and "
+       "`remove`."},
+      {"s3-endpoint", &c::s3_endpoint, string_value{"a URL such as \"https://s3.example.com\""}, unset{},
+       "URL of the S3 service. Without it: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or Amazon S3 in the region."},
+      {"s3-region", &c::s3_region, string_value{"a region such as \"eu-central-1\""}, unset{},
+       "Region of the bucket. Without it: `AWS_REGION`, `AWS_DEFAULT_REGION`, or us-east-1."},
+      {"s3-ca", &c::s3_ca, pem_file, unset{},
+       "CA certificates that the S3 service is verified with. Without it: `AWS_CA_BUNDLE`, or those of the system."},
+      {"s3-credentials-file", &c::s3_credentials_file, file_path{}, unset{},
+       "File with `aws_access_key_id` and `aws_secret_access_key`, read again for each request. Without it: "
+       "`AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, `AWS_SHARED_CREDENTIALS_FILE`, or ~/.aws/credentials."},
       {"put", &c::put, command, unset{},
        "Shell command that copies the local file %p to the repository file %f."},
       {"get", &c::get, command, unset{},
@@ -32,22 +42,33 @@ const table<backup_config>& backup_keys() {
       {"every-transactions", &c::every_transactions, integer{0, trillion}, 0,
        "Number of transactions after which a base backup is taken, even if `every` has not elapsed. 0 disables this "
        "trigger."},
-      {"log-every", &c::log_every_ms, duration{100, ten_years_ms}, 5 * second_ms,
-       "Interval at which the transaction log is archived."},
+      {"archive-every", &c::log_every_ms, duration{100, ten_years_ms}, 5 * second_ms,
+       "Interval at which the transaction log is archived. Former name: `log-every`."},
       {"keep", &c::keep, integer{1, trillion}, 7,
        "Number of newest base backups to retain, each with its archived log. Without `every-transactions`, the first "
        "backup of each of the last `keep` periods of `every` is also retained, so that unscheduled backups do not "
        "displace scheduled ones. The repository then holds up to twice `keep` backups."},
       {"keep-for", &c::keep_for_ms, duration{0, ten_years_ms}, 0,
        "Base backups younger than this are also retained, each with its archived log."},
-      {"prove-every", &c::prove_every_ms, duration{second_ms, ten_years_ms}, day_ms,
-       "Interval between restore tests."},
-      {"patience", &c::patience_ms, duration{second_ms, ten_years_ms}, hour_ms,
-       "Timeout of a repository command. A command that runs longer is killed and retried."},
+      {"verify-every", &c::prove_every_ms, duration{second_ms, ten_years_ms}, day_ms,
+       "Interval between restore tests. Former name: `prove-every`."},
+      {"command-timeout", &c::patience_ms, duration{second_ms, ten_years_ms}, hour_ms,
+       "Timeout of a repository command. A command that runs longer is killed and retried. Former name: `patience`."},
   };
   // clang-format on
   return rows;
 }
+
+namespace {
+
+/// Release 0.2 has other names for three keys.
+std::string present_backup_key(const std::string& name) {
+  if (name == "log-every") return "archive-every";
+  if (name == "prove-every") return "verify-every";
+  return name == "patience" ? "command-timeout" : name;
+}
+
+}  // namespace
 
 problem backup_map::parse(const caf::config_value& value, backup_config& to) {
   const std::string example = "a map such as {to = \"/backups\", every = 24h}";
@@ -55,7 +76,9 @@ problem backup_map::parse(const caf::config_value& value, backup_config& to) {
   if (map == nullptr) return example;
   backup_config config;
   for (const auto& [name, entry] : *map) {
-    const auto* row = find_key(backup_keys(), name);
+    const auto present = present_backup_key(name);
+    if (present != name && map->count(present) != 0) return "a map with either '" + present + "' or '" + name + "'";
+    const auto* row = find_key(backup_keys(), present);
     if (row == nullptr) {
       std::string known;
       for (const auto& other : backup_keys()) known += (known.empty() ? "" : ", ") + other.name;
@@ -83,7 +106,9 @@ std::string backup_map::print(const backup_config& config) {
 }
 
 void backup_map::make_absolute(backup_config& config, const std::filesystem::path& directory) {
+  const auto url = config.in_s3() ? config.to : std::filesystem::path();
   make_paths_absolute(backup_keys(), config, directory);
+  if (!url.empty()) config.to = url;
 }
 
 }  // namespace troupe::keys

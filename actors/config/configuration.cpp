@@ -11,6 +11,7 @@
 #include "actors/config/configuration_source.hpp"
 #include "actors/config/key.hpp"
 #include "base/plain_text.hpp"
+#include "cluster/members/member_lines.hpp"
 
 namespace troupe {
 namespace {
@@ -51,6 +52,21 @@ std::string own_address(const node_config& c) {
   return endpoint{host == "0.0.0.0" ? "127.0.0.1" : host == "::" ? "::1" : host, c.client_port}.text();
 }
 
+bool node_config::has_console() const {
+  return console.value_or(http_address.starts_with("127.") || http_address == "::1" || http_address == "localhost");
+}
+
+tls::settings node_config::http_tls_settings() const {
+  auto result = http_identity.certificate.empty() ? tls : http_identity;
+  result.authorities = tls.authorities;
+  result.authorities_password = tls.authorities_password;
+  result.authorities_password_file = tls.authorities_password_file;
+  // Prometheus and probes have no certificate. A user of the console may sign in with one.
+  const bool signs_in = has_console() && tls.of_clients != tls::demand::none && !tls.authorities.empty();
+  result.of_clients = signs_in ? tls::demand::want : tls::demand::none;
+  return result;
+}
+
 bool node_config::observer() const {
   return std::any_of(members.begin(), members.end(), [&](const auto& m) { return m.id == id && m.observer; });
 }
@@ -59,13 +75,14 @@ endpoint node_config::clients() const { return {client_address, client_port}; }
 
 void node_config::take_members(const zab::membership& now) {
   const auto listed = membership();
+  const auto shown = troupe::members::with_listed_ports(now, listed_ports());
   members.clear();
-  for (auto m : now.members) {
+  for (auto m : shown.members) {
     if (m.leaving) continue;
     // Until the first change of members, each node's own file gives the addresses (cluster/zab/member_history.cpp).
     const auto* in_file = now.version == 0 ? listed.find(m.id) : nullptr;
     if (in_file && in_file->address.port != 0) m.address = in_file->address;
-    members.push_back({m.id, m.address, m.observer, m.weight, m.group});
+    members.push_back({m.id, m.address, m.observer, m.weight, m.group, m.election_port, m.clients});
     if (m.id == id && !peer_address) peer_address = m.address;
   }
 }
@@ -78,6 +95,13 @@ zab::membership node_config::membership() const {
     result.members.push_back(one);
   }
   if (result.members.empty()) result.members.push_back({id, false, 1});
+  return result;
+}
+
+std::vector<zab::member> node_config::listed_ports() const {
+  std::vector<zab::member> result;
+  result.reserve(members.size());
+  for (const auto& m : members) result.push_back({.id = m.id, .clients = m.clients, .election_port = m.election_port});
   return result;
 }
 

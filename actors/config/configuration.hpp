@@ -17,7 +17,9 @@
 
 #include "actors/audit/audit_line.hpp"
 #include "actors/config/backup_config.hpp"
+#include "actors/kerberos/identity_rules.hpp"
 #include "actors/tls/certificates.hpp"
+#include "cluster/commit/tenants/tenant_limit.hpp"
 #include "cluster/members/membership.hpp"
 #include "schema/endpoint.hpp"
 #include "schema/expiring.hpp"
@@ -33,6 +35,9 @@ struct member_config {
   std::uint32_t weight = 1;  ///< of its vote, 0 to 1000
   std::uint32_t group =
       0;  ///< with groups, a majority of them decides, each by a majority of its own; 0: there are none
+  /// These two are only shown, in /zookeeper/config. Port 0: not given.
+  std::uint16_t election_port = 0;
+  endpoint clients{};
 };
 
 /// An actor of one's own in the node (actors/extension/node_actor.hpp).
@@ -66,6 +71,7 @@ struct node_config {
   // ---- client ports and HTTP; port 0 is disabled
   std::string client_address;
   std::uint16_t client_port{};
+  bool client_port_tls{};
   std::uint16_t secure_client_port{};
   std::string secure_client_address;
   tls::settings tls;
@@ -74,18 +80,27 @@ struct node_config {
   std::string actor_address;
   std::uint16_t http_port{};
   std::string http_address;
+  bool http_port_required{};
   bool http_tls{};
+  bool http_tls_required{};
+  tls::settings http_identity;  ///< only the certificate, the key and its password
+  std::string http_commands_path;
   std::vector<std::string> http_names;
   std::optional<bool> console;
+  std::uint16_t metrics_port{};
+  std::string metrics_address;
 
   // ---- peers
   std::optional<endpoint> peer_address;
   std::vector<member_config> members;  ///< sorted by id; empty for a standalone node
   bool auto_bootstrap{};
   std::filesystem::path link_secret;
+  std::string link_secret_section;
   bool link_secret_required{};
   tls::settings link_tls;
   bool link_tls_required{};
+  bool link_verifies_names{};
+  bool reconfig{};
 
   // ---- timeouts
   std::int64_t tick_ms{};
@@ -106,6 +121,7 @@ struct node_config {
   std::size_t log_retain_bytes{};
   std::size_t map_size_bytes{};
   std::size_t min_free_bytes{};
+  std::int64_t slow_disk_ms{};
   std::size_t scrub_bytes{};
   bool ballast{};
   std::size_t memory_bytes{};  ///< 0: not set
@@ -117,6 +133,7 @@ struct node_config {
   std::size_t max_outstanding{};
   std::size_t max_request_bytes{};
   std::size_t max_identities{};
+  commit::tenant_limits limits;
   std::int64_t slow_request_ms{};
   std::vector<std::string> four_letter_words;
   std::size_t max_ephemeral_bytes{};
@@ -124,9 +141,21 @@ struct node_config {
 
   // ---- authentication and audit
   std::string super_digest;
+  std::string digest_algorithm;
+  bool digest_auth{};
+  bool skips_acls{};
+  std::vector<std::string> ensemble_auth_names;
   std::vector<std::string> enforced_schemes;
   std::filesystem::path sasl_users;
+  std::string sasl_section;
+  std::vector<std::string> jaas_properties;
+  bool allows_failed_sasl{};
   std::string sasl_super_user;
+  std::vector<std::string> more_sasl_super_users;
+  std::filesystem::path kerberos_keytab;
+  std::string kerberos_principal;
+  std::filesystem::path kerberos_config;
+  kerberos::identity_settings kerberos_identities;
   std::string x509_super_user;
   std::filesystem::path audit_file;  ///< or "log"
   audit::form audit_form{};
@@ -135,6 +164,7 @@ struct node_config {
   bool read_only_mode{};
   bool local_sessions{};
   bool upgrades_local_sessions{};
+  bool clickhouse_keeper{};
   std::uint16_t max_level{};
 
   // ---- extensions
@@ -152,19 +182,28 @@ struct node_config {
   // ---- not in files: other values are for simulations, which are short
   std::size_t window_bytes = std::size_t{8} << 20;    ///< of recent records that a leader keeps in memory
   std::size_t chunk_bytes = std::size_t{1} << 20;     ///< of one frame of records, of one piece of a checkpoint
+  std::size_t max_unsynced_bytes = 0;                 ///< zab_settings; 0: derived from `memory`
   std::uint32_t max_counter = 0xffffffff;             ///< last zxid counter of an epoch
   std::uint16_t known_level = troupe::known_level;    ///< older releases are played by less
   std::uint64_t trim_step = 256;                      ///< records: the log keeps at most that many more than log_retain
+  std::size_t write_window_bytes = 0;                 ///< for the simulator; 0: the default of commit::settings
   std::size_t closing_bytes = std::size_t{16} << 20;  ///< of ephemerals that go with their session; more become orphans
+  std::uint64_t step_work = 20'000;  ///< the budget of one step of an actor (base/work.hpp): about 2 ms
   std::int64_t answer_timeout_ms = 300, gather_timeout_ms = 1000;  ///< zab_settings
 
   // ---- derived
   bool alone() const { return members.size() < 2; }
   bool serves_actors() const { return actor_port != 0 || secure_actor_port != 0; }
-  bool speaks_tls() const { return secure_client_port != 0 || secure_actor_port != 0 || http_tls; }
+  bool speaks_tls() const { return has_tls_for_clients() || http_tls; }
+  bool has_tls_for_clients() const { return client_port_tls || secure_client_port != 0 || secure_actor_port != 0; }
+  /// Unless the key `console` decides, the console is served only where nobody but this machine's users can reach it.
+  bool has_console() const;
+  tls::settings http_tls_settings() const;
   bool observer() const;     ///< our own role
   endpoint clients() const;  ///< where it serves them, as others are told
   zab::membership membership() const;
+  /// Only the ids, election ports and client addresses, for members::with_listed_ports.
+  std::vector<zab::member> listed_ports() const;
   /// The ensemble has changed since the file was written.
   void take_members(const zab::membership&);
 };

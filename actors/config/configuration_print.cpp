@@ -40,6 +40,10 @@ void print_configuration(std::ostream& out, const node_config& config, const nod
     const bool default_needs_words = !row.set_default || row.derive;
     print_comment(out, row.description + (default_needs_words ? " Default: " + row.default_text + "." : ""));
     const std::string value = row.print(config);
+    if (row.is_hidden && !value.empty()) {
+      out << "; " << row.name << " is set, but not shown: add it here\n";
+      continue;
+    }
     out << (value.empty() ? "; " + row.name + " is not set" : row.name + " = " + value) << "\n";
   }
   for (const auto& [name, value] : caf.dump_content()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <caf/actor_system_config.hpp>
 #include <caf/config_value.hpp>
+#include <optional>
 #include <set>
 #include <sstream>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "actors/config/configuration_value.hpp"
 #include "actors/config/key.hpp"
 #include "base/plain_text.hpp"
+#include "cluster/tree/acl.hpp"
 
 namespace troupe {
 namespace {
@@ -141,11 +143,13 @@ class reader {
 
   void check_tls() {
     const auto& c = result_.config;
-    const bool asks_clients = c.secure_client_port != 0 || c.secure_actor_port != 0;
+    const bool asks_clients = c.has_tls_for_clients();
+    const bool needs_certificate = asks_clients || (c.http_tls && c.http_identity.certificate.empty());
     const std::string port = c.secure_client_port != 0  ? "secure-client-port"
+                             : c.client_port_tls        ? "client-port-tls"
                              : c.secure_actor_port != 0 ? "secure-actor-port"
                                                         : "http-tls";
-    if (c.speaks_tls() && c.tls.certificate.empty()) {
+    if (needs_certificate && c.tls.certificate.empty()) {
       wrong("troupe." + port, "'tls-certificate' is missing: '" + port + "' needs one");
     } else if (asks_clients && c.tls.of_clients != tls::demand::none && c.tls.authorities.empty()) {
       wrong("troupe." + port,
@@ -158,11 +162,20 @@ class reader {
       wrong("troupe.link-authorities", "'link-certificate' is missing: say which certificate this node shows");
   }
 
+  /// The HTTP port opens first, so an optional one would take the port from the listener that needs it.
+  void drop_optional_http_port_if_taken() {
+    auto& c = result_.config;
+    const auto self = std::find_if(c.members.begin(), c.members.end(), [&](const auto& m) { return m.id == c.id; });
+    const bool is_for_peers = c.peer_address ? c.peer_address->port == c.http_port
+                                             : self != c.members.end() && self->address.port == c.http_port;
+    const bool is_for_clients = c.http_port == c.client_port || c.http_port == c.secure_client_port ||
+                                c.http_port == c.actor_port || c.http_port == c.secure_actor_port;
+    if (!c.http_port_required && (is_for_peers || is_for_clients)) c.http_port = 0;
+  }
+
   /// What no key can tell alone. Only for a file whose keys are right, so that no error is a consequence of another.
   void cross_check() {
     auto& c = result_.config;
-    if (c.backup.on() && c.client_port == 0)
-      wrong("troupe.backup", "'backup' needs a client-port: there the nodes agree on who of them works");
     if (c.data_dir.empty()) wrong("", "'data-dir' is missing from group 'troupe': say where the node keeps its data");
     if (c.min_session_timeout_ms > c.max_session_timeout_ms) {
       wrong("troupe.min-session-timeout", "'min-session-timeout' must not exceed 'max-session-timeout'");
@@ -177,6 +190,11 @@ class reader {
       wrong("troupe.client-port", "'client-port' is 0 and there is no 'secure-client-port': nobody could connect");
     }
     check_tls();
+    drop_optional_http_port_if_taken();
+    if (!c.super_digest.empty() &&
+        tree::digest_id(c.super_digest, c.digest_algorithm).name.size() != c.super_digest.size())
+      wrong("troupe.super-digest",
+            "'super-digest' is not a hash of 'digest-algorithm', which is " + c.digest_algorithm);
     if (c.secure_client_port != 0 && c.secure_client_port == c.client_port &&
         c.secure_client_address == c.client_address) {
       wrong("troupe.secure-client-port", "clients with and without TLS cannot share the address " +
@@ -193,6 +211,11 @@ class reader {
     }
     if (c.http_port != 0 && (c.http_port == c.client_port || c.http_port == c.actor_port)) {
       wrong("troupe.http-port", "HTTP needs a port of its own: " + std::to_string(c.http_port) + " is for clients");
+    }
+    if (c.metrics_port != 0 && (c.metrics_port == c.client_port || c.metrics_port == c.actor_port ||
+                                (c.metrics_port == c.http_port && c.metrics_address == c.http_address))) {
+      wrong("troupe.metrics-port", "'metrics-port' needs a port of its own: " + std::to_string(c.metrics_port) +
+                                       " is already that of clients or 'http-port'");
     }
     if (c.members.empty()) {
       if (set_.count("peer-address") != 0) {
@@ -225,7 +248,36 @@ class reader {
   configuration_result result_;
 };
 
+/// Nothing unless the line is one KEY=VALUE in the file's syntax.
+std::optional<std::pair<std::string, caf::config_value>> parse_setting(const std::string& line) {
+  std::istringstream text("[troupe]\n" + plain_syntax(plain_text(line)) + "\n");
+  const auto one = caf::actor_system_config::parse_config(text);
+  const auto group = one ? caf::get_if<dictionary>(&*one, "troupe") : caf::none;
+  if (!group || group->size() != 1) return std::nullopt;
+  return *group->begin();
+}
+
 }  // namespace
+
+std::string in_file_syntax(const std::string& line) {
+  const auto equals = line.find('=');
+  const auto begin = equals == std::string::npos ? equals : line.find_first_not_of(' ', equals + 1);
+  if (begin == std::string::npos || std::string_view("\"'[{").find(line[begin]) != std::string_view::npos) return line;
+  const auto name = line.substr(0, line.find_first_of(" ="));
+  const auto value = line.substr(begin);
+  std::istringstream entries(value);
+  std::string list;
+  for (std::string entry; std::getline(entries >> std::ws, entry, ',');)
+    list += (list.empty() ? "" : ", ") + troupe::quoted(entry);
+  const auto as_string = name + "=" + troupe::quoted(value);
+  const auto* row = keys::find_key(keys::node_keys(), name);
+  for (const auto& candidate : {line, as_string, name + "=[" + list + "]"}) {
+    const auto setting = parse_setting(candidate);
+    node_config scratch;
+    if (row != nullptr && setting && !row->parse(setting->second, scratch)) return candidate;
+  }
+  return parse_setting(line) ? line : as_string;  // the reader explains what the key takes
+}
 
 configuration_result read_settings(const caf::settings& content, const std::string& file, const key_lines& lines,
                                    const std::filesystem::path& directory, const caf::config_option_set& options) {
@@ -236,15 +288,12 @@ std::vector<std::string> override_settings(const std::vector<std::string>& lines
                                            key_lines& places) {
   std::vector<std::string> errors;
   for (const auto& line : lines) {
-    std::istringstream text("[troupe]\n" + plain_syntax(plain_text(line)) + "\n");
-    const auto one = caf::actor_system_config::parse_config(text);
-    const auto group = one ? caf::get_if<dictionary>(&*one, "troupe") : caf::none;
-    if (!group || group->size() != 1) {
-      errors.push_back("--set=" + line +
-                       ": is not KEY=VALUE, with the value as in the configuration file: strings in double quotes");
+    const auto setting = parse_setting(in_file_syntax(line));
+    if (!setting) {
+      errors.push_back("--set=" + line + ": is not KEY=VALUE, with a plain value or one as in the configuration file");
       continue;
     }
-    const auto& [key, value] = *group->begin();
+    const auto& [key, value] = *setting;
     content["troupe"].as_dictionary()[key] = value;
     places.places["troupe." + key] = "--set=" + key;
   }

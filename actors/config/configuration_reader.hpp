@@ -17,6 +17,10 @@ namespace troupe {
 configuration_result read_settings(const caf::settings& content, const std::string& file, const key_lines& lines,
                                    const std::filesystem::path& directory, const caf::config_option_set& options);
 
+/// A KEY=VALUE of the command line as a line of a file. Shells remove quotes, so a string may lack them, and a list of strings
+/// may be written as a,b,c.
+std::string in_file_syntax(const std::string& line);
+
 /// Puts lines of group troupe, "KEY=VALUE" as the command line has them (--set), in the place of what `content` says. Returns what is
 /// wrong with them, one line each.
 std::vector<std::string> override_settings(const std::vector<std::string>& lines, caf::settings& content,

@@ -1,6 +1,12 @@
 #include "actors/config/java_properties.hpp"
 
+#include <kj/encoding.h>
+
+#include <cstdlib>
 #include <sstream>
+
+#include "base/hex.hpp"
+#include "base/plain_text.hpp"
 
 namespace troupe {
 namespace {
@@ -11,6 +17,16 @@ std::string trimmed(const std::string& text) {
   const auto first = text.find_first_not_of(blanks);
   if (first == std::string::npos) return {};
   return text.substr(first, text.find_last_not_of(blanks) - first + 1);
+}
+
+std::string without_indentation(const std::string& line) {
+  const auto first = line.find_first_not_of(blanks);
+  return first == std::string::npos ? "" : line.substr(first);
+}
+
+std::string utf16_to_utf8(const std::u16string& units) {
+  const auto text = kj::decodeUtf16(kj::arrayPtr(units.data(), units.size()));
+  return {text.cStr(), text.size()};
 }
 
 /// An odd number of backslashes at the end: the last one is not the second half of "\\".
@@ -36,11 +52,28 @@ char unescaped(char c) {
   }
 }
 
-std::string without_escapes(const std::string& text) {
+std::string without_escapes(const std::string& text, bool& is_malformed) {
+  constexpr std::size_t digits = 4;
   std::string result;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const bool escaped = text[i] == '\\' && i + 1 < text.size();
-    result += escaped ? unescaped(text[++i]) : text[i];
+  for (std::size_t i = 0; i < text.size();) {
+    std::u16string units;  // two of them may form one character
+    for (; text.compare(i, 2, "\\u") == 0; i += 2 + digits) {
+      const auto code = parse_hex_digits(text.substr(i + 2, digits));
+      if (!code || i + 2 + digits > text.size()) {
+        is_malformed = true;
+        return text;
+      }
+      units += static_cast<char16_t>(*code);
+    }
+    if (!units.empty()) {
+      result += utf16_to_utf8(units);
+      continue;
+    }
+    const char letter = text[i++];
+    if (letter != '\\')
+      result += letter;
+    else if (i < text.size())
+      result += unescaped(text[i++]);
   }
   return result;
 }
@@ -59,9 +92,13 @@ std::size_t end_of_key(const std::string& line) {
 
 java_property parse(const std::string& line, int number) {
   const auto end = end_of_key(line);
-  std::string value = trimmed(line.substr(end));
-  if (!value.empty() && (value.front() == '=' || value.front() == ':')) value = trimmed(value.substr(1));
-  return {without_escapes(line.substr(0, end)), without_escapes(value), number};
+  auto value = without_indentation(line.substr(end));
+  if (value.starts_with('=') || value.starts_with(':')) value.erase(0, 1);
+  java_property result;
+  result.key = trimmed(without_escapes(line.substr(0, end), result.is_malformed));
+  result.value = trimmed(without_escapes(value, result.is_malformed));
+  result.line = number;
+  return result;
 }
 
 }  // namespace
@@ -72,15 +109,37 @@ std::vector<java_property> java_properties(std::string_view text) {
   int number = 0;
   for (std::string line; std::getline(lines, line);) {
     const int begins_on = ++number;
-    line = trimmed(line);
+    line = without_indentation(line);
     if (line.empty() || line.front() == '#' || line.front() == '!') continue;
     for (std::string next; goes_on(line) && std::getline(lines, next); ++number) {
       line.pop_back();
-      line += trimmed(next);
+      line += without_indentation(next);
     }
-    result.push_back(parse(line, begins_on));
+    result.push_back(parse(foreign_encoding(line) ? latin1_to_utf8(line) : line, begins_on));
   }
   return result;
+}
+
+java_property split_definition(const std::string& definition) {
+  const auto equals = definition.find('=');
+  return {definition.substr(0, equals), equals == std::string::npos ? "" : definition.substr(equals + 1)};
+}
+
+std::vector<std::string> definitions_in_environment(const std::vector<const char*>& variables) {
+  std::vector<std::string> definitions;
+  for (const auto* name : variables) {
+    const char* value = std::getenv(name);
+    std::istringstream flags(value != nullptr ? value : "");
+    for (std::string flag; flags >> flag;)
+      if (flag.starts_with("-D")) definitions.push_back(flag.substr(2));
+  }
+  return definitions;
+}
+
+std::string latin1_to_utf8(std::string_view bytes) {
+  std::u16string units;
+  for (const char byte : bytes) units += static_cast<char16_t>(static_cast<unsigned char>(byte));
+  return utf16_to_utf8(units);
 }
 
 }  // namespace troupe

@@ -87,9 +87,17 @@ struct key {
     return result;
   }
 
+  /// For a password: `--print-config` does not show the value.
+  key hidden() const {
+    auto result = *this;
+    result.is_hidden = true;
+    return result;
+  }
+
   std::string name;
   std::string description;
   std::string default_text;
+  bool is_hidden = false;
   std::function<problem(const caf::config_value&, Config&)> parse;
   std::function<std::string(const Config&)> print;  ///< in the file's syntax; empty: the key is not set
   // The following are null where they do not apply.

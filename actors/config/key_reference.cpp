@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "actors/config/key.hpp"
+#include "actors/config/zoo_cfg_keys.hpp"
 
 namespace troupe::keys {
 namespace {
@@ -29,17 +30,23 @@ std::string table_cell(const std::string& text) {
   return cell;
 }
 
-template <class Config>
-void replace_table(std::string& page, const std::string& source, const table<Config>& rows) {
-  const auto begin_mark = "<!-- generated from " + source + " -->\n";
+std::string begin_mark_of(const std::string& source) { return "<!-- generated from " + source + " -->\n"; }
+
+void replace_generated(std::string& page, const std::string& source, const std::string& text) {
+  const auto begin_mark = begin_mark_of(source);
   const std::string end_mark = "<!-- end of generated table -->\n";
   const auto begin = page.find(begin_mark);
   const auto end = page.find(end_mark, begin);
   if (end == std::string::npos) throw std::runtime_error("the page lacks these lines:\n" + begin_mark + end_mark);
-  auto text = begin_mark + "\n| key | default | description |\n|---|---|---|\n";
+  page.replace(begin, end - begin, begin_mark + "\n" + text + "\n");
+}
+
+template <class Config>
+void replace_table(std::string& page, const std::string& source, const table<Config>& rows) {
+  std::string text = "| key | default | description |\n|---|---|---|\n";
   for (const auto& row : rows)
     text += "| `" + row.name + "` | " + table_cell(row.default_text) + " | " + table_cell(row.description) + " |\n";
-  page.replace(begin, end - begin, text + "\n");
+  replace_generated(page, source, text);
 }
 
 }  // namespace
@@ -63,6 +70,11 @@ std::string without_markdown(const std::string& description) {
 }
 
 std::string update_reference(std::string page) {
+  const std::string zoo_cfg_source = "actors/config/zoo_cfg_keys.cpp";
+  if (page.find(begin_mark_of(zoo_cfg_source)) != std::string::npos) {
+    replace_generated(page, zoo_cfg_source, zoo::key_tables());
+    return page;
+  }
   replace_table(page, "actors/config/node_keys.cpp", node_keys());
   replace_table(page, "actors/config/backup_keys.cpp", backup_keys());
   return page;

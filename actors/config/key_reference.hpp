@@ -19,7 +19,7 @@ std::vector<key_help> backup_key_help();
 /// Removes the backticks from a description, and turns its links into "text (docs/PAGE)".
 std::string without_markdown(const std::string& description);
 
-/// Returns the text of docs/configuration.md with its two tables regenerated. Throws std::runtime_error if the page
+/// Returns the text of docs/configuration.md or docs/zoo-cfg.md with its tables regenerated. Throws std::runtime_error if the page
 /// lacks the comments that mark them.
 std::string update_reference(std::string page);
 

@@ -36,8 +36,16 @@ problem read_member(const caf::config_value& value, std::vector<member_config>& 
       if (number == nullptr || *number < 1 || *number > 1000)
         return "given groups from 1 to 1000, not " + value_text(entry);
       member.group = static_cast<std::uint32_t>(*number);
+    } else if (key == "election-port") {
+      if (number == nullptr || *number < 1 || *number > UINT16_MAX)
+        return "given election ports from 1 to 65535, not " + value_text(entry);
+      member.election_port = static_cast<std::uint16_t>(*number);
+    } else if (key == "clients") {
+      const auto address = text != nullptr ? parse_endpoint(*text) : std::nullopt;
+      if (!address) return "given client addresses such as \"10.0.0.1:2181\", not " + value_text(entry);
+      member.clients = *address;
     } else {
-      return "given id, address, role, weight and group only; '" + key + "' is unknown";
+      return "given id, address, role, weight, group, election-port and clients only; '" + key + "' is unknown";
     }
   }
   if (member.id == 0) return "given an id each; one has none: " + value_text(value);
@@ -154,7 +162,10 @@ std::string member_list::print(const std::vector<member_config>& members) {
     result += "\n  {id = " + std::to_string(member.id) + ", address = " + troupe::quoted(member.address.text()) +
               ", role = " + (member.observer ? "\"observer\"" : "\"voter\"") +
               ", weight = " + std::to_string(member.weight) +
-              (member.group != 0 ? ", group = " + std::to_string(member.group) : "") + "},";
+              (member.group != 0 ? ", group = " + std::to_string(member.group) : "");
+    if (member.election_port != 0) result += ", election-port = " + std::to_string(member.election_port);
+    if (member.clients.port != 0) result += ", clients = " + troupe::quoted(member.clients.text());
+    result += "},";
   }
   return result + (members.empty() ? "]" : "\n]");
 }

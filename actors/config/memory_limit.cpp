@@ -40,8 +40,13 @@ std::size_t memory_of_machine(const fs::path& root) {
 memory_limit find_memory_limit(const fs::path& root) {
   memory_limit least{memory_of_machine(root), "the machine's limit"};
   for (const auto& group : cgroups_of("memory", root)) {
-    const auto bytes = number_in(group.folder / (group.version == 2 ? "memory.max" : "memory.limit_in_bytes"));
-    if (bytes && *bytes < least.bytes) least = {*bytes, "the limit of the cgroup " + group.name};
+    const auto lower_to = [&](const char* file, const char* what) {
+      const auto bytes = number_in(group.folder / file);
+      if (bytes && *bytes < least.bytes) least = {*bytes, std::string(what) + " of the cgroup " + group.name};
+    };
+    lower_to(group.version == 2 ? "memory.max" : "memory.limit_in_bytes", "the limit");
+    // Above memory.high the kernel does not kill the process, but throttles it so much that it misses its timeouts.
+    if (group.version == 2) lower_to("memory.high", "memory.high");
   }
   return least;
 }
@@ -58,6 +63,12 @@ void fit_to_memory(gateway::options& to, std::size_t memory_bytes, std::size_t p
   to.max_outstanding_bytes = std::min(to.max_outstanding_bytes, to.max_outstanding_bytes_total / 2);
   // A client that takes its replies is not read further than it may get: they can be four times what was expected.
   to.max_expected_output = std::min(to.max_expected_output, to.max_output / 8);
+}
+
+std::size_t max_unsynced_bytes(std::size_t memory_bytes) {
+  constexpr std::size_t mib = std::size_t{1} << 20;
+  // The lower end is one batch of proposals, by which a healthy disk can be behind.
+  return memory_bytes == 0 ? 256 * mib : std::clamp(memory_bytes / 8, 32 * mib, 1024 * mib);
 }
 
 void fit_to_memory(commit::settings& to, std::size_t memory_bytes) {

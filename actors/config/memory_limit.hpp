@@ -23,7 +23,10 @@ memory_limit find_memory_limit(const std::filesystem::path& root = "/");
 /// the tree and all else. Never raises a bound.
 void fit_to_memory(gateway::options&, std::size_t memory_bytes, std::size_t ports);
 
-/// The same for replies that are built in one turn, before a port sees them.
+/// How far a node's disk may fall behind the commits, which it keeps in memory meanwhile.
+std::size_t max_unsynced_bytes(std::size_t memory_bytes);
+
+/// Lowers the bound for replies that are built in one turn, before a port sees them.
 void fit_to_memory(commit::settings&, std::size_t memory_bytes);
 
 }  // namespace troupe

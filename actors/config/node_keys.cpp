@@ -1,6 +1,8 @@
 /// The keys of the group [troupe]. Each row is: name, member, type, default, description.
 /// After a change here, regenerate the reference: see README.md.
 
+#include <openssl/evp.h>
+
 #include "actors/config/value_types.hpp"
 #include "actors/gateway/connection_id.hpp"
 #include "actors/gateway/options.hpp"
@@ -12,7 +14,12 @@ namespace {
 bool is_ensemble_name(std::string_view name) { return !name.empty() && name.size() <= 255; }
 bool is_four_letter_word(std::string_view word) { return word == "*" || word.size() == 4; }
 bool is_auth_scheme(std::string_view name) { return name == "digest" || name == "sasl" || name == "x509"; }
+bool is_tls_version(std::string_view name) { return name == "TLSv1.2" || name == "TLSv1.3"; }
+bool is_hash_algorithm(std::string_view name) { return EVP_get_digestbyname(std::string(name).c_str()) != nullptr; }
 bool is_certificate_subject(std::string_view name) { return name.find('=') != std::string_view::npos; }
+
+bool is_any_string(std::string_view) { return true; }
+bool is_url_path(std::string_view path) { return path.size() > 1 && path.starts_with('/') && !path.ends_with('/'); }
 
 void require_certificates_if_ca_is_set(node_config& config) {
   if (!config.tls.authorities.empty()) config.tls.of_clients = tls::demand::need;
@@ -23,6 +30,9 @@ table<node_config> make_node_keys() {
   using pem = tls::settings;
   using strings = std::vector<std::string>;
   constexpr std::size_t pib = 1024 * tib;
+  constexpr string_value password{"a password, a string", is_any_string};
+  constexpr string_list tls_versions{"a list of \"TLSv1.2\" and \"TLSv1.3\"", is_tls_version};
+  constexpr string_list cipher_suites{"a list of cipher suites such as [\"TLS_AES_256_GCM_SHA384\"]"};
   // clang-format off
   return {
       // ---- identity
@@ -39,23 +49,38 @@ table<node_config> make_node_keys() {
        "name means all addresses of that name."},
       {"client-port", &c::client_port, port_number, 2181,
        "Port for ZooKeeper clients without TLS. With 0, only TLS clients are served."},
+      {"client-port-tls", &c::client_port_tls, boolean{}, false,
+       "If true, `client-port` also accepts clients that use TLS. ZooKeeper calls it `client.portUnification`."},
       {"secure-client-port", &c::secure_client_port, port_number, 0,
        "Port for ZooKeeper clients that use [TLS](security.md#tls-for-clients). 0 disables the port."},
       {"secure-client-address", &c::secure_client_address, host_name,
        derived<c>{"`client-address`", [](c& config) { config.secure_client_address = config.client_address; }},
        "Address on which `secure-client-port` listens."},
       {"tls-certificate", nested(&c::tls, &pem::certificate), pem_file, unset{},
-       "PEM file with the node's certificate, followed by any intermediate certificates. Required if a port uses TLS."},
+       "PEM file with the node's certificate, followed by any intermediate certificates, or a JKS or PKCS#12 "
+       "[key store](security.md#key-stores-and-passwords). Required if a port uses TLS."},
       {"tls-key", nested(&c::tls, &pem::key), pem_file,
        derived<c>{"`tls-certificate`", [](c& config) { config.tls.key = config.tls.certificate; }},
-       "PEM file with the private key of `tls-certificate`. The key must not have a password."},
+       "PEM file with the private key of `tls-certificate`."},
+      key<c>{"tls-key-password", nested(&c::tls, &pem::key_password), password, unset{},
+       "Password of the key store or of the encrypted PEM key."}.hidden(),
+      {"tls-key-password-file", nested(&c::tls, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `tls-key-password`. It takes precedence over that key."},
       {"tls-authorities", nested(&c::tls, &pem::authorities), pem_file, unset{},
-       "PEM file with the CA certificates that sign client certificates."},
+       "PEM file or trust store with the CA certificates that sign client certificates."},
+      key<c>{"tls-authorities-password", nested(&c::tls, &pem::authorities_password), password, unset{},
+       "Password of the trust store `tls-authorities`."}.hidden(),
+      {"tls-authorities-password-file", nested(&c::tls, &pem::authorities_password_file), file_path{}, unset{},
+       "File that contains `tls-authorities-password`. It takes precedence over that key."},
       key<c>{"tls-client-certificates", nested(&c::tls, &pem::of_clients),
        choice<tls::demand>{{{"need", tls::demand::need}, {"want", tls::demand::want}, {"none", tls::demand::none}}},
        derived<c>{"\"need\" if `tls-authorities` is set", require_certificates_if_ca_is_set},
        "Whether TLS clients must present a certificate. \"need\" requires a certificate, \"want\" makes it optional, and "
        "\"none\" does not ask for one."}.printed_if(&c::speaks_tls),
+      {"tls-protocols", nested(&c::tls, &pem::protocols), tls_versions, strings{},
+       "TLS versions that clients may use, of \"TLSv1.2\" and \"TLSv1.3\". An empty list allows both."},
+      {"tls-ciphers", nested(&c::tls, &pem::ciphers), cipher_suites, strings{},
+       "Cipher suites that clients may use, by their IANA names. An empty list allows OpenSSL's defaults."},
       {"actor-port", &c::actor_port, port_number, 0,
        "Port for actor clients (`schema/client.capnp`). 0 disables the port. The limits on connections and requests "
        "apply separately to this port and to the client port."},
@@ -71,13 +96,35 @@ table<node_config> make_node_keys() {
        "port. `troupe up` gives each node an HTTP port."},
       {"http-address", &c::http_address, host_name, "127.0.0.1",
        "Address on which `http-port` listens."},
+      {"http-port-required", &c::http_port_required, boolean{}, true,
+       "If false, the node starts without `http-port` when it cannot open that port."},
       {"http-tls", &c::http_tls, boolean{}, false,
-       "If true, the HTTP port accepts only TLS connections, and presents `tls-certificate`."},
+       "If true, `http-port` uses TLS."},
+      {"http-tls-required", &c::http_tls_required, boolean{}, true,
+       "If false, a port with `http-tls` also accepts plain HTTP."},
+      {"http-certificate", nested(&c::http_identity, &pem::certificate), pem_file,
+       unset{"`tls-certificate`, with its key and password"},
+       "PEM file or key store with the certificate that `http-port` presents."},
+      {"http-key", nested(&c::http_identity, &pem::key), pem_file,
+       derived<c>{"`http-certificate`", [](c& config) { config.http_identity.key = config.http_identity.certificate; }},
+       "PEM file with the private key of `http-certificate`."},
+      key<c>{"http-key-password", nested(&c::http_identity, &pem::key_password), password, unset{},
+       "Password of the key store `http-certificate` or of the encrypted `http-key`."}.hidden(),
+      {"http-key-password-file", nested(&c::http_identity, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `http-key-password`. It takes precedence over that key."},
+      {"http-commands-path", &c::http_commands_path,
+       string_value{"a path such as \"/commands\", without a slash at its end", is_url_path}, "/commands",
+       "URL path of the admin commands. ZooKeeper calls it `admin.commandURL`."},
       {"http-names", &c::http_names, string_list{"a list of names such as [\"zk1.example.org\"]"}, strings{},
        "Host names by which browsers may reach this node, in addition to its addresses and the names in this file."},
       {"console", &c::console, boolean{}, unset{"true if `http-address` is loopback"},
        "Whether the HTTP port serves the [console](monitoring.md#the-console), a web page that shows the node and its "
        "tree."},
+      {"metrics-port", &c::metrics_port, port_number, 0,
+       "A second HTTP port that serves only metrics and health probes, without TLS. 0 disables the port."},
+      {"metrics-address", &c::metrics_address, host_name,
+       derived<c>{"`http-address`", [](c& config) { config.metrics_address = config.http_address; }},
+       "Address on which `metrics-port` listens."},
 
       // ---- peers
       {"peer-address", &c::peer_address, host_and_port{}, unset{"this node's address in `members`"},
@@ -86,22 +133,41 @@ table<node_config> make_node_keys() {
       {"members", &c::members, member_list{}, unset{"none (standalone)"},
        "Nodes of the ensemble, as a list of maps with the keys `id`, `address` (\"host:port\" for peers), `role` "
        "(\"voter\", the default, or \"observer\"), `weight` (default 1) and `group`. With groups, a quorum is a majority "
-       "of the groups, each with a majority of its own voters."},
+       "of the groups, each with a majority of its own voters. `election-port` and `clients` (\"host:port\") are only shown, in "
+       "[/zookeeper/config](clients.md#zookeeperconfig)."},
       {"auto-bootstrap", &c::auto_bootstrap, boolean{}, true,
        "If false, nodes without data [bootstrap](ensembles.md#bootstrap) a new ensemble only if they are started with "
        "`--new`."},
+      {"reconfig", &c::reconfig, boolean{}, true,
+       "If false, `reconfig` requests fail with RECONFIGDISABLED, except those of `troupe member` with the `link-secret`."},
       {"link-secret", &c::link_secret, file_path{}, unset{},
        "File with a [shared secret](security.md#links-between-nodes) by which the nodes authenticate each other."},
+      {"link-secret-section", &c::link_secret_section, string_value{"the name of a section, a string"}, unset{},
+       "If set, `link-secret` is a JAAS file, and the secret is derived from this section, such as \"QuorumServer\"."},
       {"link-secret-required", &c::link_secret_required, boolean{}, true,
        "If false, peers without the secret are also accepted. Use this while rolling out the secret node by node."},
       {"link-certificate", nested(&c::link_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
        "PEM file with this node's certificate for [TLS between nodes](security.md#links-between-nodes), followed by any "
-       "intermediate certificates."},
+       "intermediate certificates, or a JKS or PKCS#12 key store."},
       {"link-key", nested(&c::link_tls, &pem::key), pem_file,
        derived<c>{"`link-certificate`", [](c& config) { config.link_tls.key = config.link_tls.certificate; }},
-       "PEM file with the private key of `link-certificate`. The key must not have a password."},
+       "PEM file with the private key of `link-certificate`."},
+      key<c>{"link-key-password", nested(&c::link_tls, &pem::key_password), password, unset{},
+       "Password of the key store `link-certificate` or of the encrypted `link-key`."}.hidden(),
+      {"link-key-password-file", nested(&c::link_tls, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `link-key-password`. It takes precedence over that key."},
       {"link-authorities", nested(&c::link_tls, &pem::authorities), pem_file, unset{},
-       "PEM file with the CA certificates that sign node certificates. Required with `link-certificate`."},
+       "PEM file or trust store with the CA certificates that sign node certificates. Required with `link-certificate`."},
+      key<c>{"link-authorities-password", nested(&c::link_tls, &pem::authorities_password), password, unset{},
+       "Password of the trust store `link-authorities`."}.hidden(),
+      {"link-authorities-password-file", nested(&c::link_tls, &pem::authorities_password_file), file_path{}, unset{},
+       "File that contains `link-authorities-password`. It takes precedence over that key."},
+      {"link-protocols", nested(&c::link_tls, &pem::protocols), tls_versions, strings{},
+       "As `tls-protocols`, between nodes."},
+      {"link-ciphers", nested(&c::link_tls, &pem::ciphers), cipher_suites, strings{},
+       "As `tls-ciphers`, between nodes."},
+      {"link-verify-names", &c::link_verifies_names, boolean{}, true,
+       "If false, a peer's certificate need not name its host, so any certificate from `link-authorities` passes as a node's."},
       {"link-tls-required", &c::link_tls_required, boolean{}, true,
        "If false, peers without TLS are also accepted. Use this while rolling out certificates node by node."},
 
@@ -144,9 +210,11 @@ table<node_config> make_node_keys() {
        "Initial address space (not disk space) of each of the node's two databases. It doubles when a database outgrows "
        "it."},
       {"min-free-space", &c::min_free_bytes, byte_size{0, pib}, 256 * mib,
-       "Free space below which a leader refuses writes. Trimmed parts of the transaction log count as free. A follower "
-       "continues until a write fails and then stops, so monitor the disks of all nodes. Below twice this value, "
-       "`log-retain` is treated as 0."},
+       "Free space below which the node's disk counts as [nearly full](resources.md#full-disks). Trimmed parts of the "
+       "transaction log count as free. Below twice this value, `log-retain` is treated as 0."},
+      {"slow-disk", &c::slow_disk_ms, duration{0, day_ms}, 500,
+       "Duration above which a write of the transaction log is slow. A leader whose [disk stays slow]"
+       "(resources.md#slow-disks) transfers leadership. \"0s\" disables that."},
       {"scrub-rate", &c::scrub_bytes, byte_size{0, tib}, mib,
        "Amount of the transaction log and of the checkpoint that is re-read each second, to detect "
        "[corruption](disaster.md) while other nodes still have intact copies. \"0B\" disables scrubbing."},
@@ -154,7 +222,8 @@ table<node_config> make_node_keys() {
        "Whether to reserve 64 MiB in the file `ballast` in the data directory, which can be deleted when the disk is "
        "full."},
       {"memory", &c::memory_bytes, byte_size{64 * mib, pib}, unset{"the machine's memory, or the cgroup's limit"},
-       "Memory that the node may use. The limits on what clients can make the node hold are derived from it."},
+       "[Memory](resources.md#memory) that the node may use. The node warns at 75%, and new znodes and watches are refused "
+       "at 90%. The limits on the buffers of clients are derived from it."},
       {"backup", &c::backup, backup_map{}, unset{},
        "Destination, schedule and retention of [backups](backup.md), as a map with the keys of `backup`. Set the same "
        "value on all nodes."},
@@ -165,12 +234,16 @@ table<node_config> make_node_keys() {
       {"max-connections", &c::max_connections, integer{1, 1'000'000}, 50'000,
        "Maximum total number of client connections. The node lowers it to what `ulimit -n` allows."},
       {"max-outstanding", &c::max_outstanding, integer{1, 100'000'000}, 20'000,
-       "Maximum number of requests in progress on this node. At the limit, the node stops reading from clients."},
-      {"max-request-size", &c::max_request_bytes, byte_size{kib, gateway::group_limit}, zk::max_frame,
-       "Maximum size of a client's request frame, up to \"16MiB\". ZooKeeper calls it `jute.maxbuffer`."},
+       "Maximum number of requests in progress on this node. At the limit, the node stops reading from clients. A "
+       "sixteenth is reserved for connections with few requests."},
+      {"max-request-size", &c::max_request_bytes, byte_size{kib, gateway::largest_frame}, zk::max_frame,
+       "Maximum size of a client's request frame, up to \"60MiB\". ZooKeeper calls it `jute.maxbuffer`."},
       {"max-identities", &c::max_identities, integer{1, 10'000}, 64,
        "Maximum number of identities, of 64 bytes on average, that a connection can add with `addauth`. One more is "
        "refused with AUTHFAILED, which closes the connection and is final for Java clients."},
+      {"limits", &c::limits, limit_list{}, unset{"[]"},
+       "[Limits per tenant](limits.md), as a list of maps with the keys `tenant`, `requests`, `bytes`, `watches` and "
+       "`connections`."},
       {"slow-request", &c::slow_request_ms, duration{1, day_ms}, second_ms,
        "Requests that take longer are reported in the server log, at most one per second."},
       {"four-letter-words", &c::four_letter_words,
@@ -189,17 +262,52 @@ table<node_config> make_node_keys() {
 
       // ---- authentication and audit
       {"super-digest", &c::super_digest, super_digest{}, unset{},
-       "\"super:HASH\" of the superuser, whom no ACL restricts. As in ZooKeeper's superDigest, HASH is the base64 of the "
-       "SHA-1 of \"super:PASSWORD\": `printf super:PASSWORD | openssl sha1 -binary | base64`. The client authenticates "
+       "\"USER:HASH\" of the superuser, whom no ACL restricts. As in ZooKeeper's superDigest, HASH is the base64 of the "
+       "hash of \"USER:PASSWORD\": `printf super:PASSWORD | openssl sha1 -binary | base64`. The client authenticates "
        "with `addauth digest super:PASSWORD`."},
+      {"digest-algorithm", &c::digest_algorithm,
+       string_value{"a hash algorithm such as \"sha1\", \"sha256\" or \"sha3-256\"", is_hash_algorithm}, "sha1",
+       "Hash of the identities of scheme digest, such as \"sha256\" or \"sha3-256\". Set the same value on all nodes. After a "
+       "change, existing digest ACLs match nobody."},
+      {"digest-auth", &c::digest_auth, boolean{}, true,
+       "If false, `addauth digest` fails."},
+      {"skip-acl", &c::skips_acls, boolean{}, false,
+       "If true, no ACL restricts the clients of this node."},
+      {"ensemble-auth-names", &c::ensemble_auth_names, string_list{"a list of names"}, strings{},
+       "Names by which clients know this ensemble. A client that sends another name with `addauth ensemble NAME` is "
+       "disconnected."},
       {"enforce-auth-schemes", &c::enforced_schemes,
        string_list{"a list of authentication schemes, \"digest\", \"sasl\" and \"x509\"", is_auth_scheme}, strings{},
        "Any of \"digest\", \"sasl\" and \"x509\". If the list is not empty, a client that sends a request before it has "
        "authenticated with one of these schemes is disconnected with SESSIONCLOSEDREQUIRESASLAUTH."},
-      {"sasl-users", &c::sasl_users, file_path{}, unset{"none (no SASL)"},
-       "JAAS file with the users of [SASL DIGEST-MD5](clients.md#who-is-who). The node reads the file at startup."},
+      {"sasl-users", &c::sasl_users, file_path{}, unset{},
+       "JAAS file with the users of [SASL DIGEST-MD5](security.md#sasl-with-passwords), or with the keytab for Kerberos. "
+       "SIGHUP reloads the users and the superusers."},
+      {"sasl-section", &c::sasl_section, string_value{"the name of a section, a string"}, "Server",
+       "Section of `sasl-users` that the node reads."},
+      key<c>{"jaas-properties", &c::jaas_properties, definition_list{{"a list such as [\"NAME=VALUE\"]"}}, unset{},
+       "Values for `${NAME}` in JAAS files, as a list of \"NAME=VALUE\"."}.hidden(),
+      {"sasl-allow-failed-clients", &c::allows_failed_sasl, boolean{}, false,
+       "If true, a client whose SASL login fails stays connected without that identity, unless `enforce-auth-schemes` has "
+       "\"sasl\"."},
       {"sasl-super-user", &c::sasl_super_user, string_value{"the name of a user, a string"}, unset{},
-       "The user in `sasl-users` who is a superuser."},
+       "The SASL identity, of DIGEST-MD5 or Kerberos, that is a superuser."},
+      {"sasl-super-users", &c::more_sasl_super_users, string_list{"a list of names of users"}, strings{},
+       "Further SASL identities that are superusers."},
+      {"kerberos-keytab", &c::kerberos_keytab, file_path{}, unset{"`keyTab` in `sasl-users`"},
+       "Keytab with the key of the service, which enables [Kerberos](security.md#kerberos) logins."},
+      {"kerberos-principal", &c::kerberos_principal, string_value{"a principal such as \"zookeeper/HOST@REALM\""},
+       unset{"`principal` in `sasl-users`, or any in the keytab"},
+       "Principal of the service for which clients must present a ticket."},
+      {"kerberos-config", &c::kerberos_config, file_path{}, unset{"`KRB5_CONFIG`, or /etc/krb5.conf"},
+       "Kerberos configuration file."},
+      {"kerberos-auth-to-local", nested(&c::kerberos_identities, &kerberos::identity_settings::auth_to_local),
+       string_value{"rules such as \"DEFAULT\", a string"}, "DEFAULT",
+       "[Rules](security.md#kerberos) that map a principal to a short name."},
+      {"kerberos-remove-host", nested(&c::kerberos_identities, &kerberos::identity_settings::removes_host), boolean{}, false,
+       "If true, a Kerberos identity omits the \"/host\" of its principal."},
+      {"kerberos-remove-realm", nested(&c::kerberos_identities, &kerberos::identity_settings::removes_realm), boolean{}, false,
+       "If true, a Kerberos identity omits the \"@REALM\" of its principal."},
       {"x509-super-user", &c::x509_super_user,
        string_value{"a name as whoAmI reports it, such as \"CN=admin,O=Example\"", is_certificate_subject}, unset{},
        "Subject of the [client certificate](security.md#certificates-as-identities) whose owner is a superuser, such as "
@@ -219,6 +327,8 @@ table<node_config> make_node_keys() {
       {"upgrade-local-sessions", &c::upgrades_local_sessions, boolean{}, true,
        "If true, a local session becomes a global session before it creates an ephemeral znode. If false, local sessions "
        "cannot create ephemeral znodes."},
+      {"clickhouse-keeper", &c::clickhouse_keeper, boolean{}, false,
+       "If true, the znodes below `/keeper` tell ClickHouse that it may use [Keeper's extensions](clickhouse.md)."},
       {"max-level", &c::max_level, integer{0, 255}, 0,
        "Highest feature level that the ensemble may reach during an [upgrade](ensembles.md#to-install-another-release). "
        "With 0, the ensemble uses the highest level that all nodes support."},

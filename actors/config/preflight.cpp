@@ -9,9 +9,9 @@
 #include <thread>
 
 #include "actors/config/configuration.hpp"
-#include "actors/config/sasl_users.hpp"
+#include "actors/config/credentials.hpp"
 #include "actors/io/socket.hpp"
-#include "actors/peer/secret.hpp"
+#include "actors/kerberos/acceptor.hpp"
 #include "base/socket_address.hpp"
 
 namespace troupe {
@@ -35,7 +35,9 @@ std::vector<listening_place> listening_places(const node_config& config) {
   if (config.actor_port != 0) result.push_back({{config.actor_address, config.actor_port}, "actor-port"});
   if (config.secure_actor_port != 0)
     result.push_back({{config.actor_address, config.secure_actor_port}, "secure-actor-port"});
-  if (config.http_port != 0) result.push_back({{config.http_address, config.http_port}, "http-port"});
+  if (config.http_port != 0 && config.http_port_required)
+    result.push_back({{config.http_address, config.http_port}, "http-port"});
+  if (config.metrics_port != 0) result.push_back({{config.metrics_address, config.metrics_port}, "metrics-port"});
   if (config.peer_address) result.push_back({*config.peer_address, "peer-address"});
   return result;
 }
@@ -94,19 +96,30 @@ void check_certificates(const node_config& config, std::vector<std::string>& err
     try {
       tls::load(files, who);
     } catch (const std::exception& e) {
-      errors.emplace_back(e.what());
+      // Several ports may share a file.
+      if (std::find(errors.begin(), errors.end(), e.what()) == errors.end()) errors.emplace_back(e.what());
     }
   };
-  if (config.speaks_tls()) check(config.tls, tls::other_end::client);
+  if (config.has_tls_for_clients()) check(config.tls, tls::other_end::client);
+  if (config.http_tls) check(config.http_tls_settings(), tls::other_end::http);
   if (!config.link_tls.certificate.empty()) check(config.link_tls, tls::other_end::node);
 }
 
-void check_secret(const node_config& config, std::vector<std::string>& errors) {
-  if (config.link_secret.empty()) return;
+void check_credentials(const node_config& config, std::vector<std::string>& errors) {
   try {
-    peer::read_secret(config.link_secret);
+    link_secret_of(config);
   } catch (const std::exception& e) {
     errors.emplace_back(e.what());
+  }
+  try {
+    const auto server = sasl_credentials_of(config);
+    if (server.keytab.empty()) return;
+    if (!config.kerberos_config.empty() && ::access(config.kerberos_config.c_str(), R_OK) != 0)
+      errors.push_back(config.kerberos_config.string() + " ('kerberos-config') cannot be read: " + text_of(errno));
+    identity_rules_of(config, server);
+    const kerberos::acceptor trial(server.keytab, server.principal, {});
+  } catch (const std::exception& e) {
+    errors.push_back((config.sasl_users.empty() ? "'kerberos-keytab': " : "'sasl-users': ") + std::string(e.what()));
   }
 }
 
@@ -175,14 +188,10 @@ std::vector<std::string> preflight(const node_config& config, std::int64_t patie
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(patience_ms);
   for (const auto& place : listening_places(config)) check_port(place, deadline, errors);
   check_certificates(config, errors);
-  check_secret(config, errors);
+  check_credentials(config, errors);
   check_audit_file(config.audit_file, errors);
   check_directory(config.data_dir, errors);
   check_for_zookeeper(config.data_dir, errors);
-  if (!config.sasl_users.empty()) {
-    auto found = read_sasl_users(config.sasl_users);
-    if (!found.error.empty()) errors.push_back("'sasl-users': " + found.error);
-  }
   return errors;
 }
 

@@ -2,6 +2,8 @@
 
 #include <caf/timespan.hpp>
 
+#include "base/base64.hpp"
+
 namespace troupe::keys {
 namespace {
 
@@ -93,13 +95,14 @@ std::string host_and_port::print(const std::optional<endpoint>& address) {
 
 problem super_digest::parse(const caf::config_value& value, std::string& to) {
   constexpr std::string_view scheme = "digest:";
-  constexpr std::string_view user = "super:";
-  constexpr std::size_t sha1_in_base64 = 28;
+  constexpr std::size_t shortest_hash_bytes = 16;
   const auto* text = caf::get_if<std::string>(&value);
   auto digest = text != nullptr ? std::string_view(*text) : std::string_view{};
-  if (digest.starts_with(scheme)) digest.remove_prefix(scheme.size());
-  if (!digest.starts_with(user) || digest.size() != user.size() + sha1_in_base64 || digest.back() != '=')
-    return "\"super:\" and the base64 of the SHA-1 of \"super:PASSWORD\"";
+  if (digest.starts_with(scheme) && digest.rfind(':') >= scheme.size()) digest.remove_prefix(scheme.size());
+  const auto colon = digest.find(':');
+  if (colon == std::string_view::npos ||
+      from_base64(digest.substr(colon + 1)).value_or("").size() < shortest_hash_bytes)
+    return "\"super:\" and the base64 of the hash of \"super:PASSWORD\", or the same for another user";
   to = digest;
   return {};
 }

@@ -80,6 +80,13 @@ struct string_list {
   static std::string print(const std::vector<std::string>&);
 };
 
+/// Counts as not set while it is empty.
+struct definition_list : string_list {
+  static std::string print(const std::vector<std::string>& list) {
+    return list.empty() ? "" : string_list::print(list);
+  }
+};
+
 /// One of a few words, each of which stands for a value.
 template <class Value>
 struct choice {
@@ -110,7 +117,7 @@ struct host_and_port {
   static std::string print(const std::optional<endpoint>&);
 };
 
-/// "super:HASH" as ZooKeeper's DigestAuthenticationProvider prints it, with or without "digest:" in front.
+/// "USER:HASH" as ZooKeeper's DigestAuthenticationProvider prints it, with or without "digest:" in front.
 struct super_digest {
   static problem parse(const caf::config_value&, std::string&);
   static std::string print(const std::string& digest) { return string_value::print(digest); }
@@ -126,7 +133,7 @@ struct file_path {
   void make_absolute(std::filesystem::path&, const std::filesystem::path& directory) const;
 };
 inline constexpr file_path directory_path{"the path of a directory, a string"};
-inline constexpr file_path pem_file{"the path of a PEM file, a string"};
+inline constexpr file_path pem_file{"the path of a PEM, JKS or PKCS#12 file, a string"};
 
 struct path_list {
   const char* expected;
@@ -145,6 +152,11 @@ struct member_list {
 struct request_type_list {
   static problem parse(const caf::config_value&, std::vector<request_type_config>&);
   static std::string print(const std::vector<request_type_config>&);
+};
+
+struct limit_list {
+  static problem parse(const caf::config_value&, commit::tenant_limits&);
+  static std::string print(const commit::tenant_limits&);
 };
 
 struct actor_list {

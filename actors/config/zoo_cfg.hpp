@@ -1,6 +1,6 @@
 #pragma once
-/// ZooKeeper's own configuration file, zoo.cfg, as the configuration of a node: for those who come from there. The node keeps its data
-/// in the folder `troupe` of their dataDir, apart from ZooKeeper's.
+/// ZooKeeper's configuration, zoo.cfg and system properties, as the configuration of a node. The node keeps its data in
+/// the folder `troupe` of the dataDir, apart from ZooKeeper's.
 
 #include <filesystem>
 #include <string>
@@ -12,12 +12,14 @@ namespace troupe {
 
 struct zoo_cfg_result {
   configuration_result loaded;
-  std::vector<std::string> remarks;  ///< one line each: what was not taken over, and why
+  std::vector<std::string> remarks;  ///< one line each: what has no effect, and why
 };
 
-/// Reads the file, the dynamic file that it names, and `myid` in its dataDir. Refuses what the node could not honour and its author
-/// relies on, such as TLS. `settings`: KEY=VALUE as load_configuration takes them.
+/// Reads the file, the dynamic file and the JAAS file that it names, and `myid` in its dataDir.
+/// `settings`: KEY=VALUE as load_configuration takes them. `definitions`: the NAME=VALUE of -D flags, which override
+/// those in the environment variables SERVER_JVMFLAGS and JVMFLAGS.
 zoo_cfg_result load_zoo_cfg(const std::filesystem::path& file, node_actor_config& caf,
-                            const std::vector<std::string>& settings = {});
+                            const std::vector<std::string>& settings = {},
+                            const std::vector<std::string>& definitions = {});
 
 }  // namespace troupe

@@ -1,79 +1,145 @@
+/// Authentication of clients and peers, superusers and ACLs.
+
 #include <algorithm>
-#include <sstream>
+#include <array>
+#include <stdexcept>
 
-#include "actors/config/zoo_cfg_parts.hpp"
+#include "actors/config/credentials.hpp"
+#include "actors/config/zoo_cfg_translation.hpp"
 
-namespace troupe {
+namespace troupe::zoo {
 namespace {
 
-class access_translator {
- public:
-  explicit access_translator(const zoo_cfg_lookup& find) : find_(find) {}
+const std::string jaas_flag = "java.security.auth.login.config";
 
-  zoo_cfg_part run() {
-    take_flag("enforceQuota", "enforce-quota");
-    take_text("DigestAuthenticationProvider.superDigest", "super-digest");
-    take_text("superUser", "sasl-super-user");
-    take_text("X509AuthenticationProvider.superUser", "x509-super-user");
-    if (is_true("audit.enable")) set("audit", caf::config_value{std::string("log")}, "audit.enable");
-    take_flag("readonlymode.enabled", "read-only-mode");
-    take_flag("localSessionsEnabled", "local-sessions");
-    // ZooKeeper refuses ephemeral znodes of local sessions unless it is told to upgrade them.
-    const bool upgrades = is_true("localSessionsUpgradingEnabled");
-    if (is_true("localSessionsEnabled"))
-      set("upgrade-local-sessions", caf::config_value{upgrades}, "localSessionsEnabled");
-    read_schemes();
-    return std::move(result_);
+/// The JAAS file that the flag names. It remembers the properties that its sections refer to.
+class login_configuration {
+ public:
+  explicit login_configuration(translation& to) : to_(to) {
+    auto name = to.text(jaas_flag);
+    if (name.starts_with('=')) name.erase(0, 1);  // Java's way to say "only this file"
+    if (name.starts_with("file:")) name.erase(0, name.find(':') + 1);
+    if (!name.empty()) file_ = to.locate(name);
+  }
+
+  std::string file() const { return file_.string(); }
+
+  /// Empty if there is no file or no such section. Throws std::runtime_error.
+  jaas_section section(const std::string& name) {
+    if (file_.empty()) return {};
+    auto found = read_jaas(file_, name, to_.flags());
+    for (const auto& [key, value] : found.used_properties) definitions_.push_back(key + "=" + value);
+    if (!definitions_.empty()) to_.set_list("jaas-properties", definitions_, jaas_flag);
+    return found;
   }
 
  private:
-  void set(const char* ours, caf::config_value value, const char* theirs) {
-    result_.settings.push_back({ours, std::move(value), theirs});
-  }
-
-  bool is_true(const char* key) const {
-    const auto* value = find_(key);
-    return value != nullptr && *value == "true";
-  }
-
-  void take_flag(const char* theirs, const char* ours) {
-    if (find_(theirs) != nullptr) set(ours, caf::config_value{is_true(theirs)}, theirs);
-  }
-
-  void take_text(const char* theirs, const char* ours) {
-    const auto* value = find_(theirs);
-    if (value != nullptr && !value->empty()) set(ours, caf::config_value{*value}, theirs);
-  }
-
-  void read_schemes() {
-    const auto* schemes = find_("enforce.auth.schemes");
-    if (is_true("enforce.auth.enabled")) {
-      if (schemes == nullptr) {
-        result_.wrong.push_back({"enforce.auth.enabled", "enforce.auth.schemes is missing: name digest, sasl or x509"});
-        return;
-      }
-      set("enforce-auth-schemes", list_of(*schemes), "enforce.auth.schemes");
-    } else if (is_true("sessionRequireClientSASLAuth")) {
-      set("enforce-auth-schemes", list_of("sasl"), "sessionRequireClientSASLAuth");
-    }
-  }
-
-  static caf::config_value list_of(const std::string& words) {
-    caf::config_value::list result;
-    std::istringstream text(words);
-    for (std::string word; std::getline(text, word, ',');) {
-      word.erase(std::remove(word.begin(), word.end(), ' '), word.end());
-      if (!word.empty()) result.emplace_back(word);
-    }
-    return caf::config_value{std::move(result)};
-  }
-
-  const zoo_cfg_lookup& find_;
-  zoo_cfg_part result_;
+  translation& to_;
+  std::filesystem::path file_;
+  std::vector<std::string> definitions_;
 };
+
+void check_providers(translation& to, bool has_sasl) {
+  constexpr std::array built_in{".DigestAuthenticationProvider", ".IPAuthenticationProvider",
+                                ".X509AuthenticationProvider", ".SASLAuthenticationProvider",
+                                ".EnsembleAuthenticationProvider"};
+  auto providers = to.find_all("authProvider.");
+  if (const auto* unnumbered = to.find("authProvider")) providers.push_back(unnumbered);
+  for (const auto* provider : providers) {
+    const auto& name = provider->value;
+    if (std::none_of(built_in.begin(), built_in.end(), [&](const char* known) { return name.ends_with(known); }))
+      to.refuse(*provider,
+                "Troupe cannot load Java classes, and knows the schemes digest, sasl, x509, ip, ensemble and "
+                "world only: remove it");
+    if (name.ends_with(".SASLAuthenticationProvider") && !has_sasl)
+      to.remarks.push_back(provider->place + ": nobody can log in by SASL without a JAAS file that has a section for " +
+                           "the server: name it with -D" + jaas_flag + "=FILE or --set=sasl-users=FILE");
+  }
+}
+
+void translate_client_sasl(translation& to, login_configuration& jaas) {
+  const bool has_section = !jaas.section(to.text("sasl.serverconfig", "Server")).empty();
+  if (has_section) to.set_text("sasl-users", jaas.file(), jaas_flag);
+  to.copy_text("sasl.serverconfig", "sasl-section");
+  check_providers(to, has_section || to.is_overridden("sasl-users") || to.is_overridden("kerberos-keytab"));
+}
+
+void translate_peer_sasl(translation& to, login_configuration& jaas, const ensemble_facts& self) {
+  const bool is_enabled = to.is_true("quorum.auth.enableSasl");
+  const bool is_required = to.is_true("quorum.auth.serverRequireSasl");
+  const auto name = to.text("quorum.auth.server.saslLoginContext", "QuorumServer");
+  if (is_required && !is_enabled)
+    return to.refuse(*to.find("quorum.auth.serverRequireSasl"), "needs quorum.auth.enableSasl=true");
+  if (!is_enabled || self.is_standalone) return;
+  const auto& asked_by = *to.find("quorum.auth.enableSasl");
+  to.set_flag("link-secret-required", is_required, "quorum.auth.serverRequireSasl");
+  if (to.is_overridden("link-secret")) return;
+  const std::string remedy = "give all nodes the same secret (`openssl rand -hex 32`) with --set=link-secret=FILE";
+  const auto section = jaas.section(name);
+  if (section.empty())
+    return to.refuse(
+        asked_by, "needs a JAAS file with a section " + name + ": name it with -D" + jaas_flag + "=FILE, or " + remedy);
+  if (section.uses_kerberos && is_host_principal(section.option("principal")))
+    return to.refuse(asked_by, "the nodes have a Kerberos principal each, and so no key in common: " + remedy);
+  to.set_text("link-secret", jaas.file(), asked_by.key);
+  to.set_text("link-secret-section", name, asked_by.key);
+}
+
+void translate_enforced_schemes(translation& to) {
+  const bool is_enforced = to.is_true("enforce.auth.enabled");
+  const auto schemes = split_list(to.text("enforce.auth.schemes"));
+  if (to.is_true("sessionRequireClientSASLAuth"))
+    to.set_list("enforce-auth-schemes", {"sasl"}, "sessionRequireClientSASLAuth");
+  else if (is_enforced && schemes.empty())
+    to.refuse(*to.find("enforce.auth.enabled"), "enforce.auth.schemes is missing: name digest, sasl or x509");
+  else if (is_enforced)
+    to.set_list("enforce-auth-schemes", schemes, "enforce.auth.schemes");
+}
+
+void translate_digest_scheme(translation& to) {
+  to.copy_flag("DigestAuthenticationProvider.enabled", "digest-auth");
+  to.copy_text("DigestAuthenticationProvider.superDigest", "super-digest");
+  const std::string algorithm_key = "DigestAuthenticationProvider.digestAlg";
+  auto algorithm = lower_case(to.text(algorithm_key, "sha1"));
+  if (algorithm.starts_with("sha-")) algorithm.erase(algorithm.find('-'), 1);
+  to.set_text("digest-algorithm", algorithm == "sha" ? "sha1" : algorithm, algorithm_key);
+}
+
+void translate_superusers(translation& to) {
+  to.copy_text("superUser", "sasl-super-user");
+  to.copy_text("X509AuthenticationProvider.superUser", "x509-super-user");
+  std::vector<std::string> more;
+  for (const auto* user : to.find_all("superUser."))
+    if (!user->value.empty()) more.push_back(user->value);
+  to.set_list("sasl-super-users", more, "");
+  const auto* skip = to.find("skipACL");
+  if (skip == nullptr || skip->value == "no") return;
+  if (skip->value == "yes")
+    to.set_flag("skip-acl", true, "skipACL");
+  else
+    to.ignore(*skip, "only the value yes skips ACL checks, as in ZooKeeper");
+}
 
 }  // namespace
 
-zoo_cfg_part translate_access(const zoo_cfg_lookup& find) { return access_translator(find).run(); }
+void translate_access(translation& to, const ensemble_facts& self) {
+  login_configuration jaas(to);
+  try {
+    translate_client_sasl(to, jaas);
+    translate_peer_sasl(to, jaas, self);
+  } catch (const std::runtime_error& unreadable) {
+    to.errors.emplace_back(unreadable.what());
+  }
+  to.copy_path("java.security.krb5.conf", "kerberos-config");
+  to.copy_text("security.auth_to_local", "kerberos-auth-to-local");
+  to.copy_flag("kerberos.removeHostFromPrincipal", "kerberos-remove-host");
+  to.copy_flag("kerberos.removeRealmFromPrincipal", "kerberos-remove-realm");
+  to.copy_flag("allowSaslFailedClients", "sasl-allow-failed-clients");
+  to.set_list("ensemble-auth-names", split_list(to.text("ensembleAuthName")), "ensembleAuthName");
+  if (to.is_true("audit.enable")) to.set_text("audit", "log", "audit.enable");
+  translate_enforced_schemes(to);
+  translate_digest_scheme(to);
+  translate_superusers(to);
+}
 
-}  // namespace troupe
+}  // namespace troupe::zoo

@@ -1,5 +1,8 @@
 #include "actors/gateway/admin_handler.hpp"
 
+#include <caf/actor_cast.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
 #include <utility>
 
 namespace troupe::gateway {
@@ -16,6 +19,17 @@ admin::connection_report report_connection(const connection& conn, const options
           .outstanding = conn.unanswered(),
           .unsent_bytes = conn.unsent(),
           .stats = conn.stats};
+}
+
+/// Sorting and printing a million paths takes a second, which the I/O thread does not have. The report returns to the gateway.
+void print_on_worker(const port_context& port, boxed<msg::report> report) {
+  port.self.system().spawn([report = std::move(report), gateway = caf::actor_cast<caf::actor>(&port.self),
+                            settings = port.opts.admin, stats = &port.stats, now_ms = port.loop.now_ms()] {
+    const admin::node_view node{settings, *stats, now_ms};
+    report->printed = report->word->print({node, report->data});
+    report->data = {};
+    caf::anon_send(gateway, report);
+  });
 }
 
 }  // namespace
@@ -47,6 +61,7 @@ void admin_handler::answer_word(connection& conn, const admin::four_letter_word&
 }
 
 void admin_handler::on_report(boxed<msg::report> report) {
+  if (report->printed) return finish(std::move(report));
   auto& data = report->data;
   if (!group_.is_first()) {
     answer_locally(data);
@@ -78,6 +93,8 @@ void admin_handler::finish(boxed<msg::report> report) {
   if (const auto asker = report->reply_to) return port_.self.send(asker, std::move(report));
   auto* conn = connections_.find(report->asked_by);
   if (!conn || conn->state > connection::phase::asked) return;  // the client did not wait
+  if (report->printed) return send_and_close(*conn, std::move(*report->printed));
+  if (report->word->shows_paths) return print_on_worker(port_, std::move(report));
   print_and_close(*conn, *report->word, report->data);
 }
 

@@ -9,6 +9,8 @@
 
 #include "actors/admin/reports.hpp"
 #include "actors/gateway/actor_translator.hpp"
+#include "actors/gateway/keeper_framing.hpp"
+#include "actors/gateway/turn_scheduler.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/io/tls_stream.hpp"
@@ -87,18 +89,21 @@ class connection final : public io::fd_handler {
   bool dirty = false;              ///< in the list of those to flush
   bool waiting = false;            ///< in the list of those that a bound over all connections stopped
   bool unheard = false;            ///< in the list of those whose pings may lie unread
+  bool throttled = false;          ///< the commit actor holds its requests for a tenant's rate
   bool refused = false;            ///< closed for a bound or a bad frame
   bool only_word = false;          ///< beyond the bounds: it may ask a four-letter word, and nothing else
   std::uint32_t events = 0;        ///< what epoll was last told
   caf::strong_actor_ptr paced_by;  ///< waits for msg::drained
   std::string in, out;
   std::unique_ptr<actor_translator> translator;  ///< of the actor port's connections
+  std::unique_ptr<keeper_framing> keeper;        ///< of a ClickHouse client whose frames are not ZooKeeper's
   std::size_t out_at = 0;                        ///< sent of `out`
   std::size_t largest = 0;                       ///< piece in `out`: the bounds are for what piles up beside it
   std::uint64_t sent = 0, taken = 0;             ///< bytes: to the socket; by the client, as of the last look
   std::size_t outstanding = 0, outstanding_bytes = 0;
   std::size_t held = 0;  ///< replies that are ready behind what the client's subscriptions are told first
   unanswered_requests requests;
+  turn_share share;
   /// A reply's size, by the largest of the last ones: thirty bytes of request may ask for a megabyte. At first a guess, so that
   /// a connection whose replies nobody has seen begins with few requests at a time: what they bring stays below max_output even
   /// if they follow some small ones and ask for a megabyte each.

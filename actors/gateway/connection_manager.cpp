@@ -229,6 +229,7 @@ void connection_manager::expire(deadline_queue& queue, std::int64_t now_ms) {
     } else if (conn->translator) {
       refuse_with_reply(*conn, "sent no whole Hello in time");
     } else {
+      ++port_.stats.dashboard.handshake_timeouts;
       refuse(*conn, "sent no whole ConnectRequest in time");
     }
   }

@@ -26,13 +26,22 @@ class flow_control {
     conn.outstanding += count;
     conn.outstanding_bytes += bytes;
     own_.outstanding += count;
-    own_.outstanding_bytes += bytes;
+    if (conn.throttled) own_.throttled += count;
+    request_bytes_of(conn) += bytes;
   }
   void remove_requests(connection& conn, std::size_t count, std::size_t bytes) {
     conn.outstanding -= count;
     conn.outstanding_bytes -= bytes;
     own_.outstanding -= count;
-    own_.outstanding_bytes -= bytes;
+    if (conn.throttled) own_.throttled -= count;
+    request_bytes_of(conn) -= bytes;
+  }
+  void set_throttled(connection& conn, bool throttled) {
+    if (conn.throttled) own_.throttled -= conn.outstanding;
+    request_bytes_of(conn) -= conn.outstanding_bytes;
+    conn.throttled = throttled;
+    request_bytes_of(conn) += conn.outstanding_bytes;
+    if (conn.throttled) own_.throttled += conn.outstanding;
   }
   void add_input(std::size_t bytes) { own_.partial += bytes; }
   void remove_input(std::size_t bytes) { own_.partial -= bytes; }
@@ -44,9 +53,16 @@ class flow_control {
     counters_.outstanding = counters_.outstanding + own_.outstanding - published_outstanding_;
     published_outstanding_ = own_.outstanding;
   }
+  /// The same for the memory that the connections take.
+  void publish_buffered_bytes() {
+    const auto bytes = input_bytes() + own_.outstanding_bytes + own_.unsent;
+    counters_.buffered_bytes = counters_.buffered_bytes + bytes - std::exchange(published_bytes_, bytes);
+  }
   void clear() {
     own_ = {};
+    throttled_bytes_ = 0;
     publish_outstanding();
+    publish_buffered_bytes();
   }
 
   // ---- The other gateways of the port
@@ -56,37 +72,56 @@ class flow_control {
   }
   /// `waits`: a connection of this gateway is paused by a limit over all connections.
   void notify_other_threads(bool waits) {
+    publish_buffered_bytes();
     if (!load_) return;
     own_.waits = waits;
-    load_->tell(thread_, own_);
-    if (others_.waits && !port_is_full()) load_->wake_waiting(thread_);
+    auto told = own_;
+    told.partial = input_bytes();
+    load_->tell(thread_, told);
+    if (others_.waits && !port_is_full(without_reserve())) load_->wake_waiting(thread_);
   }
 
   // ---- Decisions
 
-  /// Whether no connection of this gateway may add requests. While connections of another thread wait, this thread gets
-  /// only its share: a busy client would otherwise fill the room again before the other thread wakes up.
-  bool is_full() const {
-    if (port_is_full()) return true;
-    if (!others_.waits) return false;
-    const auto threads = load_->threads();
-    return own_.outstanding >= std::max<std::size_t>(opts_.max_outstanding_total / threads, 1) ||
-           own_.outstanding_bytes >= std::max<std::size_t>(opts_.max_outstanding_bytes_total / threads, 1);
+  /// A part of the limits over all connections is reserved for connections with few requests, so that these are still
+  /// read while busy ones have taken the rest. A busy connection that waits for room may keep one request going.
+  bool may_use_reserve(const connection& conn) const {
+    constexpr std::size_t few_requests = 16;
+    constexpr std::size_t few_bytes = 64 << 10;
+    return opts_.max_outstanding_total >= reserve_divisor && conn.outstanding < (conn.waiting ? 1 : few_requests) &&
+           conn.outstanding_bytes < few_bytes;
+  }
+
+  /// Whether a limit over all connections keeps this one from adding requests.
+  bool is_full_for(const connection& conn) const {
+    return is_full(without_reserve()) && (!may_use_reserve(conn) || is_full(with_reserve()));
   }
 
   bool must_pause(const connection& conn) const {
-    return conn.unanswered() >= opts_.max_outstanding || conn.outstanding_bytes >= opts_.max_outstanding_bytes ||
-           conn.unsent() >= opts_.pause_output || conn.expected_output() >= opts_.max_expected_output || is_full();
+    const auto own = limit_of(conn);
+    return conn.unanswered() >= own.requests || conn.outstanding_bytes >= own.bytes ||
+           conn.unsent() >= opts_.pause_output || conn.expected_output() >= opts_.max_expected_output ||
+           is_full_for(conn);
   }
 
   /// Whether the connection is down to half of each of its own limits.
   bool has_drained(const connection& conn) const {
-    return conn.unanswered() <= opts_.max_outstanding / 2 &&
-           conn.outstanding_bytes <= opts_.max_outstanding_bytes / 2 && conn.unsent() <= opts_.pause_output / 2 &&
-           conn.expected_output() <= opts_.max_expected_output / 2;
+    const auto own = limit_of(conn);
+    return conn.unanswered() <= own.requests / 2 && conn.outstanding_bytes <= own.bytes / 2 &&
+           conn.unsent() <= opts_.pause_output / 2 && conn.expected_output() <= opts_.max_expected_output / 2;
   }
 
-  bool exceeds_input_limit() const { return own_.partial + others_.partial > opts_.max_partial_total; }
+  bool exceeds_input_limit() const { return input_bytes() + others_.partial > opts_.max_partial_total; }
+
+  /// Whether the other threads hold less unfinished input than this one does, on average.
+  bool has_most_input() const { return !load_ || input_bytes() * (load_->threads() - 1) >= others_.partial; }
+
+  /// At the limit on input, the connection with the largest share is closed. If most of the input waits for tenants'
+  /// rates, the others have no share: one large request of theirs is not the cause.
+  std::size_t share_of_input(const connection& conn) const {
+    if (conn.throttled) return conn.in.size() + conn.outstanding_bytes;
+    return throttled_bytes_ > own_.partial ? 0 : conn.in.size();
+  }
 
   bool exceeds_output_limit(const connection& conn) const {
     const auto one_reply = std::min(conn.largest, conn.unsent());
@@ -99,9 +134,42 @@ class flow_control {
   }
 
  private:
-  bool port_is_full() const {
-    return own_.outstanding + others_.outstanding >= opts_.max_outstanding_total ||
-           own_.outstanding_bytes + others_.outstanding_bytes >= opts_.max_outstanding_bytes_total;
+  static constexpr std::size_t reserve_divisor = 16;
+  struct request_limit {
+    std::size_t requests;
+    std::size_t bytes;
+  };
+
+  /// Requests may wait for a tenant's rate for hours. As outstanding bytes they would stop all other connections for that
+  /// long, so they count as input.
+  std::size_t& request_bytes_of(const connection& conn) {
+    return conn.throttled ? throttled_bytes_ : own_.outstanding_bytes;
+  }
+  std::size_t input_bytes() const { return own_.partial + throttled_bytes_; }
+
+  request_limit limit_of(const connection& conn) const {
+    if (conn.throttled) return {opts_.max_throttled, opts_.max_throttled_bytes};
+    return {opts_.max_outstanding, opts_.max_outstanding_bytes};
+  }
+  request_limit with_reserve() const { return {opts_.max_outstanding_total, opts_.max_outstanding_bytes_total}; }
+  request_limit without_reserve() const {
+    const auto all = with_reserve();
+    return {all.requests - all.requests / reserve_divisor, all.bytes - all.bytes / reserve_divisor};
+  }
+
+  bool port_is_full(request_limit limit) const {
+    return own_.unthrottled() + others_.unthrottled() >= limit.requests ||
+           own_.outstanding_bytes + others_.outstanding_bytes >= limit.bytes;
+  }
+
+  /// While connections of another thread wait, this thread gets only its share: a busy client would otherwise fill the
+  /// room again before the other thread wakes up.
+  bool is_full(request_limit limit) const {
+    if (port_is_full(limit)) return true;
+    if (!others_.waits) return false;
+    const auto threads = load_->threads();
+    return own_.unthrottled() >= std::max<std::size_t>(limit.requests / threads, 1) ||
+           own_.outstanding_bytes >= std::max<std::size_t>(limit.bytes / threads, 1);
   }
 
   const options& opts_;
@@ -110,7 +178,9 @@ class flow_control {
   const std::shared_ptr<port_load> load_;
   held_for_clients own_;
   held_for_clients others_;  ///< as they last reported
+  std::size_t throttled_bytes_ = 0;
   std::size_t published_outstanding_ = 0;
+  std::size_t published_bytes_ = 0;
 };
 
 }  // namespace troupe::gateway

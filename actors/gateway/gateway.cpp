@@ -12,6 +12,7 @@
 #include "actors/gateway/connection_manager.hpp"
 #include "actors/gateway/reply_writer.hpp"
 #include "actors/gateway/request_reader.hpp"
+#include "cluster/commit/reply.hpp"
 
 namespace troupe::gateway {
 
@@ -22,8 +23,8 @@ constexpr std::int64_t tick_ms = 250;  ///< how late a deadline may be noticed
 void check_options(const options& opts) {
   if (opts.max_connections == 0 || opts.max_connections + opts.connections_for_words > max_slots)
     throw std::logic_error("max_connections " + std::to_string(opts.max_connections) + " is 0 or more than slots");
-  if (opts.max_frame > group_limit)
-    throw std::logic_error("max_frame " + std::to_string(opts.max_frame) + " is over " + std::to_string(group_limit));
+  if (opts.max_frame > largest_frame)
+    throw std::logic_error("max_frame " + std::to_string(opts.max_frame) + " is over " + std::to_string(largest_frame));
 }
 
 /// Passes messages and the events of the loop to its parts. Each part uses only those declared before it.
@@ -38,9 +39,11 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         flow_(port_.opts, port_.counters, thread, std::move(load)),
         batcher_(port_, flow_),
         connections_(port_, *this, group_, flow_, batcher_),
-        acceptor_(
-            port_, std::move(listener),
-            [this](io::descriptor fd, io::peer_name peer) { connections_.admit(std::move(fd), std::move(peer)); }),
+        acceptor_(port_, std::move(listener),
+                  [this](io::descriptor fd, io::peer_name peer) {
+                    if (port_.opts.detect_tls) return port_.opts.detect_tls(std::move(fd), std::move(peer));
+                    connections_.admit(std::move(fd), std::move(peer));
+                  }),
         admin_(port_, group_, flow_, batcher_, connections_),
         reader_(port_, flow_, batcher_, connections_, admin_),
         writer_(port_, flow_, connections_, reader_) {
@@ -58,6 +61,10 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         [this](boxed<msg::dealt_deliveries>& part) { writer_.deliver(*part->bytes, part->items); },
         [this](boxed<msg::tick>& tick) { on_tick(tick->now_ms); },
         [this](boxed<msg::role>& role) { on_role(role->what); },
+        [this](boxed<msg::throttled>& changes) {
+          for (const auto& change : changes->list) reader_.set_throttled(change.conn, change.is_throttled);
+        },
+        [this](boxed<reloaded>& fresh) { on_reloaded(*fresh); },
         [this](boxed<adopted>& conn) { adopt(*conn); },
         [this](boxed<io::listener>& next) { acceptor_.replace_listener(std::move(*next)); },
         [this](boxed<departed>& gone) { connections_.on_departed(*gone); },
@@ -106,8 +113,27 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   void on_tick(std::int64_t now_ms) {
     acceptor_.on_tick();
     connections_.expire(now_ms);
-    reader_.keep_paused_sessions_alive();
+    answer_unread_pings(reader_.keep_paused_sessions_alive());
     connections_.release_idle_buffers();
+  }
+
+  /// A throttled connection may get no reply for a long time, and its client would take the node for dead. ZooKeeper's
+  /// clients accept the reply to a ping at any time.
+  void answer_unread_pings(const std::vector<conn_id>& throttled) {
+    if (throttled.empty() || port_.opts.spoken != protocol::zookeeper) return;
+    std::string reply;
+    commit::append_frame(reply,
+                         [](jute::writer& out) { commit::write_reply_header(out, zk::xid_ping, 0, zk::err::ok); });
+    reply_writer::items items;
+    items.reserve(throttled.size());
+    for (const auto id : throttled) items.push_back({.conn = id, .size = static_cast<std::uint32_t>(reply.size())});
+    writer_.deliver(reply, items);
+  }
+
+  void on_reloaded(const reloaded& fresh) {
+    port_.opts.max_connections_per_address = fresh.max_connections_per_address;
+    port_.opts.max_outstanding_total = fresh.max_outstanding_total;
+    port_.opts.slow_request_ms = fresh.slow_request_ms;
   }
 
   void adopt(adopted& given) {
@@ -131,7 +157,10 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     if (events & EPOLLOUT) writer_.flush(conn);
   }
 
-  void after_events() override { batcher_.send(); }
+  void after_events() override {
+    reader_.serve_queued();
+    batcher_.send();
+  }
 
   void before_wait() override {
     flow_.read_other_threads();
@@ -139,6 +168,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     writer_.flush_scheduled();
     batcher_.send();
     flow_.notify_other_threads(reader_.has_waiting());
+    if (reader_.has_queued()) port_.loop.defer([] {});  // keeps the loop from sleeping
   }
 
   port_context port_;

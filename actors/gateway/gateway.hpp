@@ -2,7 +2,8 @@
 /// The gateway actor serves a port for clients, ZooKeeper's or actors. README.md lists its parts.
 ///
 /// Owns      the listening socket, the connections and their buffers.
-/// Receives  start (the wiring); delivery_batch (watch notifier); msg::role (broadcast), for the metrics; msg::tick (the
+/// Receives  start (the wiring); delivery_batch (watch notifier); msg::role (broadcast), for the metrics; msg::throttled (commit);
+///           reloaded (reloader); msg::tick (the
 ///           I/O thread); msg::report (session tracker, watch notifier, HTTP); adopted (TLS, HTTP);
 ///           io::listener (port mover), which replaces its own; adopted, departed and msg::report from the other gateways of the port.
 /// Sends     one request_batch a wake-up, and msg::report, to commit; msg::drained to the notifier once the output of a
@@ -49,6 +50,13 @@ struct adopted {
 struct departed {
   std::size_t thread;
   std::string address;
+};
+
+/// Reloader -> each gateway, boxed: the options that can change while the node runs.
+struct reloaded {
+  std::size_t max_connections_per_address;
+  std::size_t max_outstanding_total;
+  std::int64_t slow_request_ms;
 };
 
 /// Spawns a gateway hosted by `loop`. It accepts connections once it has received `start`. `loop` and the statistics

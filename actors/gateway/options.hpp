@@ -3,14 +3,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 
 #include "actors/admin/settings.hpp"
+#include "actors/io/socket.hpp"
 #include "schema/zookeeper.hpp"
 
 namespace troupe::gateway {
 
 inline constexpr std::size_t scratch_size = 256 << 10;  ///< most that one wake-up takes from one connection
 inline constexpr std::size_t group_limit = 16 << 20;    ///< a larger group is sent at once: positions in it are 32 bits
+/// The highest `max_frame`. Its transaction must fit into a frame between peers, which has at most 64 MiB.
+inline constexpr std::size_t largest_frame = 60 << 20;
 
 /// What is spoken at a port.
 enum class protocol : std::uint8_t {
@@ -21,6 +25,9 @@ enum class protocol : std::uint8_t {
 struct options {
   protocol spoken = protocol::zookeeper;
   const char* port_name() const { return spoken == protocol::actors ? "actor port" : "client port"; }
+
+  /// If set, it gets each accepted connection, and sends it back as `adopted` once it knows whether the client uses TLS.
+  std::function<void(io::descriptor, io::peer_name)> detect_tls{};
 
   // ---- connections
   std::size_t max_connections = 50'000;          ///< at least 1, at most 2^24 - 1
@@ -37,7 +44,7 @@ struct options {
   /// ConnectRequest, or an actor client's Hello. ZooKeeper takes up to max_frame; real ones are 28 to 45 bytes (password of 0 or 16), so that what
   /// connections without a session can make us keep stays small.
   std::size_t max_first_frame = 1'024;
-  /// All connections, of frames that are not yet whole or wait behind a bound.
+  /// All connections, of frames that are not yet whole or wait behind a bound. Past it, the one that has the most is closed.
   std::size_t max_partial_total = std::size_t{1} << 30;
 
   // ---- requests without a reply: past these a socket is not read; it is again below half (of
@@ -45,6 +52,9 @@ struct options {
   // subscription is told first counts for its own connection only: a slow client must not take the others' room
   std::size_t max_outstanding = 4'096, max_outstanding_bytes = std::size_t{4} << 20;                 ///< a connection
   std::size_t max_outstanding_total = 20'000, max_outstanding_bytes_total = std::size_t{256} << 20;  ///< all
+
+  /// Of a connection whose requests wait for a tenant's rate. They do not count towards max_outstanding_total.
+  std::size_t max_throttled = 256, max_throttled_bytes = std::size_t{64} << 10;
 
   std::int64_t slow_request_ms = 1'000;  ///< one that took longer is named in the log; at most one a second
 

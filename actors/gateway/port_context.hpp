@@ -27,7 +27,7 @@ class once_a_second {
 struct port_context {
   io::pinned_actor& self;  ///< the sender of all messages
   io::io_thread& loop;
-  const options opts;
+  options opts;  ///< changes only when the configuration is reloaded
   node_stats& stats;
   client_numbers& counters;  ///< this thread's part of `stats`
   const std::size_t thread;

@@ -18,6 +18,9 @@ struct held_for_clients {
   std::size_t partial = 0;                             ///< bytes of what is no whole frame yet, or waits
   std::size_t unsent = 0;                              ///< bytes of output
   bool waits = false;                                  ///< a connection is not read because of all others
+  std::size_t throttled = 0;                           ///< of `outstanding`: they wait for a tenant's rate
+
+  std::size_t unthrottled() const { return outstanding - throttled; }
 };
 
 class port_load {
@@ -29,7 +32,7 @@ class port_load {
 
   void tell(std::size_t thread, const held_for_clients& now) {
     auto& own = parts_[thread];
-    own.outstanding = now.outstanding;
+    own.outstanding = now.unthrottled();
     own.outstanding_bytes = now.outstanding_bytes;
     own.partial = now.partial;
     own.unsent = now.unsent;

@@ -41,9 +41,18 @@ void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const 
   for (const auto& item : delivered) {
     auto* conn = connections_.find(item.conn);
     if (!conn || conn->state != phase::open) continue;  // closed meanwhile
+    if (item.held) {
+      tracker_.on_reply_held(*conn, now_us);
+      continue;
+    }
     const std::string_view frame{bytes.data() + item.at, item.size};
-    conn->out.append(frame);
-    on_output_added(*conn, frame.size());
+    const auto size_before = conn->out.size();
+    if (conn->keeper) {
+      conn->keeper->append(frame, conn->out);
+    } else {
+      conn->out.append(frame);
+    }
+    on_output_added(*conn, conn->out.size() - size_before);
     if (!frame.empty()) count_sent(*conn);
     if (item.is_reply) tracker_.on_reply(*conn, frame, now_us);
     if (item.paced) conn->paced_by = port_.self.current_sender();
@@ -135,7 +144,7 @@ void reply_writer::flush(connection& conn) {
     conn.out.erase(0, erased);
     conn.out_at -= erased;
   }
-  if (conn.paced_by && conn.unsent() <= port_.opts.pause_output / 2)
+  if (conn.paced_by && conn.unsent() <= port_.opts.pause_output / 16)
     port_.self.send(caf::actor_cast<caf::actor>(std::exchange(conn.paced_by, nullptr)), box(msg::drained{conn.id}));
   connections_.update_events(conn);
   if (conn.paused) reader_.resume(conn);

@@ -14,6 +14,8 @@ using phase = connection::phase;
 constexpr std::size_t length_size = 4;        ///< of the field that precedes a frame
 constexpr std::size_t kept_input = 64 << 10;  ///< an empty buffer with more capacity than this is released
 constexpr const char* too_much_input = "all connections together sent too much that is not a whole frame";
+constexpr const char* too_much_throttled =
+    "the requests that wait for tenants' rates take too much memory; see `troupe limit`, or raise `memory`";
 
 zk::op opcode_of(std::string_view request) {
   jute::reader in(request);
@@ -41,7 +43,8 @@ request_reader::request_reader(port_context& port, flow_control& flow, request_b
       scratch_(std::make_unique_for_overwrite<char[]>(scratch_size)) {}
 
 void request_reader::receive(connection& conn) {
-  const auto size = conn.receive(scratch_.get(), scratch_size);
+  if (conn.share.is_queued && conn.state <= phase::open) return pause(conn);  // its buffered requests go first
+  const auto size = conn.receive(scratch_.get(), read_size(conn));
   if (size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
   if (size <= 0) {
     conn.end = size == 0 ? "its client closed it" : conn.why_broken();
@@ -50,6 +53,7 @@ void request_reader::receive(connection& conn) {
   if (conn.state > phase::open) return;
   if (conn.has_unread_end()) connections_.update_events(conn);
   conn.heard_ms = port_.loop.now_ms();
+  turn_scheduler::on_arrival(conn.share);
   const std::string_view bytes{scratch_.get(), static_cast<std::size_t>(size)};
   port_.counters.bytes_received = port_.counters.bytes_received + bytes.size();
   if (conn.in.empty()) return consume(conn, bytes);
@@ -64,7 +68,23 @@ void request_reader::consume(connection& conn, std::string_view bytes) {
   if (rest.empty() || !connections_.find(id) || conn.state > phase::open) return;
   conn.in.assign(rest);
   flow_.add_input(rest.size());
-  if (flow_.exceeds_input_limit()) connections_.refuse(conn, too_much_input);
+  if (flow_.exceeds_input_limit()) enforce_input_limit();
+}
+
+/// What cannot be taken at once stays in the kernel's buffer, where it slows the client down.
+std::size_t request_reader::read_size(const connection& conn) const {
+  if (conn.throttled) return scratch_size / 16;
+  return turns_.keeps_turns_short() ? scratch_size / 4 : scratch_size;
+}
+
+/// The connection that has just passed the limit may hold a few bytes only.
+void request_reader::enforce_input_limit() {
+  if (!flow_.has_most_input()) return;  // another thread closes one at its next read
+  connection* largest = nullptr;
+  connections_.table().for_each([&](connection& conn) {
+    if (!largest || flow_.share_of_input(conn) > flow_.share_of_input(*largest)) largest = &conn;
+  });
+  if (largest) connections_.refuse(*largest, largest->throttled ? too_much_throttled : too_much_input);
 }
 
 // ---- Framing
@@ -83,7 +103,9 @@ std::size_t request_reader::read_zookeeper_frames(connection& conn, std::string_
   }
   std::size_t at = 0;
   std::size_t requests = 0;
-  if (!conn.paused && flow_.is_full()) pause(conn);
+  std::int64_t cost = 0;
+  auto op = zk::op::ping;
+  if (!conn.paused && flow_.is_full_for(conn)) pause(conn);
   while (!conn.paused && bytes.size() - at >= length_size) {
     const std::size_t size = static_cast<std::uint32_t>(jute::reader(bytes.substr(at)).i32());
     const bool is_first = conn.state == phase::fresh;
@@ -91,21 +113,35 @@ std::size_t request_reader::read_zookeeper_frames(connection& conn, std::string_
       refuse_frame(conn, size);
       return bytes.size();
     }
-    if (bytes.size() - at - length_size < size) break;
-    const auto frame = bytes.substr(at + length_size, size);
+    if (bytes.size() - at - length_size < size || yields(conn)) break;
+    auto frame = bytes.substr(at + length_size, size);
+    auto consumed = size;
+    if (is_first) conn.keeper = keeper_framing::for_handshake(frame);
+    if (conn.keeper) {
+      const auto taken = conn.keeper->take(bytes.substr(at + length_size), size);
+      if (taken.refusal) {
+        connections_.refuse(conn, taken.refusal);
+        return bytes.size();
+      }
+      if (taken.consumed == 0) break;
+      frame = taken.frame;
+      consumed = taken.consumed;
+    }
     batcher_.reserve(size);
     if (is_first) {
       announce(conn);
       conn.open(requested_session(frame));
     }
     batcher_.add(conn.id, request_batch::kind::frame, frame);
-    conn.requests.push(port_.loop.now_us(), is_first ? zk::op::create_session : opcode_of(frame), size);
+    op = is_first ? zk::op::create_session : opcode_of(frame);
+    conn.requests.push(port_.loop.now_us(), op, size);
     flow_.add_requests(conn, 1, size);
-    at += length_size + size;
+    cost += turns_.charge(conn.share, 1, size);
+    at += length_size + consumed;
     ++requests;
     if (flow_.must_pause(conn)) pause(conn);
   }
-  count_received(conn, requests);
+  count_received(conn, requests, cost, op);
   return at;
 }
 
@@ -115,14 +151,16 @@ std::size_t request_reader::read_actor_frames(connection& conn, std::string_view
   auto& translator = *conn.translator;
   std::size_t at = 0;
   std::size_t requests = 0;
-  if (!conn.paused && flow_.is_full()) pause(conn);
+  std::int64_t cost = 0;
+  auto op = zk::op::ping;
+  if (!conn.paused && flow_.is_full_for(conn)) pause(conn);
   while (!conn.paused) {
     const auto frame = translator.first_frame(bytes.substr(at));
     if (translator.refused()) {
       connections_.refuse_with_reply(conn, translator.why());
       return bytes.size();
     }
-    if (frame.empty()) break;
+    if (frame.empty() || yields(conn)) break;
     auto& batch = batcher_.reserve(frame.size());
     const auto items_before = batch.items.size();
     const auto bytes_before = batch.bytes.size();
@@ -138,25 +176,30 @@ std::size_t request_reader::read_actor_frames(connection& conn, std::string_view
     if (is_first) conn.open(requested_session(batch.view(batch.items[first_item])));
     for (auto i = first_item; i < batch.items.size(); ++i) {
       const auto request = batch.view(batch.items[i]);
-      conn.requests.push(port_.loop.now_us(), is_first ? zk::op::create_session : opcode_of(request), request.size());
+      op = is_first ? zk::op::create_session : opcode_of(request);
+      conn.requests.push(port_.loop.now_us(), op, request.size());
     }
     const auto added = batch.items.size() - first_item;
     flow_.add_requests(conn, added, batch.bytes.size() - first_byte);
+    cost += turns_.charge(conn.share, added, frame.size());
     at += frame.size();
     requests += added;
     if (flow_.must_pause(conn)) pause(conn);
   }
-  count_received(conn, requests);
+  count_received(conn, requests, cost, op);
   return at;
 }
 
 /// Introduces the connection to the commit actor, before its first request.
 void request_reader::announce(const connection& conn) {
+  ++port_.stats.dashboard.connect_requests;
   batcher_.add(conn.id, request_batch::kind::opened, conn.peer.address);
   if (!conn.certificate.empty()) batcher_.add(conn.id, request_batch::kind::certificate, conn.certificate);
 }
 
-void request_reader::count_received(connection& conn, std::size_t requests) {
+void request_reader::count_received(connection& conn, std::size_t requests, std::int64_t cost, zk::op last) {
+  const bool is_idle = requests == 0 || (requests == 1 && last == zk::op::ping);
+  if (!is_idle) turns_.classify(conn.share, cost, conn.outstanding == 1, port_.loop.now_ms());
   conn.stats.received += requests;
   port_.counters.packets_received = port_.counters.packets_received + requests;
 }
@@ -170,7 +213,35 @@ void request_reader::refuse_frame(connection& conn, std::size_t frame_size) {
       conn, fmt::format("sent a frame of {} bytes; max-request-size is {}", frame_size, port_.opts.max_frame));
 }
 
+// ---- Turns
+
+bool request_reader::yields(connection& conn) {
+  if (conn.state == phase::fresh || !turns_.must_yield(conn.share)) return false;
+  turns_.enqueue(conn.id, conn.share);
+  return true;
+}
+
+void request_reader::serve_queued() {
+  const auto share_of = [&](conn_id id) {
+    auto* conn = connections_.find(id);
+    return conn ? &conn->share : nullptr;
+  };
+  turns_.serve(port_.loop.now_ms(), share_of, [&](conn_id id) { resume(*connections_.find(id)); });
+}
+
 // ---- Back-pressure
+
+void request_reader::set_throttled(conn_id id, bool throttled) {
+  auto* conn = connections_.find(id);
+  if (!conn || conn->state != phase::open) return;
+  flow_.set_throttled(*conn, throttled);
+  if (conn->paused) {
+    resume(*conn);
+  } else if (flow_.must_pause(*conn)) {
+    pause(*conn);
+  }
+  if (throttled && flow_.exceeds_input_limit()) enforce_input_limit();
+}
 
 void request_reader::pause(connection& conn) {
   conn.paused = true;
@@ -180,27 +251,28 @@ void request_reader::pause(connection& conn) {
     unheard_.push_back(conn.id);
   }
   connections_.update_events(conn);
-  if (flow_.is_full()) wait_for_room(conn);
+  if (flow_.is_full_for(conn)) wait_for_room(conn);
 }
 
 void request_reader::wait_for_room(connection& conn) {
   if (conn.waiting) return;
+  (flow_.may_use_reserve(conn) ? waiting_for_reserve_ : waiting_).push_back(conn.id);
   conn.waiting = true;
-  waiting_.push_back(conn.id);
 }
 
 void request_reader::resume(connection& conn) {
-  if (conn.state > phase::open) return;
+  if (conn.state > phase::open || conn.share.is_queued) return;
   if (conn.paused) {
     if (!flow_.has_drained(conn)) return;
-    if (flow_.is_full()) return wait_for_room(conn);
+    if (flow_.is_full_for(conn)) return wait_for_room(conn);
     conn.paused = false;
     const auto paused_for_ms = port_.loop.now_ms() - conn.paused_ms;
     if (paused_for_ms >= port_.opts.slow_request_ms)
-      port_.stats.events.add(recent_event::kind::session, conn.session,
-                             fmt::format("was not read for {} ms: too many requests without an answer, or replies that "
-                                         "its client had not taken",
-                                         paused_for_ms));
+      port_.stats.events.add(
+          recent_event::kind::session, conn.session,
+          fmt::format("was not read for {} ms: too many requests without an answer, a tenant's rate, or "
+                      "replies that its client had not taken",
+                      paused_for_ms));
   }
   if (!conn.in.empty()) {
     const auto id = conn.id;
@@ -209,16 +281,22 @@ void request_reader::resume(connection& conn) {
     conn.in.erase(0, consumed);
     flow_.remove_input(consumed);
     if (conn.in.empty() && conn.in.capacity() > kept_input) std::string().swap(conn.in);
-    if (flow_.exceeds_input_limit()) return connections_.refuse(conn, too_much_input);
   }
   connections_.update_events(conn);
+  if (!conn.in.empty() && flow_.exceeds_input_limit()) enforce_input_limit();
+}
+
+void request_reader::resume_waiting() {
+  resume_waiting(waiting_for_reserve_);
+  resume_waiting(waiting_);
 }
 
 /// First come, first served: a connection that fills the room again goes to the end of the queue.
-void request_reader::resume_waiting() {
-  for (auto left = waiting_.size(); left > 0 && !flow_.is_full(); --left) {
-    auto* conn = connections_.find(waiting_.front());
-    waiting_.pop_front();
+void request_reader::resume_waiting(std::deque<conn_id>& queue) {
+  for (auto left = queue.size(); left > 0; --left) {
+    auto* conn = connections_.find(queue.front());
+    if (conn && flow_.is_full_for(*conn)) return;
+    queue.pop_front();
     if (!conn) continue;
     conn->waiting = false;
     resume(*conn);
@@ -227,7 +305,8 @@ void request_reader::resume_waiting() {
 
 /// The pings of a paused connection stay unread for as long as a slow link needs for the replies, and the session must
 /// not expire meanwhile. A client is alive if it has taken bytes since the last tick, or has taken all and waits.
-void request_reader::keep_paused_sessions_alive() {
+std::vector<conn_id> request_reader::keep_paused_sessions_alive() {
+  std::vector<conn_id> throttled;
   std::erase_if(unheard_, [&](conn_id id) {
     auto* conn = connections_.find(id);
     if (!conn) return true;
@@ -236,8 +315,10 @@ void request_reader::keep_paused_sessions_alive() {
       return true;
     }
     if (conn->poll_output_progress() || conn->all_output_taken()) batcher_.add_event(id, request_batch::kind::alive);
+    if (conn->throttled && conn->unsent() == 0) throttled.push_back(id);
     return false;
   });
+  return throttled;
 }
 
 }  // namespace troupe::gateway

@@ -19,7 +19,7 @@ constexpr std::size_t max_slow_events = 100;  ///< a second
 /// What ZooKeeper's `updatelatency` covers: operations that become transactions.
 bool is_update(zk::op op) {
   static const auto answers = [] {  // a table, because each reply asks
-    std::array<bool, 128> all{};
+    std::array<bool, operation_counts::opcode_limit> all{};
     for (std::size_t i = 0; i < all.size(); ++i) {
       const auto by = commit::about(static_cast<zk::op>(i)).by;
       all[i] = by == commit::service::change || by == commit::service::multi;
@@ -47,6 +47,7 @@ void request_tracker::on_reply(connection& conn, std::string_view frame, std::in
     complete_oldest(conn, now_us, error == 0 ? zxid : 0);
   }
   conn.reply_bytes = std::max(frame.size(), conn.reply_bytes - conn.reply_bytes / 64);
+  conn.share.on_reply(frame.size());
   port_.counters.responses.add(static_cast<std::int64_t>(frame.size()));
   conn.stats.last_response_ms = now_us / 1000;
   if (is_connect_response) return on_connect_response(conn, in);
@@ -103,6 +104,7 @@ void request_tracker::on_connect_response(connection& conn, jute::reader& respon
   response.i32();  // protocolVersion
   conn.timeout_ms = response.i32();
   conn.session = response.i64();
+  if (conn.asked_session != 0) ++port_.stats.dashboard.reconnects;
   const auto from = fmt::format("{}:{}", conn.peer.address, conn.peer.port);
   auto& events = port_.stats.events;
   if (conn.timeout_ms > 0) {

@@ -46,7 +46,10 @@ std::string browser_guard::refusal(const request_origin& from, wish what) const 
   if (!is_ours(from.host))
     return "this node does not know the name '" + from.host +
            "' for itself: call it by its address, or add the name to http-names in its configuration";
-  if (what == wish::read) return {};
+  return what == wish::read ? std::string() : cross_site_refusal(from);
+}
+
+std::string cross_site_refusal(const request_origin& from) {
   if (!from.fetch_site.empty() && from.fetch_site != "same-origin" && from.fetch_site != "none")
     return "a page of another site asked for this";
   if (from.origin.empty()) return {};

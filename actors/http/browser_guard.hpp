@@ -1,6 +1,6 @@
 #pragma once
 /// What a browser may be made to ask by pages of other sites. Such a page can send requests to any address that its reader's machine
-/// reaches, and a name of its own that it turns into our address lets it read the answers. So everything but the numbers is only
+/// reaches, and a name of its own that it turns into our address lets it read the answers. So the console and /why are only
 /// given to whoever calls this node by a name or an address that is its own, and what changes something only to its own page.
 
 #include <string>
@@ -30,6 +30,9 @@ class browser_guard {
   bool is_ours(std::string_view host) const;
   std::vector<std::string> names_;
 };
+
+/// Refuses a request that a page of another site made, whatever its Host. Empty: it is allowed.
+std::string cross_site_refusal(const request_origin&);
 
 /// "host:port" and "[v6]:port" without the port and the brackets, in small letters.
 std::string host_of(std::string_view authority);

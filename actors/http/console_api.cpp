@@ -12,8 +12,10 @@
 
 #include "actors/http/node_query.hpp"
 #include "actors/http/recent_changes.hpp"
+#include "actors/http/top_json.hpp"
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/printable.hpp"
 #include "cluster/commit/connection.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper_records.hpp"
@@ -30,7 +32,7 @@ constexpr std::int64_t most_searched =
 constexpr std::int32_t any_version = -1;
 
 console_answer answer_with(const json& value, int status = 200) {
-  return {status, value.dump(-1, ' ', false, json::error_handler_t::replace)};
+  return {status, printable_json(value.dump(-1, ' ', false, json::error_handler_t::replace))};
 }
 
 console_answer failure(int status, const std::string& why) { return answer_with({{"error", why}}, status); }
@@ -186,6 +188,7 @@ std::optional<console_answer> console_api::read(const console_request& request, 
   }
   if (request.what == "connections") return answer_with(clients_of(context));
   if (request.what == "ephemerals") return answer_with(ephemerals_of(context, request.parameter("session")));
+  if (request.what == "top") return top(request.who, context);
   if (request.what == "watchers") return watchers(request, context);
   if (request.what == "children") return children(request);
   if (request.what == "znode") return znode(request);
@@ -281,6 +284,24 @@ console_answer console_api::changes(const console_request& request, const consol
     }
   }
   return answer_with({{"changes", std::move(list)}, {"since", to_hex(found.since)}});
+}
+
+console_answer console_api::top(const identity& who, const console_context& context) {
+  return answer_with(top_json(context.config.id, *context.node.stats.tenants.get(), is_superuser(who)));
+}
+
+bool console_api::is_superuser(const identity& who) {
+  if (who.digest.empty() && who.certificate.empty()) return false;  // so an anonymous caller costs no session
+  own_client::reply reply{};
+  sessions_->with(who, [&](own_client& client) { reply = client.request(zk::op::who_am_i, {}); });
+  if (reply.error != zk::err::ok) return false;
+  jute::reader in(reply.body);
+  for (auto left = in.i32(); left > 0 && in.ok(); --left) {
+    const auto scheme = in.ustring();
+    const auto name = in.ustring();
+    if (scheme == "super" && name.empty()) return true;
+  }
+  return false;
 }
 
 /// Under enforce-auth-schemes only a caller who may read the znode learns who watches it.

@@ -33,8 +33,11 @@ class console_api {
   /// Nothing: there is nothing of that name.
   std::optional<console_answer> read(const console_request&, const console_context&);
   std::optional<console_answer> change(const console_request&);
+  /// The busiest clients and paths. Also served as /top, where the console is off.
+  console_answer top(const identity&, const console_context&);
 
  private:
+  bool is_superuser(const identity&);
   console_answer children(const console_request&);
   console_answer znode(const console_request&);
   console_answer changes(const console_request&, const console_context&);

@@ -53,7 +53,7 @@ void require_serving(const admin::node_view& node) {
 json metrics_json(const admin::node_view& node) {
   json metrics = json::object();
   for (const auto& [row, value] : admin::sample_metrics(node)) {
-    if (row->type == admin::metric::kind::text || row->from == admin::metric::origin::prometheus_only) continue;
+    if (row->type == admin::metric::kind::text || row->is_only_for_prometheus()) continue;
     if (const auto* times = std::get_if<admin::summary>(&value)) {
       metrics[row->name] = {
           {"count", times->count}, {"sum", times->sum}, {"p50", times->p50}, {"p99", times->p99}, {"max", times->max}};

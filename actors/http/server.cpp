@@ -5,14 +5,12 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
-#include <cerrno>
 #include <chrono>
 #include <future>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <stdexcept>
-#include <thread>
 #include <vector>
 
 #include "actors/admin/admin_commands.hpp"
@@ -22,32 +20,19 @@
 #include "actors/http/console_files.hpp"
 #include "actors/http/node_query.hpp"
 #include "actors/http/own_client.hpp"
+#include "actors/http/port.hpp"
 #include "actors/http/signed_in.hpp"
-#include "actors/http/task_queue.hpp"
-#include "actors/http/web.hpp"
+#include "actors/http/worker_pool.hpp"
 #include "actors/io/socket.hpp"
-#include "base/base64.hpp"
+#include "base/printable.hpp"
 
 namespace troupe::http {
 
 namespace {
 
-using handled = httplib::Server::HandlerResponse;
-
-/// Each connection has one, also those that a browser opens in advance, up to six, and says nothing on.
-constexpr std::size_t thread_count = 16;
-/// The console's questions may wait for seconds, for a leader for instance: probes and Prometheus must find a thread meanwhile.
-constexpr std::size_t most_console_questions = 8;
-constexpr int patience_s = 5;  ///< for a caller to say or take the next piece
-constexpr int listen_backlog = 64;
-constexpr auto loop_patience = std::chrono::seconds(3);
-constexpr const char* json_type = "application/json";
-/// The same to a browser, but httplib does not compress it: that takes seconds for a megabyte of a znode's data.
-constexpr const char* plain_json_type = "application/json; charset=utf-8";
-constexpr const char* text_type = "text/plain; charset=utf-8";
-const std::string commands_prefix = "/commands/", api_prefix = "/console/api/";
-
-bool is_loopback(const std::string& host) { return host.starts_with("127.") || host == "::1" || host == "localhost"; }
+constexpr int listen_backlog = 256;
+constexpr auto health_timeout = std::chrono::seconds(3);
+constexpr std::string_view api_prefix = "/console/api/";
 
 /// Those by which the others of the ensemble and its clients call this node.
 std::vector<std::string> names_of(const node_config& config) {
@@ -60,29 +45,16 @@ std::vector<std::string> names_of(const node_config& config) {
   return names;
 }
 
-/// As ACLs name it: a socket for both families says ::ffff:10.0.0.1 of an IPv4 address.
-std::string address_of(const httplib::Request& request) {
-  const std::string mapped = "::ffff:";
-  const auto& said = request.remote_addr;
-  return said.starts_with(mapped) && said.find('.') != std::string::npos ? said.substr(mapped.size()) : said;
-}
-
-std::string digest_of(const httplib::Request& request) {
-  const std::string basic = "Basic ", header = request.get_header_value("Authorization");
-  if (!header.starts_with(basic)) return {};
-  return from_base64(header.substr(basic.size())).value_or("");
-}
-
 std::size_t open_descriptors() {
   std::error_code failed;
   const std::filesystem::directory_iterator first("/proc/self/fd", failed);
   return failed ? 0 : static_cast<std::size_t>(std::distance(first, std::filesystem::directory_iterator()));
 }
 
-std::string command_list() {
+std::string command_list(const std::string& path) {
   std::string page = "<!doctype html><title>Commands</title>\n";
   for (const auto& name : admin::command_names())
-    page += "<a href=\"/commands/" + name + "\">" + name + "</a>\n<br/>\n";
+    page += fmt::format("<a href=\"{0}/{1}\">{1}</a>\n<br/>\n", path, name);
   return page;
 }
 
@@ -98,101 +70,134 @@ std::string events_json(const node_config& config, const std::vector<recent_even
                     {"text", one.text}});
   }
   const nlohmann::ordered_json answer = {{"node", config.id}, {"events", std::move(list)}};
-  return answer.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  return printable_json(answer.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }
 
-/// As clients and logs print it: 0x... or decimal.
-std::optional<session_id> session_of(const std::string& text) {
-  errno = 0;
-  char* end = nullptr;
-  const auto id = std::strtoull(text.c_str(), &end, text.starts_with("0x") ? 16 : 10);
-  if (text.empty() || *end != '\0' || errno != 0) return std::nullopt;
-  return static_cast<session_id>(id);
+bool only_reads(const request& asked) { return asked.method == "GET" || asked.method == "HEAD"; }
+
+request_origin origin_of(const request& asked) {
+  return {asked.header("host"), asked.header("origin"), asked.header("sec-fetch-site")};
 }
 
-class too_busy : public std::runtime_error {
- public:
-  too_busy() : std::runtime_error("the console has too many questions under way at this node: try again") {}
+response not_found(const std::string& routes) { return error_response(404, "there is nothing here: GET " + routes); }
+
+/// How a request is answered.
+struct route {
+  worker_pool* pool = nullptr;  ///< null: on the port's thread, because the handler cannot block
+  std::function<response(const request&)> handler;
 };
 
-/// Counts as long as it lives.
-class console_question {
- public:
-  explicit console_question(std::atomic<std::size_t>& under_way) : under_way_(under_way) {
-    if (++under_way_ <= most_console_questions) return;
-    --under_way_;
-    throw too_busy();
-  }
-  ~console_question() { --under_way_; }
-  console_question(const console_question&) = delete;
-  console_question& operator=(const console_question&) = delete;
-
- private:
-  std::atomic<std::size_t>& under_way_;
-};
+route fixed(response answer) {
+  return {nullptr, [answer = std::move(answer)](const request&) { return answer; }};
+}
 
 }  // namespace
-
-bool has_console(const node_config& config) { return config.console.value_or(is_loopback(config.http_address)); }
 
 struct server::impl {
   explicit impl(const node_config& c) : config(c), guard(names_of(c)) {}
 
-  void serve_at(io::descriptor socket) {
-    const auto& web = webs.emplace_back(make_web(source_of(config), std::move(socket)));
-    web->set_keep_alive_max_count(1);  // one that is kept open would keep a thread
-    web->set_read_timeout(patience_s);
-    web->set_write_timeout(patience_s);
-    web->set_idle_interval(1);
-    web->set_payload_max_length(config.max_request_bytes);
-    web->new_task_queue = [this] {
-      return new task_queue(thread_count, [this] {
-        if (sessions) sessions->tidy();
-      });
+  // ---- routes
+
+  /// They reveal nothing of the tree, so they answer to any Host. OPTIONS is the default check of HAProxy.
+  std::optional<route> probe_or_metrics_route(const request& asked) {
+    if (!only_reads(asked) && asked.method != "OPTIONS") return std::nullopt;
+    if (asked.path == "/healthz") {
+      const auto deadline = std::chrono::steady_clock::now() + health_timeout;
+      return route{&probes, [this, deadline](const request&) { return health(deadline); }};
+    }
+    if (asked.path == "/readyz") {
+      return fixed(has_leader() ? response{200, text_type, "ok\n"}
+                                : response{503, text_type, "it has no leader: it serves nobody\n"});
+    }
+    if (asked.path != "/metrics") return std::nullopt;
+    return route{&statistics, [this](const request&) {
+                   return response{200, admin::prometheus_content_type, admin::prometheus_text(view())};
+                 }};
+  }
+
+  route metrics_port_route(const request& asked) {
+    if (auto found = probe_or_metrics_route(asked)) return std::move(*found);
+    return fixed(not_found("/metrics, /healthz or /readyz; everything else is at http-port"));
+  }
+
+  route http_port_route(const request& asked) {
+    if (auto found = probe_or_metrics_route(asked)) return std::move(*found);
+    if (auto found = command_route(asked)) return std::move(*found);
+    const auto wish = only_reads(asked) ? browser_guard::wish::read : browser_guard::wish::change;
+    if (const auto why_not = guard.refusal(origin_of(asked), wish); !why_not.empty())
+      return fixed(error_response(403, why_not));
+    if (asked.path == "/why" && only_reads(asked)) return {&statistics, [this](const request& r) { return why(r); }};
+    if (asked.path == "/top" && only_reads(asked)) return {&console, [this](const request& r) { return top(r); }};
+    if (asked.path == "/" || asked.path.starts_with("/console")) return console_route(asked);
+    return fixed(unknown_path());
+  }
+
+  /// Like ZooKeeper's admin server, it answers to any Host.
+  std::optional<route> command_route(const request& asked) {
+    const auto& path = config.http_commands_path;
+    if (asked.path != path && !asked.path.starts_with(path + '/')) return std::nullopt;
+    if (!only_reads(asked)) return fixed(error_response(405, "admin commands take GET"));
+    const auto name = asked.path.substr(std::min(path.size() + 1, asked.path.size()));
+    if (name.empty()) return fixed({200, "text/html", command_list(path)});
+    if (admin::changes_state(name)) {
+      if (const auto why_not = cross_site_refusal(origin_of(asked)); !why_not.empty())
+        return fixed(error_response(403, why_not));
+    }
+    return route{admin::may_wait(name) ? &reports : &statistics, [this, name](const request& r) {
+                   auto done = admin::run_command(name, r.parameter("traceMask"), command_context());
+                   return response{done.status, json_type, std::move(done.json)};
+                 }};
+  }
+
+  route console_route(const request& asked) {
+    if (!config.has_console()) {
+      return fixed(
+          error_response(403, "the console is only served on loopback, unless the configuration says console = true"));
+    }
+    const auto* file = only_reads(asked) ? console_file(asked.path) : nullptr;
+    if (file != nullptr) return fixed({200, file->type, std::string(file->content)});
+    if (!asked.path.starts_with(api_prefix) || (!only_reads(asked) && asked.method != "POST"))
+      return fixed(unknown_path());
+    return {&console, [this](const request& r) { return console_api_call(r); }};
+  }
+
+  response unknown_path() const {
+    return not_found("/metrics, /healthz, /readyz, " + config.http_commands_path + ", or / for the console");
+  }
+
+  // ---- running a handler
+
+  void dispatch(route chosen, request asked, const responder& respond) {
+    auto* pool = chosen.pool;
+    auto task = [this, handler = std::move(chosen.handler), asked = std::move(asked), respond] {
+      respond(run_handler(handler, asked));
     };
-    web->set_pre_routing_handler([this](const httplib::Request& request, httplib::Response& response) {
-      return answer(request, response) ? handled::Handled : handled::Unhandled;
-    });
-    web->Post(api_prefix + "(create|set|delete)",
-              [this](const httplib::Request& request, httplib::Response& response) { change(request, response); });
-    web->set_exception_handler([this](const httplib::Request&, httplib::Response& response, std::exception_ptr failed) {
-      try {
-        std::rethrow_exception(failed);
-      } catch (const wrong_credentials& e) {
-        fail(response, 403, e.what());
-      } catch (const too_busy& e) {
-        fail(response, 503, e.what());
-      } catch (const no_answer& e) {
-        const bool serves = of_node.stats->role != node_stats::role_is::looking;
-        fail(response, 503,
-             serves ? e.what() : "this node has no leader: it serves nobody until a majority of the voters run");
-      } catch (const std::exception& e) {
-        fail(response, 500, e.what());
-      }
-    });
-    web->set_error_handler([this](const httplib::Request&, httplib::Response& response) {
-      if (response.body.empty()) fail(response, response.status, words_for_status(response.status));
-    });
+    if (pool == nullptr) return task();
+    try {
+      if (!pool->submit(std::move(task)))
+        respond(error_response(503, "too many requests of this kind are in progress at this node: try again"));
+    } catch (const std::system_error& e) {
+      respond(error_response(503, fmt::format("the node cannot start a thread: {}", e.what())));
+    }
   }
 
-  /// Of what the library refuses by itself.
-  std::string words_for_status(int status) const {
-    if (status == 413) return fmt::format("that is too large: a request may have {} bytes", config.max_request_bytes);
-    if (status == 414) return "the address is too long";
-    if (status == 404) return "there is nothing here: GET /metrics, /healthz, /readyz, /commands, or / for the console";
-    return "this is no request of HTTP that the node understands";
+  response run_handler(const std::function<response(const request&)>& handler, const request& asked) const {
+    try {
+      return handler(asked);
+    } catch (const wrong_credentials& e) {
+      return error_response(403, e.what());
+    } catch (const no_answer& e) {
+      return error_response(503, has_leader()
+                                     ? e.what()
+                                     : "this node has no leader: it serves nobody until a majority of the voters run");
+    } catch (const std::exception& e) {
+      return error_response(500, e.what());
+    }
   }
 
-  certificate_source source_of(const node_config& c) {
-    if (!c.http_tls) return {};
-    return [this] { return of_node.certificates->context(); };
-  }
+  // ---- handlers
 
-  static void fail(httplib::Response& response, int status, const std::string& why) {
-    response.status = status;
-    const nlohmann::json text = {{"error", why}};
-    response.set_content(text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace), json_type);
-  }
+  bool has_leader() const { return of_node.stats->role != node_stats::role_is::looking; }
 
   admin::node_view view() const {
     return {of_node.settings, *of_node.stats, io::io_thread::clock_us() / 1000, open_descriptors()};
@@ -209,118 +214,72 @@ struct server::impl {
     return {config, view(), of_node.gateway, of_node.actor_gateway, of_node.commit, of_node.log_writer};
   }
 
-  /// Everything but what changes the tree. False: that, or nothing that is here.
-  bool answer(const httplib::Request& request, httplib::Response& response) {
-    protect(response);
-    const auto& path = request.path;
-    const bool reads = request.method == "GET" || request.method == "HEAD";
-    if (reads && probes_and_numbers(path, response)) return true;
-    const bool changes =
-        !reads || (path.starts_with(commands_prefix) && admin::changes_state(path.substr(commands_prefix.size())));
-    const request_origin from{request.get_header_value("Host"), request.get_header_value("Origin"),
-                              request.get_header_value("Sec-Fetch-Site")};
-    const auto why_not = guard.refusal(from, changes ? browser_guard::wish::change : browser_guard::wish::read);
-    if (!why_not.empty()) return fail(response, 403, why_not), true;
-    if (!reads) return false;
-    if (path == "/commands" || path == "/commands/") return response.set_content(command_list(), "text/html"), true;
-    if (path.starts_with(commands_prefix)) {
-      const auto done = admin::run_command(path.substr(commands_prefix.size()), request.get_param_value("traceMask"),
-                                           command_context());
-      response.status = done.status;
-      return response.set_content(done.json, json_type), true;
-    }
-    if (path == "/why") return why(request, response), true;
-    return console(request, response);
-  }
-
-  /// For programs that call by whatever name, and that tell nothing of what is in the tree.
-  bool probes_and_numbers(const std::string& path, httplib::Response& response) {
-    if (path == "/metrics") {
-      response.set_content(admin::prometheus_text(view()), admin::prometheus_content_type);
-    } else if (path == "/healthz") {
-      const bool lives = loops_turn();
-      response.status = lives ? 200 : 503;
-      response.set_content(lives ? "ok\n" : "a thread that serves clients does not answer\n", text_type);
-    } else if (path == "/readyz") {
-      const bool serves = of_node.stats->role != node_stats::role_is::looking;
-      response.status = serves ? 200 : 503;
-      response.set_content(serves ? "ok\n" : "it has no leader: it serves nobody\n", text_type);
-    } else {
-      return false;
-    }
-    return true;
-  }
-
-  bool loops_turn() const {
-    const auto deadline = std::chrono::steady_clock::now() + loop_patience;
+  /// The node is healthy if each thread that serves clients completes a turn.
+  response health(std::chrono::steady_clock::time_point deadline) const {
     std::vector<std::future<void>> turns;
+    turns.reserve(of_node.loops.size());
     for (auto* loop : of_node.loops) {
       auto turned = std::make_shared<std::promise<void>>();
       turns.push_back(turned->get_future());
       loop->post([turned] { turned->set_value(); });
     }
-    return std::all_of(turns.begin(), turns.end(),
-                       [&](const auto& one) { return one.wait_until(deadline) == std::future_status::ready; });
+    const auto in_time = [&](const auto& one) { return one.wait_until(deadline) == std::future_status::ready; };
+    if (std::all_of(turns.begin(), turns.end(), in_time)) return {200, text_type, "ok\n"};
+    return {503, text_type, "a thread that serves clients does not answer\n"};
   }
 
-  void why(const httplib::Request& request, httplib::Response& response) {
+  response why(const request& asked) const {
     const auto& events = of_node.stats->events;
-    if (request.has_param("slow")) return response.set_content(events_json(config, events.slow_requests()), json_type);
-    if (request.has_param("lately")) return response.set_content(events_json(config, events.lately()), json_type);
-    const auto given = request.get_param_value("session");
-    const auto session = session_of(given);
-    if (!session)
-      return fail(response, 400,
-                  fmt::format("'{}' is no session: say /why?session=0x..., /why?slow or /why?lately", given));
-    response.set_content(events_json(config, events.of(*session)), json_type);
+    if (asked.parameters.contains("slow")) return {200, json_type, events_json(config, events.slow_requests())};
+    if (asked.parameters.contains("lately")) return {200, json_type, events_json(config, events.lately())};
+    const auto given = asked.parameter("session");
+    if (const auto session = parse_session_id(given)) return {200, json_type, events_json(config, events.of(*session))};
+    return error_response(400,
+                          fmt::format("'{}' is no session: say /why?session=0x..., /why?slow or /why?lately", given));
   }
 
-  // ---- the console
+  response top(const request& asked) {
+    auto answer = api.top({asked.address, asked.basic_credentials(), asked.certificate}, context());
+    return {answer.status, json_type, std::move(answer.json)};
+  }
 
-  bool console(const httplib::Request& request, httplib::Response& response) {
-    if (!has_console(config)) {
-      if (request.path != "/" && !request.path.starts_with("/console")) return false;
-      fail(response, 403, "the console is only served on loopback, unless the configuration says console = true");
-      return true;
+  response console_api_call(const request& asked) {
+    const console_request call{asked.path.substr(api_prefix.size()),
+                               [&](const char* name) { return asked.parameter(name); },
+                               asked.body,
+                               {asked.address, asked.basic_credentials(), asked.certificate}};
+    auto answer = only_reads(asked) ? api.read(call, context()) : api.change(call);
+    if (!answer) return unknown_path();
+    return {answer->status, json_type, std::move(answer->json)};
+  }
+
+  // ---- ports
+
+  port::options port_options(const char* name, route (impl::*choose)(const request&)) {
+    port::options result;
+    result.name = name;
+    result.handle = [this, choose](request asked, const responder& respond) {
+      auto chosen = (this->*choose)(asked);
+      dispatch(std::move(chosen), std::move(asked), respond);
+    };
+    return result;
+  }
+
+  void start() {
+    auto& system = of_node.gateway.home_system();
+    sessions = std::make_unique<signed_in>(of_node.gateway);
+    if (http_listener.fd) {
+      auto how = port_options("HTTP port", &impl::http_port_route);
+      how.certificates = of_node.certificates;
+      how.allows_plain = !config.http_tls_required;
+      how.max_body_bytes = config.has_console() ? config.max_request_bytes : 0;  // only the console takes a body
+      how.each_second = [this] { sessions->tidy(); };
+      ports.push_back(std::make_unique<port>(system, std::move(http_listener), std::move(how)));
     }
-    if (const auto* file = console_file(request.path)) {
-      response.set_content(file->content.data(), file->content.size(), file->type);
-      return true;
+    if (metrics_listener.fd) {
+      auto how = port_options("metrics port", &impl::metrics_port_route);
+      ports.push_back(std::make_unique<port>(system, std::move(metrics_listener), std::move(how)));
     }
-    if (!request.path.starts_with(api_prefix)) return false;
-    const console_question counted(console_questions);
-    const auto found = api.read(console_request_of(request), context());
-    if (!found) return false;
-    give(response, *found);
-    return true;
-  }
-
-  void change(const httplib::Request& request, httplib::Response& response) {
-    if (!has_console(config)) return fail(response, 403, "this node serves no console");
-    const console_question counted(console_questions);
-    if (const auto done = api.change(console_request_of(request))) give(response, *done);
-  }
-
-  static void give(httplib::Response& response, const console_answer& answer) {
-    response.status = answer.status;
-    response.set_content(answer.json, plain_json_type);
-  }
-
-  static console_request console_request_of(const httplib::Request& request) {
-    return {request.path.substr(api_prefix.size()),
-            [&](const char* name) { return request.get_param_value(name); },
-            request.body,
-            {address_of(request), digest_of(request), certificate_of(request)}};
-  }
-
-  /// Nothing from outside, nobody around it, nothing that a browser takes for something else.
-  static void protect(httplib::Response& response) {
-    response.set_header("Content-Security-Policy",
-                        "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; "
-                        "base-uri 'none'; form-action 'none'; frame-ancestors 'none'");
-    response.set_header("X-Content-Type-Options", "nosniff");
-    response.set_header("Referrer-Policy", "no-referrer");
-    response.set_header("Cache-Control", "no-store");
   }
 
   const node_config config;
@@ -328,38 +287,43 @@ struct server::impl {
   server::node of_node{};
   std::unique_ptr<signed_in> sessions;
   console_api api{sessions};
-  std::atomic<std::size_t> console_questions{0};
-  std::vector<std::unique_ptr<httplib::Server>> webs;  ///< one for each socket
-  std::vector<std::thread> listeners;
-  std::atomic<std::size_t> ended{0};
+  io::listener http_listener;
+  io::listener metrics_listener;
+  std::vector<std::unique_ptr<port>> ports;
+
+  // The pools are destroyed first, because their tasks use everything above. The two whose handlers wait for actors hold fewer
+  // requests than a port has connections, which leaves room for probes.
+  worker_pool probes{1, 2 * port::max_connections};
+  worker_pool statistics{2, 2 * port::max_connections};
+  worker_pool reports{2, 14};
+  worker_pool console{8, 16};
 };
 
 server::server(const node_config& config) : impl_(std::make_unique<impl>(config)) {
-  auto port = io::listen_on(config.http_address, config.http_port, listen_backlog);
-  if (port.several.empty()) impl_->serve_at(std::move(port.fd));
-  for (auto& socket : port.several) impl_->serve_at(std::move(socket));
-  spdlog::info(fmt::format("listening for {} at {}{}", config.http_tls ? "HTTPS" : "HTTP",
-                           endpoint{config.http_address, config.http_port}.text(),
-                           has_console(config) ? ", with the console" : ""));
+  if (config.http_port != 0) {
+    impl_->http_listener = io::listen_on(config.http_address, config.http_port, listen_backlog);
+    spdlog::info(fmt::format("listening for {} at {}{}", config.http_tls ? "HTTPS" : "HTTP",
+                             endpoint{config.http_address, config.http_port}.text(),
+                             config.has_console() ? ", with the console" : ""));
+  }
+  if (config.metrics_port != 0) {
+    impl_->metrics_listener = io::listen_on(config.metrics_address, config.metrics_port, listen_backlog);
+    spdlog::info("serving metrics at " + endpoint{config.metrics_address, config.metrics_port}.text());
+  }
 }
 
 void server::start(node of_node) {
   impl_->of_node = std::move(of_node);
-  impl_->sessions = std::make_unique<signed_in>(impl_->of_node.gateway);
-  for (auto& web : impl_->webs) {
-    impl_->listeners.emplace_back([this, &web] {
-      web->listen_after_bind();
-      ++impl_->ended;
-    });
-  }
+  impl_->start();
 }
 
 server::~server() {
-  while (impl_->ended < impl_->listeners.size()) {  // they may not have begun
-    for (auto& web : impl_->webs) web->stop();
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
-  for (auto& one : impl_->listeners) one.join();
+  for (const auto& one : impl_->ports) one->stop();
+}
+
+std::size_t max_descriptors(const node_config& config) {
+  constexpr std::size_t per_port = 3 * port::max_connections;  // a connection has its socket and a socket pair
+  return (config.http_port != 0 ? per_port : 0) + (config.metrics_port != 0 ? per_port : 0);
 }
 
 }  // namespace troupe::http

@@ -1,8 +1,8 @@
 #pragma once
-/// The HTTP port of a node: numbers for Prometheus, ZooKeeper's admin commands, probes, `troupe why`, and the console. It has threads of
-/// its own, which read the node's numbers and otherwise are clients like others: nothing that is asked here holds up a request.
+/// The HTTP ports of a node: metrics for Prometheus, ZooKeeper's admin commands, probes, `troupe why`, and the console.
 ///
-/// Bounds: so many requests at a time, others wait in the kernel; a slow caller is given up after some seconds.
+/// Each kind of request has threads of its own, so that a slow handler delays only its own kind. The handlers read the node's
+/// statistics, and otherwise are clients like any other.
 
 #include <caf/actor.hpp>
 #include <memory>
@@ -19,7 +19,7 @@ namespace troupe::http {
 
 class server {
  public:
-  /// Opens the port; throws std::runtime_error. Nobody is answered yet.
+  /// Opens the ports; throws std::runtime_error. Nobody is answered yet.
   explicit server(const node_config&);
   /// Ends what is under way. Whatever `start` got must still be there.
   ~server();
@@ -43,7 +43,7 @@ class server {
   std::unique_ptr<impl> impl_;
 };
 
-/// Whether the console is served: unless the configuration says it, only where nobody but this machine's users can ask.
-bool has_console(const node_config&);
+/// How many descriptors the connections of the HTTP ports can use.
+std::size_t max_descriptors(const node_config&);
 
 }  // namespace troupe::http

@@ -16,6 +16,7 @@
 #include <system_error>
 
 #include "actors/io/boxed.hpp"
+#include "base/work.hpp"
 
 namespace troupe::io {
 
@@ -98,6 +99,10 @@ void io_thread::subscribe_tick(caf::actor who, std::int64_t period_ms) {
 
 void io_thread::unsubscribe_tick(const caf::actor_addr& who) {
   post([this, who] { std::erase_if(subscribers_, [&](auto& s) { return s.who.address() == who; }); });
+}
+
+void io_thread::observe_turns(turn_observer observer) {
+  post([this, observer = std::move(observer)] { turn_observer_ = observer; });
 }
 
 void io_thread::control(int op, int fd, std::uint32_t events) {
@@ -237,6 +242,7 @@ bool io_thread::drain() {
 }
 
 bool io_thread::turn(bool may_sleep) {
+  const auto work_before = work_done();
   bool any = wait_for_events(may_sleep);
   for (std::size_t i = 0; i < hooks_.size(); ++i)
     if (hooks_[i]) hooks_[i]->after_events();
@@ -247,6 +253,8 @@ bool io_thread::turn(bool may_sleep) {
   for (std::size_t i = 0; i < hooks_.size(); ++i)
     if (hooks_[i]) hooks_[i]->before_wait();
   std::erase(hooks_, nullptr);
+  if (turn_observer_)
+    turn_observer_(now_ms(), static_cast<std::uint64_t>(clock_us() - now_us_), work_done() - work_before);
   return any || !local_.empty();
 }
 
@@ -294,6 +302,7 @@ void io_thread::terminate_all() {
   }
   std::vector<subscriber>().swap(subscribers_);
   deferred_.clear();
+  turn_observer_ = nullptr;
   while (!local_.empty()) {
     auto* job = local_.back();
     local_.pop_back();

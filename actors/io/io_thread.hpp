@@ -67,6 +67,10 @@ class io_thread final : public caf::execution_unit {
   void subscribe_tick(caf::actor who, std::int64_t period_ms);
   void unsubscribe_tick(const caf::actor_addr& who);
 
+  /// Called on the loop's thread after each turn, with how long the turn took without its wait, and its work (base/work.hpp).
+  using turn_observer = std::function<void(std::int64_t now_ms, std::uint64_t duration_us, std::uint64_t work)>;
+  void observe_turns(turn_observer);  ///< from any thread
+
   // ---- on the loop's thread only
   bool in_loop() const noexcept;
   void watch(int fd, std::uint32_t events, fd_handler*);
@@ -111,6 +115,7 @@ class io_thread final : public caf::execution_unit {
   std::vector<subscriber> subscribers_;
   std::vector<caf::resumable*> local_, running_;
   std::vector<std::function<void()>> deferred_;
+  turn_observer turn_observer_;
   std::int64_t now_us_;
 
   std::mutex mutex_;  ///< guards what follows

@@ -32,6 +32,8 @@ std::shared_ptr<SSL_CTX> tls_client_context(const std::string& authorities, cons
   SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_CTX_set_options(c, SSL_OP_IGNORE_UNEXPECTED_EOF);  // frames have a length
   SSL_CTX_set_verify(c, SSL_VERIFY_PEER, nullptr);
+  // As in a Java trust store, an intermediate CA is a trust anchor without its root.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(c), X509_V_FLAG_PARTIAL_CHAIN);
   const bool trusts = authorities.empty() ? SSL_CTX_set_default_verify_paths(c) == 1
                                           : SSL_CTX_load_verify_file(c, authorities.c_str()) == 1;
   if (!trusts) refuse(authorities, "certificates in PEM form");

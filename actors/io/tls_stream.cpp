@@ -6,6 +6,7 @@
 #include <openssl/ssl.h>
 #include <openssl/sslerr.h>
 #include <openssl/x509v3.h>
+#include <strings.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -40,6 +41,30 @@ std::string harmless(const ASN1_STRING& name) {
   std::replace_if(
       text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
   return text;
+}
+
+using general_names = std::unique_ptr<GENERAL_NAMES, void (*)(GENERAL_NAMES*)>;
+
+general_names alternative_names(const X509* certificate) {
+  return {static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
+          GENERAL_NAMES_free};
+}
+
+/// OpenSSL ignores a wildcard that only one label follows. Java accepts it, and the names of a Kubernetes service need it:
+/// "*.peers" for "node-0.peers".
+bool has_short_wildcard_for(const X509* certificate, const std::string& host) {
+  const auto dot = host.find('.');
+  if (dot == 0 || dot == std::string::npos || dot + 1 == host.size() || dot != host.rfind('.')) return false;
+  const auto wanted = "*" + host.substr(dot);
+  const auto names = alternative_names(certificate);
+  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const auto* name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type != GEN_DNS || static_cast<std::size_t>(ASN1_STRING_length(name->d.dNSName)) != wanted.size())
+      continue;
+    const auto* text = reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName));
+    if (::strncasecmp(text, wanted.c_str(), wanted.size()) == 0) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -240,15 +265,14 @@ bool tls_stream::is_for(const std::string& host) const {
   auto* certificate = SSL_get0_peer_certificate(ssl_.get());
   if (certificate == nullptr) return false;
   return X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-         X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1;
+         X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1 ||
+         has_short_wildcard_for(certificate, host);
 }
 
 std::string tls_stream::names_of_other_end() const {
   const auto* certificate = SSL_get0_peer_certificate(ssl_.get());
   if (certificate == nullptr) return "nobody";
-  const std::unique_ptr<GENERAL_NAMES, void (*)(GENERAL_NAMES*)> names(
-      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
-      GENERAL_NAMES_free);
+  const auto names = alternative_names(certificate);
   std::string text;
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const auto* name = sk_GENERAL_NAME_value(names.get(), i);

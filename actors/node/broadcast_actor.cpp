@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/config/memory_limit.hpp"
 #include "actors/node/decode.hpp"
 #include "actors/node/election_actor.hpp"
 
@@ -24,6 +25,10 @@ zab::zab_settings zab_settings_of(const node_config& c, std::int64_t now_ms) {
   // A running member dials again within a second, and then has this long for its Hello.
   if (c.peer_address) s.callers_expected_until_ms = now_ms + c.link_timeout_ms;
   s.auto_bootstrap = c.auto_bootstrap;
+  // Without a quorum, a node in read-only mode must find on its own disk all that it has served before a restart.
+  s.delivers_before_sync = !c.read_only_mode;
+  s.max_unsynced_bytes = c.max_unsynced_bytes != 0 ? c.max_unsynced_bytes : max_unsynced_bytes(c.memory_bytes);
+  s.slow_disk_ms = c.slow_disk_ms;
   return s;
 }
 
@@ -62,10 +67,14 @@ broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* ho
     : io::pinned_actor(cfg, host),
       ctx_(std::move(ctx)),
       peer_(zab_settings_of(ctx_->config, ctx_->monotonic_ms()), log, applied),
-      commit_point_(log.committed) {}
+      commit_point_(log.committed),
+      meter_(ctx_->stats.dashboard, *ctx_->around, log.last) {
+  ctx_->stats.commit_point = peer_.commit_point();
+}
 
 caf::behavior broadcast_actor::make_behavior() {
   stop_node_on_exception(this, ctx_, "broadcast");
+  measure_resources();
   // The log may say more of the members than the configuration.
   announce_members(peer_.members());
   if (!peer_.mending()) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch(), {}}));
@@ -93,12 +102,14 @@ caf::behavior broadcast_actor::make_behavior() {
             send(ctx_->links, box(msg::drop_link{f.from}));
             continue;
           }
+          meter_.on_message(f.from, decoded_message);
           peer_.on_message(f.from, std::move(decoded_message), ctx_->monotonic_ms(), effects_);
+          submit_gathered();
           dispatch();
         }
       },
       [this](boxed<msg::durable>& m) {
-        if (m->token == in_flight_) in_flight_ = 0;
+        meter_.on_durable(m->token);
         peer_.on_durable(m->token, ctx_->monotonic_ms(), effects_);
         submit_gathered();
         dispatch();
@@ -146,13 +157,15 @@ caf::behavior broadcast_actor::make_behavior() {
       },
       [this](boxed<msg::touched>& m) { peer_.touched(std::move(m->list)); },
       [this](boxed<msg::hand_over>&) {
-        const bool all_know_how = ctx_->stats.ensemble_level >= level_since("Zab.successor");
-        if (!all_know_how || !peer_.hand_over(0, ctx_->monotonic_ms(), effects_))
+        if (!can_transfer_leadership() || !peer_.hand_over(0, ctx_->monotonic_ms(), effects_))
           send(ctx_->supervisor, box(msg::handed_over{}));
         dispatch();
       },
       [this](boxed<msg::tick>&) {
+        measure_resources();
         peer_.tick(ctx_->monotonic_ms(), effects_);
+        resources_.publish(peer_.health());
+        submit_gathered();
         dispatch();
         record_commit_point();
         update_stats();
@@ -160,14 +173,22 @@ caf::behavior broadcast_actor::make_behavior() {
   };
 }
 
+bool broadcast_actor::can_transfer_leadership() const {
+  return ctx_->stats.ensemble_level >= level_since("Zab.successor");
+}
+
+void broadcast_actor::measure_resources() {
+  peer_.on_resources(resources_.measure(peer_.log_memory_bytes()), can_transfer_leadership());
+}
+
 void broadcast_actor::submit_gathered() {
-  if (gathered_.empty() || (in_flight_ != 0 && peer_.role() == commit::role::leading)) return;
+  if (gathered_.empty() || peer_.has_batch_in_flight()) return;
   auto end = gathered_.begin();
   for (std::size_t bytes = 0; end != gathered_.end() && bytes < submit_bytes; ++end) bytes += end->txn.size();
   std::vector<commit::prepared> now;
   if (end == gathered_.end())
     now = std::move(gathered_), gathered_.clear();
-  else  // the rest waits for the disk's answer to these
+  else  // the rest is the next batch
     now.assign(std::make_move_iterator(gathered_.begin()), std::make_move_iterator(end)),
         gathered_.erase(gathered_.begin(), end);
   peer_.submit(std::move(now), ctx_->monotonic_ms(), effects_);  // dropped by one that does not lead
@@ -190,12 +211,13 @@ void broadcast_actor::dispatch() {
     e.clear();
     return;
   }
+  meter_.on_effects(e);
   if (e.positions) ctx_->stats.others.set_positions(std::move(*e.positions), peer_.last_logged());
   if (e.members) announce_members(*e.members);
-  // To disk first: the log writer works while the rest goes out.
+  ctx_->stats.commit_point.raise(peer_.commit_point());
+  // To disk first: the log writer works while the rest goes out, and has the records before a checkpoint of them.
   if (!e.persist.empty()) {
     if (peer_.role() == commit::role::leading) count_proposals(e.persist);
-    in_flight_ = e.persist_token;
     send(ctx_->log_writer, box(msg::persist{e.persist_token, std::move(e.persist)}));
   }
   if (e.reached) send(ctx_->log_writer, box(msg::reached{std::move(*e.reached)}));
@@ -228,8 +250,8 @@ void broadcast_actor::dispatch() {
 /// writes it itself: the log writer may be in the middle of a sync. Without that mode, it only guards against truncation,
 /// so the log writer gets it once per tick and this thread stays away from the file system.
 void broadcast_actor::record_commit_point() {
-  if (peer_.delivered() <= commit_point_) return;
-  commit_point_ = peer_.delivered();
+  if (peer_.commit_point() <= commit_point_) return;
+  commit_point_ = peer_.commit_point();
   if (ctx_->config.read_only_mode)
     ctx_->around->note_commit_point(commit_point_);
   else
@@ -282,6 +304,7 @@ void broadcast_actor::count_proposals(const std::vector<zab::persist_op>& ops) {
 void broadcast_actor::update_stats() {
   auto& s = ctx_->stats;
   s.learners = peer_.learners();
+  s.last_logged = peer_.last_logged();
   s.synced_followers = peer_.synced_followers();
   s.synced_observers = peer_.synced_observers();
   s.lagging_learners = peer_.lagging_learners();

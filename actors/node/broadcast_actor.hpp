@@ -11,12 +11,14 @@
 ///         session tracker; msg::role -> gateway, supervisor, checkpointer; msg::look, msg::rest, msg::established ->
 ///         election; msg::members -> election, peer links, commit, port mover; msg::handed_over -> supervisor
 /// Dies    with the node.
-/// Batches: proposals gather while our own disk syncs, since they could not be on it before the next sync anyway. That
+/// Batches: proposals gather until the batch before them is on our own disk or is committed, whichever comes first. That
 /// makes one append, one frame to each peer and one ack of what would be many. Invariant: what may be said only once
 /// something is on disk stays in the zab_peer until the log writer says `durable`.
 
 #include "actors/io/pinned_actor.hpp"
+#include "actors/node/broadcast_meter.hpp"
 #include "actors/node/context.hpp"
+#include "actors/node/resource_monitor.hpp"
 #include "cluster/zab/zab_peer.hpp"
 
 namespace troupe::actors {
@@ -34,6 +36,8 @@ class broadcast_actor : public io::pinned_actor {
   const zab::zab_peer& machine() const { return peer_; }
 
  private:
+  bool can_transfer_leadership() const;
+  void measure_resources();
   void submit_gathered();
   void dispatch();
   void record_commit_point();
@@ -45,13 +49,14 @@ class broadcast_actor : public io::pinned_actor {
   context_ptr ctx_;
   zab::zab_peer peer_;
   zab::effects effects_;
+  resource_monitor resources_{*ctx_};
   epoch_t serving_ = 0;                           ///< epoch of our role as commit was told; 0 while looking
   std::uint64_t ensemble_id_ = 0;                 ///< as the server log last named it
   std::optional<std::int64_t> compared_version_;  ///< of the membership that was last compared with the configuration
   bool belongs_ = true;                           ///< to the ensemble, as far as we know
-  std::vector<commit::prepared> gathered_;        ///< waits for the log writer
-  std::uint64_t in_flight_ = 0;  ///< token of what the log writer was given last; 0: it has nothing of ours
-  zxid_t commit_point_;          ///< the last one that was recorded
+  std::vector<commit::prepared> gathered_;        ///< waits for the batch in flight
+  zxid_t commit_point_;                           ///< the last one that was recorded
+  broadcast_meter meter_;
 };
 
 }  // namespace troupe::actors

@@ -5,13 +5,14 @@
 
 #include <algorithm>
 #include <array>
+#include <caf/send.hpp>
 #include <stdexcept>
 #include <utility>
 
-#include "actors/admin/report_sources.hpp"
+#include "actors/config/credentials.hpp"
 #include "actors/config/memory_limit.hpp"
-#include "actors/config/sasl_users.hpp"
 #include "actors/peer/secret.hpp"
+#include "cluster/members/member_lines.hpp"
 
 namespace troupe::actors {
 
@@ -42,6 +43,16 @@ std::string random_bytes() {
   return {bytes.begin(), bytes.end()};
 }
 
+void read_accounts(const node_config& c, commit::settings& to) {
+  auto server = sasl_credentials_of(c);
+  to.users = std::move(server.users);
+  to.accepts_kerberos = !server.keytab.empty();
+  to.super_digest = c.super_digest;
+  to.x509_super_user = c.x509_super_user;
+  to.sasl_super_users = c.more_sasl_super_users;
+  if (!c.sasl_super_user.empty()) to.sasl_super_users.push_back(c.sasl_super_user);
+}
+
 commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   commit::settings s;
   s.committed_at_start = committed;
@@ -54,26 +65,30 @@ commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   s.max_ephemeral_bytes = c.max_ephemeral_bytes;
   s.closing_bytes = c.closing_bytes;
   s.enforces_quotas = c.enforces_quotas;
-  s.super_digest = c.super_digest;
   s.patience_without_leader_ms = patience_without_leader_ms;
   s.enforced_schemes = c.enforced_schemes;
-  s.x509_super_user = c.x509_super_user;
   s.audits = !c.audit_file.empty();
-  if (!c.sasl_users.empty()) {
-    auto found = read_sasl_users(c.sasl_users);
-    if (!found.error.empty()) throw std::runtime_error(found.error);
-    s.users = std::move(found.users);
-    s.super_user = c.sasl_super_user;
-    s.nonce_secret = random_bytes();
-  }
+  s.digest_algorithm = c.digest_algorithm;
+  s.accepts_digest = c.digest_auth;
+  s.skips_acls = c.skips_acls;
+  s.ensemble_names = c.ensemble_auth_names;
+  s.allows_failed_sasl = c.allows_failed_sasl;
+  s.allows_reconfig = c.reconfig;
+  read_accounts(c, s);
+  s.nonce_secret = random_bytes();
   if (c.read_only_mode) s.read_only_after_ms = std::max(c.tick_ms, shortest_search_ms);
   s.local_sessions = c.local_sessions;
   s.upgrades_local_sessions = c.upgrades_local_sessions;
   s.known = c.known_level;
   s.max_identities = c.max_identities;
+  s.listed_members = c.listed_ports();
+  s.clickhouse_keeper = c.clickhouse_keeper;
+  s.limits = c.limits;
+  if (c.write_window_bytes != 0) s.write_window_bytes = c.write_window_bytes;
+  if (c.memory_bytes != 0) s.max_queued_write_bytes = std::min(s.max_queued_write_bytes, c.memory_bytes / 4);
   fit_to_memory(s, c.memory_bytes);
   s.alone = c.alone();
-  if (!c.link_secret.empty()) s.operator_token = peer::operator_token(peer::read_secret(c.link_secret), c.ensemble);
+  if (!c.link_secret.empty()) s.operator_token = peer::operator_token(link_secret_of(c), c.ensemble);
   return s;
 }
 
@@ -83,10 +98,35 @@ commit::roll_call roll_call_of(const node_config& c) {
   return {c.id, {c.known_level, c.max_level}, members};
 }
 
+template <class F>
+std::function<bool()> in_one_piece(const F& handle) {
+  return [handle] {
+    handle();
+    return true;
+  };
+}
+
+/// Nodes of release 0.2 elect their backup worker by this ephemeral znode. From level 5 on no such node is left.
+bool has_legacy_backup_worker(const tree::database& db) {
+  return db.level() < level_since("Hello.version: accepts the frames of backup.capnp") &&
+         db.find("/zookeeper/backup") != nullptr;
+}
+
+std::uint64_t estimated_tree_bytes(const tree::database& db) {
+  constexpr std::uint64_t bytes_per_znode = 128;  // besides its path and data
+  return db.data_size() + bytes_per_znode * db.node_count();
+}
+
 /// Requests that need a higher level come one after the other; the log says it now and then.
 constexpr std::int64_t level_log_ms = 10'000;
 
 }  // namespace
+
+void reload_accounts(const caf::actor& to, const node_config& fresh) {
+  commit::settings accounts;
+  read_accounts(fresh, accounts);
+  caf::anon_send(to, box(std::move(accounts)));
+}
 
 commit_actor::commit_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx,
                            std::unique_ptr<tree::database> db, zxid_t committed)
@@ -104,63 +144,24 @@ caf::behavior commit_actor::make_behavior() {
   update_stats();
   return {
       [this](boxed<request_batch>& batch) {
-        processor_.on_requests(*batch, ctx_->wall_ms(), effects_);
-        dispatch();
+        unless_role_changes(batch->bytes.size(),
+                            [this, batch] { processor_.on_requests(*batch, ctx_->wall_ms(), effects_); });
       },
-      [this](boxed<msg::local>& m) {
-        const auto before = processor_.database().zxid();
-        const auto now_us = ctx_->around->monotonic_us();
-        for (auto& op : m->ops) {
-          if (auto* d = std::get_if<zab::deliver>(&op)) {
-            checkpoints_.applied(d->committed);
-            processor_.on_committed(d->committed, effects_);
-          } else if (auto* a = std::get_if<zab::answer>(&op)) {
-            processor_.on_replies(std::move(a->replies), effects_);
-          } else if (auto* f = std::get_if<zab::forwarded>(&op)) {
-            processor_.on_forwarded(f->from, f->list, ctx_->wall_ms(), effects_);
-          } else if (auto* in_step = std::get_if<zab::in_step>(&op)) {
-            processor_.on_in_step(std::move(in_step->nodes));
-          } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
-            processor_.on_end_of_member_change(end->transaction, effects_);
-          } else if (auto* r = std::get_if<zab::role_change>(&op)) {
-            role_ = r->role;
-            epoch_ = r->epoch;
-            processor_.on_role(r->role, effects_, r->epoch);
-            raise_level();
-          }
-        }
-        if (const auto last = processor_.database().zxid(); last > before)
-          ctx_->stats.committed.add({last, now_us, now_us});
-        found_ensemble();
-        dispatch();
-        announce_level();
-        tell_feed();
-        checkpoint_if_due();
-        update_stats();
-      },
+      [this](boxed<msg::local>& m) { on_local(m); },
+      [this](turn_atom) { take_turn(); },
       [this](boxed<msg::expired>& m) {
-        processor_.on_expired(m->list, ctx_->wall_ms(), effects_);
-        dispatch();
+        in_order([this, m] { processor_.on_expired(m->list, ctx_->wall_ms(), effects_); });
       },
-      [this](boxed<msg::replaced>& m) {
-        processor_.on_database(std::move(m->database), effects_);
-        checkpoints_.replaced();
-        effects_.sessions.clear();
-        dispatch();
-        announce_sessions();
-        announce_level();
-        tell_feed();
-        update_stats();
-      },
+      [this](boxed<msg::replaced>& m) { in_order([this, m] { on_replaced(std::move(m->database)); }); },
       [this](boxed<msg::peer_release>& m) { on_release(*m); },
-      [this](boxed<msg::members>& m) { on_members(m->now); },
+      [this](boxed<msg::members>& m) { in_order([this, m] { on_members(m->now); }); },
       [this](boxed<msg::checkpointed>&) {
         checkpoints_.written();
         checkpoint_if_due();
       },
       [this](boxed<msg::states_wanted>& m) {
-        for (auto& w : m->list) processor_.on_state_wanted(w.conn, w.number, w.serial, effects_);
-        dispatch();
+        for (const auto& w : m->list)
+          in_order([this, w] { processor_.on_state_wanted(w.conn, w.number, w.serial, effects_); });
       },
       [this](boxed<msg::read_past_records>& m) { send(ctx_->log_writer, std::move(m)); },
       [this](boxed<msg::past_records>& m) {
@@ -173,37 +174,179 @@ caf::behavior commit_actor::make_behavior() {
         tell_feed();
       },
       [this](boxed<msg::progress_wanted>&) {
-        send(ctx_->backup_keeper, box(msg::progress{role_, standalone_, processor_.database().zxid()}));
+        const auto& db = processor_.database();
+        // Backups read the log from disk, and the tree may be ahead of that.
+        const auto logged = std::min<zxid_t>(db.zxid(), ctx_->stats.commit_point);
+        send(ctx_->backup,
+             box(msg::progress{role_, standalone_, logged, has_legacy_backup_worker(db), estimated_tree_bytes(db)}));
       },
+      [this](boxed<commit::kerberos_step>& step) {
+        begin_step();
+        processor_.on_kerberos_result(std::move(*step), effects_);
+        dispatch();
+      },
+      [this](boxed<commit::settings>& fresh) { processor_.replace_accounts(*fresh); },
       [this](boxed<msg::outcome>& m) {
+        begin_step();
         processor_.on_outcome(m->id, m->error, m->body, effects_);
         dispatch();
       },
       [this](boxed<msg::report>& m) {
         if (m->data.what == admin::query::dump) {
-          m->data.ephemerals = admin::report_ephemerals(processor_.database());
-          return send(ctx_->tracker, std::move(m));
+          dumps_.push_back({m, admin::ephemerals_collector(processor_.database())});
+          return turn_.ask(*this);
         }
         m->sessions = processor_.sessions_of_connections();
         send(ctx_->notifier, std::move(m));
       },
+      [this](boxed<msg::tenant_limits>& m) {
+        processor_.on_configured_limits(std::move(m->list), effects_);
+        dispatch();
+      },
       [this](boxed<msg::space>& m) {
-        processor_.on_space(m->low);
         checkpoints_.on_space(m->low, m->free);
         checkpoint_if_due();
       },
       [this](boxed<msg::tick>&) {
-        send(ctx_->tracker, box(msg::touched{processor_.take_touched(), false}));  // its tick, too
-        processor_.on_tick(ctx_->wall_ms(), effects_);
-        dispatch();
-        update_stats();
+        unless_role_changes(0, [this] {
+          send(ctx_->tracker, box(msg::touched{processor_.take_touched(), false}));  // its tick, too
+          processor_.on_tick(ctx_->wall_ms(), effects_);
+          admin::publish_traffic(ctx_->stats.dashboard, processor_.traffic());
+          publish_tenant_report();
+          update_stats();
+        });
       },
   };
+}
+
+// ---- steps
+
+template <class F>
+void commit_actor::unless_role_changes(std::size_t bytes, F handle) {
+  if (inputs_.has_barrier()) return add_input({in_one_piece(handle), bytes, true});
+  begin_step();
+  handle();
+  dispatch();
+}
+
+template <class F>
+void commit_actor::in_order(F handle) {
+  add_input({in_one_piece(handle), 0, false});
+}
+
+void commit_actor::add_input(ordered_inputs::input input) {
+  const bool is_first = inputs_.empty();
+  inputs_.push(std::move(input));
+  if (!is_first && !inputs_.is_overfull()) return;  // a turn is due already
+  do {
+    begin_step();
+    run_inputs();
+    dispatch();
+  } while (inputs_.is_overfull());
+}
+
+void commit_actor::run_inputs() {
+  while (!inputs_.empty() && !processor_.is_budget_spent()) inputs_.run_first();
+}
+
+void commit_actor::take_turn() {
+  turn_.begin();
+  collect_dump();
+  begin_step();
+  // Either kind of work can spend the whole budget, so each is first in turn.
+  inputs_go_first_ = !inputs_go_first_;
+  if (inputs_go_first_) run_inputs();
+  processor_.resume(ctx_->wall_ms(), effects_);
+  run_inputs();
+  dispatch();
+}
+
+// ---- what the broadcast actor delivers
+
+void commit_actor::on_local(const boxed<msg::local>& m) {
+  ordered_inputs::input input;
+  for (const auto& op : m->ops) {
+    input.is_barrier |= std::holds_alternative<zab::role_change>(op);
+    if (const auto* delivered = std::get_if<zab::deliver>(&op))
+      for (const auto& record : delivered->committed) input.bytes += record.payload.size();
+    if (const auto* forwarded = std::get_if<zab::forwarded>(&op))
+      for (const auto& request : forwarded->list) input.bytes += request.body.size();
+  }
+  input.run = [this, m, next = std::size_t{0}]() mutable { return run_local(m->ops, next); };
+  add_input(std::move(input));
+}
+
+bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next) {
+  const auto before = processor_.database().zxid();
+  const auto now_us = ctx_->around->monotonic_us();
+  while (next < ops.size() && !processor_.is_budget_spent() && apply(ops[next])) {
+    ++next;
+    next_item_ = 0;
+  }
+  if (const auto last = processor_.database().zxid(); last > before) ctx_->stats.committed.add({last, now_us, now_us});
+  found_ensemble();
+  dispatch();
+  announce_level();
+  tell_feed();
+  checkpoint_if_due();
+  update_stats();
+  return next == ops.size();
+}
+
+bool commit_actor::apply(zab::local_op& op) {
+  if (auto* d = std::get_if<zab::deliver>(&op)) {
+    if (next_item_ == 0) checkpoints_.applied(d->committed);
+    next_item_ = processor_.on_committed(d->committed, effects_, next_item_);
+    return next_item_ == d->committed.size();
+  }
+  if (auto* a = std::get_if<zab::answer>(&op)) {
+    // One at a time, because each outcome releases the reads that wait behind it.
+    while (next_item_ < a->replies.size() && !processor_.is_budget_spent())
+      processor_.on_replies({std::move(a->replies[next_item_++])}, effects_);
+    return next_item_ == a->replies.size();
+  }
+  if (auto* f = std::get_if<zab::forwarded>(&op)) {
+    processor_.on_forwarded(f->from, f->list, ctx_->wall_ms(), effects_);
+  } else if (auto* in_step = std::get_if<zab::in_step>(&op)) {
+    processor_.on_in_step(std::move(in_step->nodes));
+  } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
+    processor_.on_end_of_member_change(end->transaction, effects_);
+  } else if (auto* limits = std::get_if<health::write_limits>(&op)) {
+    processor_.on_space(limits->space_low);
+    processor_.on_tree_limit(limits->tree_limit_bytes, limits->tree_limit_node);
+  } else if (auto* r = std::get_if<zab::role_change>(&op)) {
+    role_ = r->role;
+    epoch_ = r->epoch;
+    processor_.on_role(r->role, effects_, r->epoch);
+    raise_level();
+  }
+  return true;
+}
+
+void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
+  processor_.on_database(std::move(database), effects_);
+  checkpoints_.replaced();
+  effects_.sessions.clear();
+  dispatch();
+  announce_sessions();
+  announce_level();
+  tell_feed();
+  update_stats();
+}
+
+/// A dump has a budget of its own, so that neither it nor the clients starve the other.
+void commit_actor::collect_dump() {
+  if (dumps_.empty()) return;
+  auto& first = dumps_.front();
+  if (!first.collector.collect(processor_.database(), ctx_->config.step_work, first.report->data.ephemerals)) return;
+  send(ctx_->tracker, std::move(first.report));
+  dumps_.pop_front();
 }
 
 void commit_actor::on_release(const msg::peer_release& m) {
   if (m.ensemble > ctx_->config.known_level)
     return send(ctx_->supervisor, box(msg::fatal{too_old_for(m.ensemble, ctx_->config.known_level)}));
+  begin_step();
   processor_.on_client_address(m.peer, m.clients);
   m.up ? releases_.came(m.peer, m.says) : releases_.left(m.peer);
   raise_level();
@@ -220,7 +363,7 @@ void commit_actor::on_members(const zab::membership& now) {
   for (auto& m : now.members) ids.push_back(m.id);
   releases_.set_members(ids);
   ctx_->stats.voters = now.voters();
-  ctx_->stats.members.set(now, ctx_->config.id);
+  ctx_->stats.members.set(members::with_listed_ports(now, ctx_->config.listed_ports()), ctx_->config.id);
   raise_level();
   dispatch();
 }
@@ -282,12 +425,36 @@ void commit_actor::dispatch() {
     for (auto& q : std::exchange(e.questions, {}))
       processor_.on_outcome(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node may be asked", e);
   if (!e.questions.empty()) send(ctx_->node_actors, box(msg::questions{std::move(e.questions)}));
+  for (auto& step : e.kerberos) send(ctx_->kerberos, box(std::move(step)));
+  if (e.limits) announce_limits(std::move(*e.limits));
+  if (!e.throttled.empty()) announce_throttled(std::move(e.throttled));
   if (!e.stream.items.empty()) send(ctx_->notifier, box(std::move(e.stream)));
+  if (!e.proposals.empty()) ctx_->stats.dashboard.prepared += e.proposals.size();
   if (!e.proposals.empty()) send(ctx_->broadcast, box(msg::proposals{epoch_, std::move(e.proposals)}));
   if (!e.forward.empty()) send(ctx_->broadcast, box(msg::forwards{epoch_, std::move(e.forward)}));
   if (!e.tree_sums.empty()) send(ctx_->broadcast, box(msg::tree_sums{std::move(e.tree_sums)}));
   if (!e.sessions.empty()) send(ctx_->tracker, box(msg::session_changes{false, std::move(e.sessions)}));
   e.clear();
+  if (processor_.wants_turn() || !inputs_.empty() || !dumps_.empty()) turn_.ask(*this);
+}
+
+void commit_actor::announce_limits(commit::tenant_limits limits) {
+  spdlog::info(fmt::format("tenants with limits: {}", limits.size()));
+  send(ctx_->notifier, box(msg::tenant_limits{std::move(limits)}));
+  next_tenant_report_ms_ = 0;
+}
+
+void commit_actor::announce_throttled(std::vector<commit::throttle_change> changes) {
+  const auto message = box(msg::throttled{std::move(changes)});  // one for all: nobody changes it
+  for (const auto& gateway : ctx_->gateways()) send(gateway, message);
+}
+
+void commit_actor::publish_tenant_report() {
+  constexpr std::int64_t interval_ms = 1'000;
+  const auto now_ms = ctx_->monotonic_ms();
+  if (now_ms < next_tenant_report_ms_) return;
+  next_tenant_report_ms_ = now_ms + interval_ms;
+  ctx_->stats.tenants.set(processor_.report_tenants());
 }
 
 void commit_actor::announce_sessions() {
@@ -302,7 +469,8 @@ void commit_actor::announce_sessions() {
 void commit_actor::checkpoint_if_due() {
   auto& db = processor_.database();
   if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
-  send(ctx_->checkpointer, box(msg::checkpoint{db.take_changes()}));
+  // The log writer passes it on once the log on disk has caught up with the tree.
+  send(ctx_->log_writer, box(msg::checkpoint{db.take_changes()}));
 }
 
 void commit_actor::update_stats() {
@@ -312,6 +480,7 @@ void commit_actor::update_stats() {
   s.node_count = db.node_count() + 1;  // ZooKeeper's count has the root twice
   s.ephemerals_count = db.ephemeral_count();
   s.data_size = db.data_size();
+  s.resources.tree_bytes = db.memory_bytes();
   s.sessions = db.session_count();
   s.local_sessions = processor_.local_sessions();
   if (processor_.read_only() && !s.read_only)

@@ -31,8 +31,9 @@ struct node_context {
   std::unique_ptr<audit::trail> audit;  ///< null: the configuration wants none
   caf::actor actor_gateway;             ///< null: no actor port
   caf::actor feed, node_actors;         ///< null: the configuration names no actors
-  caf::actor backup_keeper;             ///< null: it names no backups
+  caf::actor backup;                    ///< null: it names no backups
   caf::actor port_mover;                ///< null: no peer port. Not supervised: a name lookup may block it
+  caf::actor kerberos;                  ///< null: no keytab
   caf::actor log_reader;                ///< null: the log writer reads by itself
   /// Of the ports that `gateway` and `actor_gateway` belong to, those on the second I/O thread and further ones (io-threads).
   std::vector<caf::actor> more_gateways, more_actor_gateways;
@@ -43,11 +44,20 @@ struct node_context {
   std::int64_t monotonic_ms() const { return around->monotonic_us() / 1000; }
   std::int64_t wall_ms() const { return around->wall_ms(); }
 
+  /// Of both ports and all I/O threads.
+  std::vector<caf::actor> gateways() const {
+    auto all = more_gateways;
+    all.insert(all.end(), more_actor_gateways.begin(), more_actor_gateways.end());
+    all.push_back(gateway);
+    if (actor_gateway) all.push_back(actor_gateway);
+    return all;
+  }
+
   /// All but the supervisor.
   std::vector<caf::actor*> others() {
     std::vector<caf::actor*> all{&gateway, &links,    &election,   &broadcast,   &commit,
                                  &tracker, &notifier, &log_writer, &checkpointer};
-    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup_keeper, &log_reader})
+    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup, &log_reader, &kerberos})
       if (*a) all.push_back(a);
     for (auto* list : {&more_gateways, &more_actor_gateways})
       for (auto& a : *list) all.push_back(&a);

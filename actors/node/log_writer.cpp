@@ -54,7 +54,10 @@ caf::behavior log_writer::make_behavior() {
         flush_sent_ = true;
         send(this, flush_atom::value);
       },
-      [this](flush_atom) { flush(); },
+      [this](flush_atom) {
+        flush_sent_ = false;
+        flush();
+      },
       [this](boxed<msg::log_read>& m) {
         const auto answer = [what = m->what](read_result found, zxid_t) {
           return caf::make_message(box(msg::log_read_done{what, std::move(found)}));
@@ -81,8 +84,12 @@ caf::behavior log_writer::make_behavior() {
         scrubbed_ = m->last;
       },
       [this](boxed<msg::reached>& m) {
-        flush();  // our own log reaches as far as what we say of others
-        ctx_->around->note_reached(m->list);
+        held_reached_ = std::move(*m);  // our own log reaches as far as what we say of others
+        release_held();
+      },
+      [this](boxed<msg::checkpoint>& m) {
+        held_checkpoint_ = std::move(*m);  // one that is still held is of a tree that was replaced
+        release_held();
       },
       [this](boxed<msg::commit_point>& m) { ctx_->around->note_commit_point(m->zxid); },
       [this](boxed<msg::checkpointed>& m) {
@@ -103,7 +110,6 @@ caf::behavior log_writer::make_behavior() {
 void log_writer::on_exit() { reads_.clear(); }
 
 void log_writer::flush() {
-  flush_sent_ = false;
   if (waiting_.empty()) return;
   auto before = ctx_->around->monotonic_us();
   log_->write(waiting_);
@@ -112,8 +118,10 @@ void log_writer::flush() {
   s.log_writes.add(us);
   if (us >= slow_write_us)
     s.events.add(recent_event::kind::node, 0, fmt::format("took {} ms to write to its log", us / 1000));
+  std::uint64_t appended = 0;
   for (auto& op : waiting_) {
     if (auto* a = std::get_if<zab::append_records>(&op)) {
+      appended += a->records.size();
       marks_.appended(a->records);
       if (!a->records.empty()) s.written.add({a->records.back().zxid, before, before + static_cast<std::int64_t>(us)});
     } else if (auto* t = std::get_if<zab::truncate_after>(&op)) {
@@ -127,10 +135,20 @@ void log_writer::flush() {
       if (said) ctx_->around->note_members(said->members);
     }
   }
+  if (appended != 0) s.dashboard.log_batches.add(appended);
   waiting_.clear();
   s.log_records = static_cast<std::uint64_t>(marks_.records());
   send(ctx_->broadcast, box(msg::durable{token_}));
+  release_held();
   if (marks_.bytes() - checked_at_ >= check_space_every(ctx_->config)) check_space();
+}
+
+void log_writer::release_held() {
+  if (!waiting_.empty()) return;
+  if (held_checkpoint_) send(ctx_->checkpointer, box(std::move(*held_checkpoint_)));
+  held_checkpoint_.reset();
+  if (held_reached_) ctx_->around->note_reached(held_reached_->list);
+  held_reached_.reset();
 }
 
 void log_writer::read(wanted_read wanted) {
@@ -165,18 +183,21 @@ void log_writer::check_space() {
   std::uint64_t reusable = free < 2 * c.min_free_bytes ? log_->reusable_bytes() : 0;
   bool low = free + reusable < c.min_free_bytes || free < c.min_free_bytes / 4;
   trim_all_ = low || free + reusable < 2 * c.min_free_bytes;
+  const auto scarce = trim_all_ ? health::state::warning : health::state::ok;
+  ctx_->stats.resources.disk_space = low ? health::state::critical : scarce;
   if (low != space_low_) {
     auto what = fmt::format("{} MiB are free for {}, and {} MiB within its log", free >> 20, c.data_dir.string(),
                             reusable >> 20);
     if (low)
-      spdlog::error(fmt::format(
-          "{}, below min-free-space ({} MiB): this node refuses to lead writes that need space until some is freed",
-          what, c.min_free_bytes >> 20));
+      spdlog::error(
+          fmt::format("{}, below min-free-space ({} MiB): the disk is nearly full; free space, or this node stops when "
+                      "a write fails",
+                      what, c.min_free_bytes >> 20));
     else
-      spdlog::info(fmt::format("{}: writes are taken", what));
+      spdlog::info(fmt::format("{}: the disk has space again", what));
     ctx_->stats.events.add(
         recent_event::kind::node, 0,
-        fmt::format("finds that {}: {}", what, low ? "refuses writes that need space" : "writes are taken"));
+        fmt::format("finds that {}: {}", what, low ? "the disk is nearly full" : "the disk has space again"));
   }
   if (low || space_low_) send(ctx_->commit, box(msg::space{low, free}));
   space_low_ = low;

@@ -3,7 +3,8 @@
 ///
 /// Takes   msg::persist, msg::log_read, msg::find_records, msg::reached, msg::commit_point (broadcast);
 ///         msg::read_past_records (commit, feed);
-///         msg::checkpointed (checkpointer): older records may go; msg::backed_up (backup keeper); msg::read_over and
+///         msg::checkpoint (commit), passed to the checkpointer once all that came before it is on disk;
+///         msg::checkpointed (checkpointer): older records may go; msg::backed_up (backup); msg::read_over and
 ///         msg::log_scrubbed (log reader); msg::tick
 /// Sends   msg::durable, msg::log_read_done, msg::records_read -> broadcast; msg::past_records -> who asked for it; msg::space ->
 ///         commit, at each tick while the disk is low; msg::finish_read -> log reader; msg::fatal -> supervisor
@@ -17,6 +18,7 @@
 
 #include <deque>
 #include <limits>
+#include <optional>
 
 #include "actors/io/event_based_actor.hpp"
 #include "actors/node/context.hpp"
@@ -41,6 +43,7 @@ class log_writer : public io::event_based_actor {
   };
 
   void flush();
+  void release_held();
   void read(wanted_read);
   void begin_reads();
   void trim();
@@ -50,11 +53,14 @@ class log_writer : public io::event_based_actor {
   context_ptr ctx_;
   std::unique_ptr<persistence::log_store> log_;
   std::vector<zab::persist_op> waiting_;
+  // These must not get ahead of `waiting_`. A sync of their own would multiply the delay of a slow disk.
+  std::optional<msg::checkpoint> held_checkpoint_;
+  std::optional<msg::reached> held_reached_;
   std::deque<wanted_read> reads_;  ///< not begun; each asker has one at a time
   bool reader_busy_ = false;
   bool scrubbing_ = false;
   std::uint64_t token_ = 0;
-  bool flush_sent_ = false;
+  bool flush_sent_ = false;  ///< at most one such message is in the mailbox: each would cost a sync
   bool space_low_ = false, trim_all_ = false;
   bool takes_part_ = false;  ///< in an epoch: before that, known damage may be waiting for others to mend it
   std::int64_t scrubbed_us_ = 0;

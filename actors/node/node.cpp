@@ -11,7 +11,7 @@
 #include <random>
 #include <thread>
 
-#include "actors/backup/backup_keeper.hpp"
+#include "actors/backup/backup_actor.hpp"
 #include "actors/config/conf_report.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/extension/feed.hpp"
@@ -26,6 +26,7 @@
 #include "actors/node/checkpointer.hpp"
 #include "actors/node/commit_actor.hpp"
 #include "actors/node/election_actor.hpp"
+#include "actors/node/kerberos_actor.hpp"
 #include "actors/node/listening.hpp"
 #include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
@@ -38,7 +39,6 @@
 #include "actors/node/supervisor.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
 #include "actors/peer/peer_links.hpp"
-#include "actors/peer/secret.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe {
@@ -53,8 +53,8 @@ constexpr std::int64_t zab_tick_ms = 20;
 constexpr std::int64_t session_tick_ms = 100;
 /// The log writer looks at the disk's free space, and trims when nothing else is to be written.
 constexpr std::int64_t disk_tick_ms = 1000;
-/// The keeper of backups says how far the ensemble is.
-constexpr std::int64_t backup_tick_ms = 500;
+/// The backup actor sends heartbeats, and passes the commit point to its process.
+constexpr std::int64_t backup_tick_ms = 250;
 /// The port mover retries an address that it could not open.
 constexpr std::int64_t port_tick_ms = 1000;
 /// Those who may never end have so long for it, once the node has.
@@ -69,6 +69,7 @@ gateway::options gateway_of(const node_config& c) {
   o.slow_request_ms = c.slow_request_ms;
   o.admin.words = c.four_letter_words;
   o.admin.hides_paths = !c.enforced_schemes.empty();
+  o.admin.clickhouse_keeper = c.clickhouse_keeper;
   o.admin.conf = conf_report_of(c);
   fit_to_memory(o, c.memory_bytes, c.serves_actors() ? 2 : 1);
   return o;
@@ -79,6 +80,15 @@ gateway::options actor_gateway_of(const node_config& c) {
   auto o = gateway_of(c);
   o.spoken = gateway::protocol::actors;
   return o;
+}
+
+reloader::hook limits_hook(const node_context& ctx) {
+  return [commit = ctx.commit, gateways = ctx.gateways()](const node_config& fresh) {
+    caf::anon_send(commit, box(msg::tenant_limits{fresh.limits}));
+    for (const auto& one : gateways)
+      caf::anon_send(
+          one, box(gateway::reloaded{fresh.max_client_connections, fresh.max_outstanding, fresh.slow_request_ms}));
+  };
 }
 
 /// Whether the links need look-ups: they have none for addresses.
@@ -96,15 +106,32 @@ void end_at_once(const std::exception& e) {
   std::_Exit(1);
 }
 
+/// Sets `http_port` to 0 if that port is optional and cannot be opened.
+std::unique_ptr<http::server> open_http_ports(node_config& config) {
+  if (config.http_port == 0 && config.metrics_port == 0) return nullptr;
+  try {
+    return std::make_unique<http::server>(config);
+  } catch (const std::runtime_error& e) {
+    if (config.http_port_required || config.http_port == 0) throw;
+    spdlog::warn(fmt::format("running without the admin port: {}; set admin.serverPort or http-port", e.what()));
+  }
+  config.http_port = 0;
+  return config.metrics_port != 0 ? std::make_unique<http::server>(config) : nullptr;
+}
+
+void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
+
 }  // namespace
 
-int run_node(const node_config& given, caf::actor_system_config& caf_config) {
-  const auto config = with_known_members(with_start_addresses(given));
+int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source) {
+  auto config = with_known_members(with_start_addresses(given));
   const auto client_address = persistence::read_client_address(config.data_dir);
   auto known = open_node_types(config);
   auto types = known.requests;
   signals on_signal;
+  const auto opening = std::chrono::steady_clock::now();
   auto storage = persistence::open_storage(storage_of(config));
+  const auto load_time = std::chrono::steady_clock::now() - opening;
   if (!storage.warning.empty()) spdlog::warn(storage.warning);
   if (const auto remark = persistence::warn_of_network(config.data_dir); !remark.empty()) spdlog::warn(remark);
   if (!storage.healing.empty()) spdlog::error(storage.healing);
@@ -117,8 +144,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
                            log_state.last, log_state.current_epoch));
 
   auto ports = open_ports(config);
-  std::unique_ptr<http::server> web;
-  if (config.http_port != 0) web = std::make_unique<http::server>(config);
+  auto web = open_http_ports(config);
 
   caf::actor_system system(caf_config);
   io::io_thread loop(system);
@@ -129,6 +155,13 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
   auto ctx = std::make_shared<node_context>(config, std::make_unique<real_surroundings>(config.data_dir));
   ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
   ctx->stats.of_clients.resize(loops.size());
+  for (auto* each : loops)
+    each->observe_turns([ctx](std::int64_t now_ms, std::uint64_t duration_us, std::uint64_t work) {
+      ctx->stats.longest_step_us.add(now_ms, duration_us);
+      ctx->stats.largest_step_work.add(now_ms, work);
+    });
+  ctx->stats.checkpoint_zxid = applied;
+  ctx->stats.dashboard.database_loads.add(static_cast<std::uint64_t>(load_time / std::chrono::microseconds(1)));
   ctx->stats.members.set(config.membership(), config.id);
   ctx->stats.members.set_own_addresses({config.clients(), config.peer_address});
   auto* runs_types = new node_executor(system, types->known, ctx->stats);
@@ -149,6 +182,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     ctx->log_reader = system.spawn<log_reader, caf::detached>(ctx);
     ctx->log_writer = system.spawn<log_writer, caf::detached>(ctx, std::move(storage.log), applied);
     ctx->checkpointer = system.spawn<checkpointer, caf::detached>(ctx, std::move(storage.state));
+    if (const auto server = sasl_credentials_of(config); !server.keytab.empty())
+      ctx->kerberos = system.spawn<kerberos_actor, caf::detached>(ctx, server);
     ctx->notifier = system.spawn<watch_notifier_actor, caf::lazy_init>(host, ctx);
     ctx->commit =
         system.spawn<commit_actor, caf::lazy_init>(host, ctx, std::move(storage.database), log_state.committed);
@@ -158,7 +193,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     node_tls tls(*ctx);
     if (!config.audit_file.empty()) ctx->audit = std::make_unique<audit::trail>(config.audit_file, config.audit_form);
     links.boot = static_cast<std::uint64_t>(std::random_device{}()) << 32 | std::random_device{}();
-    if (!config.link_secret.empty()) links.secret = peer::read_secret(config.link_secret);
+    links.secret = link_secret_of(config);
     links.certificates = tls.of_links();
     caf::actor resolver;
     if (dials_names(links)) {
@@ -166,8 +201,13 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
       may_straggle(resolver);
     }
     ctx->links = peer::spawn_peer_links(system, loop, std::move(ports.peers), std::move(links), ctx->stats);
+    auto of_client_port = gateway_of(config);
+    if (config.client_port_tls)
+      of_client_port.detect_tls = [&tls](io::descriptor fd, io::peer_name from) {
+        tls.detect_tls(std::move(fd), std::move(from));
+      };
     const auto client_port =
-        gateway::spawn_gateways(system, loops, std::move(ports.clients), gateway_of(config), ctx->stats);
+        gateway::spawn_gateways(system, loops, std::move(ports.clients), of_client_port, ctx->stats);
     ctx->gateway = client_port.front();
     ctx->more_gateways = {client_port.begin() + 1, client_port.end()};
     std::vector<caf::actor> actor_port;
@@ -183,7 +223,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
       may_straggle(ctx->node_actors);
     }
     ctx->stats.backups.wanted = config.backup.on();
-    if (config.backup.on()) ctx->backup_keeper = system.spawn<backup_keeper, caf::detached>(ctx);
+    if (config.backup.on()) ctx->backup = system.spawn<backup_actor, caf::detached>(ctx);
     if (config.peer_address) {
       ctx->port_mover = system.spawn<port_mover, caf::detached>(ctx, given, client_address);
       may_straggle(ctx->port_mover);
@@ -194,15 +234,24 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config) {
     for (auto& a : {ctx->election, ctx->broadcast}) loop.subscribe_tick(a, zab_tick_ms);
     loop.subscribe_tick(ctx->commit, session_tick_ms);
     for (auto& a : {ctx->log_writer, ctx->checkpointer}) loop.subscribe_tick(a, disk_tick_ms);
-    if (ctx->backup_keeper) loop.subscribe_tick(ctx->backup_keeper, backup_tick_ms);
+    if (ctx->backup) loop.subscribe_tick(ctx->backup, backup_tick_ms);
     service_manager manager(loop, ctx->stats);
-    on_signal.deliver_to(loop, [&](const char* name) {
+    reloader reload(source);
+    reload.add("the log level", set_log_level, {"log-level"});
+    tls.add_hooks(reload);
+    reload.add("users and superusers", [ctx](const node_config& fresh) { reload_accounts(ctx->commit, fresh); },
+               {"sasl-users", "sasl-section", "jaas-properties", "sasl-super-user", "sasl-super-users", "super-digest",
+                "x509-super-user"});
+    reload.add("the limits on clients", limits_hook(*ctx),
+               {"limits", "max-client-connections", "max-outstanding", "slow-request"});
+    const auto shut_down = [&](const char* name) {
       manager.stopping();
       caf::anon_send(ctx->supervisor, box(msg::shut_down{name}));
-    });
+    };
+    on_signal.deliver_to(loop, shut_down, [&] { reload.request(); });
 
     ctx->stats.started_ms = ctx->monotonic_ms(), ctx->stats.started_wall_ms = ctx->wall_ms();
-    caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit});
+    caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit, ctx->backup});
     gateway::start_gateways(client_port, ctx->commit);
     if (!actor_port.empty()) gateway::start_gateways(actor_port, ctx->commit);
     if (ctx->node_actors) caf::anon_send(ctx->node_actors, box(msg::questions{}));  // its first message: it begins

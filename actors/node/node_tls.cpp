@@ -3,38 +3,63 @@
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/config/credentials.hpp"
 #include "actors/gateway/gateway.hpp"
-#include "actors/http/server.hpp"
-#include "actors/peer/secret.hpp"
 
 namespace troupe {
 
 node_tls::node_tls(actors::node_context& ctx) : ctx_(ctx) {
   const auto& c = ctx.config;
   auto of_ports = c.tls;
-  if (!c.link_secret.empty()) of_ports.ticket_secret = peer::read_secret(c.link_secret);
+  of_ports.ticket_secret = link_secret_of(c);
   tls::certificate_keeper::list all;
   const auto make = [&](const char* whose, const tls::settings& files, tls::other_end who) {
     return all.emplace_back(std::make_shared<tls::live_certificates>(whose, files, who));
   };
-  if (c.secure_client_port != 0 || c.secure_actor_port != 0)
-    of_clients_ = make("TLS for clients", of_ports, tls::other_end::client);
+  if (c.has_tls_for_clients()) of_clients_ = make("TLS for clients", of_ports, tls::other_end::client);
   if (c.peer_address && !c.link_tls.certificate.empty())
     of_links_ = make("TLS between nodes", c.link_tls, tls::other_end::node);
-  if (c.http_port != 0 && c.http_tls) {
-    auto files = of_ports;
-    // Prometheus and probes have no certificate. Whoever uses the console may sign in with one.
-    const bool signs_in = http::has_console(c) && files.of_clients != tls::demand::none && !files.authorities.empty();
-    files.of_clients = signs_in ? tls::demand::want : tls::demand::none;
-    of_http_ = make("TLS for HTTP", files, tls::other_end::client);
-  }
+  if (c.http_port != 0 && c.http_tls) of_http_ = make("TLS for HTTP", c.http_tls_settings(), tls::other_end::http);
   keeper_ = std::make_unique<tls::certificate_keeper>(
       std::move(all), [&stats = ctx.stats](std::int64_t first_end_s) { stats.certificate_ends_s = first_end_s; });
+}
+
+void node_tls::add_hooks(reloader& reload) const {
+  std::vector<std::string> keys{"tls-certificate",
+                                "tls-key",
+                                "tls-key-password",
+                                "tls-key-password-file",
+                                "tls-authorities",
+                                "tls-authorities-password",
+                                "tls-authorities-password-file",
+                                "tls-client-certificates",
+                                "tls-protocols",
+                                "tls-ciphers"};
+  if (of_clients_) {
+    const auto apply = [certificates = of_clients_](const node_config& fresh) { certificates->reload(fresh.tls); };
+    reload.add("TLS for clients", apply, keys);
+  }
+  if (of_http_) {
+    const auto apply = [certificates = of_http_, console = ctx_.config.has_console()](node_config fresh) {
+      fresh.console = console;  // changes only with a restart
+      certificates->reload(fresh.http_tls_settings());
+    };
+    keys.insert(keys.end(), {"http-certificate", "http-key", "http-key-password", "http-key-password-file"});
+    reload.add("TLS for HTTP", apply, keys);
+  }
+  if (of_links_) {
+    const auto apply = [certificates = of_links_](const node_config& fresh) { certificates->reload(fresh.link_tls); };
+    reload.add("TLS between nodes", apply,
+               {"link-certificate", "link-key", "link-key-password", "link-key-password-file", "link-authorities",
+                "link-authorities-password", "link-authorities-password-file", "link-protocols", "link-ciphers"});
+  }
 }
 
 void node_tls::serve(caf::actor_system& system, node_ports& ports) {
   if (ports.secure_clients.fd) clients_ = open(system, ports.secure_clients, "secure client port", ctx_.gateway);
   if (ports.secure_actors.fd) actors_ = open(system, ports.secure_actors, "secure actor port", ctx_.actor_gateway);
+  io::listener none;  // the gateway keeps the client port, which a reconfiguration may move
+  if (ctx_.config.client_port_tls) shared_ = open(system, none, "client port", ctx_.gateway);
 }
 
 std::unique_ptr<tls::tls_port> node_tls::open(caf::actor_system& system, io::listener& at, const char* name,

@@ -84,7 +84,6 @@ void port_mover::move_client_port() {
     return;
   clients_.listening = wanted;
   send(ctx_->links, box(msg::client_address{wanted}));
-  if (ctx_->backup_keeper) send(ctx_->backup_keeper, box(msg::client_address{wanted}));
 }
 
 bool port_mover::move_listener(const char* what, const endpoint& from, const endpoint& to, opener open_port,

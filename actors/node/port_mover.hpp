@@ -4,7 +4,7 @@
 ///
 /// Owns    the file `client-address` of the data directory.
 /// Takes   msg::members, msg::role (broadcast); msg::tick (the I/O thread): it retries an address that could not be opened
-/// Sends   io::listener -> peer links or gateway, which close their old one; msg::client_address -> peer links, backup keeper
+/// Sends   io::listener -> peer links or gateway, which close their old one; msg::client_address -> peer links
 /// Dies    after the other actors, when the wiring ends it.
 /// Invariants: an old port is closed only after the new one is open; established connections stay.
 

@@ -1,5 +1,5 @@
 #pragma once
-/// SIGTERM and SIGINT as events of the I/O thread.
+/// SIGTERM, SIGINT and SIGHUP as events of the I/O thread.
 
 #include <pthread.h>
 #include <signal.h>
@@ -23,25 +23,34 @@ class signals final : public io::fd_handler {
     sigemptyset(&mask_);
     sigaddset(&mask_, SIGTERM);
     sigaddset(&mask_, SIGINT);
+    sigaddset(&mask_, SIGHUP);
     if (pthread_sigmask(SIG_BLOCK, &mask_, nullptr) != 0)
       throw std::system_error(errno, std::generic_category(), "pthread_sigmask");
     signal(SIGPIPE, SIG_IGN);
     fd_.reset(signalfd(-1, &mask_, SFD_CLOEXEC | SFD_NONBLOCK));
     if (!fd_) throw std::system_error(errno, std::generic_category(), "signalfd");
   }
-  void deliver_to(io::io_thread& loop, std::function<void(const char* name)> what) {
-    what_ = std::move(what);
+  void deliver_to(io::io_thread& loop, std::function<void(const char* name)> stop, std::function<void()> reload) {
+    stop_ = std::move(stop);
+    reload_ = std::move(reload);
     loop.watch(fd_.get(), EPOLLIN, this);
   }
   void on_ready(int fd, std::uint32_t) override {
     signalfd_siginfo info;
-    while (read(fd, &info, sizeof info) == sizeof info) what_(info.ssi_signo == SIGINT ? "SIGINT" : "SIGTERM");
+    while (read(fd, &info, sizeof info) == sizeof info) {
+      if (info.ssi_signo == SIGHUP) {
+        reload_();
+      } else {
+        stop_(info.ssi_signo == SIGINT ? "SIGINT" : "SIGTERM");
+      }
+    }
   }
 
  private:
   sigset_t mask_;
   io::descriptor fd_;
-  std::function<void(const char*)> what_;
+  std::function<void(const char*)> stop_;
+  std::function<void()> reload_;
 };
 
 }  // namespace troupe::actors

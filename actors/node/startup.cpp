@@ -38,6 +38,7 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   for (auto& m : c.members) o.members.push_back({m.id, m.address.host, m.address.port});
   for (auto& m : file.members) o.configured.push_back({m.id, m.address.host, m.address.port});
   o.secret_required = c.link_secret_required;
+  o.verifies_names = c.link_verifies_names;
   o.tls_required = c.link_tls_required;
   o.heartbeat_ms = c.link_heartbeat_ms;
   o.timeout_ms = c.link_timeout_ms;

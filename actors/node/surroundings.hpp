@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <random>
 
+#include "base/resident_memory.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "persistence/directory/older_copies.hpp"
@@ -38,6 +39,7 @@ class surroundings {
   virtual void note_reached(const std::vector<zab::reach>&) const {}
   /// The commit point, for the next start. In one node, always the same actor calls this.
   virtual void note_commit_point(zxid_t) const {}
+  virtual std::uint64_t resident_bytes() const { return 0; }  ///< of the process; 0: unknown
 };
 
 class real_surroundings final : public surroundings {
@@ -53,6 +55,7 @@ class real_surroundings final : public surroundings {
     return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
   }
   std::uint64_t free_bytes() const override { return persistence::free_bytes(data_dir_); }
+  std::uint64_t resident_bytes() const override { return resident_memory_bytes(); }
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }
   void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what, medium_); }
   void note_members(const zab::membership& now) const override {

@@ -1,18 +1,13 @@
 #include "actors/node/watch_notifier_actor.hpp"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
-#include <caf/atom.hpp>
 #include <utility>
 
-#include "actors/admin/report_sources.hpp"
 #include "actors/gateway/connection_id.hpp"
-#include "actors/io/io_thread.hpp"
 
 namespace troupe::actors {
-
-namespace {
-using turn_atom = caf::atom_constant<caf::atom("turn")>;
-}  // namespace
 
 watch_notifier_actor::watch_notifier_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx,
                                            watch::subscription_limits limits)
@@ -22,34 +17,58 @@ caf::behavior watch_notifier_actor::make_behavior() {
   stop_node_on_exception(this, ctx_, "watch notifier");
   return {
       [this](boxed<stream_batch>& in) {
-        delivery_batch out;
+        auto out = begin_step();
         notifier_.step(std::move(*in), out);
-        auto& s = ctx_->stats;
-        s.watch_count = notifier_.watch_count();
-        s.watched_paths = notifier_.watched_paths(), s.watching_connections = notifier_.watching_connections();
         dispatch(std::move(out));
       },
       [this](boxed<msg::past_records>& m) {
-        delivery_batch out;
+        auto out = begin_step();
         notifier_.on_past_records(std::move(*m), out);
         dispatch(std::move(out));
       },
+      [this](boxed<msg::tenant_limits>& m) { notifier_.set_tenant_limits(m->list); },
       [this](boxed<msg::drained>& m) {
-        delivery_batch out;
+        auto out = begin_step();
         notifier_.on_drained(m->conn, out);
         dispatch(std::move(out));
       },
       [this](boxed<msg::report>& m) {
+        if (m->data.what == admin::query::watches) {
+          listings_.push_back({m, admin::watches_collector(std::move(m->sessions))});
+          return turn_.ask(*this);
+        }
         admin::report_watches(m->data, notifier_, m->sessions);
-        const auto asker = m->reply_to ? m->reply_to : ctx_->gateway;
-        send(asker, std::move(m));
+        answer(std::move(m));
       },
       [this](turn_atom) {
-        delivery_batch out;
+        turn_.begin();
+        collect_listing();
+        auto out = begin_step();
         notifier_.take_turns(out);
         dispatch(std::move(out));
       },
   };
+}
+
+delivery_batch watch_notifier_actor::begin_step() {
+  notifier_.begin_step(ctx_->config.step_work);
+  const auto& meters = ctx_->stats.resources;
+  notifier_.limit_memory({meters.watch_limit_bytes, meters.restored_watch_limit_bytes});
+  return {};
+}
+
+void watch_notifier_actor::answer(boxed<msg::report> report) {
+  const auto asker = report->reply_to ? report->reply_to : ctx_->gateway;
+  send(asker, std::move(report));
+}
+
+/// A listing has a budget of its own, so that neither it nor the clients starve the other.
+void watch_notifier_actor::collect_listing() {
+  if (listings_.empty()) return;
+  auto& first = listings_.front();
+  if (!first.collector.collect(notifier_, ctx_->config.step_work, first.report->data.watches)) return;
+  answer(std::move(first.report));
+  listings_.pop_front();
 }
 
 void watch_notifier_actor::deliver(delivery_batch&& out) {
@@ -82,17 +101,30 @@ void watch_notifier_actor::deal_out(delivery_batch&& out) {
 }
 
 void watch_notifier_actor::dispatch(delivery_batch&& out) {
+  auto& s = ctx_->stats;
+  s.watch_count = notifier_.watch_count();
+  admin::publish_fired_watches(s.dashboard, notifier_);
+  s.watched_paths = notifier_.watched_paths();
+  s.watching_connections = notifier_.watching_connections();
   deliver(std::move(out));
+  auto& meters = ctx_->stats.resources;
+  meters.watch_bytes = notifier_.watch_bytes();
+  meters.event_bytes = notifier_.event_bytes();
+  meters.watches_refused = notifier_.watches_refused();
+  report_tenant_refusals();
   auto wants = notifier_.take_wants();
   for (auto& r : wants.reads) send(ctx_->commit, box(msg::read_past_records{r, ctx_->config.chunk_bytes}));
   if (!wants.states.empty()) send(ctx_->commit, box(msg::states_wanted{std::move(wants.states)}));
-  if (wants.turn) ask_for_turn();
+  if (wants.turn || !listings_.empty()) turn_.ask(*this);
 }
 
-void watch_notifier_actor::ask_for_turn() {
-  auto* loop = dynamic_cast<io::io_thread*>(unit());
-  if (loop == nullptr) return send(this, turn_atom::value);
-  loop->defer([self = caf::actor_cast<caf::actor>(this)] { caf::anon_send(self, turn_atom::value); });
+void watch_notifier_actor::report_tenant_refusals() {
+  for (const auto& line : notifier_.take_tenant_refusals()) {
+    ++ctx_->stats.tenants.closed_for_watches;
+    if (ctx_->monotonic_ms() < log_again_ms_) continue;  // clients must not fill the log
+    log_again_ms_ = ctx_->monotonic_ms() + 1'000;
+    spdlog::warn(line);
+  }
 }
 
 }  // namespace troupe::actors

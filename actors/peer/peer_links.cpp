@@ -64,12 +64,13 @@ void peer_links::on_exit() {
   links_.clear(), gone_.clear(), dirty_.clear(), peers_.clear();
   stats_.links_up = 0;
   if (resolver_) send_exit(resolver_, caf::exit_reason::user_shutdown);
-  resolver_ = election_ = broadcast_ = commit_ = nullptr;
+  resolver_ = election_ = broadcast_ = commit_ = backup_ = nullptr;
   self_ = nullptr;  // whoever resumes us holds a reference of its own
 }
 
 void peer_links::begin(const start& s) {
   election_ = s.election, broadcast_ = s.broadcast, commit_ = s.commit;
+  backup_ = s.backup;
   if (std::exchange(started_, true)) return;
   resolver_ = s.resolver;
   if (options_.certificates)
@@ -82,14 +83,26 @@ void peer_links::begin(const start& s) {
 }
 
 void peer_links::send_frames(const msg::peer_send& m) {
+  constexpr auto accepts_backup_frames = level_since("Hello.version: accepts the frames of backup.capnp");
   for (auto& f : m.frames) {
-    auto* p = find(f.to);
-    if (!p || !p->up) continue;
-    p->up->out.push(static_cast<kind>(f.what), f.body);
-    touch(*p->up);
-    if (p->up->out.waiting() > options_.max_output) flush(*p->up);
-    if (p->up && p->up->out.waiting() > options_.max_output) drop(*p->up, "it takes less than we have to say");
+    if (f.what == msg::channel::backup) {
+      std::vector<node_id> receivers;  // sending may drop a link, and its peer with it
+      for (const auto& p : peers_)
+        if (p.up && p.up->level >= accepts_backup_frames) receivers.push_back(p.who.id);
+      for (const auto to : receivers) send_frame(to, f.what, f.body);
+    } else {
+      send_frame(f.to, f.what, f.body);
+    }
   }
+}
+
+void peer_links::send_frame(node_id to, msg::channel what, const shared_bytes& body) {
+  auto* p = find(to);
+  if (!p || !p->up) return;
+  p->up->out.push(static_cast<kind>(what), body);
+  touch(*p->up);
+  if (p->up->out.waiting() > options_.max_output) flush(*p->up);
+  if (p->up && p->up->out.waiting() > options_.max_output) drop(*p->up, "it takes less than we have to say");
 }
 
 void peer_links::touch(link& l) {
@@ -127,6 +140,10 @@ void peer_links::on_tick(std::int64_t now_ms) {
     }
     if (l.state != link::phase::gone) ++i;  // drop takes it out of links_
   }
+  // The links share the bytes of each proposal, so the longest queue contains the others.
+  std::size_t longest_queue_bytes = 0;
+  for (const auto& l : links_) longest_queue_bytes = std::max(longest_queue_bytes, l->out.waiting());
+  stats_.resources.peer_output_bytes = longest_queue_bytes;
   if (!started_) return;
   if (led_ms_ == 0 || stats_.role != node_stats::role_is::looking) led_ms_ = now_ms;
   tell_who_is_missing(now_ms);

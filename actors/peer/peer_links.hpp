@@ -8,7 +8,7 @@
 ///         msg::ensemble_level (commit): who knows less is refused from now on; msg::members (broadcast): whom we dial, and where;
 ///         msg::tick (the I/O thread): heartbeats, silence, dials; io::resolved (the resolver);
 ///         io::listener, which replaces its own, and msg::client_address (port mover)
-/// Sends   msg::peer_frames -> election or broadcast, by channel; msg::link_state -> both; msg::receiving -> broadcast;
+/// Sends   msg::peer_frames -> election, broadcast or backup, by channel; msg::link_state -> both; msg::receiving -> broadcast;
 ///         msg::peer_release -> commit
 /// Dies    with the node, closing every link.
 /// Invariants: what arrives from a peer is between its `up` and its `down`, in the order in which the peer sent it; a
@@ -38,6 +38,7 @@ struct start {
   caf::actor election, broadcast;
   caf::actor resolver{};  ///< none: the links spawn one when a name needs it. It ends with them
   caf::actor commit{};    ///< hears of the peers' releases; none: nobody does
+  caf::actor backup{};    ///< none: frames of that channel are dropped
 };
 
 class peer_links final : public io::pinned_actor, public io::turn_hook, public io::fd_handler, public link_owner {
@@ -79,6 +80,7 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   // ---- peer_links.cpp: the actor, what goes out
   void begin(const start&);
   void send_frames(const msg::peer_send&);
+  void send_frame(node_id to, msg::channel, const shared_bytes& body);
   void on_tick(std::int64_t now_ms);
   void tell_who_is_missing(std::int64_t now_ms);
   void before_wait() override;
@@ -133,7 +135,7 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   io::listener listener_;
   options options_;  ///< constant but for what a node without data learns of its ensemble
   node_stats& stats_;
-  caf::actor election_, broadcast_, resolver_, commit_;
+  caf::actor election_, broadcast_, resolver_, commit_, backup_;
   caf::strong_actor_ptr self_;  ///< the loop points at us: we live until on_exit
 
   level_t level_;                                ///< of the ensemble

@@ -86,6 +86,10 @@ void peer_links::receive_some(link& l) {
       for_election_.push_back({l.peer, msg::channel::election, std::move(body)});
     } else if (what == kind::zab) {
       for_broadcast_.push_back({l.peer, msg::channel::zab, std::move(body)});
+    } else if (what == kind::backup && backup_) {
+      // A copy, because the backup actor may be slow to release the receive buffer.
+      std::vector<msg::peer_frame> heartbeat{{l.peer, msg::channel::backup, shared_bytes::copy_of(body.view())}};
+      hand_on(heartbeat, backup_);
     }
   }
   hand_on(for_election_, election_);

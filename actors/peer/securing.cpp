@@ -65,7 +65,7 @@ void peer_links::on_shaken(tls::shaken& s) {
 
 /// The authority may have signed certificates of others, too, such as clients.
 std::string peer_links::wrong_with_certificate(const link& l, node_id from) const {
-  if (!l.secured) return {};
+  if (!l.secured || !options_.verifies_names) return {};
   const auto who =
       std::find_if(options_.members.begin(), options_.members.end(), [&](auto& m) { return m.id == from; });
   if (who == options_.members.end()) {  // no list says whose certificate it has to have

@@ -2,15 +2,20 @@
 
 #include <fmt/format.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
+#include <algorithm>
+#include <array>
 #include <ctime>
 #include <fstream>
 #include <stdexcept>
+#include <vector>
 
 #include "actors/io/tls_stream.hpp"
+#include "actors/tls/distinguished_name.hpp"
+#include "actors/tls/key_store.hpp"
+#include "actors/tls/negotiation.hpp"
 #include "actors/tls/tickets.hpp"
 
 namespace troupe::tls {
@@ -18,40 +23,156 @@ namespace {
 
 constexpr int warn_days_before = 30;
 constexpr std::int64_t seconds_a_day = 24 * 3600;
+constexpr std::size_t max_file_bytes = 16 << 20;
+
+using certificate_list = std::vector<certificate_ptr>;
 
 [[noreturn]] void fail(const std::filesystem::path& file, const std::string& what) {
+  ERR_clear_error();
   throw std::runtime_error(file.string() + ": " + what);
 }
 
-void check_readable(const std::filesystem::path& file, const char* what) {
-  std::ifstream in(file);
-  if (!in) fail(file, "cannot be read: " + std::generic_category().message(errno));
-  std::string line;
-  while (std::getline(in, line))
-    if (line.starts_with("-----BEGIN ")) return;
-  fail(file, fmt::format("holds no {} in PEM form. Of a Java key store: `keytool -importkeystore -srckeystore {} "
-                         "-destkeystore store.p12 -deststoretype pkcs12`, then `openssl pkcs12 -in store.p12 -nodes "
-                         "-out store.pem`",
-                         what, file.filename().string()));
+std::string read_bytes(const std::filesystem::path& file) {
+  if (file.empty()) throw std::runtime_error("the configuration no longer names the file; to stop using TLS, restart");
+  std::ifstream in(file, std::ios::binary);
+  std::string bytes;
+  std::array<char, 4096> block{};
+  while (in && bytes.size() <= max_file_bytes) {
+    in.read(block.data(), block.size());
+    bytes.append(block.data(), static_cast<std::size_t>(in.gcount()));
+  }
+  if (bytes.size() > max_file_bytes) fail(file, "is larger than 16 MiB, which no key store is");
+  if (!in.eof()) fail(file, "cannot be read: " + std::generic_category().message(errno));
+  return bytes;
 }
 
-/// A node has nobody who could be asked for it.
-int no_password(char*, int, int, void*) { return 0; }
+std::string password_of(const std::string& password, const std::filesystem::path& file) {
+  if (file.empty()) return password;
+  auto text = read_bytes(file);
+  if (text.ends_with('\n')) text.pop_back();
+  if (text.ends_with('\r')) text.pop_back();
+  return text;
+}
 
-void ask_for_certificates(SSL_CTX* c, const settings& s) {
-  check_readable(s.authorities, "certificate");
-  if (SSL_CTX_load_verify_file(c, s.authorities.c_str()) != 1)
-    fail(s.authorities, "holds no good certificates: " + io::last_tls_complaint());
-  SSL_CTX_set_client_CA_list(c, SSL_load_client_CA_file(s.authorities.c_str()));
+key_store read_store(const std::filesystem::path& file, const std::string& password, store_part part) {
+  const auto bytes = read_bytes(file);
+  if (bytes.empty()) fail(file, "is empty");
+  try {
+    return parse_key_store(bytes, password, part);
+  } catch (const std::runtime_error& e) {
+    const std::string what = e.what();
+    const auto* key = part == store_part::certificates ? "authorities" : "key";
+    const bool is_about_password = what.find("password") != std::string::npos;
+    fail(file, is_about_password ? fmt::format("{} (see the *-{}-password keys)", what, key) : what);
+  }
+}
+
+bool is_issuer(const certificate_ptr& issuer, const certificate_ptr& subject) {
+  return X509_check_issued(issuer.get(), subject.get()) == X509_V_OK;
+}
+
+bool has_expired(const certificate_ptr& certificate) { return end_of(certificate.get()) < std::time(nullptr); }
+
+/// Appends the issuer of the chain's last certificate, then its issuer, and so on. A renewed CA is preferred to its old version.
+void complete_chain(certificate_list& chain, certificate_list candidates) {
+  std::stable_sort(candidates.begin(), candidates.end(),
+                   [](const auto& a, const auto& b) { return end_of(a.get()) > end_of(b.get()); });
+  while (!is_issuer(chain.back(), chain.back())) {
+    const auto issuer = std::find_if(candidates.begin(), candidates.end(),
+                                     [&](const auto& candidate) { return is_issuer(candidate, chain.back()); });
+    if (issuer == candidates.end()) return;
+    chain.push_back(*issuer);
+    candidates.erase(issuer);
+  }
+}
+
+struct own_identity {
+  key_ptr key;
+  certificate_list chain;  ///< the node's certificate first
+};
+
+own_identity read_identity(const settings& s) {
+  const auto password = password_of(s.key_password, s.key_password_file);
+  const bool is_one_file = s.key == s.certificate;
+  const auto store =
+      read_store(s.certificate, password, is_one_file ? store_part::keys_and_certificates : store_part::certificates);
+  if (store.certificates.empty()) fail(s.certificate, "holds no certificate");
+  const auto keys = is_one_file ? store.keys : read_store(s.key, password, store_part::keys_and_certificates).keys;
+  if (keys.empty()) fail(s.key, "holds no private key; name a file that has the certificate's key");
+
+  // Of several entries, use the one that stays valid longest.
+  own_identity best;
+  for (const auto& key : keys) {
+    for (const auto& certificate : store.certificates) {
+      const bool is_better = !best.key || end_of(certificate.get()) > end_of(best.chain.front().get());
+      if (is_better && X509_check_private_key(certificate.get(), key.get()) == 1) best = {key, {certificate}};
+      if (store.is_pem) break;  // its first certificate is the node's
+    }
+  }
+  if (!best.key) fail(s.key, "holds no key of that certificate (" + s.certificate.string() + ")");
+  if (store.is_pem) {
+    best.chain = store.certificates;
+  } else {
+    complete_chain(best.chain, store.certificates);
+  }
+  ERR_clear_error();
+  return best;
+}
+
+void present(SSL_CTX* c, const own_identity& own, const settings& s) {
+  bool accepted =
+      SSL_CTX_use_certificate(c, own.chain.front().get()) == 1 && SSL_CTX_use_PrivateKey(c, own.key.get()) == 1;
+  for (std::size_t i = 1; accepted && i < own.chain.size(); ++i)
+    accepted = SSL_CTX_add1_chain_cert(c, own.chain[i].get()) == 1;
+  if (!accepted) fail(s.certificate, "OpenSSL refuses the certificate: " + io::last_tls_complaint());
+}
+
+certificate_list read_authorities(const settings& s) {
+  if (s.of_clients == demand::none) return {};
+  const auto password = password_of(s.authorities_password, s.authorities_password_file);
+  auto trusted = read_store(s.authorities, password, store_part::certificates).trusted;
+  if (trusted.empty()) fail(s.authorities, "holds no trusted certificate");
+  return trusted;
+}
+
+/// The HTTP port looks at the result of the verification after the handshake.
+int accept_any_certificate(int, X509_STORE_CTX*) { return 1; }
+
+void ask_for_certificates(SSL_CTX* c, const certificate_list& authorities, const settings& s, other_end who) {
+  for (const auto& one : authorities) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(c), one.get()) != 1 || SSL_CTX_add_client_CA(c, one.get()) != 1)
+      fail(s.authorities, "OpenSSL refuses a certificate: " + io::last_tls_complaint());
+  }
+  // As in a Java trust store, an intermediate CA is a trust anchor without its root.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(c), X509_V_FLAG_PARTIAL_CHAIN);
   const int fail_without = s.of_clients == demand::need ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
-  SSL_CTX_set_verify(c, SSL_VERIFY_PEER | fail_without, nullptr);
+  SSL_CTX_set_verify(c, SSL_VERIFY_PEER | fail_without, who == other_end::http ? accept_any_certificate : nullptr);
 }
 
-/// Links live long, and each is a new session. Who closes one says no goodbye: frames have a length.
-void fit_for_links(SSL_CTX* c) {
+/// Links live long, and a resumed HTTP session would keep its identity after its CA was removed. Both protocols have lengths, so
+/// a connection may end without a TLS alert.
+void disable_resumption(SSL_CTX* c) {
   SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(c, 0);
   SSL_CTX_set_options(c, SSL_OP_NO_TICKET | SSL_OP_IGNORE_UNEXPECTED_EOF);
+}
+
+/// A CA that has expired already is ignored if this node's chain does not need it and a valid CA remains: bundles keep such CAs.
+expiry first_expiry(certificate_list chain, const certificate_list& authorities, const settings& s) {
+  expiry first{end_of(chain.front().get()), "the certificate in " + s.certificate.string()};
+  const auto consider = [&](const certificate_ptr& ca, const std::filesystem::path& file) {
+    if (end_of(ca.get()) >= first.at_s) return;
+    const auto name = distinguished_name(*X509_get_subject_name(ca.get()));
+    first = {end_of(ca.get()), fmt::format("the CA certificate '{}' in {}", name, file.string())};
+  };
+  for (const auto& one : chain) consider(one, s.certificate);
+  complete_chain(chain, authorities);
+  for (const auto& one : chain) consider(one, s.authorities);
+  const bool all_expired = std::all_of(authorities.begin(), authorities.end(), has_expired);
+  for (const auto& one : authorities) {
+    if (all_expired || !has_expired(one)) consider(one, s.authorities);
+  }
+  return first;
 }
 
 }  // namespace
@@ -61,44 +182,37 @@ std::int64_t end_of(const X509* certificate) {
   return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 ? ::timegm(&end) : 0;
 }
 
-std::string remark_on_expiry(const std::filesystem::path& file, std::int64_t ends_s) {
-  if (ends_s == 0) return {};
-  const auto left_s = ends_s - std::time(nullptr);
-  if (left_s < 0) return fmt::format("the certificate in {} has expired: others will refuse it", file.string());
+std::string expiry::warning() const {
+  if (at_s == 0) return {};
+  const auto left_s = at_s - std::time(nullptr);
+  if (left_s < 0) return what + " has expired: others will refuse it";
   const auto days = left_s / seconds_a_day;
   if (days >= warn_days_before) return {};
-  return fmt::format("the certificate in {} expires in {} days", file.string(), days);
+  return fmt::format("{} expires in {} days", what, days);
 }
 
 loaded load(const settings& s, other_end who) {
   ERR_clear_error();
   const auto* method = who == other_end::node ? TLS_method() : TLS_server_method();
-  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(method), SSL_CTX_free);
+  const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(method), SSL_CTX_free);
   if (!context) throw std::runtime_error("OpenSSL does not start: " + io::last_tls_complaint());
   auto* c = context.get();
   SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
   SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
-  SSL_CTX_set_default_passwd_cb(c, no_password);
 
-  check_readable(s.certificate, "certificate");
-  if (SSL_CTX_use_certificate_chain_file(c, s.certificate.c_str()) != 1)
-    fail(s.certificate, "holds no good certificate: " + io::last_tls_complaint());
-  check_readable(s.key, "key");
-  // OpenSSL compares a key only with a certificate of the same type: an RSA key beside an EC certificate loads without an error.
-  if (SSL_CTX_use_PrivateKey_file(c, s.key.c_str(), SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(c) != 1) {
-    const auto why = io::last_tls_complaint();
-    fail(s.key, "holds no key of that certificate without a password (`openssl pkey` takes one away): " + why);
-  }
-  if (s.of_clients != demand::none) ask_for_certificates(c, s);
-  if (who == other_end::node)
-    fit_for_links(c);
-  else
+  restrict_negotiation(*c, s);
+  const auto own = read_identity(s);
+  present(c, own, s);
+  const auto authorities = read_authorities(s);
+  if (!authorities.empty()) ask_for_certificates(c, authorities, s, who);
+  if (who == other_end::client) {
     give_tickets(*c, s.of_clients, s.ticket_secret);
-
-  loaded result{context, {}, end_of(SSL_CTX_get0_certificate(c))};
-  result.warning = remark_on_expiry(s.certificate, result.ends_s);
-  return result;
+  } else {
+    disable_resumption(c);
+  }
+  ERR_clear_error();
+  return {context, first_expiry(own.chain, authorities, s)};
 }
 
 }  // namespace troupe::tls

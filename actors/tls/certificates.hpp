@@ -1,11 +1,12 @@
 #pragma once
-/// The PEM files of a port with TLS, as OpenSSL wants them.
+/// Builds the OpenSSL context of a port with TLS from its files.
 
 #include <openssl/types.h>
 
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace troupe::tls {
 
@@ -22,26 +23,39 @@ struct settings {
   std::filesystem::path authorities;  ///< who signs certificates of clients; empty if nobody is asked for one
   demand of_clients = demand::none;
   std::string ticket_secret;  ///< that nodes share, so that a client takes up its session at any of them; may be empty
+  // A password file takes precedence over the password.
+  std::string key_password{};
+  std::filesystem::path key_password_file{};
+  std::string authorities_password{};
+  std::filesystem::path authorities_password_file{};
+  std::vector<std::string> protocols{};  ///< empty: TLS 1.2 and 1.3
+  std::vector<std::string> ciphers{};    ///< IANA's names; empty: OpenSSL's defaults
 };
 
 /// Who is at the other end.
 enum class other_end : std::uint8_t {
   client,
   node,  ///< either end dials, and both show a certificate of the authorities
+  http,  ///< a caller whose certificate is not trusted is served like a caller without one
+};
+
+/// Of the certificates that a port depends on, the one that expires first.
+struct expiry {
+  std::int64_t at_s = 0;  ///< in seconds since 1970
+  std::string what;       ///< for the log: "the certificate in FILE"
+
+  /// One line for the log if it has expired or soon will; otherwise empty.
+  std::string warning() const;
 };
 
 struct loaded {
   std::shared_ptr<SSL_CTX> context;
-  std::string warning;      ///< one line: the certificate has expired, or soon will; empty: nothing
-  std::int64_t ends_s = 0;  ///< the certificate, in seconds since 1970
+  expiry expires;
 };
 
 /// Throws std::runtime_error that names the file and what is wrong with it.
 loaded load(const settings&, other_end = other_end::client);
 
 std::int64_t end_of(const X509*);  ///< in seconds since 1970
-
-/// One line for the log if it has expired, or soon will; empty: neither.
-std::string remark_on_expiry(const std::filesystem::path&, std::int64_t ends_s);
 
 }  // namespace troupe::tls

@@ -69,6 +69,13 @@ void handshakes::forget(std::uint64_t number) {
   loop_.post([this, number] { all_.erase(number); });
 }
 
+void handshakes::abort(std::uint64_t number, std::string error) {
+  loop_.post([this, number, error = std::move(error)] {
+    const auto found = all_.find(number);
+    if (found != all_.end()) finish(*found->second, error);
+  });
+}
+
 void handshakes::finish(one& o, std::string error) {
   shaken result{o.number, o.release(), {}, std::move(error), o.stream->was_answered()};
   if (result.error.empty()) result.secured = std::move(o.stream);

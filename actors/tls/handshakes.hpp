@@ -22,7 +22,7 @@ struct shaken {
   io::descriptor fd{};
   std::unique_ptr<io::tls_stream> secured{};  ///< null: `error` says why
   std::string error{};
-  bool was_answered = false;  ///< the other end speaks TLS, good or bad
+  bool was_answered = false;  ///< the other end has sent at least one byte
 };
 
 class handshakes {
@@ -36,6 +36,8 @@ class handshakes {
   /// From any thread. Nobody else watches the time.
   void begin(std::uint64_t number, io::descriptor, io::tls_stream::side);
   void forget(std::uint64_t number);
+  /// Ends the handshake with this error, unless it has ended already.
+  void abort(std::uint64_t number, std::string error);
 
  private:
   class one;

@@ -1,11 +1,16 @@
 #include "actors/tls/live_certificates.hpp"
 
 #include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <chrono>
 #include <limits>
+#include <new>
 #include <utility>
 
 namespace troupe::tls {
@@ -13,16 +18,50 @@ namespace {
 
 constexpr auto look_again = std::chrono::seconds(1);
 constexpr auto remind_again = std::chrono::hours(24);
+/// A failure may pass without a change of the files: a directory becomes readable, or descriptors become free.
+constexpr auto retry_after = std::chrono::seconds(10);
+
+/// The status change time also moves with chmod and chown, which may make a file readable.
+std::vector<std::int64_t> version_of_files(const settings& s) {
+  std::vector<std::int64_t> version;
+  for (const auto* file :
+       {&s.certificate, &s.key, &s.authorities, &s.key_password_file, &s.authorities_password_file}) {
+    struct stat status {};
+    const std::int64_t failed = ::stat(file->c_str(), &status);
+    version.insert(version.end(), {failed, static_cast<std::int64_t>(status.st_ino), status.st_size,
+                                   status.st_ctim.tv_sec, status.st_ctim.tv_nsec});
+  }
+  return version;
+}
+
+/// Why a node with the same CAs would refuse this node's certificate; empty if it would not. A node both dials and accepts.
+std::string why_peers_refuse(SSL_CTX& context) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(&context, &chain);
+  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
+                                                                                X509_STORE_CTX_free);
+    if (!check || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(&context), SSL_CTX_get0_certificate(&context),
+                                      chain) != 1)
+      throw std::bad_alloc();
+    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
+    X509_STORE_CTX_set_purpose(check.get(), purpose);
+    const bool is_accepted = X509_verify_cert(check.get()) == 1;
+    ERR_clear_error();
+    if (!is_accepted) return X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+  }
+  return {};
+}
 
 }  // namespace
 
 live_certificates::live_certificates(std::string whose, settings s, other_end who)
     : whose_(std::move(whose)),
-      settings_(std::move(s)),
       who_(who),
-      read_(times_of_files()),
+      settings_(std::move(s)),
+      version_(version_of_files(settings_)),
       now_(load(settings_, who_)) {
-  if (!now_.warning.empty()) spdlog::warn(now_.warning);
+  remind();
 }
 
 std::shared_ptr<SSL_CTX> live_certificates::context() const {
@@ -32,40 +71,64 @@ std::shared_ptr<SSL_CTX> live_certificates::context() const {
 
 std::int64_t live_certificates::ends_s() const {
   std::lock_guard lock(mutex_);
-  return now_.ends_s;
+  return now_.expires.at_s;
 }
 
-live_certificates::times live_certificates::times_of_files() const {
-  times result;
-  for (const auto* file : {&settings_.certificate, &settings_.key, &settings_.authorities}) {
-    std::error_code missing;
-    result.push_back(std::filesystem::last_write_time(*file, missing));
+void live_certificates::use(loaded fresh) {
+  {
+    std::lock_guard lock(mutex_);
+    now_ = std::move(fresh);
   }
-  return result;
+  error_.clear();
+  spdlog::info(fmt::format("{}: new certificates are in use", whose_));
+  remind();
 }
 
 /// Of several files that are replaced one after the other some may not fit yet.
 void live_certificates::look() {
-  auto now = times_of_files();
-  if (now == read_) return;
-  read_ = std::move(now);
+  std::lock_guard lock(loading_);
+  auto version = version_of_files(settings_);
+  const bool changed = version != version_;
+  if (!changed && (error_.empty() || std::chrono::steady_clock::now() < retry_at_)) return;
+  version_ = std::move(version);
   try {
-    auto fresh = load(settings_, who_);
-    const auto warning = fresh.warning;
-    {
-      std::lock_guard lock(mutex_);
-      now_ = std::move(fresh);
-    }
-    spdlog::info(fmt::format("{}: new certificates are in use", whose_));
-    if (!warning.empty()) spdlog::warn(warning);
+    use(load(settings_, who_));
   } catch (const std::exception& e) {
-    spdlog::error(fmt::format("{}: the former certificates stay in use: {}", whose_, e.what()));
+    if (changed || error_ != e.what())
+      spdlog::error(fmt::format("{}: the former certificates stay in use: {}", whose_, e.what()));
+    error_ = e.what();
+    retry_at_ = std::chrono::steady_clock::now() + retry_after;
   }
 }
 
+void live_certificates::reload(settings fresh) {
+  std::lock_guard lock(loading_);
+  fresh.ticket_secret = settings_.ticket_secret;
+  auto version = version_of_files(fresh);
+  use(load(fresh, who_));
+  if (who_ == other_end::client && settings_.of_clients == demand::need && fresh.of_clients != demand::need) {
+    spdlog::warn(whose_ +
+                 ": clients without a certificate are now admitted; if that is not intended, check 'tls-authorities' "
+                 "and 'tls-client-certificates'");
+  }
+  settings_ = std::move(fresh);
+  version_ = std::move(version);
+}
+
 void live_certificates::remind() const {
-  const auto remark = remark_on_expiry(settings_.certificate, ends_s());
-  if (!remark.empty()) spdlog::warn(remark);
+  std::unique_lock lock(mutex_);
+  const auto warning = now_.expires.warning();
+  const auto current = now_.context;
+  lock.unlock();
+  if (!warning.empty()) spdlog::warn(warning);
+  if (who_ != other_end::node) return;
+  // Open peer connections hide this fault until the next restart. It is only a warning, because the peers may have other CAs.
+  if (const auto why = why_peers_refuse(*current); !why.empty()) {
+    spdlog::warn(fmt::format(
+        "{}: 'link-certificate' fails verification against 'link-authorities' ({}). Nodes with the same CAs will "
+        "refuse new connections with this node; install a matching certificate or add its CA on all nodes",
+        whose_, why));
+  }
 }
 
 certificate_keeper::certificate_keeper(list all, std::function<void(std::int64_t)> tell)

@@ -1,6 +1,7 @@
 #pragma once
 /// Certificates whose files may change while a node serves: new connections get the new ones, those that exist stay.
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -24,17 +25,23 @@ class live_certificates {
   std::int64_t ends_s() const;
   /// Takes over files that have changed, if they fit each other; else the former ones stay in use, and the log says why.
   void look();
-  /// Warns of one that nears its end.
+  /// Loads these files now, and watches them from now on. Throws as `load` does, and then changes nothing.
+  void reload(settings);
+  /// Warns of a certificate that expires soon.
   void remind() const;
 
  private:
-  using times = std::vector<std::filesystem::file_time_type>;
-  times times_of_files() const;
+  void use(loaded);
 
   const std::string whose_;
-  const settings settings_;
   const other_end who_;
-  times read_;  ///< of the files, when they were read last
+
+  std::mutex loading_;  ///< guards the next four; a handshake never waits for it
+  settings settings_;
+  std::vector<std::int64_t> version_;  ///< of the files, when they were last read
+  std::string error_;                  ///< of the last attempt; empty: it succeeded
+  std::chrono::steady_clock::time_point retry_at_;
+
   mutable std::mutex mutex_;
   loaded now_;  ///< guarded by it
 };

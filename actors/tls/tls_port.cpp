@@ -5,14 +5,14 @@
 #include <openssl/x509.h>
 #include <spdlog/spdlog.h>
 #include <sys/epoll.h>
-#include <sys/timerfd.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <system_error>
 #include <utility>
 
+#include "actors/io/second_timer.hpp"
 #include "actors/tls/distinguished_name.hpp"
 
 namespace troupe::tls {
@@ -20,17 +20,12 @@ namespace {
 
 constexpr std::size_t max_handshakes = 1'000;  ///< under way; others wait in the kernel's queue
 constexpr std::int64_t handshake_ms = 10'000;  ///< as long as the gateway gives a client for its first request
+constexpr const char* timed_out = "its handshake took too long";
+constexpr std::size_t max_silent = 4'096;
+constexpr char handshake_record = 0x16;  ///< no frame length and no four-letter word begins with it
 constexpr int accepts_per_turn = 64;
 constexpr std::size_t most_held = 256;
 constexpr std::ptrdiff_t most_held_of_one = 8;
-
-io::descriptor each_second() {
-  io::descriptor clock(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
-  const itimerspec period{{1, 0}, {1, 0}};
-  if (!clock || ::timerfd_settime(clock.get(), 0, &period, nullptr) != 0)
-    throw std::system_error(errno, std::generic_category(), "timerfd");
-  return clock;
-}
 
 }  // namespace
 
@@ -38,13 +33,13 @@ tls_port::tls_port(caf::actor_system& system, io::listener listener,
                    const std::shared_ptr<const live_certificates>& certificates, surroundings around)
     : around_(std::move(around)),
       listener_(std::move(listener)),
-      clock_(each_second()),
+      clock_(io::second_timer()),
       loop_(system),
       handshakes_(system, certificates, [this](shaken s) {
         // What is posted can be copied, a descriptor cannot.
         loop_.post([this, held = std::make_shared<shaken>(std::move(s))] { on_shaken(*held); });
       }) {
-  loop_.watch(listener_.fd.get(), EPOLLIN, this);
+  if (listener_.fd) loop_.watch(listener_.fd.get(), EPOLLIN, this);
   loop_.watch(clock_.get(), EPOLLIN, this);
   thread_ = std::thread([this] { loop_.run(); });
 }
@@ -54,7 +49,45 @@ tls_port::~tls_port() {
   thread_.join();
 }
 
-void tls_port::on_ready(int fd, std::uint32_t) { fd == clock_.get() ? on_second() : accept_some(); }
+void tls_port::on_ready(int fd, std::uint32_t) {
+  if (fd == clock_.get()) return on_second();
+  if (fd == listener_.fd.get()) return accept_some();
+  on_first_byte(fd);
+}
+
+void tls_port::adopt(io::descriptor fd, io::peer_name peer) {
+  loop_.post([this, held = std::make_shared<silent_caller>(silent_caller{std::move(fd), {std::move(peer), 0}})] {
+    if (silent_.size() >= max_silent)
+      return tell_refusal(held->who.peer, "too many clients have not sent anything yet");
+    const int number = held->fd.get();
+    held->who.deadline_ms = loop_.now_ms() + handshake_ms;
+    io::no_delay(number);
+    loop_.watch(number, EPOLLIN, this);
+    silent_.emplace(number, std::move(*held));
+  });
+}
+
+void tls_port::on_first_byte(int fd) {
+  const auto found = silent_.find(fd);
+  if (found == silent_.end()) return;
+  char first = 0;
+  const auto received = ::recv(fd, &first, 1, MSG_PEEK | MSG_DONTWAIT);
+  if (received < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  loop_.unwatch(fd);
+  auto client = std::move(found->second);
+  silent_.erase(found);
+  if (received <= 0) return;
+  auto& peer = client.who.peer;
+  if (first != handshake_record) {
+    shaken plain;
+    plain.fd = std::move(client.fd);
+    around_.take(std::move(plain), std::move(peer), {});
+  } else if (callers_.size() < max_handshakes && bad_callers_.may_begin(peer.address, loop_.now_ms())) {
+    begin_handshake(std::move(client.fd), std::move(peer));
+  } else {
+    hold_back(std::move(client.fd), std::move(peer));
+  }
+}
 
 void tls_port::accept_some() {
   for (int i = 0; i < accepts_per_turn && callers_.size() < max_handshakes; ++i) {
@@ -89,12 +122,13 @@ void tls_port::begin_handshake(io::descriptor fd, io::peer_name peer) {
 
 void tls_port::on_shaken(shaken& s) {
   const auto found = callers_.find(s.number);
-  if (found == callers_.end()) return;  // it took too long
+  if (found == callers_.end()) return;
   const auto peer = std::move(found->second.peer);
   callers_.erase(found);
   listen_again();
   if (s.secured) return serve(s, peer);
-  bad_callers_.failed(peer.address, loop_.now_ms());
+  if (!s.was_answered) return;  // a TCP health check, which has not attempted a handshake
+  if (s.error != timed_out) bad_callers_.failed(peer.address, loop_.now_ms());  // a timeout may be our own fault
   tell_refusal(peer, s.error);
 }
 
@@ -130,14 +164,14 @@ void tls_port::tell_refusal(const io::peer_name& peer, const std::string& why) {
 }
 
 void tls_port::on_second() {
-  std::uint64_t passed = 0;
-  [[maybe_unused]] const auto n = ::read(clock_.get(), &passed, sizeof passed);
-  std::erase_if(callers_, [&](const auto& one) {
-    if (one.second.deadline_ms > loop_.now_ms()) return false;
-    handshakes_.forget(one.first);
-    tell_refusal(one.second.peer,
-                 "its handshake took too long");  // perhaps because we are busy: that makes no bad caller
-    return true;
+  io::clear_timer(clock_);
+  for (const auto& [number, waiting] : callers_) {
+    if (waiting.deadline_ms <= loop_.now_ms()) handshakes_.abort(number, timed_out);
+  }
+  std::erase_if(silent_, [&](const auto& one) {
+    const bool is_overdue = one.second.who.deadline_ms <= loop_.now_ms();
+    if (is_overdue) loop_.unwatch(one.first);
+    return is_overdue;
   });
   bad_callers_.forget_old(loop_.now_ms());
   listen_again();

@@ -37,15 +37,25 @@ class tls_port final : public io::fd_handler {
   tls_port(const tls_port&) = delete;
   tls_port& operator=(const tls_port&) = delete;
 
+  /// For a port that also serves clients without TLS, and whose listener is elsewhere. Waits for the client's first byte; a client
+  /// without TLS goes to `take` as it is. From any thread.
+  void adopt(io::descriptor, io::peer_name);
+
  private:
   struct caller {
     io::peer_name peer;
     std::int64_t deadline_ms;
   };
 
+  struct silent_caller {
+    io::descriptor fd;
+    caller who;
+  };
+
   void on_ready(int fd, std::uint32_t events) override;
 
   void accept_some();
+  void on_first_byte(int fd);
   void begin_handshake(io::descriptor, io::peer_name);
   void on_shaken(shaken&);
   void serve(shaken&, const io::peer_name&);
@@ -60,6 +70,7 @@ class tls_port final : public io::fd_handler {
   const io::listener listener_;
   const io::descriptor clock_;                         ///< ready each second
   std::unordered_map<std::uint64_t, caller> callers_;  ///< whose handshake is under way
+  std::unordered_map<int, silent_caller> silent_;      ///< adopted, by descriptor
   std::uint64_t last_number_ = 0;
   bad_callers bad_callers_;
   std::deque<std::pair<io::descriptor, io::peer_name>> held_;  ///< of bad callers: until the next second

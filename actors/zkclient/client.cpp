@@ -113,6 +113,7 @@ void client::connect(const std::string& server) {
   auto host = server.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);  // IPv6
   server_ = server;
+  host_ = host;
   std::uint16_t port = 0;
   const auto* end = server.data() + server.size();
   const auto parsed = std::from_chars(server.data() + colon + 1, end, port);
@@ -170,8 +171,18 @@ void client::open_session() {
   options_.session.id = response.session;
   options_.session.password = response.password;
   read_only_ = response.read_only;
-  for (const auto& one : std::exchange(options_.identities, {}))
+  log_in(options_.sasl, host_, [this](const std::string& token) { return exchange_sasl_token(token); });
+  for (const auto& one : options_.identities)
     if (!add_identity(one)) throw std::runtime_error(server_ + ": refuses an identity of scheme " + one.scheme);
+}
+
+std::string client::exchange_sasl_token(const std::string& token) {
+  std::string body;
+  jute::writer(body).buffer(token);
+  const auto answered = request(zk::op::sasl, body);
+  if (answered.error != zk::err::ok)
+    throw std::runtime_error(server_ + ": the SASL login was refused; the server's log has the reason");
+  return std::string(jute::reader(answered.body).buffer());
 }
 
 void client::queue_request(std::int32_t xid, zk::op op, const std::function<void(jute::writer&)>& body) {

@@ -14,6 +14,7 @@
 
 #include "actors/io/descriptor.hpp"
 #include "actors/io/tls_stream.hpp"
+#include "actors/zkclient/sasl_login.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"
 
@@ -52,6 +53,7 @@ struct client_options {
     std::string scheme, credentials;
   };
   std::vector<identity> identities;
+  sasl_login sasl{};
   /// PEM files, for servers' ports with TLS.
   struct tls_files {
     std::string authorities;  ///< who signs their certificates; empty: no TLS
@@ -112,6 +114,7 @@ class client {
   void connect(const std::string& server);
   void start_tls(const std::string& host);
   void open_session();
+  std::string exchange_sasl_token(const std::string&);
   void queue_request(std::int32_t xid, zk::op, const std::function<void(jute::writer&)>& body);
   void send_ping();
   [[noreturn]] void lose(const std::string& why);
@@ -126,6 +129,7 @@ class client {
   io::descriptor socket_;
   std::unique_ptr<io::tls_stream> secured_;  ///< null: it is open
   std::string server_;
+  std::string host_;
   bool read_only_ = false;
   std::string unsent_, received_;
   std::size_t taken_ = 0;  ///< of `received_`

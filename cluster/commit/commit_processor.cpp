@@ -8,6 +8,7 @@
 #include "cluster/commit/pipeline/failover.hpp"
 #include "cluster/commit/pipeline/look_ahead.hpp"
 #include "cluster/commit/pipeline/transaction_applier.hpp"
+#include "cluster/commit/tenants/throttle.hpp"
 
 namespace troupe::commit {
 
@@ -32,11 +33,14 @@ void effects::clear() {
   proposals.clear();
   forward.clear();
   questions.clear();
+  kerberos.clear();
   sessions.clear();
   tree_sums.clear();
   level_missing = 0;
   audit.clear();
   log.clear();
+  throttled.clear();
+  limits.reset();
 }
 
 /// Each part refers only to parts above it.
@@ -50,9 +54,11 @@ struct commit_processor::impl {
         pending(static_cast<std::uint64_t>(boot_ms) << request_id_shift) {
     preparer.ensemble.self = config.self;
     preparer.closing_bytes = config.closing_bytes;
+    preparer.ensemble.listed = config.listed_members;
+    preparer.reserve_keeper_paths(config.clickhouse_keeper);
   }
 
-  const settings config;
+  settings config;
   const std::shared_ptr<const extension::request_types> types;
   node_clock clock;
   replica state;
@@ -64,17 +70,32 @@ struct commit_processor::impl {
   connection_table connections{subscriptions};
   session_table sessions{config, clock, state, connections};
   authenticator authentication{config, connections, audit};
-  read_service reads{config, types, clock, state, connections, sessions, subscriptions, audit};
+  tenant_meters meters;
+  read_service reads{config, types, clock, state, connections, sessions, subscriptions, audit, meters};
   reply_sequencer replies{connections, reads};
   actor_questions questions{state, connections, pending, replies};
   write_submitter writes{config, service, clock, connections, pending, preparer};
   session_opener opener{config, service, state, connections, sessions, writes};
-  request_router router{service,  state, connections,
-                        sessions, audit, {opener, authentication, reads, replies, writes, questions}};
+  request_router router{service,
+                        state,
+                        connections,
+                        sessions,
+                        audit,
+                        preparer.budget,
+                        {opener, authentication, reads, replies, writes, questions}};
+  throttle tenants{config, clock, state, connections, sessions, meters, router};
   write_completer completer{state, connections, pending, audit, opener, replies, router};
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
+  std::size_t first_task = 0;  ///< of `resume`
+
+  /// Leading: prepares the transactions that no client asks for.
+  void clean_up(effects& fx) {
+    if (!service.leads()) return;
+    preparer.expire_overdue(clock.wall_ms(), fx.proposals);
+    preparer.delete_orphans(clock.wall_ms(), fx.proposals);
+  }
 };
 
 commit_processor::commit_processor(settings config, std::unique_ptr<tree::database> database, std::int64_t boot_ms,
@@ -83,10 +104,32 @@ commit_processor::commit_processor(settings config, std::unique_ptr<tree::databa
 
 commit_processor::~commit_processor() = default;
 
+void commit_processor::begin_step(std::uint64_t work) { impl_->preparer.budget.begin_step(work); }
+
+bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.is_spent(); }
+
+bool commit_processor::wants_turn() const { return is_budget_spent() || impl_->connections.any_scheduled(); }
+
+void commit_processor::resume(std::int64_t now_ms, effects& fx) {
+  auto& parts = *impl_;
+  parts.reads.begin_step();
+  parts.clock.set_wall_ms(now_ms);
+  // Any of the tasks can spend the whole budget, so each is first in turn.
+  constexpr std::size_t tasks = 3;
+  parts.first_task = (parts.first_task + 1) % tasks;
+  for (std::size_t i = 0; i < tasks; ++i) {
+    const auto task = (parts.first_task + i) % tasks;
+    if (task == 0) parts.router.resume_scheduled(fx);
+    if (task == 1) parts.writes.drain_backlog(fx);
+    if (task == 2) parts.clean_up(fx);
+  }
+}
+
 void commit_processor::on_requests(const request_batch& batch, std::int64_t now_ms, effects& fx) {
   auto& parts = *impl_;
   parts.reads.begin_step();
   parts.clock.set_wall_ms(now_ms);
+  parts.tenants.release(fx);
   constexpr std::size_t header_bytes = 8;  // xid and opcode
   for (const auto& item : batch.items) {
     look_ahead(parts.state.db(), batch.items, item,
@@ -97,6 +140,7 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
           parts.connections.open(item.conn, batch.view(item), parts.clock.uptime_ms(), fx);
         else
           push_plain(fx.stream, stream_item::kind::close, item.conn);
+        if (parts.config.skips_acls) parts.authentication.exempt_from_acls(item.conn, fx);
         break;
       case request_batch::kind::certificate:
         if (auto* client = parts.connections.find(item.conn))
@@ -104,9 +148,12 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
         break;
       case request_batch::kind::closed:
         parts.connections.on_closed(item.conn, fx);
+        parts.tenants.on_closed(item.conn);
         break;
       case request_batch::kind::frame:
-        if (auto* client = parts.connections.find(item.conn)) parts.router.on_frame(*client, batch.view(item), fx);
+        if (auto* client = parts.connections.find(item.conn);
+            client && parts.tenants.admit(*client, batch.view(item), fx))
+          parts.router.on_frame(*client, batch.view(item), fx);
         break;
       case request_batch::kind::alive:
         if (auto* client = parts.connections.find(item.conn)) parts.sessions.touch(*client);
@@ -139,12 +186,15 @@ void commit_processor::found_ensemble(const zab::ensemble_identity& identity, ef
 
 void commit_processor::on_members(const zab::membership& now) {
   impl_->preparer.ensemble.members = now;
-  impl_->state.on_members(now);
+  impl_->state.on_members(impl_->preparer.ensemble.shown());
   impl_->opener.on_members(now);
 }
 
 void commit_processor::on_client_address(node_id node, const endpoint& where) {
-  if (where.port != 0) impl_->preparer.ensemble.clients[node] = where;
+  if (where.port == 0) return;
+  auto& ensemble = impl_->preparer.ensemble;
+  ensemble.clients[node] = where;
+  if (!ensemble.members.members.empty()) impl_->state.on_members(ensemble.shown());
 }
 
 void commit_processor::on_in_step(std::vector<node_id> nodes) { impl_->preparer.ensemble.in_step = std::move(nodes); }
@@ -158,6 +208,9 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.clock.on_tick(now_ms);
   parts.roles.on_tick(fx);
   parts.sessions.expire_local(fx);
+  parts.reads.begin_step();
+  parts.tenants.on_tick(fx);
+  parts.writes.on_tick();
   if (parts.service.leads()) {
     parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, fx.proposals);
     parts.preparer.delete_orphans(now_ms, fx.proposals);
@@ -168,20 +221,27 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
 void commit_processor::on_expired(const std::vector<session_id>& sessions, std::int64_t now_ms, effects& fx) {
   if (!impl_->service.leads()) return;
   impl_->clock.set_wall_ms(now_ms);
-  for (const auto session : sessions) impl_->preparer.expire(session, now_ms, fx.proposals);
+  impl_->preparer.add_overdue(sessions);
+  impl_->preparer.expire_overdue(now_ms, fx.proposals);
 }
 
 void commit_processor::on_space(bool low) { impl_->preparer.space_low(low); }
 
-void commit_processor::on_committed(const log_records& records, effects& fx) {
+void commit_processor::on_tree_limit(std::uint64_t bytes, node_id node) { impl_->preparer.limit_tree(bytes, node); }
+
+std::size_t commit_processor::on_committed(const log_records& records, effects& fx, std::size_t first) {
   auto& parts = *impl_;
   parts.reads.begin_step();
-  for (const auto& record : records) {
+  auto applied = first;
+  for (; applied < records.size() && !is_budget_spent(); ++applied) {
+    const auto& record = records[applied];
     look_ahead(parts.state.db(), records, record, [](auto& next) { return likely_path(next.payload); });
     parts.applier.apply(record, fx);
   }
+  parts.tenants.update_limits(fx);
   parts.writes.drain_backlog(fx);
-  if (parts.service.leads()) parts.preparer.delete_orphans(parts.clock.wall_ms(), fx.proposals);
+  parts.clean_up(fx);
+  return applied;
 }
 
 void commit_processor::on_replies(std::vector<reply_only> outcomes, effects& fx) {
@@ -204,6 +264,21 @@ void commit_processor::on_outcome(std::uint64_t id, zk::err error, std::string_v
   impl_->questions.on_answer(id, error, body, fx);
 }
 
+void commit_processor::on_kerberos_result(kerberos_step step, effects& fx) {
+  const auto conn = step.conn;
+  impl_->reads.begin_step();
+  impl_->authentication.on_kerberos_result(std::move(step), fx);
+  if (auto* client = impl_->connections.find(conn)) impl_->router.resume(*client, fx);
+}
+
+void commit_processor::replace_accounts(const settings& fresh) {
+  auto& config = impl_->config;
+  config.users = fresh.users;
+  config.super_digest = fresh.super_digest;
+  config.sasl_super_users = fresh.sasl_super_users;
+  config.x509_super_user = fresh.x509_super_user;
+}
+
 void commit_processor::on_role(role next, effects& fx, epoch_t epoch) { impl_->roles.on_role(next, epoch, fx); }
 
 void commit_processor::on_database(std::unique_ptr<tree::database> database, effects& fx) {
@@ -219,6 +294,16 @@ void commit_processor::on_database(std::unique_ptr<tree::database> database, eff
   });
 }
 
+void commit_processor::on_configured_limits(tenant_limits limits, effects& fx) {
+  impl_->tenants.set_configured_limits(std::move(limits), fx);
+}
+
+tenant_report commit_processor::report_tenants() const {
+  auto report = impl_->tenants.report();
+  report.queued_writes = impl_->writes.queued();
+  return report;
+}
+
 std::vector<session_id> commit_processor::take_touched() { return impl_->sessions.take_touched(); }
 
 std::vector<std::pair<conn_id, session_id>> commit_processor::sessions_of_connections() const {
@@ -231,5 +316,12 @@ role commit_processor::current_role() const { return impl_->service.current_role
 bool commit_processor::read_only() const { return impl_->service.read_only; }
 std::size_t commit_processor::local_sessions() const { return impl_->sessions.local_count(); }
 std::size_t commit_processor::outstanding() const { return impl_->pending.outstanding(); }
+
+traffic_report commit_processor::traffic() const {
+  const auto& db = database();
+  const bool root_is_public =
+      impl_->config.enforced_schemes.empty() && tree::allowed(db.acl_of(*db.find("/")), zk::perm::read, {});
+  return impl_->state.traffic().report(root_is_public);
+}
 
 }  // namespace troupe::commit

@@ -17,9 +17,12 @@
 #include <vector>
 
 #include "cluster/commit/audited.hpp"
+#include "cluster/commit/kerberos_step.hpp"
+#include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/commit/past_records.hpp"
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/stream.hpp"
+#include "cluster/commit/tenants/tenant_report.hpp"
 #include "cluster/extension/executor.hpp"
 #include "cluster/log_record.hpp"
 #include "cluster/members/membership.hpp"
@@ -46,24 +49,42 @@ struct settings {
   bool enforces_quotas = false;                             ///< their hard limits: else they only warn
   std::string super_digest{};  ///< "super:HASH": whose password may do everything. Empty: nobody's
   std::vector<std::string>
-      enforced_schemes{};         ///< a client must have an identity of one before anything else. Empty: none
-  tree::sasl_users users{};       ///< of SASL DIGEST-MD5. Empty: none is offered
-  std::string super_user{};       ///< the one of them who may do everything
+      enforced_schemes{};    ///< a client must have an identity of one before anything else. Empty: none
+  tree::sasl_users users{};  ///< of SASL DIGEST-MD5. Empty: none is offered
+  std::vector<std::string> sasl_super_users{};
   std::string x509_super_user{};  ///< the subject of the certificate whose owner may do everything. Empty: nobody's
   bool audits = false;            ///< effects.audit is wanted
   std::string nonce_secret{};     ///< nobody else's, another one in each life of the node
   /// Connections stay so long without a leader, and what they ask waits for the next one. 0: they are closed at once.
   std::int64_t patience_without_leader_ms = 0;
-  zxid_t committed_at_start = 0;         ///< no read-only client is served before the log is replayed up to here
-  std::int64_t read_only_after_ms = 0;   ///< without a leader, those who are content to read are served then. 0: never
-  bool local_sessions = false;           ///< new sessions are known to their node only
-  bool upgrades_local_sessions = false;  ///< until they create an ephemeral znode; else they can't
-  level_t known = known_level;           ///< tests play older releases
-  bool alone = false;                    ///< no other node can have what this one lacks
-  std::string operator_token{};          ///< who says it (scheme "operator") may do everything. Empty: nobody
+  zxid_t committed_at_start = 0;          ///< no read-only client is served before the log is replayed up to here
+  std::int64_t read_only_after_ms = 0;    ///< without a leader, those who are content to read are served then. 0: never
+  bool local_sessions = false;            ///< new sessions are known to their node only
+  bool upgrades_local_sessions = false;   ///< until they create an ephemeral znode; else they can't
+  level_t known = known_level;            ///< tests play older releases
+  bool alone = false;                     ///< no other node can have what this one lacks
+  std::string operator_token{};           ///< who says it (scheme "operator") may do everything. Empty: nobody
+  std::string digest_algorithm = "sha1";  ///< OpenSSL's name
+  bool accepts_digest = true;
+  bool accepts_kerberos = false;    ///< somebody answers effects.kerberos
+  bool allows_failed_sasl = false;  ///< the client continues without the identity, unless SASL is enforced
+  bool skips_acls = false;
+  bool allows_reconfig = true;                ///< false: only with the operator's token
+  std::vector<std::string> ensemble_names{};  ///< of the scheme "ensemble". Empty: every name is accepted
   std::int64_t container_check_interval_ms = sweep_interval_ms;
   std::size_t closing_bytes = std::size_t{16} << 20;        ///< preparation::closing_bytes
   std::size_t max_tombstone_bytes = std::size_t{16} << 20;  ///< of the ACLs of deleted znodes (acl_history.hpp)
+  std::vector<zab::member> listed_members{};  ///< of the configuration file, for members::with_listed_ports
+  bool clickhouse_keeper = false;             ///< the znodes below /keeper announce ClickHouse's extensions
+  tenant_limits limits{};                     ///< of the configuration
+  std::size_t write_window_bytes = std::size_t{256} << 10;  ///< the narrow window of pipeline/write_scheduler.hpp
+  std::size_t max_queued_write_bytes = std::size_t{1} << 30;
+};
+
+/// A tenant's rate has begun or ceased to hold the requests of a connection.
+struct throttle_change {
+  conn_id conn = 0;
+  bool is_throttled = false;
 };
 
 /// What one step wants done. Reused by the caller: `clear` keeps the capacity.
@@ -72,16 +93,19 @@ struct effects {
   std::vector<prepared> proposals;         ///< leading -> broadcast
   std::vector<forwarded_request> forward;  ///< following -> leader
   std::vector<question> questions;         ///< -> actors of one's own in this node; each is answered by on_outcome
+  std::vector<kerberos_step> kerberos;     ///< -> Kerberos acceptor; each comes back by on_kerberos_result
   struct session_change {
     session_id session;
     std::int32_t timeout_ms;
     bool open;
   };
-  std::vector<session_change> sessions;   ///< -> session tracker
-  std::vector<tree::tree_sum> tree_sums;  ///< -> broadcast: of our tree, oldest first
-  level_t level_missing = 0;              ///< a request was refused, because the ensemble is below this; 0: none was
-  std::vector<audited> audit;             ///< -> the audit trail
-  std::vector<std::string> log;           ///< warnings about what clients do; the caller may leave some out
+  std::vector<session_change> sessions;    ///< -> session tracker
+  std::vector<tree::tree_sum> tree_sums;   ///< -> broadcast: of our tree, oldest first
+  level_t level_missing = 0;               ///< a request was refused, because the ensemble is below this; 0: none was
+  std::vector<audited> audit;              ///< -> the audit trail
+  std::vector<std::string> log;            ///< warnings about what clients do; the caller may leave some out
+  std::vector<throttle_change> throttled;  ///< -> gateways
+  std::optional<tenant_limits> limits;     ///< -> watch notifier: the limits in force, if they have changed
   void clear();
 };
 
@@ -92,6 +116,15 @@ class commit_processor {
   commit_processor(settings, std::unique_ptr<tree::database>, std::int64_t boot_ms,
                    std::shared_ptr<const extension::request_types> types = {});
   ~commit_processor();
+
+  /// The calls from here to the next `begin_step` do about so much work (base/work.hpp), and leave the rest for `resume`.
+  /// Before the first call, nothing is left.
+  void begin_step(std::uint64_t work);
+  bool is_budget_spent() const;
+  /// Whether `resume` may have something to do in a new step.
+  bool wants_turn() const;
+  /// Goes on with deferred requests, with writes that wait for preparation, and with overdue sessions.
+  void resume(std::int64_t now_ms, effects&);
 
   /// What the gateway's connections sent. `now_ms`: wall clock (ctime, mtime).
   void on_requests(const request_batch&, std::int64_t now_ms, effects&);
@@ -116,8 +149,9 @@ class commit_processor {
   /// Throws std::runtime_error when the ensemble is raised to a level that our release does not know.
   /// Committed transactions, in zxid order without a hole. While leading, those that this leader prepared and no
   /// others: what came before is to be delivered before the role. May yield proposals and forwards, too: of requests
-  /// that waited for their session.
-  void on_committed(const log_records&, effects&);
+  /// that waited for their session. Applies the records from number `first` on until the budget is spent, and returns
+  /// the number of the first one that it did not apply.
+  std::size_t on_committed(const log_records&, effects&, std::size_t first = 0);
   /// Outcomes of our requests that left no transaction. Each waits until its `after` is applied.
   void on_replies(std::vector<reply_only>, effects&);
   /// The log does not reach back to where a subscription goes on from: it begins anew, with the state as it is now.
@@ -128,13 +162,22 @@ class commit_processor {
   [[nodiscard]] std::optional<past_records_wanted> add_acls(past_records&);
   /// The answer to a question, or its error, whose body is a text.
   void on_outcome(std::uint64_t id, zk::err, std::string_view body, effects&);
+  void on_kerberos_result(kerberos_step, effects&);
+  /// Takes the SASL users and the superusers from `fresh`, for logins from now on.
+  void replace_accounts(const settings& fresh);
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The
   /// epoch is that in which we serve; 0: one that is new for us.
   void on_role(role, effects&, epoch_t = 0);
-  /// Our disk is nearly full, or not any more: while leading, requests that need space are refused (SYSTEMERROR).
+  /// The ensemble lacks disk space, or not any more: while leading, requests that need space are refused (SYSTEMERROR).
   void on_space(bool low);
+  /// While leading, writes that would make the tree larger than `node` has room for are refused (SYSTEMERROR).
+  void on_tree_limit(std::uint64_t bytes, node_id node);
   /// A checkpoint took the place of our state (SNAP). Only while looking. effects.sessions has every session of it.
   void on_database(std::unique_ptr<tree::database>, effects&);
+
+  /// The configuration was reloaded.
+  void on_configured_limits(tenant_limits, effects&);
+  tenant_report report_tenants() const;
 
   /// Sessions of our connections that sent anything since the last call.
   std::vector<session_id> take_touched();
@@ -147,6 +190,8 @@ class commit_processor {
   bool read_only() const;  ///< without a leader we serve those who are content to read
   std::size_t local_sessions() const;
   std::size_t outstanding() const;  ///< requests that wait for a commit
+  /// Of each top-level znode, since the start. Without names if not everybody may list the root.
+  traffic_report traffic() const;
 
  private:
   struct impl;

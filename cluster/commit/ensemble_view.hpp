@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "cluster/members/member_lines.hpp"
 #include "cluster/members/membership.hpp"
 
 namespace troupe::commit {
@@ -15,6 +16,20 @@ struct ensemble_view {
   std::map<node_id, endpoint> clients{};  ///< where each serves clients, as far as it said so
   bool changing = false;                  ///< a change of members is under way
   bool founding = false;                  ///< this leader has proposed the founding record
+  std::vector<zab::member> listed{};      ///< as in settings::listed_members
+
+  /// The members as clients see them.
+  zab::membership shown() const {
+    auto all = troupe::members::with_listed_ports(members, listed);
+    if (all.version != 0) return all;
+    // The file may be out of date. The first change of members would then move a node back to its old client port.
+    for (auto& one : all.members) {
+      const auto announced = clients.find(one.id);
+      if (one.clients.port != 0 && announced != clients.end() && announced->second.port != one.clients.port)
+        one.clients = announced->second;
+    }
+    return all;
+  }
 };
 
 }  // namespace troupe::commit

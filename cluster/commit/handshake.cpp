@@ -8,7 +8,7 @@ std::optional<connect_request> decode_connect(std::string_view frame, bool of_ac
   jute::reader r(frame);
   connect_request c{zk::read_connect_request(r)};
   if (of_actor_client) c.may_be_local = r.ok() && !r.at_end() && r.boolean();
-  if (!r.done()) return {};
+  if (!r.ok()) return {};  // ZooKeeper ignores further bytes, as in every other request
   return c;
 }
 

@@ -24,7 +24,7 @@ void read_acl(jute::reader& r, operation& o) {
 }  // namespace
 
 bool decode_create(jute::reader& r, operation& o) {
-  o.path = r.ustring();
+  o.path = zk::read_path(r);
   o.data = r.buffer();
   if (!r.ok()) return false;
   read_acl(r, o);
@@ -46,13 +46,19 @@ bool decode_create_ttl(jute::reader& r, operation& o) {
 }
 
 bool decode_path(jute::reader& r, operation& o) {
-  o.path = r.ustring();
+  o.path = zk::read_path(r);
   o.version = -1;
   return r.ok();
 }
 
 bool decode_path_and_version(jute::reader& r, operation& o) {
   o.path = r.ustring();
+  o.version = r.i32();
+  return r.ok();
+}
+
+bool decode_delete(jute::reader& r, operation& o) {
+  o.path = zk::read_path(r);
   o.version = r.i32();
   return r.ok();
 }

@@ -18,6 +18,8 @@ struct operation {
   bool open_acl = false;  ///< the ACL is world:anyone with all permissions; `acl` is left empty
   std::int32_t flags = 0, version = -1;
   std::int64_t ttl_ms = -1;  ///< of createTTL
+  std::uint32_t limit = 0;   ///< of RemoveRecursive, in znodes
+  std::string_view stat;     ///< of CheckStat: the expected Stat, still encoded
 };
 
 /// Reads the record of `op`. False if it does not fit, or if `op` has none (operation_table.hpp).
@@ -29,6 +31,7 @@ bool decode_create_container(jute::reader&, operation&);  ///< read as a create2
 bool decode_create_ttl(jute::reader&, operation&);        ///< the same
 bool decode_path(jute::reader&, operation&);
 bool decode_path_and_version(jute::reader&, operation&);
+bool decode_delete(jute::reader&, operation&);  ///< the same, but the path may not be null
 bool decode_set_data(jute::reader&, operation&);
 bool decode_set_acl(jute::reader&, operation&);
 

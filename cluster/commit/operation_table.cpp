@@ -1,5 +1,7 @@
 #include "cluster/commit/operation_table.hpp"
 
+#include "cluster/commit/clickhouse/lists.hpp"
+#include "cluster/commit/clickhouse/writes.hpp"
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/prepare_operation.hpp"
 #include "cluster/commit/reads/reads.hpp"
@@ -19,6 +21,11 @@ constexpr operation_type change_of_znode(std::string_view word, std::string_view
                                          decltype(operation_type::prepare) prepare,
                                          decltype(operation_type::result) result) {
   return {service::change, word, {name, true}, takes_space, may_be_in_multi, nullptr, decode, prepare, result};
+}
+
+constexpr operation_type check_of_znode(decltype(operation_type::decode) decode,
+                                        decltype(operation_type::prepare) prepare) {
+  return {service::change, "CHEC", {}, !needs_space, in_multi, nullptr, decode, prepare, write_nothing};
 }
 
 constexpr operation_type read_of_znode(std::string_view word, std::string_view name, bool may_be_in_multi,
@@ -43,8 +50,7 @@ operation_type about(zk::op op) {
       return change_of_znode("CREA", "create", needs_space, in_multi, decode_create_ttl, prepare_create,
                              write_path_and_stat);
     case zk::op::del:
-      return change_of_znode("DELE", "delete", !needs_space, in_multi, decode_path_and_version, prepare_delete,
-                             write_nothing);
+      return change_of_znode("DELE", "delete", !needs_space, in_multi, decode_delete, prepare_delete, write_nothing);
     case zk::op::delete_container:
       return change_of_znode("DELE", "delete", !needs_space, !in_multi, decode_path, prepare_delete_container,
                              write_nothing);
@@ -60,7 +66,7 @@ operation_type about(zk::op op) {
       return {by::sync, "SYNC"};
 
     case zk::op::exists:
-      return read_of_znode("EXIS", "exists", !in_multi, read_exists);
+      return read_of_znode("EXIS", "exists", in_multi, read_exists);
     case zk::op::get_data:
       return read_of_znode("GETD", "getData", in_multi, read_data);
     case zk::op::get_acl:
@@ -68,7 +74,7 @@ operation_type about(zk::op op) {
     case zk::op::get_children:
       return read_of_znode("GETC", "getChildren", in_multi, read_children);
     case zk::op::get_children2:
-      return read_of_znode("GETC", "getChildren", !in_multi, read_children_and_stat);
+      return read_of_znode("GETC", "getChildren", in_multi, read_children_and_stat);
     case zk::op::get_all_children_number:
       return read_of_znode("GETACN", "getAllChildrenNumber", !in_multi, count_descendants);
     case zk::op::get_ephemerals:
@@ -87,6 +93,26 @@ operation_type about(zk::op op) {
       return {.by = by::read, .word = "CHKW", .read = check_watches};
     case zk::op::remove_watches:
       return {.by = by::read, .word = "REMW", .read = remove_watches};
+
+    case zk::op::filtered_list:
+      return read_of_znode("GETC", "getChildren", in_multi, read_filtered_list);
+    case zk::op::list_with_stat_and_data:
+      return read_of_znode("GETC", "getChildren", in_multi, read_list_with_stat_and_data);
+    case zk::op::list_recursive:
+      return read_of_znode("GETC", "listRecursive", in_multi, read_list_recursive);
+    case zk::op::check_not_exists:
+      return check_of_znode(decode_path_and_version, prepare_check_not_exists);
+    case zk::op::check_stat:
+      return check_of_znode(decode_check_stat, prepare_check_stat);
+    case zk::op::create_if_not_exists:
+      return change_of_znode("CREA", "createIfNotExists", needs_space, in_multi, decode_create,
+                             prepare_create_if_not_exists, write_path);
+    case zk::op::remove_recursive:
+      return change_of_znode("DELE", "removeRecursive", !needs_space, in_multi, decode_remove_recursive,
+                             prepare_remove_recursive, write_nothing);
+    case zk::op::try_remove:
+      return change_of_znode("DELE", "tryRemove", !needs_space, in_multi, decode_delete, prepare_try_remove,
+                             write_nothing);
 
     case zk::op::reconfig:
       return {by::reconfigure, "RECO", {"reconfig"}, needs_space};

@@ -57,6 +57,11 @@ struct operation_type {
 /// The row of `op`; of a number that is no opcode, a row that serves nobody.
 operation_type about(zk::op op);
 
+/// It only tests a condition.
+constexpr bool is_check(zk::op op) {
+  return op == zk::op::check || op == zk::op::check_not_exists || op == zk::op::check_stat;
+}
+
 /// Only the leader can do it.
 constexpr bool is_for_leader(service by) {
   return by == service::change || by == service::multi || by == service::sync || by == service::close_session ||

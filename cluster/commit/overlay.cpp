@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "base/work.hpp"
+
 namespace troupe::commit {
 
 void overlay::reset(const tree::database* db) {
@@ -145,6 +147,7 @@ void overlay::begin() {
 }
 
 node_state& overlay::touch(std::string_view path) {
+  count_work(3);
   auto it = nodes_.find(path);
   bool inserted = it == nodes_.end();
   if (inserted) it = nodes_.emplace(std::string(path), node_entry{from_database(path), 0}).first;
@@ -188,6 +191,7 @@ void overlay::close_session(session_id id) {
 }
 
 void overlay::commit(shared_bytes transaction) {
+  count_work(4 + work_of_bytes(transaction.size()) / 4);
   ++committed_;
   pending_bytes_ += transaction.size();
   transactions_.push_back(std::move(transaction));

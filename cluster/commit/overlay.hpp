@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -40,6 +41,7 @@ struct node_state {
   tree::acl_ref acl;
   std::uint64_t data_txn = 0;  ///< the last pending transaction that set its data; 0, or applied: the database has them
   std::uint32_t data_change = 0;  ///< the number of the change in it
+  std::uint64_t create_txn = 0;   ///< the pending transaction that created it; 0, or applied: the database has it
 };
 
 class overlay {
@@ -61,6 +63,12 @@ class overlay {
   /// Some of them, at a cost that follows what is chosen. `few`: all of so many are sorted each time.
   extension::child_names some_children(std::string_view path, const extension::child_choice&,
                                        std::size_t few = few_children);
+  /// The paths below a znode that exists, children before their parents. Each costs its length and 64 of `room`; if some are
+  /// pending, so does each entry of the overlay cost 1. Nothing if `room` is used up.
+  std::optional<std::vector<std::string>> descendants_of(std::string_view path, std::size_t& room) const;
+  /// The Stat that a znode which exists will have. Its zxids and times are `undecided` where a pending transaction sets them.
+  zk::stat stat_of(std::string_view path, const transaction_builder& preparing) const;
+  static constexpr std::int64_t undecided = -1;
   /// Exists, and no pending transaction closes it.
   bool session_alive(session_id) const;
   /// Paths of the ephemerals that the session will have once all is applied, sorted.
@@ -77,6 +85,8 @@ class overlay {
   static std::size_t ephemeral_cost(std::string_view path, const tree::acl_ref&);
   std::size_t max_ephemeral_bytes = max_session_ephemeral_bytes;  ///< of a session: the configuration's
 
+  bool reserves_keeper_paths = false;  ///< the configuration's (clickhouse/features.hpp)
+
   bool enforces_quotas = false;  ///< the configuration's; without it the next two are not asked
   /// False: that would go past a hard limit of a quota above the znode. What is pending counts.
   bool fits_quotas(std::string_view path, tree::quota_use more) const;
@@ -90,6 +100,7 @@ class overlay {
     n.data_txn = current();
     n.data_change = static_cast<std::uint32_t>(change);
   }
+  void creates(node_state& n) const { n.create_txn = current(); }
   // Before the znode itself is touched: these may be the first to count what the session has.
   void add_ephemeral(session_id, std::string_view path, const tree::acl_ref&);
   void remove_ephemeral(session_id, std::string_view path, const tree::acl_ref&);
@@ -103,6 +114,7 @@ class overlay {
   /// The oldest pending transaction is applied. Throws std::logic_error if none is pending.
   void applied();
   std::uint64_t pending() const { return committed_ - applied_; }
+  std::uint64_t applied_count() const { return applied_; }
   std::size_t pending_bytes() const { return pending_bytes_; }           ///< of the transactions
   std::size_t size() const { return nodes_.size() + sessions_.size(); }  ///< entries; 0 when nothing is pending
 

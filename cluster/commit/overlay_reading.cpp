@@ -4,6 +4,7 @@
 #include <iterator>
 #include <unordered_map>
 
+#include "base/work.hpp"
 #include "cluster/commit/overlay.hpp"
 #include "cluster/commit/transaction_builder.hpp"
 #include "schema/records.capnp.h"
@@ -65,6 +66,69 @@ std::vector<std::string> overlay::children_of(std::string_view path) const {
   std::set_difference(std::make_move_iterator(names.begin()), std::make_move_iterator(names.end()), gone.begin(),
                       gone.end(), std::back_inserter(out));
   return out;
+}
+
+zk::stat overlay::stat_of(std::string_view path, const transaction_builder& preparing) const {
+  const auto soon = look(path);
+  zk::stat stat{.czxid = undecided, .mzxid = undecided, .ctime = undecided, .mtime = undecided, .pzxid = undecided};
+  if (soon.create_txn <= applied_) {
+    const auto& node = *db_->find(path);
+    stat = db_->stat_of(node);
+    if (soon.creates != db_->creates_of(node) || soon.children != stat.num_children) stat.pzxid = undecided;
+  }
+  if (soon.data_txn > applied_) {
+    stat.mzxid = undecided;
+    stat.mtime = undecided;
+  }
+  stat.version = soon.version;
+  stat.cversion = static_cast<std::int32_t>(2 * std::int64_t{soon.creates} - soon.children);
+  stat.aversion = soon.aversion;
+  stat.ephemeral_owner = soon.ephemeral_owner;
+  stat.data_length = static_cast<std::int32_t>(data_of(path, preparing).size());
+  stat.num_children = static_cast<std::int32_t>(soon.children);
+  return stat;
+}
+
+std::optional<std::vector<std::string>> overlay::descendants_of(std::string_view path, std::size_t& room) const {
+  constexpr std::size_t znode_cost = 64;
+  const auto spend = [&room](std::size_t cost) {
+    const bool fits = cost <= room;
+    room -= std::min(cost, room);
+    return fits;
+  };
+  // First those that the database has too. Each is read from `paths` again, in order to visit its children.
+  std::vector<std::string> paths{std::string(path)};
+  auto missing = look(path).children;
+  for (std::size_t next = 0; next < paths.size(); ++next) {
+    const auto* node = db_->find(paths[next]);
+    if (!node) continue;
+    const auto prefix = paths[next] + '/';
+    if (!spend(db_->child_count(*node) * (znode_cost + prefix.size()))) return std::nullopt;
+    bool fits = true;
+    db_->for_each_child(*node, [&](std::string_view name) {
+      fits = fits && spend(name.size());
+      if (!fits) return;
+      auto child = std::string(prefix).append(name);
+      const auto soon = look(child);
+      if (!soon.exists) return;
+      missing += soon.children - 1;
+      paths.push_back(std::move(child));
+    });
+    if (!fits) return std::nullopt;
+  }
+  if (missing != 0) {
+    if (!spend(nodes_.size())) return std::nullopt;
+    count_work(nodes_.size());
+    const auto prefix = paths.front() + '/';
+    for (const auto& [pending, entry] : nodes_) {
+      if (!entry.state.exists || !pending.starts_with(prefix) || db_->find(pending)) continue;
+      if (!spend(znode_cost + pending.size())) return std::nullopt;
+      paths.push_back(pending);
+    }
+  }
+  std::sort(paths.begin(), paths.end(), std::greater<>());
+  paths.pop_back();  // `path` itself
+  return paths;
 }
 
 void overlay::visit_children_before_current(std::string_view path, const name_windows::visitor& visit) const {

@@ -38,13 +38,18 @@ void preparation::start(const tree::database& db) {
   ensemble.founding = false;
   ensemble.in_step.clear();
   before_next_orphans_ = 0;
+  before_next_expiries_ = 0;
+  expiry_bytes_ = 0;
+  overdue_.clear();
   limits_change_ = false;
   pending_.reset(&db);
+  growth_.start(db);
   txn_.clear();
   owners_.clear();
 }
 
 void preparation::stop() {
+  overdue_.clear();
   pending_.reset(nullptr);
   txn_.clear();
   owners_.clear();
@@ -75,6 +80,11 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
     level_missing_ = std::max(level_missing_, needed);
     return answer(request, err::unimplemented, out);
   }
+  if (bounded && !growth_.admits(txn_.changes)) {
+    pending_.rollback();
+    refusal_ = growth_.refusal();
+    return answer(request, err::system_error, out, "the ensemble is at its memory limit");
+  }
   // The former ACLs that a transaction carries do not count against its request: ZooKeeper's transactions have none.
   auto acls = bounded ? txn_.acl_before_bytes(max_session_ephemeral_bytes) : 0;
   shared_bytes payload;
@@ -86,6 +96,7 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
     return answer(request, err::marshalling_error, out, "the transaction would be too large");
   }
   pending_.commit(payload);
+  growth_.reserve(txn_.changes, pending_.pending());
   if (pending_.enforces_quotas && std::any_of(txn_.changes.begin(), txn_.changes.end(), is_of_limits))
     limits_change_ = true;
   auto& next = out.emplace_back();
@@ -95,6 +106,7 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
 }
 
 void preparation::prepare(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {
+  count_work(2);
   txn_.clear();
   if (request.op == zk::op::call || calls(request.op, request.body)) return call(request, now_ms, out);
   auto type = about(request.op);
@@ -117,6 +129,8 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
       if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
       return close(request, now_ms, out);
     case service::none:
+      if (request.op == zk::op::check) return single(request, now_ms, out);  // as ClickHouse Keeper serves it
+      return answer(request, err::unimplemented, out);
     case service::immediate:
     case service::read:
     case service::actor_port:
@@ -130,7 +144,8 @@ void preparation::sync(const request_view& request, std::vector<prepared>& out) 
   if (!body.ok()) return answer(request, err::marshalling_error, out);
   if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
   std::string record;
-  jute::writer(record).ustring(path);
+  jute::writer reply(record);
+  path.data() != nullptr ? reply.ustring(path) : reply.null_buffer();
   answer(request, err::ok, out, std::move(record));
 }
 
@@ -170,6 +185,7 @@ void preparation::delete_orphans(std::int64_t now_ms, std::vector<prepared>& out
   request_view request;
   request.session = pending_.session_with_orphans();
   if (request.session == 0 || before_next_orphans_ != 0 || pending_.session_alive(request.session)) return;
+  if (budget.is_spent()) return;
   auto paths = pending_.orphans_of(request.session, std::min(max_sweep_bytes, closing_bytes));
   if (paths.empty()) return;
   txn_.clear();
@@ -193,7 +209,7 @@ void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::vect
   if (std::abs(now_ms - last_sweep_ms_) < interval_ms) return;  // the wall clock may go back
   last_sweep_ms_ = now_ms;
   auto due = pending_.due(now_ms, max_sweep);
-  for (std::size_t next = 0; next < due.size() && has_room();) {
+  for (std::size_t next = 0; next < due.size() && may_add_pending();) {
     txn_.clear();
     pending_.begin();
     for (std::size_t bytes = 0; next < due.size() && bytes < max_sweep_bytes; ++next) {
@@ -201,6 +217,18 @@ void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::vect
       drop(std::move(due[next]), zk::op::delete_container);
     }
     propose({}, now_ms, false, out);
+  }
+}
+
+void preparation::expire_overdue(std::int64_t now_ms, std::vector<prepared>& out) {
+  while (!overdue_.empty() && expiry_bytes_ < max_sweep_bytes && !budget.is_spent()) {
+    count_work(1);
+    const auto bytes_before = pending_.pending_bytes();
+    expire(overdue_.front(), now_ms, out);
+    overdue_.pop_front();
+    if (pending_.pending_bytes() == bytes_before) continue;
+    expiry_bytes_ += pending_.pending_bytes() - bytes_before;
+    before_next_expiries_ = pending_.pending();
   }
 }
 
@@ -232,7 +260,14 @@ void preparation::single(const request_view& request, std::int64_t now_ms, std::
   pending_.begin();
   error = prepare_operation(operation_, {request.session, request.creds}, pending_, txn_);
   if (error != err::ok) return answer(request, error, out);
-  propose(request, now_ms, true, out);
+  if (txn_.changes.back().what != change_draft::kind::check) return propose(request, now_ms, true, out);
+  // Nothing changes, so no transaction is needed.
+  std::string result;
+  jute::writer record(result);
+  tree::applied_change unchanged;
+  unchanged.path = operation_.path;
+  about(request.op).result(record, unchanged);
+  answer(request, err::ok, out, std::move(result));
 }
 
 void preparation::multi(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {

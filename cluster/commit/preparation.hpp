@@ -4,6 +4,7 @@
 /// never waits for a commit.
 
 #include <cstdint>
+#include <deque>
 #include <span>
 #include <string>
 #include <string_view>
@@ -11,7 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/work.hpp"
 #include "cluster/commit/ensemble_view.hpp"
+#include "cluster/commit/growth_limit.hpp"
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/overlay.hpp"
 #include "cluster/commit/prepare_operation.hpp"
@@ -76,15 +79,24 @@ class preparation {
   void start(const tree::database&);
   void stop();
 
-  /// The disk of this node is nearly full: create, setData, setACL and multi are refused with SYSTEMERROR (-1) until it
+  /// The ensemble lacks disk space: create, setData, setACL and multi are refused with SYSTEMERROR (-1) until it
   /// is not, while reads, deletes, sessions and their ends go on.
   void space_low(bool low) { space_low_ = low; }
+  /// Writes that would make the tree larger than `node` has room for are refused with SYSTEMERROR.
+  void limit_tree(std::uint64_t bytes, node_id node) { growth_.set(bytes, node); }
+  /// Writes at and below /keeper are refused.
+  void reserve_keeper_paths(bool reserved) { pending_.reserves_keeper_paths = reserved; }
 
-  /// False: what comes is to wait, in its order, until something is applied.
-  bool has_room() const { return pending_.pending_bytes() < max_pending_bytes && !limits_change_; }
+  /// False: what comes is to wait, in its order, until something is applied or the next step begins.
+  bool has_room() const { return may_add_pending() && !budget.is_spent(); }
   void prepare(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
-  /// The session's deadline has passed: the transaction that ends it, unless it is ending or gone already.
-  void expire(session_id, std::int64_t now_ms, std::vector<prepared>& out);
+  /// The deadlines of these sessions have passed. They wait for `expire_overdue`, or until this leadership ends.
+  void add_overdue(std::span<const session_id> sessions) {
+    overdue_.insert(overdue_.end(), sessions.begin(), sessions.end());
+  }
+  /// Ends the next overdue sessions. Only about max_sweep_bytes of such transactions are pending at a time, so that other
+  /// writes go between them, and so that a leader that fails has finished some.
+  void expire_overdue(std::int64_t now_ms, std::vector<prepared>& out);
   /// Deletes containers and znodes with a time to live whose time has come, unless it did so within the interval.
   void sweep(std::int64_t now_ms, std::int64_t interval_ms, std::vector<prepared>& out);
   /// Deletes some ephemerals that have outlived their session. One such transaction is pending at a time, so that
@@ -97,7 +109,9 @@ class preparation {
   /// The oldest pending transaction is applied.
   void applied() {
     pending_.applied();
+    growth_.applied();
     if (before_next_orphans_ != 0) --before_next_orphans_;
+    if (before_next_expiries_ != 0 && --before_next_expiries_ == 0) expiry_bytes_ = 0;
     if (pending_.pending() == 0) limits_change_ = false;
   }
   /// A closeSession is applied.
@@ -107,23 +121,28 @@ class preparation {
   void end_member_change(const shared_bytes& transaction, std::vector<prepared>& out);
   /// Proposes the founding record, unless the ensemble has an identity or cannot get one yet.
   void found_ensemble(const zab::ensemble_identity&, level_t applied_level, std::vector<prepared>& out);
-  /// Why the last change of the ensemble was refused, for the log; empty: none was since the last call.
+  /// Why the last change of the ensemble, or the last write for lack of memory, was refused, for the log; empty: none was since the last call.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
   const overlay& pending() const { return pending_; }
 
   ensemble_view ensemble;
+  work_budget budget;  ///< of the commit processor's current step
   /// A session with more ephemerals than this leaves them as orphans. Simulations, whose sessions have few, make it less.
   std::size_t closing_bytes = max_session_ephemeral_bytes;
 
  private:
   // ---- prepare_members.cpp
-  zk::err check_operator(const request_view&, level_t needed);
+  zk::err check_session_and_level(const request_view&, level_t needed);
+  bool is_operator(const request_view&) const;
   bool is_in_step(node_id) const;
   void refuse(const request_view&, zk::err, const std::string& why, std::vector<prepared>& out);
   void reconfigure(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void hand_over(const request_view&, std::vector<prepared>& out);
 
+  bool may_add_pending() const { return pending_.pending_bytes() < max_pending_bytes && !limits_change_; }
+  /// The transaction that ends the session, unless it is ending or gone already.
+  void expire(session_id, std::int64_t now_ms, std::vector<prepared>& out);
   zk::err check_session(const request_view&);
   void session(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void sync(const request_view&, std::vector<prepared>& out);
@@ -146,6 +165,7 @@ class preparation {
   std::int32_t max_request_bytes_;
   std::shared_ptr<const extension::request_types> types_;
   bool space_low_ = false;
+  growth_limit growth_;
   /// An enforced quota comes, goes or gets other limits. Only the database knows limits, and counts what is there for a new one: so
   /// requests wait until nothing is pending.
   bool limits_change_ = false;
@@ -153,6 +173,9 @@ class preparation {
   std::string refusal_;
   std::int64_t last_sweep_ms_ = 0;
   std::uint64_t before_next_orphans_ = 0;  ///< transactions that are to be applied
+  std::deque<session_id> overdue_;
+  std::size_t expiry_bytes_ = 0;            ///< of the transactions of the current round of expiries
+  std::uint64_t before_next_expiries_ = 0;  ///< transactions that are to be applied until that round is over
   overlay pending_;
   transaction_builder txn_;
   operation operation_;

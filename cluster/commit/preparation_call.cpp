@@ -16,7 +16,7 @@ void preparation::call(const request_view& request, std::int64_t now_ms, std::ve
     return answer(request, err::unimplemented, out, std::move(why));
   }
   if (space_low_ && !type->about.read_only)
-    return answer(request, err::system_error, out, "the leader's disk is nearly full");
+    return answer(request, err::system_error, out, "the ensemble's disks are nearly full");
   pending_.begin();
   changing_context context({request.session, request.creds}, now_ms, type->about, max_transaction_bytes(), pending_,
                            txn_);

@@ -12,14 +12,18 @@ namespace troupe::commit {
 using members::config_path;
 using zk::err;
 
-/// Whoever may write /zookeeper/config, as in ZooKeeper: at first only the super user.
-err preparation::check_operator(const request_view& request, level_t needed) {
+err preparation::check_session_and_level(const request_view& request, level_t needed) {
   if (auto error = check_session(request); error != err::ok) return error;
   if (pending_.level() < needed) {
     level_missing_ = std::max(level_missing_, needed);
     return err::unimplemented;
   }
-  return tree::allowed(pending_.look(config_path).acl, zk::perm::write, request.creds) ? err::ok : err::no_auth;
+  return err::ok;
+}
+
+/// Whoever may write /zookeeper/config, as in ZooKeeper: at first only the super user.
+bool preparation::is_operator(const request_view& request) const {
+  return tree::allowed(pending_.look(config_path).acl, zk::perm::write, request.creds);
 }
 
 bool preparation::is_in_step(node_id id) const {
@@ -39,7 +43,7 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   wanted.members = body.ustring();
   const auto version = body.i64();
   if (!body.ok()) return answer(request, err::marshalling_error, out);
-  if (auto error = check_operator(request, level_since("Change.op: reconfig")); error != err::ok)
+  if (auto error = check_session_and_level(request, level_since("Change.op: reconfig")); error != err::ok)
     return answer(request, error, out);
   const auto& now = ensemble.members;
   const auto lacks_address = [](const zab::member& m) { return m.address.port == 0; };
@@ -48,21 +52,25 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
                   "this node is alone and has no address for others: list it in `members`, and start it again", out);
   if (ensemble.changing || !now.former.empty() || (ensemble.founding && now.identity.id == 0))
     return refuse(request, err::reconfig_in_progress, "another one is under way", out);
-  if (version != -1 && version != now.version)
+  const bool is_initial = now.version == 0 && version == members::initial_config_version;
+  if (version != -1 && version != now.version && !is_initial)
     return refuse(request, err::bad_version, "it is made for another version of the list than that of now", out);
-  auto next = members::checked(now, members::changed(now, wanted), ensemble.in_step);
+  auto next = members::changed(ensemble.shown(), wanted);
   if (next.error != err::ok) return refuse(request, next.error, next.why, out);
-  for (const auto& m : next.members)  // an observer that never comes would hold the ensemble's level back
-    if (!now.find(m.id) && !is_in_step(m.id))
-      return refuse(
-          request, err::new_config_no_quorum,
-          "node " + std::to_string(m.id) + " is to join, but is not in step: start it, and wait until it serves", out);
+  // ZooKeeper checks the permission last, after the arguments and the quorum of the new members.
+  if (!is_operator(request)) {
+    const bool has_quorum = zab::membership{next.members}.quorum(ensemble.in_step);
+    return answer(request, has_quorum ? err::no_auth : err::new_config_no_quorum, out);
+  }
+  next = members::checked(now, std::move(next), ensemble.in_step);
+  if (next.error != err::ok) return refuse(request, next.error, next.why, out);
 
   for (auto& m : next.members)
     if (auto said = ensemble.clients.find(m.id); m.clients.port == 0 && said != ensemble.clients.end())
       m.clients = said->second;
   // The first change applies before the next one is prepared, so this grows.
-  const zab::membership after{std::move(next.members), {}, std::max<std::int64_t>(pending_.applied_zxid(), 1)};
+  const auto list_version = std::max<std::int64_t>(pending_.applied_zxid(), members::initial_config_version + 1);
+  const zab::membership after{std::move(next.members), {}, list_version};
   const auto text = members::to_config(after);
   const auto node = pending_.look(config_path);
   txn_.changes.push_back(
@@ -106,8 +114,9 @@ void preparation::hand_over(const request_view& request, std::vector<prepared>& 
   jute::reader body(request.body);
   const auto to = body.i32();
   if (!body.ok()) return answer(request, err::marshalling_error, out);
-  if (auto error = check_operator(request, level_since("Zab.successor")); error != err::ok)
+  if (auto error = check_session_and_level(request, level_since("Zab.successor")); error != err::ok)
     return answer(request, error, out);
+  if (!is_operator(request)) return answer(request, err::no_auth, out);
   if (to == ensemble.self) return answer(request, err::ok, out);
   const auto id = static_cast<node_id>(to);
   if (to < 1 || to > 255 || !ensemble.members.votes(id))

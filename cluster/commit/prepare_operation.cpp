@@ -3,12 +3,14 @@
 #include <cstdio>
 
 #include "cluster/commit/call.hpp"
+#include "cluster/commit/clickhouse/features.hpp"
 #include "cluster/commit/connection.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/members/members_record.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/levels.hpp"
+#include "schema/sequence_counter.hpp"
 
 namespace troupe::commit {
 
@@ -90,12 +92,15 @@ bool deletable(std::string_view path) {
 
 bool creates_ephemeral(const operation& o) { return o.flags == ephemeral_mode || o.flags == ephemeral_sequential; }
 
+bool creates_sequential(const operation& o) {
+  return o.flags == sequential_mode || o.flags == ephemeral_sequential || o.flags == sequential_with_ttl;
+}
+
 err prepare_create(const operation& asked, const caller& who, overlay& pending, transaction_builder& txn) {
   if (auto error = check_flags(asked); error != err::ok) return error;
   const bool ephemeral = creates_ephemeral(asked);
   if (ephemeral && who.session == 0) return ephemeral_on_local_session;
-  const bool sequential =
-      asked.flags == sequential_mode || asked.flags == ephemeral_sequential || asked.flags == sequential_with_ttl;
+  const bool sequential = creates_sequential(asked);
   if (on_reserved_path(asked.path)) return err::bad_arguments;  // a call, where none can be
   if (!has_parent(asked.path)) return err::bad_arguments;
   std::string canonical;
@@ -119,6 +124,9 @@ err prepare_create(const operation& asked, const caller& who, overlay& pending, 
 
   auto owner = owner_of(asked, who, pending);
   auto creates = wrapping_add(parent.creates, 1);
+  const auto requested = requested_sequence(path.substr(parent_path.size() + (parent_path == "/" ? 0 : 1)));
+  if (requested != 0 && requested > creates && tree::allowed(parent.acl, zk::perm::admin, who.creds))
+    creates = requested;
   if (ephemeral) pending.add_ephemeral(who.session, path, acl);
   auto& changed_parent = pending.touch(parent_path);
   changed_parent.creates = creates;
@@ -129,6 +137,7 @@ err prepare_create(const operation& asked, const caller& who, overlay& pending, 
   changed.ephemeral_owner = shown_owner(owner);
   changed.goes_by_itself = expires(owner);
   changed.acl = std::move(acl);
+  pending.creates(changed);
   pending.sets_data(changed, txn.changes.size());
   txn.changes.push_back({change_draft::kind::create, asked.op, path, asked.data, std::move(canonical), owner, creates});
   return err::ok;
@@ -227,6 +236,7 @@ err check_flags(const operation& asked) {
 }
 
 err prepare_operation(const operation& o, const caller& who, overlay& pending, transaction_builder& txn) {
+  if (pending.reserves_keeper_paths && is_keeper_path(o.path) && !is_check(o.op)) return err::bad_arguments;
   auto prepare = about(o.op).prepare;
   return prepare ? prepare(o, who, pending, txn) : err::unimplemented;
 }

@@ -27,6 +27,19 @@ inline void fail_reply(std::string& bytes, std::size_t frame, zk::err e) {
   std::memcpy(bytes.data() + frame + error_in_frame, &code, sizeof code);
 }
 
+/// The same for any reply. Returns the new size of the frame, which has lost its body.
+inline std::uint32_t cut_to_error(std::string& bytes, std::size_t frame, zk::err e) {
+  constexpr std::uint32_t size = error_in_frame + 4;
+  const auto length = jute::big(std::uint32_t{size - 4});
+  std::memcpy(bytes.data() + frame, &length, sizeof length);
+  fail_reply(bytes, frame, e);
+  return size;
+}
+
+/// The zxid of a ping reply that overtakes something which its client has not been sent yet. Clients resume after the
+/// highest zxid that they have seen, so the real one would make them skip events.
+inline constexpr zxid_t zxid_of_overtaking_ping = 0;
+
 /// Appends one frame, whose payload `write(jute::writer&)` makes, to `out`.
 template <class F>
 void append_frame(std::string& out, F&& write) {

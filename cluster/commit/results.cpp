@@ -30,6 +30,7 @@ void write_result(jute::writer& w, zk::op request, std::span<const tree::applied
     return;
   }
   for (auto& c : changes) {
+    if (c.op == static_cast<std::int32_t>(without_result)) continue;
     write_multi_header(w, c.op, false, 0);
     write_one(w, c);
   }

@@ -7,6 +7,9 @@
 
 namespace troupe::commit {
 
+/// The op of a change that is only a part of an operation, and has no result of its own.
+inline constexpr auto without_result = zk::op::notification;
+
 /// The result of the one change; of a multi, that of each behind its MultiHeader.
 void write_result(jute::writer&, zk::op request, std::span<const tree::applied_change>);
 

@@ -53,7 +53,7 @@ struct stream_item {
     reply,       ///< bytes: one whole frame, length included, for conn
     last_reply,  ///< the same, then close the connection
     close,       ///< close conn; nothing more for it
-    watch,       ///< conn leaves a watch in `table` at path (text)
+    watch,       ///< conn leaves a watch in `table` at path (text). With `refusable`, the reply is the next item
     find_watch,  ///< the reply that begins at `index` in bytes becomes an error unless conn has a watch at path in `tables`
     drop_watch,  ///< the same, and these watches go
     event,       ///< an event for conn alone: setWatches found a change. path (text), event, zxid
@@ -69,6 +69,7 @@ struct stream_item {
   kind what = kind::reply;
   watch_table table = watch_table::data;
   watch_table_set tables = 0;
+  bool refusable = false;  ///< watch: it is new, not restored, so that its reply may become an error
   zk::event event = zk::event::node_created;
   std::uint32_t at = 0, size = 0;  ///< in bytes (replies) or text (paths)
   std::uint32_t index = 0;         ///< change: into acls (two entries: node, parent); identity: into creds; or as above
@@ -121,7 +122,8 @@ struct delivery_batch {
     bool is_reply = false;  ///< answers a request (an event does not)
     bool close = false;     ///< close the connection after this piece
     bool paced = false;     ///< say msg::drained to who sent this, once the connection has taken most of it
-    bool held = false;      ///< no piece: a reply is ready, but a subscription is to be told of much before it
+    bool held = false;      ///< no piece: a reply is ready, but many events are to be sent before it
+    bool was_held = false;  ///< a reply that an item with `held` has announced
   };
   std::string bytes;
   std::vector<item> items;

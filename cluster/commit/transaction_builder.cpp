@@ -73,6 +73,8 @@ void fill(wire::Change::Builder to, const change_draft& draft) {
 
 level_t level_of(const change_draft& draft) {
   if (draft.op == zk::op::reconfig) return level_since("Change.op: reconfig");
+  if (draft.op >= zk::op::check_not_exists && draft.op <= zk::op::try_remove)
+    return level_since("Change.op: ClickHouse");
   if (draft.what == change_draft::kind::raise_level) return level_since("Change.raiseLevel");
   if (draft.what == change_draft::kind::create && draft.session == container_owner)
     return level_since("Create.ephemeralOwner: container");

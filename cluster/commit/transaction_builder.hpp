@@ -32,6 +32,10 @@ struct change_draft {
 /// The level that the ensemble must have for this change to be written: the one place that decides it.
 level_t level_of(const change_draft&);
 
+/// What all RemoveRecursive of one transaction may look at, by the costs of overlay::descendants_of. It limits the time of
+/// the step, and the size of the transaction.
+inline constexpr std::size_t max_removal_cost = std::size_t{256} << 10;
+
 class transaction_builder {
  public:
   /// `max_acl_bytes`: what the ACLs of all its changes may take.
@@ -40,9 +44,16 @@ class transaction_builder {
   std::vector<change_draft> changes;
   std::string result;    ///< of a request type of one's own: its reply
   std::size_t acl_room;  ///< bytes that the ACLs of further changes may take
+  std::size_t removal_room = max_removal_cost;
   /// A path that has no other home while the transaction is prepared.
   std::string_view keep(std::string path) { return kept_.emplace_back(std::move(path)); }
-  void clear() { changes.clear(), result.clear(), kept_.clear(), acl_room = max_acl_bytes_; }
+  void clear() {
+    changes.clear();
+    result.clear();
+    kept_.clear();
+    acl_room = max_acl_bytes_;
+    removal_room = max_removal_cost;
+  }
 
   /// Of all acl_before. Counts until it is more than `most`: a few small changes may ask for gigabytes.
   std::size_t acl_before_bytes(std::size_t most) const;

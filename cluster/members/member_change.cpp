@@ -5,6 +5,7 @@
 #include <set>
 
 #include "cluster/members/member_lines.hpp"
+#include "cluster/members/server_line.hpp"
 
 namespace troupe::members {
 
@@ -26,12 +27,16 @@ std::vector<member> staying(const zab::membership& now) {
 std::string leave(std::vector<member>& list, std::string_view ids) {
   while (!ids.empty()) {
     const auto end = std::min(ids.find(','), ids.size());
-    const auto text = ids.substr(0, end);
+    auto text = ids.substr(0, end);
     ids.remove_prefix(std::min(end + 1, ids.size()));
+    text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+    text = text.substr(0, text.find_last_not_of(" \t") + 1);
+    if (text.empty()) continue;
     node_id id = 0;
     const auto [rest, failed] = std::from_chars(text.data(), text.data() + text.size(), id);
     if (failed != std::errc{} || rest != text.data() + text.size())
       return "'" + std::string(text) + "' is no id: list those who leave as 4,5";
+    if (id == 0) id = node_of_server_zero;
     if (std::erase_if(list, [&](auto& m) { return m.id == id; }) == 0)
       return "node " + std::to_string(id) + " is no member";
   }

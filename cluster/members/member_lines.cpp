@@ -40,7 +40,8 @@ int made_up_port(std::uint16_t first) {
 }
 
 std::string line_of(const member& m, second_port second) {
-  const auto port = std::to_string(second(m.address.port));
+  const bool is_given = m.election_port != 0 && m.election_port != m.address.port;
+  const auto port = std::to_string(is_given ? m.election_port : second(m.address.port));
   auto line = "server." + std::to_string(m.id) + "=" + m.address.text() + ":" + port +
               (m.observer ? ":observer" : ":participant");
   if (m.clients.port != 0) line += ";" + m.clients.text();
@@ -99,18 +100,22 @@ class reader {
   }
 
   void take_server(std::string_view line, std::uint32_t id, const std::string& value) {
-    if (id < 1 || id > 255) return fail(line, "has an id that is not 1 to 255");
+    if (id == 0) id = node_of_server_zero;
+    if (id > 255) return fail(line, "has an id that is not 0 to 255");
     const auto server = parse_server_line(value);
     if (!server) return fail(line, "is no line server.N=HOST:PORT:PORT[:ROLE][;CLIENTPORT]");
     member one;
     one.id = static_cast<node_id>(id);
     one.observer = server->observer;
     one.address = server->address;
+    const auto second = server->election_port;
+    if (second != one.address.port && second != made_up_port(one.address.port)) one.election_port = second;
     if (server->client_port != 0) one.clients = {server->client_host.value_or("0.0.0.0"), server->client_port};
     if (!members_.emplace(one.id, one).second) fail(line, "repeats an id");
   }
 
   void take_weight(std::string_view line, std::uint32_t id, std::string_view value) {
+    if (id == 0) id = node_of_server_zero;
     const auto weight = number_in<std::uint32_t>(value);
     if (!weight || *weight > most_weight || id > 255) return fail(line, "has a weight that is not 0 to 1000");
     weights_[static_cast<node_id>(id)] = *weight;
@@ -122,7 +127,8 @@ class reader {
       const auto colon = std::min(value.find(':'), value.size());
       const auto id = number_in<node_id>(value.substr(0, colon));
       if (!id) return fail(line, "does not list ids, as in group.1=1:2:3");
-      if (!groups_.emplace(*id, group).second) return fail(line, "has a server that is in another group");
+      if (!groups_.emplace(*id == 0 ? node_of_server_zero : *id, group).second)
+        return fail(line, "has a server that is in another group");
       value.remove_prefix(std::min(colon + 1, value.size()));
     }
   }
@@ -153,17 +159,30 @@ std::string lines_of(const std::vector<member>& list, second_port second) {
   return servers + weights;
 }
 
-std::string with_version(const zab::membership& all, second_port second) {
+std::string with_version(const std::vector<member>& list, std::int64_t version, second_port second) {
   std::array<char, 16> digits{};
-  const auto end = std::to_chars(digits.begin(), digits.end(), static_cast<std::uint64_t>(all.version), 16).ptr;
-  return lines_of(all.members, second) + "\nversion=" + std::string(digits.begin(), end);
+  const auto end = std::to_chars(digits.begin(), digits.end(), static_cast<std::uint64_t>(version), 16).ptr;
+  return lines_of(list, second) + "\nversion=" + std::string(digits.begin(), end);
 }
 
 }  // namespace
 
 std::string to_lines(const std::vector<member>& list) { return lines_of(list, same_port); }
-std::string to_text(const zab::membership& all) { return with_version(all, same_port); }
-std::string to_config(const zab::membership& all) { return with_version(all, made_up_port); }
+std::string to_text(const zab::membership& all) { return with_version(all.members, all.version, same_port); }
+std::string to_config(const zab::membership& all) {
+  return with_version(all.members, all.version == 0 ? initial_config_version : all.version, made_up_port);
+}
+
+zab::membership with_listed_ports(zab::membership all, const std::vector<member>& listed) {
+  if (all.version != 0) return all;
+  for (auto& one : all.members) {
+    const auto entry = std::find_if(listed.begin(), listed.end(), [&](const member& m) { return m.id == one.id; });
+    if (entry == listed.end()) continue;
+    one.election_port = entry->election_port;
+    one.clients = entry->clients;
+  }
+  return all;
+}
 
 parsed parse_lines(std::string_view text) {
   reader lines;

@@ -20,9 +20,15 @@ std::string to_lines(const std::vector<zab::member>&);
 /// The same with the version behind it, as nodes keep it.
 std::string to_text(const zab::membership&);
 
-/// As /zookeeper/config has it. ZooKeeper's Java clients refuse a server whose two ports are the same, so the second one is made up
-/// here: nobody listens at it.
+/// What clients see in place of version 0, as in ZooKeeper. The version of every change is higher.
+inline constexpr std::int64_t initial_config_version = 0x100000000;
+
+/// As /zookeeper/config has it. ZooKeeper's Java clients refuse a server whose two ports are the same, so a member without an
+/// election port gets one that is made up.
 std::string to_config(const zab::membership&);
+
+/// Until the first change of members, election ports and client addresses are not in the log. Adds those of a configuration file.
+zab::membership with_listed_ports(zab::membership, const std::vector<zab::member>& listed);
 
 struct parsed {
   std::vector<zab::member> members;  ///< by their ids

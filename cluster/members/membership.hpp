@@ -19,6 +19,8 @@ struct member {
   endpoint address{};    ///< for the other nodes
   endpoint clients{};    ///< for clients; port 0: nobody has said
   bool leaving = false;  ///< belongs only until the change that is under way has ended
+  /// ZooKeeper's second port. Nobody listens there; /zookeeper/config only shows it. 0: the port shown is made up.
+  std::uint16_t election_port = 0;
 
   bool operator==(const member&) const = default;
 };

@@ -64,6 +64,7 @@ std::optional<server_line> parse_server_line(const std::string& text) {
   const auto election = parse_endpoint(parts[0] + ":" + parts[2]);
   if (!address || !election) return std::nullopt;
   result.address = *address;
+  result.election_port = election->port;
   if (parts.size() == 4) {
     const std::string role = lower(parts[3]);
     if (role != "observer" && role != "participant") return std::nullopt;

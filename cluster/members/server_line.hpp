@@ -8,8 +8,12 @@
 
 namespace troupe {
 
+/// ZooKeeper allows server.0, but the node id 0 means "no node". 255 would give session ids that ZooKeeper reads as TTLs.
+inline constexpr std::uint8_t node_of_server_zero = 254;
+
 struct server_line {
   endpoint address;  ///< for peers: Troupe speaks all of it at ZooKeeper's first port
+  std::uint16_t election_port = 0;
   bool observer = false;
   std::optional<std::string> client_host;  ///< in the form since 3.5, before the client port
   std::uint16_t client_port = 0;           ///< 0: not said here

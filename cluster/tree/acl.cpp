@@ -50,10 +50,19 @@ bool valid_distinguished_name(std::string_view name) {
   return in_value && !in_quotes;
 }
 
+/// A name with a realm must be a Kerberos principal: "user@REALM" or "service/host@REALM".
+bool valid_principal(std::string_view name) {
+  const auto at = name.find('@');
+  if (at == name.npos) return !name.empty();
+  const auto before_realm = name.substr(0, at);
+  return name.find_first_of("@/", at + 1) == name.npos &&
+         std::count(before_realm.begin(), before_realm.end(), '/') <= 1;
+}
+
 bool valid_entry(const zk::id& i) {
   if (world(i)) return true;
   if (i.scheme == "digest") return valid_digest(i.name);
-  if (i.scheme == "sasl") return !i.name.empty();
+  if (i.scheme == "sasl") return valid_principal(i.name);
   if (i.scheme == "x509") return valid_distinguished_name(i.name);
   if (i.scheme == "ip") return parse_ip_prefix(i.name).has_value();
   return false;
@@ -95,11 +104,14 @@ std::optional<zk::acl_list> fix_acl(const zk::acl_list& list, std::span<const zk
   return out;
 }
 
-zk::id digest_id(std::string_view user_password) {
+zk::id digest_id(std::string_view user_password) { return digest_id(user_password, "sha1"); }
+
+zk::id digest_id(std::string_view user_password, const std::string& algorithm) {
   unsigned char hash[EVP_MAX_MD_SIZE];
   unsigned size = 0;
-  if (EVP_Digest(user_password.data(), user_password.size(), hash, &size, EVP_sha1(), nullptr) != 1)
-    throw std::logic_error("OpenSSL has no SHA-1");
+  const auto* type = EVP_get_digestbyname(algorithm.c_str());
+  if (type == nullptr || EVP_Digest(user_password.data(), user_password.size(), hash, &size, type, nullptr) != 1)
+    throw std::logic_error("OpenSSL has no hash " + algorithm);
   auto name = std::string(user_password.substr(0, user_password.find(':')));
   name += ':';
   name += to_base64({reinterpret_cast<const char*>(hash), size});

@@ -42,6 +42,8 @@ std::optional<zk::acl_list> fix_acl(const zk::acl_list& list, std::span<const zk
 
 /// Credential for auth data "user:password" of scheme digest: ("digest", "user:" + base64(sha1("user:password"))).
 zk::id digest_id(std::string_view user_password);
+/// The same with another hash, by OpenSSL's name.
+zk::id digest_id(std::string_view user_password, const std::string& algorithm);
 
 /// The jute form that transactions carry and by which ACLs are interned; empty for world:anyone with all permissions.
 std::string canonical(const zk::acl_list& list);

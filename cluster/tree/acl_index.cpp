@@ -12,6 +12,12 @@ acl_index::acl_index(const zk::acl_list& list) {
 }
 
 std::int32_t acl_index::permissions_of(const zk::id& who) const {
+  if (who.scheme == "sasl" && who.name == "super") {  // as in ZooKeeper, this user matches every entry of its scheme
+    std::int32_t perms = 0;
+    for (auto at = names_.lower_bound({"sasl", ""}); at != names_.end() && at->first.first == "sasl"; ++at)
+      perms |= at->second;
+    return perms;
+  }
   if (who.scheme != "ip") {
     const auto at = names_.find({who.scheme, who.name});
     return at == names_.end() ? 0 : at->second;

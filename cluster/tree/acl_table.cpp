@@ -3,6 +3,8 @@
 #include <stdexcept>
 #include <vector>
 
+#include "cluster/tree/memory_cost.hpp"
+
 namespace troupe::tree {
 
 namespace {
@@ -30,6 +32,7 @@ std::uint32_t acl_table::acquire(std::string_view jute) {
   while (last_id_ == 0 || entries_.contains(last_id_) || changes_.contains(last_id_));
   auto& e = entries_[last_id_];
   e = {std::make_shared<const indexed_acl>(std::move(list)), std::move(form), 1, false};
+  memory_bytes_ += acl_cost_bytes(e.jute);
   by_jute_.emplace(e.jute, last_id_);
   changes_.emplace(last_id_, &e.jute);
   return last_id_;
@@ -45,6 +48,7 @@ void acl_table::release(std::uint32_t id) {
   if (at == entries_.end() || at->second.count == 0)
     throw std::logic_error("acl_table: released more often than acquired");
   if (--at->second.count > 0) return;
+  memory_bytes_ -= acl_cost_bytes(at->second.jute);
   by_jute_.erase(at->second.jute);
   if (at->second.saved)
     changes_[id] = nullptr;
@@ -68,6 +72,7 @@ void acl_table::load(std::uint64_t id, std::string_view jute) {
   e.list = std::make_shared<const indexed_acl>(std::move(list));
   e.jute = jute;
   e.saved = true;
+  memory_bytes_ += acl_cost_bytes(e.jute);
   if (!by_jute_.emplace(e.jute, static_cast<std::uint32_t>(id)).second) throw std::runtime_error("an ACL comes twice");
   last_id_ = std::max(last_id_, static_cast<std::uint32_t>(id));
 }
@@ -79,6 +84,7 @@ std::uint32_t acl_table::loaded() {
     if (e.count == 0) unused.push_back(id);
   }
   for (auto id : unused) {
+    memory_bytes_ -= acl_cost_bytes(entries_.at(id).jute);
     by_jute_.erase(entries_.at(id).jute);
     entries_.erase(id);
     changes_[id] = nullptr;

@@ -22,6 +22,7 @@ class acl_table {
   acl_ref list_of(std::uint32_t id) const { return id == 0 ? acl_ref{} : entries_.at(id).list; }
 
   bool empty() const { return entries_.empty(); }
+  std::size_t memory_bytes() const { return memory_bytes_; }
 
   /// False: only known from a loaded znode, until it is loaded itself.
   bool knows(std::uint32_t id) const { return id == 0 || entries_.at(id).list; }
@@ -49,6 +50,7 @@ class acl_table {
   std::unordered_map<std::string_view, std::uint32_t> by_jute_;  ///< views into entries_, whose nodes don't move
   std::map<std::uint32_t, const std::string*> changes_;
   std::uint32_t last_id_ = 0;
+  std::size_t memory_bytes_ = 0;
 };
 
 }  // namespace troupe::tree

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/work.hpp"
 #include "cluster/tree/database_impl.hpp"
+#include "cluster/tree/memory_cost.hpp"
 
 namespace troupe::tree {
 
@@ -40,7 +42,7 @@ void database::impl::clear() {
   dirty.clear();
   expiring.clear();
   limited.clear();
-  node_count = ephemeral_count = data_size = 0;
+  node_count = ephemeral_count = data_size = parent_path_size = 0;
   sum = 0;
 }
 
@@ -116,6 +118,7 @@ void database::impl::hang(znode* z, children& parent, std::size_t path_size) {
   children_changed(*parent.self);
   ++node_count;
   data_size += path_size + z->data_size;
+  parent_path_size += path_size - z->name().size();
 }
 
 void database::impl::own(znode* z, session_record& s) {
@@ -170,7 +173,10 @@ void database::impl::unmark(znode* z) {
 database::database() : impl_(std::make_unique<impl>()) {}
 database::~database() = default;
 
-const znode* database::find(std::string_view path) const { return impl_->find(path); }
+const znode* database::find(std::string_view path) const {
+  count_work(1);
+  return impl_->find(path);
+}
 
 void database::prefetch_paths(std::span<const std::string_view> paths) const {
   std::array<std::uint64_t, prefetched_at_once> hashes{};
@@ -184,35 +190,28 @@ std::string_view database::data_of(const znode& z) const { return z.data(); }
 acl_ref database::acl_of(const znode& z) const { return impl_->acl_of(z); }
 std::int32_t database::creates_of(const znode& z) const { return z.creates(); }
 std::size_t database::child_count(const znode& z) const { return z.child_count(); }
-std::string database::path_of(const znode& z) const { return impl::path_of(z); }
+std::string database::path_of(const znode& z) const {
+  count_work(2);
+  return impl::path_of(z);
+}
 const znode* database::parent_of(const znode& z) const { return z.parent ? z.parent->self : nullptr; }
 
 void database::for_each_child(const znode& z, const std::function<void(std::string_view name)>& f) const {
   constexpr std::uint32_t ahead = 16;  // children lie anywhere in memory
   const auto count = z.child_count();
+  count_work(count / 2);
   for (std::uint32_t i = 0; i < count; ++i) {
     if (i + ahead < count) __builtin_prefetch(&z.kids()->slots[i + ahead]->name_and_flags);
     f(z.kids()->slots[i]->name());
   }
 }
 
-std::size_t database::descendants_of(const znode& z) const {
-  std::size_t n = 0;
-  // Not by recursion: a client decides how deep the tree is.
-  std::vector<const znode*> open{&z};
-  while (!open.empty()) {
-    const auto* at = open.back();
-    open.pop_back();
-    n += at->child_count();
-    for (std::uint32_t i = 0; i < at->child_count(); ++i)
-      if (at->kids()->slots[i]->has(znode::has_children)) open.push_back(at->kids()->slots[i]);
-  }
-  return n;
-}
+std::size_t database::descendants_of(const znode& z) const { return z.kids() ? z.kids()->descendants : 0; }
 
 void database::write_children(const znode& z, jute::writer& w) const {
   constexpr std::uint32_t ahead = 8;  // children lie scattered in memory: ask for them before they are needed
   const auto count = z.child_count();
+  count_work(count / 4);
   w.i32(static_cast<std::int32_t>(count));
   const auto* const slots = count == 0 ? nullptr : z.kids()->slots;
   for (std::uint32_t i = 0; i < count; ++i) {
@@ -227,6 +226,7 @@ const database::session_info* database::find_session(session_id id) const {
 }
 
 void database::for_each_session(const std::function<void(session_id, const session_info&)>& f) const {
+  count_work(impl_->sessions.size());
   for (auto& [id, s] : impl_->sessions)
     if (s.open) f(id, s.info);
 }
@@ -238,7 +238,8 @@ std::vector<std::string> database::ephemerals_of(session_id id) const {
   const auto at = impl_->sessions.find(id);
   if (at == impl_->sessions.end()) return paths;
   paths.reserve(at->second.ephemerals.size());
-  for (auto* z : at->second.ephemerals) paths.push_back(impl::path_of(*z));
+  for (auto* z : at->second.ephemerals) paths.push_back(path_of(*z));
+  count_work(2 * paths.size());  // of sorting
   std::sort(paths.begin(), paths.end());
   return paths;
 }
@@ -264,7 +265,7 @@ session_id database::owner_of(const znode& z) {
 std::vector<std::string> database::due(std::int64_t now_ms, std::size_t most) const {
   std::vector<std::string> paths;
   impl_->expiring.for_each_due(now_ms, [&](const znode& z) {
-    paths.push_back(impl::path_of(z));
+    paths.push_back(path_of(z));
     return paths.size() < most;
   });
   return paths;
@@ -279,5 +280,10 @@ std::size_t database::node_count() const { return impl_->node_count; }
 std::size_t database::ephemeral_count() const { return impl_->ephemeral_count; }
 bool database::has_acls() const { return !impl_->acls.empty(); }
 std::size_t database::data_size() const { return impl_->data_size; }
+
+std::size_t database::memory_bytes() const {
+  return impl_->node_count * znode_cost_bytes + impl_->data_size - impl_->parent_path_size +
+         impl_->acls.memory_bytes() + impl_->sessions.size() * session_cost_bytes;
+}
 
 }  // namespace troupe::tree

@@ -129,6 +129,8 @@ class database {
   std::size_t ephemeral_count() const;
   bool has_acls() const;  ///< false if no znode has been given an ACL other than world:anyone with all permissions
   std::size_t data_size() const;  ///< sum of path and data lengths, ZooKeeper's approximate_data_size
+  /// What znodes, ACLs and sessions take, from kept counts. It is the same on all nodes.
+  std::size_t memory_bytes() const;
 
   // ---- changing
   /// Applies one transaction; `zxid` is above the last one. Appends one entry per Change, in order. A transaction that

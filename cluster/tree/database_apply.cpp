@@ -1,6 +1,7 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
+#include "base/work.hpp"
 #include "cluster/tree/database_impl.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
@@ -11,6 +12,8 @@ namespace troupe::tree {
 using wire::view;
 
 namespace {
+
+constexpr std::uint64_t work_of_change = 6;
 
 /// Why a change does not fit; `apply` adds where.
 struct diverged : std::logic_error {
@@ -116,6 +119,7 @@ void database::impl::remove(std::string_view path, zxid_t zxid, applied_change& 
   acls.release(z->acl());
   --node_count;
   data_size -= path.size() + z->data_size;
+  parent_path_size -= path.size() - z->name().size();
   znode::free(memory, z);
 }
 
@@ -213,6 +217,7 @@ void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<app
   if (impl_->loading) throw std::logic_error("database: zxid " + to_hex(zxid) + " applied while loading");
   const auto time_ms = txn.getTimeMs();
   for (auto change : txn.getChanges()) {
+    count_work(work_of_change);
     auto& done = out.emplace_back();
     done.op = change.getOp();
     done.path = view(change.getPath());

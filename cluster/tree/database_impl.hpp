@@ -43,6 +43,7 @@ struct database::impl {
   std::unordered_map<session_id, session_record> sessions;
   std::set<session_id> ended;  ///< those of them that are kept only for their orphans
   std::size_t node_count = 0, ephemeral_count = 0, data_size = 0;
+  std::size_t parent_path_size = 0;  ///< the part of data_size that is not stored: a znode has only its name
   level_t level = first_level;
   std::uint64_t sum = 0;  ///< of sum_of each znode
 

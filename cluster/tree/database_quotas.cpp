@@ -1,3 +1,4 @@
+#include "base/work.hpp"
 #include "cluster/tree/database_impl.hpp"
 
 namespace troupe::tree {
@@ -14,6 +15,7 @@ quota_use database::impl::use_of(std::string_view path) const {
     use.bytes += at->data_size;
     for (std::uint32_t i = 0; i < at->child_count(); ++i) open.push_back(at->kids()->slots[i]);
   }
+  count_work(static_cast<std::uint64_t>(use.count) / 2);
   return use;
 }
 

@@ -26,9 +26,11 @@ void children::add(znode* z) {
   z->parent = this;
   z->slot = count;
   slots[count++] = z;
+  for (auto* above = this; above; above = above->self->parent) ++above->descendants;
 }
 
 void children::remove(const znode* z) {
+  for (auto* above = this; above; above = above->self->parent) --above->descendants;
   auto* last = slots[--count];
   slots[z->slot] = last;
   last->slot = z->slot;

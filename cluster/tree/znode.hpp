@@ -28,7 +28,9 @@ struct children {
   zxid_t pzxid = 0;          ///< of the last create or delete of a child
   std::int32_t creates = 0;  ///< children ever created: the next sequence number
   std::uint32_t count = 0, capacity = 0;
+  std::uint32_t descendants = 0;  ///< children, their children and so on
 
+  /// Both take a znode without children.
   void add(znode*);
   void remove(const znode*);
   static void end(children*);  ///< null: nothing happens

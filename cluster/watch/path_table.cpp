@@ -50,6 +50,7 @@ std::uint32_t path_table::intern(std::string_view path) {
   e.hash = hash;
   index_[i] = number;
   ++size_;
+  text_bytes_ += path.size();
   return number;
 }
 
@@ -66,6 +67,7 @@ void path_table::release_if_unwatched(std::uint32_t number) {
       hole = i;
     }
   index_[hole] = none;
+  text_bytes_ -= e.size;
   e = {};
   unused_.push_back(number);
   --size_;

@@ -32,6 +32,8 @@ class path_table {
   const entry& operator[](std::uint32_t number) const { return entries_[number]; }
 
   std::size_t size() const { return size_; }
+  /// Beside its entry, a path has a place in the index and a block of the allocator.
+  std::size_t memory_bytes() const { return size_ * (sizeof(entry) + 32) + text_bytes_; }
 
  private:
   std::size_t place_of(std::string_view path, std::uint32_t hash) const;
@@ -41,6 +43,7 @@ class path_table {
   std::vector<std::uint32_t> unused_;  ///< numbers to use again
   std::vector<std::uint32_t> index_;   ///< open addressing: numbers, or none; a power of two, at most 3/4 full
   std::size_t size_ = 0;
+  std::size_t text_bytes_ = 0;
 };
 
 }  // namespace troupe::watch

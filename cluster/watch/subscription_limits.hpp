@@ -1,5 +1,5 @@
 #pragma once
-/// What subscriptions may make the watch notifier keep. Cut down in tests.
+/// What subscriptions and bursts of events may make the watch notifier keep. Cut down in tests.
 
 #include <cstddef>
 
@@ -18,6 +18,15 @@ struct subscription_limits {
   std::size_t turn_bytes = std::size_t{32} << 10;
   /// What one batch of deliveries grows to before connections fall behind rather.
   std::size_t batch_bytes = std::size_t{256} << 20;
+
+  /// Events go through outboxes (outboxes.hpp) once the stream has been behind for more than so many steps in a row.
+  std::size_t steps_before_burst = 8;
+  /// A connection with an outbox gets so much, and more when the gateway has passed it on.
+  std::size_t outbox_pace_bytes = std::size_t{32} << 10;
+  /// Of all outboxes. Beyond it, the connection that lags most is closed.
+  std::size_t outbox_bytes = std::size_t{128} << 20;
+  /// Of the stream that waits for later steps. Beyond it, the notifier catches up regardless of its budget.
+  std::size_t backlog_bytes = std::size_t{64} << 20;
 };
 
 }  // namespace troupe::watch

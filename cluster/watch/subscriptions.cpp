@@ -1,6 +1,7 @@
 #include "cluster/watch/subscriptions.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <stdexcept>
 #include <string>
@@ -16,12 +17,22 @@ namespace {
 constexpr std::size_t bytes_of_an_entry = 96;  ///< beside its content
 /// Who catches up goes so many times as fast as the stream, however seldom there are turns.
 constexpr std::size_t gain_on_stream = 4;
+/// A transaction with so many changes for one subscription is told in a later step, if the budget is spent.
+constexpr std::size_t many_changes = 16;
+/// If so many lines are held, those that lack more than so many recent transactions go through them together.
+constexpr std::size_t many_lines = 8;
+constexpr std::ptrdiff_t many_recent = 64;
+constexpr std::ptrdiff_t max_shared_recent = 4'096;
 
 void push(delivery_batch& out, conn_id conn, std::size_t at, std::size_t size, bool is_reply) {
   if (at + size > std::numeric_limits<std::uint32_t>::max())
     throw std::logic_error("a delivery batch of " + std::to_string(at + size) + " bytes; 4 GiB is the most");
-  out.items.push_back({conn, static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(size), is_reply, false, false});
+  out.items.push_back({conn, static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(size), is_reply});
+  out.items.back().was_held = is_reply;
+  count_work(1 + work_of_bytes(size));
 }
+
+bool is_before_record(zxid_t zxid, const log_record& record) { return zxid < record.zxid; }
 
 std::span<const zk::id> credentials_of(const line& its_line) {
   if (!its_line.creds) return {};
@@ -94,7 +105,7 @@ void subscriptions::transaction(zxid_t zxid, const applied_transaction& applied,
   for (auto* group : touched_) {
     for (auto* listener : group->members) {
       if (listener->of->held) continue;  // it finds the transaction when it gets there
-      if (out.bytes.size() > limits_.batch_bytes) {
+      if (out.bytes.size() > limits_.batch_bytes || (group->hits.size() >= many_changes && budget_.is_spent())) {
         fall_behind(*listener->of, applied.before, zxid);
         continue;
       }
@@ -108,6 +119,7 @@ void subscriptions::transaction(zxid_t zxid, const applied_transaction& applied,
 /// A frame that tells the same differs in the number only.
 void subscriptions::tell(subscriber& listener, const transaction_changes& changes,
                          const std::vector<std::uint32_t>& hits, built& last, delivery_batch& out) {
+  count_work(hits.size() / 2);
   std::vector<std::uint32_t> visible;
   for (auto i : hits)
     if (may_see(changes.list[i], listener.path.size(), *listener.of)) visible.push_back(i);
@@ -227,7 +239,7 @@ void subscriptions::erase(line& its_line) {
     if (!s->returned) table_.remove(*s);
   if (its_line.held) --held_;
   held_bytes_ -= its_line.held_bytes;
-  if (read_ && read_->what.conn == its_line.id) read_.reset();
+  if (read_ && read_->past.what.serial == its_line.reading) leave_read();
   lines_.erase(its_line.id);  // its read of the log may still be under way: on_past_records finds nobody
 }
 
@@ -270,6 +282,7 @@ void subscriptions::tell_returned(const subscriber& listener, const transaction_
     append_event(out.bytes, what, changes.zxid, path);
     push(out, listener.of->id, at, out.bytes.size() - at, false);
   };
+  count_work(changes.list.size());
   for (auto& change : changes.list) {
     const auto watched = listener.returned->watched_prefix(change.path);
     if (watched && may_see(change, *watched, *listener.of)) tell_one(change.type, change.path);
@@ -321,8 +334,10 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
     its_line.unpaced_bytes = 0;
   };
   auto give_back = [&](std::size_t bytes) { its_line.held_bytes -= bytes, held_bytes_ -= bytes; };
+  std::optional<replay_index::matches> matches;
+  bool may_use_index = !read.empty() && read_->index;
   while (!its_line.pacing || !read.empty()) {
-    if (looked_at >= limits_.turn_bytes || out.bytes.size() > limits_.batch_bytes) {
+    if (looked_at >= limits_.turn_bytes || out.bytes.size() > limits_.batch_bytes || budget_.is_spent()) {
       queue_turn(its_line);
       return looked_at;
     }
@@ -341,6 +356,7 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
       // Those that follow each other begin together: one reading of the log serves them all.
       if (its_line.waiting.front().begins) {
         auto told_before = its_line.told;
+        matches.reset();  // they lack the paths of the new subscriptions
         for (auto& entry : its_line.waiting) {
           if (!entry.begins) break;
           begin(its_line, std::move(*entry.begins), entry.position);
@@ -372,6 +388,11 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
       break;
     }
     if (!read.empty()) {
+      if (may_use_index && !matches) {
+        matches = read_->index->find(its_line);
+        may_use_index = matches.has_value();
+      }
+      if (matches && skip(its_line, *matches, read)) continue;
       looked_at += read.front().payload.size() + bytes_of_an_entry;
       replay(its_line, read.front().zxid, read.front().payload, acls[acls.size() - read.size()], out);
       keep_pace();
@@ -385,6 +406,10 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
     auto next = std::upper_bound(recent_.begin(), recent_.end(), its_line.told,
                                  [](zxid_t z, const recent& r) { return z < r.zxid; });
     if (next == recent_.end()) throw std::logic_error("subscriptions: recent transactions end before the position");
+    if (held_ >= many_lines && recent_.end() - next > many_recent) {
+      read_log(its_line);
+      break;
+    }
     looked_at += next->payload.size() + bytes_of_an_entry;
     replay(its_line, next->zxid, next->payload, next->acls, out);
     keep_pace();
@@ -393,10 +418,21 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
   return looked_at;
 }
 
+bool subscriptions::skip(line& its_line, const replay_index::matches& matches, std::span<const log_record>& read) {
+  auto last = matches.first_after(its_line.told) - 1;
+  if (!its_line.waiting.empty()) last = std::min(last, its_line.waiting.front().position);
+  const auto end = std::upper_bound(read.begin(), read.end(), last, is_before_record);
+  if (end == read.begin()) return false;
+  its_line.told = std::max(its_line.told, std::prev(end)->zxid);
+  for (auto& [number, s] : its_line.subscribers) s->told = std::max(s->told, its_line.told);
+  read = read.subspan(static_cast<std::size_t>(end - read.begin()));
+  return true;
+}
+
 void subscriptions::read_log(line& its_line) {
   if (its_line.reading || its_line.read_queued) return;
   its_line.read_queued = true;
-  readers_.push_back(its_line.id);
+  readers_.emplace(its_line.told, its_line.id);
 }
 
 void subscriptions::queue_turn(line& its_line) {
@@ -408,30 +444,82 @@ void subscriptions::queue_turn(line& its_line) {
 subscriptions::wants subscriptions::take_wants() {
   wants wanted;
   wanted.states = std::exchange(states_, {});
-  wanted.turn = !turns_.empty() && !std::exchange(turn_asked_, true);
-  while (!read_in_flight_ && !read_ && !readers_.empty()) {
-    auto* its_line = find(readers_.front());
-    readers_.pop_front();
-    if (!its_line || !its_line->read_queued) continue;
-    its_line->read_queued = false;
+  if (auto* its_line = read_in_flight_ || read_ ? nullptr : take_next_reader()) {
     its_line->reading = ++last_serial_;
-    read_in_flight_ = true;
-    wanted.reads.push_back({its_line->reading, its_line->id, its_line->told, recent_after_});
+    if (its_line->told < recent_after_) {
+      read_in_flight_ = true;
+      wanted.reads.push_back({its_line->reading, its_line->id, its_line->told, recent_after_});
+    } else {
+      share(recent_records({its_line->reading, its_line->id, its_line->told, position_}), its_line);
+      queue_turn(*its_line);
+    }
   }
+  wanted.turn = !turns_.empty() && !std::exchange(turn_asked_, true);
   return wanted;
+}
+
+line* subscriptions::take_next_reader() {
+  while (!readers_.empty()) {
+    auto next = readers_.lower_bound({sweep_at_, 0});
+    if (next == readers_.end() || next->first >= sweep_end_) {
+      next = readers_.begin();
+      sweep_at_ = next->first;
+      sweep_end_ = position_;
+    }
+    auto* its_line = find(next->second);
+    readers_.erase(next);
+    if (its_line && std::exchange(its_line->read_queued, false)) return its_line;
+  }
+  return nullptr;
+}
+
+past_records subscriptions::recent_records(const past_records_wanted& wanted) const {
+  past_records past{wanted, {}};
+  auto next = std::upper_bound(recent_.begin(), recent_.end(), wanted.after,
+                               [](zxid_t zxid, const recent& one) { return zxid < one.zxid; });
+  const auto count = std::min(recent_.end() - next, max_shared_recent);
+  past.records.reserve(static_cast<std::size_t>(count));
+  past.acls.reserve(static_cast<std::size_t>(count));
+  for (const auto end = next + count; next != end; ++next) {
+    past.records.push_back({next->zxid, next->payload});
+    past.acls.push_back(next->acls);
+  }
+  return past;
+}
+
+void subscriptions::share(past_records&& past, line* asker) {
+  std::size_t readers = asker ? 1 : 0;
+  if (!past.records.empty()) sweep_at_ = past.records.back().zxid;
+  const auto end = past.records.empty() ? past.what.after : past.records.back().zxid;
+  for (auto next = readers_.lower_bound({past.what.after, 0}); next != readers_.end() && next->first < end;) {
+    auto* its_line = find(next->second);
+    next = readers_.erase(next);
+    if (!its_line || !std::exchange(its_line->read_queued, false)) continue;
+    count_work(1);
+    its_line->reading = past.what.serial;
+    queue_turn(*its_line);
+    ++readers;
+  }
+  if (readers == 0) return;
+  read_ = shared_read{std::move(past), readers};
+  if (readers > 2) read_->index.emplace();  // building it costs about as much as two passes
+}
+
+void subscriptions::leave_read() {
+  if (--read_->readers == 0) read_.reset();
 }
 
 void subscriptions::on_past_records(past_records&& past, delivery_batch& out) {
   read_in_flight_ = false;
   auto* its_line = find(past.what.conn);
-  if (!its_line || its_line->reading != past.what.serial) return;
+  if (its_line && its_line->reading != past.what.serial) its_line = nullptr;
   while (!past.records.empty() && past.records.back().zxid > past.what.upto) past.records.pop_back();
   past.acls.resize(past.records.size());
   // Nothing is left of what should be there: a checkpoint has taken its place.
-  if (its_line->held && past.records.empty() && its_line->told == past.what.after)
+  if (its_line && its_line->held && past.records.empty() && its_line->told == past.what.after)
     ask_for_states(*its_line, past.too_old ? past.base : past.what.upto);
-  read_ = std::move(past);
-  pump_read(*its_line, out);
+  share(std::move(past), its_line);
+  if (its_line) pump_read(*its_line, out);
 }
 
 /// For the subscriptions that lack what is gone.
@@ -450,18 +538,28 @@ void subscriptions::ask_for_states(line& its_line, zxid_t gone) {
 }
 
 std::size_t subscriptions::pump_read(line& its_line, delivery_batch& out) {
-  auto past = *std::exchange(read_, std::nullopt);
+  const auto& past = read_->past;
+  std::size_t looked_at = 0;
+  if (auto& index = read_->index; index && index->size() < past.records.size()) {  // the lines take turns to build it
+    while (index->size() < past.records.size() && looked_at < limits_.turn_bytes && !budget_.is_spent()) {
+      const auto& record = past.records[index->size()];
+      looked_at += record.payload.size() + bytes_of_an_entry;
+      index->add(record);
+    }
+    queue_turn(its_line);
+    return looked_at;
+  }
   its_line.reading = 0;
-  if (!its_line.held) return 0;  // whoever needed it has unsubscribed
-  // Another began meanwhile, further back: it reads for itself.
-  if (its_line.told < past.what.after) return pump(its_line, out);
-  const auto later = [](zxid_t zxid, const log_record& r) { return zxid < r.zxid; };
-  const auto next = std::upper_bound(past.records.cbegin(), past.records.cend(), its_line.told, later);
-  std::span<const log_record> rest(next, past.records.cend());
-  const auto looked_at = pump(its_line, out, rest, past.acls);
-  if (rest.empty()) return looked_at;
-  its_line.reading = past.what.serial;
-  read_ = std::move(past);
+  // A line that is not held has unsubscribed. One whose position has gone back needs earlier records first.
+  std::span<const log_record> rest;
+  if (its_line.held && its_line.told >= past.what.after)
+    rest = {std::upper_bound(past.records.begin(), past.records.end(), its_line.told, is_before_record),
+            past.records.end()};
+  if (its_line.held) looked_at = pump(its_line, out, rest, past.acls);
+  if (rest.empty())
+    leave_read();
+  else
+    its_line.reading = past.what.serial;
   return looked_at;
 }
 
@@ -474,16 +572,18 @@ void subscriptions::on_drained(conn_id id, delivery_batch& out) {
 
 void subscriptions::take_turns(delivery_batch& out) {
   const auto due = limits_.turn_bytes + gain_on_stream * std::exchange(arrived_bytes_, 0) * turns_.size();
-  for (std::size_t done = 0; done < due && !turns_.empty() && out.bytes.size() <= limits_.batch_bytes;) {
+  for (std::size_t done = 0;
+       done < due && !turns_.empty() && !budget_.is_spent() && out.bytes.size() <= limits_.batch_bytes;) {
     auto* its_line = find(turns_.front());
     turns_.pop_front();
     if (!its_line || !its_line->turn_queued) continue;
     its_line->turn_queued = false;
     done += bytes_of_an_entry;
-    if (read_ && read_->what.conn == its_line->id)
+    if (read_ && read_->past.what.serial == its_line->reading)
       done += pump_read(*its_line, out);
     else if (its_line->held)
       done += pump(*its_line, out);
+    count_work(1);
   }
   turn_asked_ = false;
 }

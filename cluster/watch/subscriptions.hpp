@@ -12,18 +12,24 @@
 /// client goes on from there after a reconnect.) While it is held, live transactions are not queued for it: it finds
 /// them among the recent ones, or reads the log again.
 ///
+/// Connections that catch up share each read of the log that covers their position, and its index (replay_index.hpp).
+///
 /// Memory: bounded by subscription_limits and the limits of cluster/commit/reads/subscription_limits.hpp. A held connection
 /// gets pace_bytes at a time.
 
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <span>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
+#include "base/work.hpp"
 #include "cluster/watch/past_records.hpp"
+#include "cluster/watch/replay_index.hpp"
 #include "cluster/watch/subscriber.hpp"
 #include "cluster/watch/subscription_limits.hpp"
 #include "cluster/watch/subscription_table.hpp"
@@ -33,7 +39,7 @@ namespace troupe::watch {
 
 class subscriptions {
  public:
-  explicit subscriptions(subscription_limits l) : limits_(l) {}
+  subscriptions(subscription_limits l, const work_budget& budget) : limits_(l), budget_(budget) {}
 
   // ---- what the stream brings. Frames go to the end of `out`
   /// `reply`: the frame that answers it, in out.bytes. False: too much waits; the connection is closed.
@@ -45,6 +51,7 @@ class subscriptions {
   void identify(conn_id, const std::shared_ptr<const tree::credentials>&);
   void drop(conn_id);  ///< the connection is gone, or is to get nothing more
 
+  bool has(conn_id id) const { return lines_.contains(id); }
   bool any_held() const { return held_ > 0; }
   /// What the stream has for the connection must go by `hold`.
   bool holds(conn_id) const;
@@ -56,9 +63,9 @@ class subscriptions {
   void on_past_records(past_records&&, delivery_batch& out);
   /// The gateway has passed on what the connection got. Harmless for one that is not there any more.
   void on_drained(conn_id, delivery_batch& out);
-  /// The next turn of those who had to stop for others: of as many as it takes to gain on the stream, and of one at least.
+  /// The next turn of those who had to stop for others: of as many as it takes to gain on the stream, within the budget.
   void take_turns(delivery_batch& out);
-  /// What is to be asked now. One read of the log at a time, for each line in its turn.
+  /// What is to be asked now. One read of the log at a time.
   struct wants {
     std::vector<past_records_wanted> reads;
     std::vector<state_wanted> states;
@@ -94,6 +101,13 @@ class subscriptions {
     std::size_t bytes() const;
   };
 
+  /// Records that some lines go through, each at its own pace.
+  struct shared_read {
+    past_records past;
+    std::size_t readers = 0;              ///< lines that are not through with it
+    std::optional<replay_index> index{};  ///< if it began with several
+  };
+
   line* find(conn_id);
   void begin(line&, subscription&&, zxid_t position);
   void remove(line&, std::map<std::int64_t, std::unique_ptr<subscriber>>::iterator);
@@ -117,9 +131,18 @@ class subscriptions {
   std::size_t pump_read(line&, delivery_batch&);
   void ask_for_states(line&, zxid_t gone);
   void read_log(line&);
+  /// The next line to read for. Null if none waits.
+  line* take_next_reader();
+  past_records recent_records(const past_records_wanted&) const;
+  /// Makes the records the current read, for `asker` (which may be null) and every waiting line whose position they cover.
+  void share(past_records&&, line* asker);
+  void leave_read();
+  /// Passes over the first records, as far as they cannot concern the line. False if the first one may.
+  static bool skip(line&, const replay_index::matches&, std::span<const log_record>& read);
   void queue_turn(line&);
 
   subscription_limits limits_;
+  const work_budget& budget_;
   std::unordered_map<conn_id, std::unique_ptr<line>> lines_;
   subscription_table table_;
   zxid_t position_ = 0;        ///< of the stream
@@ -127,10 +150,15 @@ class subscriptions {
   zxid_t recent_after_ = 0;
   std::size_t recent_bytes_ = 0, held_ = 0, held_bytes_ = 0;
 
-  std::deque<conn_id> readers_, turns_;
+  std::deque<conn_id> turns_;
+  /// Lines that wait for a read, by their position. They are served in sweeps from old to new, so that lines further
+  /// back meet those ahead and go on together with them.
+  std::set<std::pair<zxid_t, conn_id>> readers_;
+  zxid_t sweep_at_ = 0;   ///< the end of the last read
+  zxid_t sweep_end_ = 0;  ///< the stream's position when the sweep began; beyond it, the next sweep begins
   bool read_in_flight_ = false, turn_asked_ = false;
-  std::optional<past_records> read_;  ///< what the log has brought, until its line is through with it
-  std::size_t arrived_bytes_ = 0;     ///< of the transactions that came while lines waited for their turn
+  std::optional<shared_read> read_;  ///< what the log has brought, until its lines are through with it
+  std::size_t arrived_bytes_ = 0;    ///< of the transactions that came while lines waited for their turn
   std::uint64_t last_serial_ = 0;
   std::int64_t last_returned_ = 0;  ///< their numbers, below 0: clients have none there
   std::vector<state_wanted> states_;

@@ -1,5 +1,6 @@
 #include "cluster/watch/transaction_changes.hpp"
 
+#include "base/work.hpp"
 #include "schema/expiring.hpp"
 #include "schema/records.capnp.h"
 
@@ -19,6 +20,7 @@ transaction_changes::transaction_changes(const shared_bytes& payload, std::span<
     : message_(payload) {
   auto t = message_.get<wire::Transaction>();
   time_ms = t.getTimeMs();
+  count_work(2 + 2 * std::uint64_t{t.getChanges().size()});
   std::uint32_t number = 0;
   for (auto c : t.getChanges()) {
     told_change out;

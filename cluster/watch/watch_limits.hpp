@@ -6,12 +6,20 @@
 /// leaks.
 
 #include <cstddef>
+#include <cstdint>
 
 namespace troupe::watch {
 
 struct watch_limits {
   std::size_t watches_per_connection = 1 << 18;      ///< (path, table) pairs
   std::size_t path_bytes_per_connection = 64 << 20;  ///< bytes of their paths, counted per watch
+};
+
+/// How much memory the watches of all connections may take, which changes with the node's other uses of memory. Beyond it, a
+/// connection may have no more than a few watches, or than it had before: clients that only renew theirs are not affected.
+struct watch_memory_limits {
+  std::size_t new_bytes = SIZE_MAX;       ///< a read that would leave another watch fails with SYSTEMERROR
+  std::size_t restored_bytes = SIZE_MAX;  ///< setWatches closes its connection, because clients ignore its reply
 };
 
 }  // namespace troupe::watch

@@ -2,11 +2,16 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 #include "cluster/commit/reply.hpp"
 #include "cluster/watch/notification.hpp"
+#include "cluster/watch/outboxes.hpp"
+#include "cluster/watch/ping_reply.hpp"
+#include "cluster/watch/stream_backlog.hpp"
 #include "cluster/watch/watch_registry.hpp"
 
 namespace troupe::watch {
@@ -52,11 +57,22 @@ bool may_list_down_from(std::string_view watched, std::span<const commit::path_a
 }  // namespace
 
 struct watch_notifier::impl {
-  impl(watch_limits l, subscription_limits s) : registry(l), subs(s) {}
+  impl(watch_limits l, subscription_limits s) : limits(s), registry(l), subs(s, budget), bursts(s) {}
 
+  const subscription_limits limits;
+  work_budget budget;
   watch_registry registry;
   subscriptions subs;
+  stream_backlog backlog;
+  outboxes bursts;
+  std::size_t steps_behind = 0;    ///< in a row, after which the backlog was not empty
+  std::size_t first_task = 0;      ///< of take_turns
+  std::vector<conn_id> ended;      ///< their outboxes are to go
   std::vector<conn_id> overflown;  ///< too much waited for them
+  watch_memory_limits memory;
+  std::uint64_t watches_refused = 0;
+  std::optional<conn_id> fails_reply_of;  ///< its watch was refused, and the reply is the next item of the stream
+  fired_counts fired{};
 
   /// The frame of one event, appended to the batch when the first connection needs it and shared by all others.
   class event_frame {
@@ -66,6 +82,7 @@ struct watch_notifier::impl {
 
     void deliver_to(conn_id conn) {
       if (size_ == 0) write();
+      count_work(work_of_bytes(size_));
       m_.give({.conn = conn, .at = at_, .size = size_}, out_);
     }
 
@@ -91,9 +108,18 @@ struct watch_notifier::impl {
   /// A piece for a connection: out, or behind what a subscription of it still has to be told.
   void give(const delivery_batch::item& piece, delivery_batch& out) {
     if (!subs.any_held() || !subs.holds(piece.conn)) return out.items.push_back(piece);
+    if (piece.is_reply && is_ping_reply(out.bytes, piece)) return overtake_held_replies(piece, out);
     if (subs.hold(piece.conn, std::string_view(out.bytes).substr(piece.at, piece.size), piece.is_reply, out)) return;
     overflown.push_back(piece.conn);
     out.items.push_back({.conn = piece.conn, .close = true});
+  }
+
+  void give_reply(delivery_batch::item piece, delivery_batch& out) {
+    if (fails_reply_of == piece.conn && !is_ping_reply(out.bytes, piece)) {  // a ping may overtake that reply
+      fails_reply_of.reset();
+      piece.size = commit::cut_to_error(out.bytes, piece.at, zk::err::system_error);
+    }
+    give(piece, out);
   }
 
   /// Not at once: watches may be firing.
@@ -105,16 +131,21 @@ struct watch_notifier::impl {
   void forget(conn_id conn) {
     registry.drop(conn);
     subs.drop(conn);
+    ended.push_back(conn);
   }
 
   void fire(std::string_view path, bool data, bool child, zk::event what, zxid_t zxid, const tree::acl_ref& acl,
             std::span<const commit::path_acl> path_acls, delivery_batch& out) {
     event_frame frame(*this, out, what, zxid, path);
     read_filter filter(acl);
+    auto& count = fired[static_cast<std::size_t>(what) - 1];
+    const auto fired_before = count.watches;
     registry.fire(path, data, child, [&](const watch_registry::connection& c, std::string_view watched) {
+      ++count.watches;
       if (!path_acls.empty() && watched.size() < path.size() && !may_list_down_from(watched, path_acls, c)) return;
       if (filter.lets_pass(c.creds.get())) frame.deliver_to(c.id);
     });
+    if (count.watches != fired_before) ++count.changes;
   }
 
   void on_change(const stream_batch& in, const stream_item& i, delivery_batch& out) {
@@ -134,108 +165,211 @@ struct watch_notifier::impl {
       fire(parent_of(path), false, true, zk::event::node_children_changed, i.zxid, in.acls[i.index + 1], {}, out);
   }
 
-  void on_watch(conn_id conn, watch_table table, std::string_view path, delivery_batch& out) {
-    if (registry.add(conn, table, path) != watch_registry::added::refused) return;
+  void on_watch(const stream_item& watch, std::string_view path, delivery_batch& out) {
+    const auto conn = watch.conn;
+    const auto outcome =
+        registry.add(conn, watch.table, path, watch.refusable ? memory.new_bytes : memory.restored_bytes);
+    if (outcome == watch_registry::added::no_memory) {
+      ++watches_refused;
+      if (watch.refusable) {
+        fails_reply_of = conn;
+        return;
+      }
+      registry.refuse(conn);
+    } else if (outcome != watch_registry::added::refused) {
+      return;
+    }
     subs.drop(conn);
     out.items.push_back({.conn = conn, .close = true});
   }
 
   /// What is asked of a connection's watches: its reply stands behind the item.
-  void on_question(const stream_item& i, std::string_view path, std::size_t frame, delivery_batch& out) {
+  void on_question(const stream_item& i, std::string_view path, std::size_t frame, std::string& replies) {
     auto there = i.what == stream_item::kind::drop_watch ? registry.remove(i.conn, i.tables, path)
                                                          : registry.has(i.conn, i.tables, path);
-    if (!there) commit::fail_reply(out.bytes, frame, zk::err::no_watcher);
+    if (!there) commit::fail_reply(replies, frame, zk::err::no_watcher);
   }
 
   bool silenced(conn_id conn) const { return registry.any_refused() && registry.refused(conn); }
+
+  /// Where the reply frames of a batch are.
+  struct reply_bytes {
+    std::string& bytes;     ///< those of the delivery batch, or else those of a batch that has waited
+    std::size_t shift = 0;  ///< of the stream's positions in them
+  };
+
+  static delivery_batch::item piece_of(const stream_item& i, reply_bytes replies, bool close, delivery_batch& out) {
+    auto at = i.at + replies.shift;
+    if (&replies.bytes != &out.bytes) {
+      count_work(work_of_bytes(i.size));
+      at = out.bytes.size();
+      out.bytes.append(replies.bytes, i.at, i.size);
+    }
+    return {i.conn, static_cast<std::uint32_t>(at), i.size, true, close};
+  }
+
+  void consume(stream_batch& in, const stream_item& i, reply_bytes replies, delivery_batch& out);
+
+  /// Consumes the item before the backlog, if nothing there can be due before it.
+  bool overtakes(stream_batch& in, const stream_item& i, delivery_batch& out) {
+    if (i.what != stream_item::kind::reply && i.what != stream_item::kind::identity) return false;
+    if (backlog.has_items_for(i.conn) || registry.has_watches(i.conn) || subs.has(i.conn)) {
+      if (i.what != stream_item::kind::reply || !is_ping_reply(in.bytes, i)) return false;
+      mark_ping_as_overtaking(in.bytes, i.at);
+    }
+    consume(in, i, {in.bytes}, out);
+    return true;
+  }
+
+  void consume_backlog(delivery_batch& out) {
+    const auto first = out.items.size();
+    const bool has_budget = !budget.is_spent();
+    while (!backlog.empty() && (!budget.is_spent() || backlog.bytes() > limits.backlog_bytes))
+      backlog.pop([&](stream_batch& in, const stream_item& i) { consume(in, i, {in.bytes}, out); });
+    if (has_budget) ++steps_behind;
+    pass_on(out, first);
+    if (backlog.empty()) steps_behind = 0;
+  }
+
+  /// The last stage for the items from number `first` on.
+  void pass_on(delivery_batch& out, std::size_t first) {
+    refuse_overflown();
+    const bool in_burst = steps_behind > limits.steps_before_burst;
+    if (first < out.items.size() && (in_burst || !bursts.empty())) bursts.divert(out, first, in_burst);
+    for (const auto conn : ended) bursts.drop(conn);
+    ended.clear();
+  }
 };
 
 watch_notifier::watch_notifier(watch_limits l, subscription_limits s) : impl_(std::make_unique<impl>(l, s)) {}
 watch_notifier::~watch_notifier() = default;
 
+void watch_notifier::begin_step(std::uint64_t work) { impl_->budget.begin_step(work); }
+
+void watch_notifier::impl::consume(stream_batch& in, const stream_item& i, reply_bytes replies, delivery_batch& out) {
+  count_work(1);
+  if (!overflown.empty()) refuse_overflown();
+  switch (i.what) {
+    case stream_item::kind::reply:
+      if (!silenced(i.conn)) give_reply(piece_of(i, replies, false, out), out);
+      break;
+    case stream_item::kind::last_reply:
+      // What is held is dropped: it would promise what was not told. This one ends the session, or shows nothing.
+      if (!silenced(i.conn)) out.items.push_back(piece_of(i, replies, true, out));
+      forget(i.conn);
+      break;
+    case stream_item::kind::close:
+      if (!silenced(i.conn)) out.items.push_back({.conn = i.conn, .close = true});
+      forget(i.conn);
+      break;
+    case stream_item::kind::watch:
+      on_watch(i, in.path(i), out);
+      break;
+    case stream_item::kind::find_watch:
+    case stream_item::kind::drop_watch:
+      on_question(i, in.path(i), i.index + replies.shift, replies.bytes);
+      break;
+    case stream_item::kind::event:
+      if (!silenced(i.conn)) event_frame(*this, out, i.event, i.zxid, in.path(i)).deliver_to(i.conn);
+      break;
+    case stream_item::kind::change:
+      on_change(in, i, out);
+      break;
+    case stream_item::kind::identity:
+      registry.identify(i.conn, in.creds.at(i.index));
+      subs.identify(i.conn, in.creds.at(i.index));
+      break;
+    case stream_item::kind::closed:
+      forget(i.conn);
+      break;
+    case stream_item::kind::subscribe:
+      if (silenced(i.conn)) break;
+      if (!subs.subscribe(i.conn, registry.credentials_of(i.conn), std::move(in.subscriptions.at(i.index)), i.zxid,
+                          piece_of(i, replies, false, out), out))
+        registry.refuse(i.conn);
+      break;
+    case stream_item::kind::unsubscribe:
+      if (!silenced(i.conn))
+        subs.unsubscribe(i.conn, in.subscriptions.at(i.index).number, piece_of(i, replies, false, out), out);
+      break;
+    case stream_item::kind::state:
+      subs.state(i.conn, std::move(in.subscriptions.at(i.index)), i.zxid, out);
+      break;
+    case stream_item::kind::transaction:
+      subs.transaction(i.zxid, in.transactions.at(i.index), out);
+      break;
+  }
+}
+
 void watch_notifier::step(stream_batch&& in, delivery_batch& out) {
   auto& m = *impl_;
-  std::size_t shift = 0;
-  if (out.bytes.empty()) {
-    // Swapped rather than moved, so that neither side loses its capacity.
-    out.bytes.swap(in.bytes);
-  } else {
-    shift = out.bytes.size();
-    out.bytes.append(in.bytes);
+  const auto first_delivery = out.items.size();
+  std::size_t next = 0;
+  if (m.backlog.empty()) {
+    const auto shift = out.bytes.size();
+    const auto size = in.bytes.size();
+    if (shift == 0) {
+      // Swapped rather than moved, so that neither side loses its capacity.
+      out.bytes.swap(in.bytes);
+    } else {
+      out.bytes.append(in.bytes);
+    }
+    if (out.bytes.size() > std::numeric_limits<std::uint32_t>::max())
+      throw std::logic_error("a delivery batch of " + std::to_string(out.bytes.size()) + " bytes; 4 GiB is the most");
+    if (out.items.capacity() < out.items.size() + in.items.size())
+      out.items.reserve(std::max(out.items.size() + in.items.size(), out.items.capacity() * 2));
+    for (; next < in.items.size() && !m.budget.is_spent(); ++next)
+      m.consume(in, in.items[next], {out.bytes, shift}, out);
+    if (next < in.items.size()) in.bytes.assign(out.bytes, shift, size);
   }
-  if (out.bytes.size() > std::numeric_limits<std::uint32_t>::max())
-    throw std::logic_error("a delivery batch of " + std::to_string(out.bytes.size()) + " bytes; 4 GiB is the most");
-  if (out.items.capacity() < out.items.size() + in.items.size())
-    out.items.reserve(std::max(out.items.size() + in.items.size(), out.items.capacity() * 2));
-  auto piece = [&](const stream_item& i, bool close) {
-    return delivery_batch::item{i.conn, static_cast<std::uint32_t>(i.at + shift), i.size, true, close};
-  };
-  for (auto& i : in.items) {
-    if (!m.overflown.empty()) m.refuse_overflown();
-    switch (i.what) {
-      case stream_item::kind::reply:
-        if (!m.silenced(i.conn)) m.give(piece(i, false), out);
-        break;
-      case stream_item::kind::last_reply:
-        // What is held is dropped: it would promise what was not told. This one ends the session, or shows nothing.
-        if (!m.silenced(i.conn)) out.items.push_back(piece(i, true));
-        m.forget(i.conn);
-        break;
-      case stream_item::kind::close:
-        if (!m.silenced(i.conn)) out.items.push_back({.conn = i.conn, .close = true});
-        m.forget(i.conn);
-        break;
-      case stream_item::kind::watch:
-        m.on_watch(i.conn, i.table, in.path(i), out);
-        break;
-      case stream_item::kind::find_watch:
-      case stream_item::kind::drop_watch:
-        m.on_question(i, in.path(i), i.index + shift, out);
-        break;
-      case stream_item::kind::event:
-        if (!m.silenced(i.conn)) impl::event_frame(m, out, i.event, i.zxid, in.path(i)).deliver_to(i.conn);
-        break;
-      case stream_item::kind::change:
-        m.on_change(in, i, out);
-        break;
-      case stream_item::kind::identity:
-        m.registry.identify(i.conn, in.creds.at(i.index));
-        m.subs.identify(i.conn, in.creds.at(i.index));
-        break;
-      case stream_item::kind::closed:
-        m.forget(i.conn);
-        break;
-      case stream_item::kind::subscribe:
-        if (m.silenced(i.conn)) break;
-        if (!m.subs.subscribe(i.conn, m.registry.credentials_of(i.conn), std::move(in.subscriptions.at(i.index)),
-                              i.zxid, piece(i, false), out))
-          m.registry.refuse(i.conn);
-        break;
-      case stream_item::kind::unsubscribe:
-        if (!m.silenced(i.conn)) m.subs.unsubscribe(i.conn, in.subscriptions.at(i.index).number, piece(i, false), out);
-        break;
-      case stream_item::kind::state:
-        m.subs.state(i.conn, std::move(in.subscriptions.at(i.index)), i.zxid, out);
-        break;
-      case stream_item::kind::transaction:
-        m.subs.transaction(i.zxid, in.transactions.at(i.index), out);
-        break;
+  if (next < in.items.size()) m.backlog.push(in, next, [&](const stream_item& i) { return m.overtakes(in, i, out); });
+  m.pass_on(out, first_delivery);
+  if (m.backlog.bytes() > m.limits.backlog_bytes) m.consume_backlog(out);
+}
+
+void watch_notifier::on_past_records(past_records&& past, delivery_batch& out) {
+  const auto first = out.items.size();
+  impl_->subs.on_past_records(std::move(past), out);
+  impl_->pass_on(out, first);
+}
+
+void watch_notifier::on_drained(conn_id conn, delivery_batch& out) {
+  if (!impl_->bursts.on_drained(conn)) return;
+  const auto first = out.items.size();
+  impl_->subs.on_drained(conn, out);
+  impl_->pass_on(out, first);
+}
+
+void watch_notifier::take_turns(delivery_batch& out) {
+  auto& m = *impl_;
+  // Any of the tasks can spend the whole budget, so each is first in turn.
+  constexpr std::size_t tasks = 3;
+  m.first_task = (m.first_task + 1) % tasks;
+  for (std::size_t i = 0; i < tasks; ++i) {
+    const auto task = (m.first_task + i) % tasks;
+    if (task == 0 && !m.backlog.empty()) m.consume_backlog(out);
+    if (task == 1) m.bursts.send(m.budget, out);
+    if (task == 2) {
+      const auto first = out.items.size();
+      m.subs.take_turns(out);
+      m.pass_on(out, first);
     }
   }
-  m.refuse_overflown();
 }
 
-void watch_notifier::on_past_records(past_records&& h, delivery_batch& out) {
-  impl_->subs.on_past_records(std::move(h), out);
+subscriptions::wants watch_notifier::take_wants() {
+  auto wanted = impl_->subs.take_wants();
+  wanted.turn |= !impl_->backlog.empty() || impl_->bursts.can_send();
+  return wanted;
 }
-void watch_notifier::on_drained(conn_id c, delivery_batch& out) { impl_->subs.on_drained(c, out); }
-void watch_notifier::take_turns(delivery_batch& out) { impl_->subs.take_turns(out); }
-subscriptions::wants watch_notifier::take_wants() { return impl_->subs.take_wants(); }
+
 const subscriptions& watch_notifier::subscribed() const { return impl_->subs; }
 
-void watch_notifier::for_each_data_watch(const std::function<void(conn_id, std::string_view path)>& f) const {
-  impl_->registry.for_each_of_data(f);
+void watch_notifier::for_each_data_watch(conn_id conn, const std::function<void(std::string_view path)>& f) const {
+  impl_->registry.for_each_of_data(conn, f);
 }
+
+const data_watch_counts& watch_notifier::data_watches() const { return impl_->registry.data_watches(); }
 
 void watch_notifier::for_each_watcher(std::string_view path, const watcher_taker& take) const {
   static constexpr std::string_view kinds[watch_tables] = {"data", "children", "persistent", "recursive"};
@@ -245,8 +379,22 @@ void watch_notifier::for_each_watcher(std::string_view path, const watcher_taker
   impl_->subs.for_each_at(path, [&](const subscriber& one) { take(one.of->id, "subscription", one.path); });
 }
 
+std::size_t watch_notifier::backlog_bytes() const { return impl_->backlog.bytes() + impl_->bursts.memory_bytes(); }
+const fired_counts& watch_notifier::fired() const { return impl_->fired; }
+void watch_notifier::set_tenant_limits(const commit::tenant_limits& limits) {
+  impl_->registry.set_tenant_limits(limits);
+}
+std::vector<std::string> watch_notifier::take_tenant_refusals() { return impl_->registry.take_tenant_refusals(); }
+
 std::size_t watch_notifier::watch_count() const { return impl_->registry.count(); }
 std::size_t watch_notifier::watched_paths() const { return impl_->registry.paths(); }
 std::size_t watch_notifier::watching_connections() const { return impl_->registry.connections_with_watches(); }
+
+void watch_notifier::limit_memory(watch_memory_limits limits) { impl_->memory = limits; }
+std::size_t watch_notifier::watch_bytes() const { return impl_->registry.memory_bytes(); }
+std::size_t watch_notifier::event_bytes() const {
+  return impl_->subs.recent_bytes() + impl_->subs.held_bytes() + backlog_bytes();
+}
+std::uint64_t watch_notifier::watches_refused() const { return impl_->watches_refused; }
 
 }  // namespace troupe::watch

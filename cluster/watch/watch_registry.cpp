@@ -2,6 +2,21 @@
 
 namespace troupe::watch {
 
+namespace {
+
+/// In the sets of its connection and of its path.
+constexpr std::size_t watch_cost_bytes = 16;
+/// With a path of its own, beside the text.
+constexpr std::size_t unshared_watch_cost_bytes = 100;
+/// Enough for the watches of locks and elections, which a connection gets however short memory is.
+constexpr std::size_t guaranteed_watch_bytes = std::size_t{8} << 10;
+
+}  // namespace
+
+std::size_t watch_registry::memory_bytes() const {
+  return count() * watch_cost_bytes + paths_[0].memory_bytes() + paths_[lasting].memory_bytes();
+}
+
 std::uint32_t watch_registry::number_of(conn_id id) {
   auto [i, fresh] = numbers_.try_emplace(id, 0);
   if (!fresh) return i->second;
@@ -16,7 +31,8 @@ std::uint32_t watch_registry::number_of(conn_id id) {
   return i->second;
 }
 
-watch_registry::added watch_registry::add(conn_id id, watch_table table, std::string_view path) {
+watch_registry::added watch_registry::add(conn_id id, watch_table table, std::string_view path,
+                                          std::size_t memory_limit_bytes) {
   auto number = number_of(id);
   auto& c = connections_[number];
   if (c.refused) return added::ignored;
@@ -27,14 +43,28 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
   if (at != path_table::none && c.watches[kind].contains(key(at, side))) return added::yes;
   auto watches = std::size_t{c.watches[0].size()} + c.watches[lasting].size();
   if (at == path_table::none || watches >= limits_.watches_per_connection ||
-      c.path_bytes + path.size() > limits_.path_bytes_per_connection) {
+      c.path_bytes + path.size() > limits_.path_bytes_per_connection || !fits_tenants(c, path)) {
     if (at != path_table::none) paths.release_if_unwatched(at);
     refuse(id);
     return added::refused;
   }
+  const auto own_bytes = (watches + 1) * unshared_watch_cost_bytes + c.path_bytes + path.size();
+  if (own_bytes > c.peak_bytes) {
+    if (own_bytes > guaranteed_watch_bytes && memory_bytes() > memory_limit_bytes) {
+      paths.release_if_unwatched(at);
+      return added::no_memory;
+    }
+    c.peak_bytes = own_bytes;
+  }
   if (watches == 0) ++watching_;
+  if (table != watch_table::child && !watches_data(c, table, at)) {
+    if (!is_data_watched(table, at)) ++data_watches_.paths;
+    if (c.data_paths++ == 0) ++data_watches_.connections;
+    ++data_watches_.watches;
+  }
   c.watches[kind].insert(key(at, side));
   c.path_bytes += path.size();
+  tenants_.count(c.tenants, path, 1);
   paths[at].watchers[side].insert(number);
   ++counts_[static_cast<std::size_t>(table)];
   return added::yes;
@@ -59,18 +89,48 @@ bool watch_registry::remove(conn_id id, watch_table_set tables, std::string_view
     auto table = static_cast<watch_table>(t);
     if (!(tables & only(table)) || !has(id, only(table), path)) continue;
     auto number = numbers_.at(id);
-    auto& paths = paths_[kind_of(table)];
-    auto at = paths.find(path);
+    auto at = paths_[kind_of(table)].find(path);
     forget(number, table, at);
-    paths[at].watchers[side_of(table)].erase(number);
-    paths.release_if_unwatched(at);
+    remove_watcher(number, table, at);
     removed = true;
   }
   return removed;
 }
 
 void watch_registry::identify(conn_id id, std::shared_ptr<const tree::credentials> creds) {
-  connections_[number_of(id)].creds = std::move(creds);
+  auto& c = connections_[number_of(id)];
+  c.creds = std::move(creds);
+  if (tenants_.empty()) return;
+  count_for_tenants(c, -1);
+  c.tenants = tenants_.membership_of(c.creds.get());
+  count_for_tenants(c, 1);
+}
+
+void watch_registry::set_tenant_limits(const commit::tenant_limits& limits) {
+  if (!tenants_.set_limits(limits)) return;
+  for (auto& c : connections_) {
+    c.tenants = tenants_.membership_of(c.creds.get());
+    count_for_tenants(c, 1);
+  }
+}
+
+/// For all watches of the connection.
+void watch_registry::count_for_tenants(const connection& c, std::int64_t sign) {
+  for (std::size_t kind = 0; kind < 2; ++kind) {
+    if (tenants_.has_subtrees()) {
+      c.watches[kind].for_each([&](std::uint32_t k) { tenants_.count(c.tenants, paths_[kind][k / 2].path(), sign); });
+    } else {
+      tenants_.count(c.tenants, {}, sign * static_cast<std::int64_t>(c.watches[kind].size()));
+    }
+  }
+}
+
+bool watch_registry::fits_tenants(const connection& c, std::string_view path) {
+  const auto* exceeded = tenants_.empty() ? nullptr : tenants_.exceeded_by(c.tenants, path);
+  if (!exceeded) return true;
+  tenant_refusals_.push_back("closed a client's connection: tenant " + exceeded->tenant + " is at its limit of " +
+                             std::to_string(exceeded->watches) + " watches on this node; see `troupe limit`");
+  return false;
 }
 
 std::shared_ptr<const tree::credentials> watch_registry::credentials_of(conn_id id) const {
@@ -106,12 +166,15 @@ void watch_registry::forget_watches(std::uint32_t conn) {
   auto& c = connections_[conn];
   if (!c.watches[0].empty() || !c.watches[lasting].empty()) --watching_;
   c.path_bytes = 0;
+  if (c.data_paths != 0) --data_watches_.connections;
+  data_watches_.watches -= std::exchange(c.data_paths, 0);
+  count_for_tenants(c, -1);
   for (std::size_t kind = 0; kind < 2; ++kind) {
     auto watches = std::move(c.watches[kind]);
     watches.for_each([&](std::uint32_t k) {
-      paths_[kind][k / 2].watchers[k % 2].erase(conn);
+      count_work(2);
       --counts_[kind * 2 + k % 2];
-      paths_[kind].release_if_unwatched(k / 2);
+      remove_watcher(conn, static_cast<watch_table>(kind * 2 + k % 2), k / 2);
     });
   }
 }
@@ -121,8 +184,47 @@ void watch_registry::forget(std::uint32_t conn, watch_table table, std::uint32_t
   auto kind = kind_of(table);
   c.watches[kind].erase(key(path, side_of(table)));
   c.path_bytes -= paths_[kind][path].size;
+  tenants_.count(c.tenants, paths_[kind][path].path(), -1);
   --counts_[static_cast<std::size_t>(table)];
   if (c.watches[0].empty() && c.watches[lasting].empty()) --watching_;
+  if (table == watch_table::child || watches_data(c, table, path)) return;
+  --data_watches_.watches;
+  if (--c.data_paths == 0) --data_watches_.connections;
+}
+
+void watch_registry::remove_watcher(std::uint32_t conn, watch_table table, std::uint32_t path) {
+  auto& paths = paths_[kind_of(table)];
+  paths[path].watchers[side_of(table)].erase(conn);
+  if (table != watch_table::child && !is_data_watched(table, path)) --data_watches_.paths;
+  paths.release_if_unwatched(path);
+}
+
+bool watch_registry::has_watches(conn_id id) const {
+  const auto number = numbers_.find(id);
+  if (number == numbers_.end()) return false;
+  const auto& c = connections_[number->second];
+  return !c.watches[0].empty() || !c.watches[lasting].empty();
+}
+
+watch_registry::path_numbers watch_registry::numbers_of_path(watch_table table, std::uint32_t path) const {
+  if (kind_of(table) == lasting) return {paths_[0].find(paths_[lasting][path].path()), path};
+  return {path, any_lasting() ? paths_[lasting].find(paths_[0][path].path()) : path_table::none};
+}
+
+bool watch_registry::is_data_watched(watch_table table, std::uint32_t path) const {
+  const auto at = numbers_of_path(table, path);
+  if (at.once != path_table::none && !paths_[0][at.once].watchers[side_of(watch_table::data)].empty()) return true;
+  if (at.lasts == path_table::none) return false;
+  const auto& entry = paths_[lasting][at.lasts];
+  return !entry.watchers[0].empty() || !entry.watchers[1].empty();
+}
+
+bool watch_registry::watches_data(const connection& c, watch_table table, std::uint32_t path) const {
+  if (c.watches[lasting].empty() && table == watch_table::data) return c.watches[0].contains(key(path, side_of(table)));
+  const auto at = numbers_of_path(table, path);
+  if (at.once != path_table::none && c.watches[0].contains(key(at.once, side_of(watch_table::data)))) return true;
+  return at.lasts != path_table::none &&
+         (c.watches[lasting].contains(key(at.lasts, 0)) || c.watches[lasting].contains(key(at.lasts, 1)));
 }
 
 }  // namespace troupe::watch

@@ -7,13 +7,17 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "base/work.hpp"
 #include "cluster/commit/stream.hpp"
+#include "cluster/watch/data_watch_counts.hpp"
 #include "cluster/watch/path_table.hpp"
+#include "cluster/watch/tenant_watches.hpp"
 #include "cluster/watch/watch_limits.hpp"
 
 namespace troupe::watch {
@@ -25,18 +29,23 @@ class watch_registry {
     std::shared_ptr<const tree::credentials> creds;
     u32_set watches[2];          ///< one-shot and lasting ones: path number * 2 + side
     std::size_t path_bytes = 0;  ///< of its watches
+    std::size_t data_paths = 0;  ///< its part of data_watch_counts::watches
+    std::size_t peak_bytes = 0;  ///< the most that its watches have taken, if it shared no path
     std::uint64_t last_event = 0;
+    tenant_watches::membership tenants;
     bool refused = false;  ///< passed a limit: stays without watches until it is dropped
   };
   enum class added : std::uint8_t {
-    yes,      ///< it is there now, or was already
-    refused,  ///< a limit is passed: the caller closes the connection. Said once
-    ignored,  ///< the connection was refused before
+    yes,        ///< it is there now, or was already
+    refused,    ///< a limit is passed: the caller closes the connection. Said once
+    ignored,    ///< the connection was refused before
+    no_memory,  ///< this watch was not added; the connection keeps its others
   };
 
   explicit watch_registry(watch_limits l) : limits_(l) {}
 
-  added add(conn_id, watch_table, std::string_view path);
+  /// `memory_limit_bytes`: one of watch_memory_limits.
+  added add(conn_id, watch_table, std::string_view path, std::size_t memory_limit_bytes = SIZE_MAX);
   /// Whether the connection has a watch on `path` in any of the tables.
   bool has(conn_id, watch_table_set, std::string_view path) const;
   /// Takes them away. False: there was none.
@@ -49,25 +58,35 @@ class watch_registry {
   bool refused(conn_id) const;
   bool any_refused() const { return refused_ > 0; }
 
+  /// Counts all watches again if the limits on watches have changed. Watches beyond a new limit stay.
+  void set_tenant_limits(const commit::tenant_limits&);
+  /// For the server log: one line for each connection that a tenant's limit has refused since the last call.
+  std::vector<std::string> take_tenant_refusals() { return std::exchange(tenant_refusals_, {}); }
+
   bool any(watch_table t) const { return counts_[static_cast<int>(t)] > 0; }
   bool any_lasting() const { return paths_[lasting].size() > 0; }
   std::size_t count() const { return counts_[0] + counts_[1] + counts_[2] + counts_[3]; }
   std::size_t paths() const { return paths_[0].size() + paths_[lasting].size(); }
   std::size_t connections_with_watches() const { return watching_; }
+  bool has_watches(conn_id) const;
+  const data_watch_counts& data_watches() const { return data_watches_; }
+  std::size_t memory_bytes() const;
 
-  /// f(conn_id, path), once for each path of which a connection waits for the data table's events.
+  /// f(path), once for each path of which the connection waits for the data table's events.
   template <class F>
-  void for_each_of_data(const F& f) const {
-    for (auto& c : connections_) {
-      c.watches[0].for_each([&](std::uint32_t k) {
-        if (k % 2 == side_of(watch_table::data)) f(c.id, paths_[0][k / 2].path());
-      });
-      c.watches[lasting].for_each([&](std::uint32_t k) {
-        auto path = paths_[lasting][k / 2].path();
-        const bool told = k % 2 == 1 && c.watches[lasting].contains(k - 1);  // of the persistent watch beside it
-        if (!told && !has(c.id, only(watch_table::data), path)) f(c.id, path);
-      });
-    }
+  void for_each_of_data(conn_id id, const F& f) const {
+    const auto number = numbers_.find(id);
+    if (number == numbers_.end()) return;
+    const auto& c = connections_[number->second];
+    count_work(2 * (std::uint64_t{c.watches[0].size()} + c.watches[lasting].size()));
+    c.watches[0].for_each([&](std::uint32_t k) {
+      if (k % 2 == side_of(watch_table::data)) f(paths_[0][k / 2].path());
+    });
+    c.watches[lasting].for_each([&](std::uint32_t k) {
+      auto path = paths_[lasting][k / 2].path();
+      const bool told = k % 2 == 1 && c.watches[lasting].contains(k - 1);  // of the persistent watch beside it
+      if (!told && !has(c.id, only(watch_table::data), path)) f(path);
+    });
   }
 
   /// f(conn_id, watch_table, watched path) for each watch at `path`, and each recursive one above it.
@@ -92,6 +111,7 @@ class watch_registry {
     ++last_event_;
     auto watched = path;
     auto tell = [&](std::uint32_t number) {
+      count_work(1);
       auto& c = connections_[number];
       if (std::exchange(c.last_event, last_event_) != last_event_) fired(std::as_const(c), watched);
     };
@@ -125,6 +145,7 @@ class watch_registry {
     u32_set from_child;
     if (data) from_data = std::move(table[number].watchers[0]);
     if (child) from_child = std::move(table[number].watchers[1]);
+    if (!from_data.empty() && !is_data_watched(watch_table::data, number)) --data_watches_.paths;
     from_data.for_each([&](std::uint32_t c) {
       forget(c, watch_table::data, number);
       tell(c);
@@ -136,18 +157,35 @@ class watch_registry {
     table.release_if_unwatched(number);
   }
 
+  /// A path by its numbers among one-shot and among lasting watches. Either may be path_table::none.
+  struct path_numbers {
+    std::uint32_t once;
+    std::uint32_t lasts;
+  };
+  /// `path`: its number where the watches of this table stand.
+  path_numbers numbers_of_path(watch_table, std::uint32_t path) const;
+  /// Whether anybody, or this connection, waits for the data table's events at that path.
+  bool is_data_watched(watch_table, std::uint32_t path) const;
+  bool watches_data(const connection&, watch_table, std::uint32_t path) const;
+  /// On the path's side only.
+  void remove_watcher(std::uint32_t conn, watch_table, std::uint32_t path);
   /// On the connection's side only.
   void forget(std::uint32_t conn, watch_table, std::uint32_t path);
   std::uint32_t number_of(conn_id);  ///< known or new
   void forget_watches(std::uint32_t conn);
+  bool fits_tenants(const connection&, std::string_view path);
+  void count_for_tenants(const connection&, std::int64_t sign);
 
   watch_limits limits_;
+  tenant_watches tenants_;
+  std::vector<std::string> tenant_refusals_;
   path_table paths_[2];  ///< of one-shot watches, of lasting ones
   std::deque<connection> connections_;
   std::vector<std::uint32_t> unused_;
   std::unordered_map<conn_id, std::uint32_t> numbers_;
   std::size_t counts_[watch_tables] = {};
   std::size_t watching_ = 0, refused_ = 0;
+  data_watch_counts data_watches_;
   std::uint64_t last_event_ = 0;
 };
 

@@ -99,7 +99,8 @@ struct in_step {
 struct end_member_change {
   shared_bytes transaction;
 };
-using local_op = std::variant<deliver, answer, forwarded, role_change, in_step, end_member_change>;
+using local_op =
+    std::variant<deliver, answer, forwarded, role_change, in_step, end_member_change, health::write_limits>;
 
 struct read_log {       ///< -> on_log_read
   node_id purpose = 0;  ///< the learner it is for; self: records to deliver
@@ -129,7 +130,8 @@ struct learner_position {
   enum class doing : std::uint8_t { catching_up, copying, in_step, lagging };
   node_id id = 0;
   doing what = doing::catching_up;
-  zxid_t logged = 0;  ///< on its disk
+  zxid_t logged = 0;                            ///< on its disk
+  std::optional<health::node_health> health{};  ///< as it last reported; earlier releases do not
 };
 
 /// Several steps may add to one `effects` before it is carried out: what fits together is merged.

@@ -54,6 +54,8 @@ void leader::on_message(node_id from, message said, std::int64_t now_ms, effects
   auto* learner = find(from);
   if (!learner) return;  // the rest of a conversation that has ended
   learner->heard_ms = now_ms;
+  // Also from the first pong, before there is an epoch: the limits of the voters hold from the first write on.
+  if (const auto* body = std::get_if<pong>(&said.body)) learner->health = body->health;
   // What belongs to another epoch than ours is a sign of life, and no more.
   if (!epoch_announced_ || said.epoch != epoch_) return;
   if (auto* body = std::get_if<pong>(&said.body)) return on_pong(*learner, std::move(*body), now_ms, fx);
@@ -197,6 +199,7 @@ void leader::tick(std::int64_t now_ms, effects& fx) {
   give_up_handing_over(now_ms);
   drop_the_stuck(now_ms, fx);
   update_lagging(now_ms, fx);
+  review_health(now_ms, fx);
   if (!self_.ended && now_ms - pinged_ms_ >= self_.settings.ping_ms) send_pings(now_ms, fx);
 }
 
@@ -234,9 +237,10 @@ void leader::update_lagging(std::int64_t now_ms, effects& fx) {
     learner.lagging = lags;
     const auto name = "node " + std::to_string(id);
     if (lags)
-      fx.log.push_back(name + " is lagging: it has acknowledged " + to_hex(learner.acked) + ", but " + to_hex(due) +
-                       " was committed at least " + std::to_string(limit_ms) +
-                       " ms ago (sync-timeout). Its clients read stale data; check its network connection and disk");
+      fx.log.push_back(
+          name + " is lagging: it has acknowledged " + to_hex(learner.acked) + ", but " + to_hex(due) +
+          " was committed at least " + std::to_string(limit_ms) +
+          " ms ago (sync-timeout). Its clients may read stale data; check its network connection and disk");
     else
       fx.log.push_back(name + " is in sync again");
   }
@@ -254,6 +258,7 @@ void leader::maybe_serve(std::int64_t now_ms, effects& fx) {
   phase_ = phase::serving;
   assigned_ = make_zxid(epoch_, 0);
   fx.log.push_back("leading epoch " + std::to_string(epoch_));
+  announce_write_limits(health_of_voters(), fx);
   self_.set_role(commit::role::leading, epoch_, self_.id(), fx);
   for (auto& [id, learner] : learners_) {
     learner.progress_ms = now_ms;

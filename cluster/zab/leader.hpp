@@ -88,6 +88,11 @@ class leader {
   void on_members();
   void conclude_member_change(effects&);
 
+  // ---- leader_health.cpp
+  health::ensemble_health health_of_voters() const;
+  void announce_write_limits(const health::ensemble_health&, effects&);
+  void review_health(std::int64_t now_ms, effects&);
+
   // ---- discovery.cpp
   void on_follower_info(node_id, const follower_info&, std::int64_t now_ms, effects&);
   void try_new_epoch(std::int64_t now_ms, effects&);

@@ -92,6 +92,8 @@ void learner::on_durable(std::int64_t now_ms, effects& fx) {
 
 void learner::send_pong(std::uint64_t serial, epoch_t epoch, std::int64_t now_ms, effects& fx) {
   pong answer{serial, {}};
+  answer.health = self_.own_health;
+  reported_health_ = self_.own_health;
   if (at_ == stage::following) {
     answer.touched.swap(touched_);
     const auto sum = self_.sums.next_to_tell();
@@ -131,6 +133,10 @@ void learner::tick(std::int64_t now_ms, effects& fx) {
   if (now_ms - heard_ms_ > settings.sync_timeout_ms)
     return self_.end("the leader is silent for longer than sync_timeout_ms");
   maybe_ack_epoch(now_ms, fx);
+  if (at_ == stage::following && self_.log.lag_bytes() > settings.max_unsynced_bytes)
+    return self_.end("our disk is " + std::to_string(self_.log.lag_bytes() >> 20) +
+                     " MiB behind the ensemble, which is more than this node keeps in memory");
+  if (at_ == stage::following && self_.own_health.is_news_after(reported_health_)) send_pong(0, epoch_, now_ms, fx);
   // Behind a slow link its pings may come late, one long proposal after the other before them: sessions would expire.
   if (at_ == stage::following && !touched_.empty() && now_ms - ponged_ms_ > 2 * settings.ping_ms)
     send_pong(0, epoch_, now_ms, fx);

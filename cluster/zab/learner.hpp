@@ -83,9 +83,10 @@ class learner {
   zxid_t truncate_to_ = 0;            ///< what it was sent for
   std::optional<zxid_t> up_to_date_;  ///< commit of UpToDate: once it is delivered here, we serve
 
-  std::vector<session_id> touched_;   ///< sessions heard of since the last pong; some of them several times
-  std::size_t unique_at_ = 1u << 16;  ///< size at which it is made unique again
-  bool answered_ = false;             ///< the leader gave a sign of life
+  std::vector<session_id> touched_;      ///< sessions heard of since the last pong; some of them several times
+  std::size_t unique_at_ = 1u << 16;     ///< size at which it is made unique again
+  health::node_health reported_health_;  ///< with the last pong
+  bool answered_ = false;                ///< the leader gave a sign of life
   std::int64_t started_ms_;
   std::int64_t heard_ms_;   ///< last sign of life
   std::int64_t ponged_ms_;  ///< when we last told of touched_

@@ -3,7 +3,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 
+#include "cluster/health/node_health.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "schema/ids.hpp"
 
@@ -29,8 +31,9 @@ struct learner_progress {
 
   // ---- what it told of itself
   epoch_t accepted_epoch = 0;
-  discovery_answer answer;  ///< its AckEpoch
-  zxid_t last = 0;          ///< where its log ends
+  discovery_answer answer;                      ///< its AckEpoch
+  zxid_t last = 0;                              ///< where its log ends
+  std::optional<health::node_health> health{};  ///< from its last pong
 
   /// It may have forgotten what it acknowledged and promised: it counts only beside every other voter.
   bool forgetful() const { return answer.data != voter_data::intact; }

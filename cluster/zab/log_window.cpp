@@ -37,7 +37,7 @@ log_window::log_window(node_id self, const log_state& found, zxid_t applied, std
 std::uint64_t log_window::persist(persist_op op, std::int64_t now_ms, effects& fx) {
   if (fx.persist.empty()) {
     fx.persist_token = ++issued_;
-    pending_.push_back({issued_, last_, now_ms});
+    pending_.push_back({issued_, last_, now_ms, appended_bytes_});
   }
   assert_that(fx.persist_token == issued_, "all that one step writes goes to the disk under the last token",
               {{"token", fx.persist_token}, {"last token", issued_}});
@@ -57,15 +57,22 @@ std::uint64_t log_window::append(const log_records& records, std::int64_t now_ms
                 {{"appended", record.zxid}, {"last", last_}});
     last_ = record.zxid;
     window_size_ += cost(record);
+    appended_bytes_ += cost(record);
     window_.push_back(record);
   }
   pending_.back().last = last_;
-  while (window_size_ > window_bytes_ && window_.size() > 1) {
+  pending_.back().appended_bytes = appended_bytes_;
+  shrink_window();
+  return issued_;
+}
+
+/// Records that wait for the disk stay. They are in memory anyway, and reading them back would wait for the disk.
+void log_window::shrink_window() {
+  while (window_size_ > window_bytes_ && window_.size() > 1 && window_.front().zxid <= durable_) {
     window_size_ -= cost(window_.front());
     window_after_ = window_.front().zxid;
     window_.pop_front();
   }
-  return issued_;
 }
 
 void log_window::truncate(zxid_t to, zxid_t position, std::int64_t now_ms, effects& fx) {
@@ -112,8 +119,16 @@ void log_window::on_durable(std::uint64_t token) {
   confirmed_ = std::max(confirmed_, token);
   while (!pending_.empty() && pending_.front().token <= token) {
     durable_ = std::max(durable_, pending_.front().last);
+    synced_bytes_ = pending_.front().appended_bytes;
     pending_.pop_front();
   }
+  shrink_window();
+}
+
+std::size_t log_window::lag_bytes() const {
+  const auto uncommitted = std::partition_point(pending_.begin(), pending_.end(),
+                                                [&](const pending_write& write) { return write.last <= committed_; });
+  return uncommitted == pending_.begin() ? 0 : std::prev(uncommitted)->appended_bytes - synced_bytes_;
 }
 
 std::optional<std::int64_t> log_window::oldest_pending_ms() const {
@@ -146,6 +161,12 @@ log_records log_window::slice(zxid_t after, std::size_t max_bytes) const {
 
 // ---- what the commit decision lets out
 
+zxid_t log_window::deliverable() const {
+  if (committed_ <= durable_) return committed_;
+  const bool runs_ahead = max_lag_bytes_ && lag_bytes() <= *max_lag_bytes_;
+  return runs_ahead ? std::min(committed_, last_) : durable_;
+}
+
 void log_window::emit(log_record record, effects& fx) {
   delivered_ = record.zxid;
   auto* open = fx.local.empty() ? nullptr : std::get_if<zab::deliver>(&fx.local.back());
@@ -154,7 +175,7 @@ void log_window::emit(log_record record, effects& fx) {
 }
 
 void log_window::deliver(effects& fx) {
-  auto target = std::min(committed_, durable_);
+  const auto target = deliverable();
   if (delivered_ >= target || own_reading_) return;
   if (!in_memory(delivered_)) {
     own_reading_ = new_serial();
@@ -173,7 +194,7 @@ void log_window::on_log_read(const read_log& read, zab_peer::log_read_result res
                ": move the data directory away and start the node again: it copies the state from its ensemble";
     return;
   }
-  auto target = std::min(committed_, durable_);
+  const auto target = deliverable();
   for (auto& record : result.records)
     if (record.zxid > delivered_ && record.zxid <= target) emit(std::move(record), fx);
   deliver(fx);

@@ -2,6 +2,9 @@
 /// A node's view of its own log: how far it was appended, is on disk, is committed and was delivered, and a bounded
 /// window of its last records in memory. Leader and learner share it. It outlives every conversation, because what was
 /// appended stays in the log.
+///
+/// A committed record is on the disks of a quorum, so delivering it is safe before our own disk has it: after a crash we are a
+/// node that lags. But nothing else on our disk may get ahead of the log, neither the checkpoint nor the commit point.
 
 #include <cstdint>
 #include <deque>
@@ -37,7 +40,11 @@ class log_window {
 
   // ---- what the commit decision lets out
   void commit(zxid_t up_to) { committed_ = std::max(committed_, up_to); }
-  /// Emits what is committed and on our own disk; reads it back first if it left the window.
+  /// Delivery does not wait for our own disk while `lag_bytes` is at most this. Nothing: it always waits.
+  void deliver_ahead_of_disk(std::optional<std::size_t> max_lag_bytes) { max_lag_bytes_ = max_lag_bytes; }
+  /// Of the writes that are committed, but not yet on our own disk.
+  std::size_t lag_bytes() const;
+  /// Emits what is committed; reads it back first if it left the window.
   void deliver(effects&);
   void on_log_read(const read_log&, zab_peer::log_read_result, effects&);
 
@@ -47,6 +54,9 @@ class log_window {
   zxid_t position(zxid_t zxid) const;
   /// Records above `after`, at least one if there is any, about `max_bytes`; only with in_memory(after).
   log_records slice(zxid_t after, std::size_t max_bytes) const;
+
+  /// Of the window, which also holds all records that wait for the disk.
+  std::size_t memory_bytes() const { return window_size_; }
 
   /// A number for a log read that no other has.
   std::uint64_t new_serial() { return ++serial_; }
@@ -58,9 +68,12 @@ class log_window {
     std::uint64_t token;
     zxid_t last;  ///< of the log, once this is on disk
     std::int64_t since_ms;
+    std::size_t appended_bytes;  ///< `appended_bytes_`, with this write
   };
   std::deque<log_record>::const_iterator above(zxid_t) const;
+  zxid_t deliverable() const;
   void emit(log_record, effects&);
+  void shrink_window();
   void cut(zxid_t position);
   void cut_window(zxid_t position);
 
@@ -69,6 +82,8 @@ class log_window {
   zxid_t last_, durable_, committed_, delivered_;
   std::uint64_t issued_ = 0, confirmed_ = 0;
   std::deque<pending_write> pending_;
+  std::size_t appended_bytes_ = 0, synced_bytes_ = 0;  ///< since the start
+  std::optional<std::size_t> max_lag_bytes_;
   std::deque<log_record> window_;
   zxid_t window_after_;            ///< the window holds every record above it
   std::size_t window_size_ = 0;    ///< bytes

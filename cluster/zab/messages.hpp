@@ -2,10 +2,12 @@
 /// The conversation between a learner and its leader (schema/zab.capnp documents order and roles), as values.
 
 #include <cstdint>
+#include <optional>
 #include <variant>
 #include <vector>
 
 #include "cluster/commit/requests.hpp"
+#include "cluster/health/node_health.hpp"
 #include "cluster/log_record.hpp"
 #include "schema/ids.hpp"
 
@@ -80,6 +82,7 @@ struct pong {
   zxid_t digest_zxid = 0;  ///< 0: it has summed up no tree yet
   std::uint64_t digest = 0;
   std::uint8_t digest_form = 0;
+  std::optional<health::node_health> health{};  ///< earlier releases do not send it
 };
 struct requests {
   std::vector<commit::forwarded_request> list;

@@ -8,6 +8,8 @@
 #include <optional>
 #include <string>
 
+#include "cluster/health/disk_speed.hpp"
+#include "cluster/health/transfer_policy.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "cluster/zab/log_window.hpp"
 #include "cluster/zab/member_history.hpp"
@@ -77,6 +79,13 @@ struct peer_state {
   node_id leader = 0;
   std::optional<std::string> ended;  ///< this conversation is over, and why
   std::optional<successor> heir;     ///< who is to lead after it
+
+  health::disk_speed disk{settings.slow_disk_ms, settings.sync_timeout_ms};
+  health::node_health own_health;
+  health::transfer_policy transfers{settings.sync_timeout_ms};
+  bool can_transfer = false;
+  bool leaves_bad_disk = false;       ///< this leadership is being transferred because of our disk
+  health::write_limits write_limits;  ///< as the commit processor was last told
 
   checkpoint_install install;
   // Answers of the state store that belong to conversations that are over: they are counted, and passed over.
@@ -176,6 +185,9 @@ struct peer_state {
     role = next;
     leader = of;
     if (role != commit::role::looking) reset_patience();
+    // Only from here on is the log on our disk a prefix of the history that is delivered.
+    const bool may_run_ahead = settings.delivers_before_sync && role != commit::role::looking;
+    log.deliver_ahead_of_disk(may_run_ahead ? std::optional(settings.max_unsynced_bytes) : std::nullopt);
     fx.local.push_back(role_change{role, epoch, leader});
   }
 

@@ -19,11 +19,14 @@ constexpr std::int64_t most_handing_over_ms = 1'000;
 /// after every end of a leader.
 bool leader::hand_over(node_id to, effects& fx) {
   if (heir_ != 0) return true;
+  const auto fitness = [](const learner_progress& one) {
+    return std::pair(!one.health || !one.health->has_bad_disk(), one.acked);
+  };
   const learner_progress* best = nullptr;
   if (phase_ == phase::serving)
     for (auto& [id, learner] : learners_) {
       if (!learner.up_to_date || !self_.ensemble().votes(id) || (to != 0 && id != to)) continue;
-      if (!best || learner.acked > best->acked) best = &learner;
+      if (!best || fitness(learner) > fitness(*best)) best = &learner;
     }
   if (!best) return false;
   heir_ = best->id;
@@ -80,7 +83,7 @@ void leader::tell_positions(effects& fx) const {
   for (const auto& [id, learner] : learners_) {
     const auto behind = learner.at == stage::copying ? doing::copying : doing::catching_up;
     const auto serving = learner.lagging ? doing::lagging : doing::in_step;
-    all.push_back({id, learner.up_to_date ? serving : behind, learner.acked});
+    all.push_back({id, learner.up_to_date ? serving : behind, learner.acked, learner.health});
   }
 }
 

@@ -4,6 +4,7 @@
 #include <capnp/message.h>
 #include <capnp/serialize.h>
 
+#include <algorithm>
 #include <stdexcept>
 #include <string>
 
@@ -89,7 +90,9 @@ std::size_t body_words(const message& what) {
                           return count;
                         },
                         [](const ping& body) { return 1 + body.reached.size() * struct_words<wire::Reach>(); },
-                        [](const pong& body) { return struct_words<wire::Pong>() + body.touched.size(); },
+                        [](const pong& body) {
+                          return struct_words<wire::Pong>() + struct_words<wire::Health>() + body.touched.size();
+                        },
                         [](const requests& body) {
                           auto count = 1 + body.list.size() * struct_words<wire::Request>();
                           for (auto& one : body.list) {
@@ -127,6 +130,16 @@ void write_ping(wire::Zab::Builder out, const ping& body) {
     list[i].setNode(body.reached[i].node);
     list[i].setZxid(body.reached[i].zxid);
   }
+}
+
+void write_health(wire::Health::Builder out, const health::node_health& now) {
+  out.setDiskSpeed(static_cast<std::uint8_t>(now.disk_speed));
+  out.setDiskSpace(static_cast<std::uint8_t>(now.disk_space));
+  out.setMemory(static_cast<std::uint8_t>(now.memory));
+  out.setDiskFreeBytes(now.disk_free_bytes);
+  out.setMemoryUsedBytes(now.memory_used_bytes);
+  out.setMemoryLimitBytes(now.memory_limit_bytes);
+  out.setTreeLimitBytes(now.tree_limit_bytes);
 }
 
 void fill(wire::Zab::Builder out, const message& what) {
@@ -185,6 +198,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setDigestZxid(body.digest_zxid);
                    to.setDigest(body.digest);
                    to.setDigestForm(body.digest_form);
+                   if (body.health) write_health(to.initHealth(), *body.health);
                  },
                  [&](const records_wanted& body) {
                    auto list = out.initRecordsWanted(static_cast<unsigned>(body.zxids.size()));
@@ -296,6 +310,22 @@ log_records read_records(capnp::List<wire::Record>::Reader list, const frame_rea
 
 proposals read_proposals(wire::Proposals::Reader in, const frame_reader& frame) {
   return {read_records(in.getRecords(), frame), zxid(in.getCommit())};
+}
+
+health::node_health read_health(wire::Health::Reader in) {
+  // A state that a later release adds is taken for the worst that we know.
+  const auto state_of = [](std::uint8_t number) {
+    return std::min(static_cast<health::state>(number), health::state::critical);
+  };
+  health::node_health out;
+  out.disk_speed = state_of(in.getDiskSpeed());
+  out.disk_space = state_of(in.getDiskSpace());
+  out.memory = state_of(in.getMemory());
+  out.disk_free_bytes = in.getDiskFreeBytes();
+  out.memory_used_bytes = in.getMemoryUsedBytes();
+  out.memory_limit_bytes = in.getMemoryLimitBytes();
+  out.tree_limit_bytes = in.getTreeLimitBytes();
+  return out;
 }
 
 ping read_ping(wire::Zab::Reader in) {
@@ -424,6 +454,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       pong answer{body.getSerial(), {}, zxid(body.getDigestZxid()), body.getDigest(), body.getDigestForm()};
       answer.touched.reserve(list.size());
       for (auto id : list) answer.touched.push_back(id);
+      if (body.hasHealth()) answer.health = read_health(body.getHealth());
       out.body = std::move(answer);
       break;
     }

@@ -1,5 +1,6 @@
 #include "cluster/zab/zab_peer.hpp"
 
+#include <algorithm>
 #include <map>
 #include <stdexcept>
 #include <utility>
@@ -26,6 +27,7 @@ struct zab_peer::impl {
   zab::mending mends;
   introductions introducing;
   bool resting = false;  ///< our role ended, and we may not look yet
+  std::optional<std::int64_t> rests_until_ms;
   bool stopped = false;  ///< our data is obsolete: until the process has ended we take no role
   invariants facts;
 
@@ -65,12 +67,15 @@ struct zab_peer::impl {
   void end_conversation(std::int64_t now_ms, effects& fx) {
     fx.log.push_back("looking: " + *self.ended);
     self.ended.reset();
+    if (self.heir) self.transfers.on_transfer(now_ms);
     if (leading) leading->close(fx);
     if (learning) learning->close(now_ms, fx);
     leading.reset();
     learning.reset();
     if (self.role != commit::role::looking) self.set_role(commit::role::looking, 0, 0, fx);
     self.leader = 0;
+    // Our vote may be the best one, and would bring leadership back to the same disk. The others are a quorum without us.
+    if (std::exchange(self.leaves_bad_disk, false)) rests_until_ms = now_ms + self.settings.answer_timeout_ms;
     resting = true;
     fx.rest = true;
     maybe_look(now_ms, fx);
@@ -80,6 +85,8 @@ struct zab_peer::impl {
   /// the best vote we would be elected again and again, and could never lead.
   void maybe_look(std::int64_t now_ms, effects& fx) {
     if (!resting || stopped || self.install.zxid || self.disk_hangs_for_ms(now_ms)) return;
+    if (rests_until_ms && now_ms < *rests_until_ms) return;
+    rests_until_ms.reset();
     resting = false;
     fx.rest = false;
     fx.look = true;
@@ -257,10 +264,26 @@ void zab_peer::on_tree_sums(const std::vector<tree::tree_sum>& list, effects& fx
   if (impl_->leading) impl_->leading->compare_trees(fx);
 }
 
+void zab_peer::on_resources(const health::node_health& measured, bool can_transfer) {
+  auto& self = impl_->self;
+  self.own_health = measured;
+  self.own_health.disk_speed = self.disk.current();
+  self.can_transfer = can_transfer;
+}
+
+bool zab_peer::has_batch_in_flight() const {
+  const auto& self = impl_->self;
+  return pending() != 0 && !self.durable(self.log.issued());
+}
+
 void zab_peer::tick(std::int64_t now_ms, effects& fx) {
+  auto& self = impl_->self;
+  self.disk.sample(now_ms, self.log.oldest_pending_ms());
+  self.own_health.disk_speed = self.disk.current();
   if (impl_->leading) impl_->leading->tick(now_ms, fx);
   if (impl_->learning) impl_->learning->tick(now_ms, fx);
   impl_->mends.tick(now_ms, fx);
+  if (impl_->rests_until_ms) impl_->maybe_look(now_ms, fx);
   impl_->settle(now_ms, fx);
 }
 
@@ -271,6 +294,9 @@ bool zab_peer::lost() const { return impl_->self.lost(); }
 zxid_t zab_peer::last_logged() const { return impl_->self.log.last(); }
 zxid_t zab_peer::committed() const { return impl_->self.log.committed(); }
 zxid_t zab_peer::delivered() const { return impl_->self.log.delivered(); }
+zxid_t zab_peer::commit_point() const { return std::min(delivered(), impl_->self.log.durable()); }
+std::size_t zab_peer::log_memory_bytes() const { return impl_->self.log.memory_bytes(); }
+const health::node_health& zab_peer::health() const { return impl_->self.own_health; }
 epoch_t zab_peer::accepted_epoch() const { return impl_->self.accepted_epoch; }
 epoch_t zab_peer::current_epoch() const { return impl_->self.current_epoch; }
 commit::role zab_peer::role() const { return impl_->self.role; }

@@ -5,7 +5,7 @@
 ///
 /// Promises (ZAB 1.0): at most one established leader in an epoch; history, then epoch, then
 /// ack; an ack leaves only when its records are on disk; commits in zxid order without a hole; nothing delivered that
-/// is not committed and on our own disk.
+/// is not committed. A node that serves may deliver a record before its own disk has it (log_window.hpp).
 
 #include <cstdint>
 #include <limits>
@@ -34,7 +34,11 @@ struct zab_settings {
       1000;  ///< an elected leader to whom no quorum of FollowerInfo comes for so long looks again (the same)
   /// Until this time the members of an existing ensemble may still call a node that is about to bootstrap (discovery_quorum.hpp).
   std::int64_t callers_expected_until_ms = std::numeric_limits<std::int64_t>::min();
-  bool auto_bootstrap = true;  ///< false: a node without data bootstraps an ensemble only if it is marked new
+  bool auto_bootstrap = true;         ///< false: a node without data bootstraps an ensemble only if it is marked new
+  bool delivers_before_sync = false;  ///< while we serve, committed records do not wait for our own disk
+  /// How far our disk may fall behind the commits. Beyond that a leader waits for its disk, and a learner leaves.
+  std::size_t max_unsynced_bytes = std::size_t{256} << 20;
+  std::int64_t slow_disk_ms = 0;  ///< health::disk_speed; 0: our disk never counts as slow
 };
 
 class zab_peer {
@@ -80,7 +84,12 @@ class zab_peer {
   void touched(std::vector<session_id>);  ///< following: for the next pong
   void on_tree_sums(const std::vector<tree::tree_sum>&, effects&);
 
+  /// Before a tick: our disk space and memory. `can_transfer`: all nodes know level 3.
+  void on_resources(const health::node_health& measured, bool can_transfer);
   void tick(std::int64_t now_ms, effects&);
+
+  /// Leading: the last proposals are neither on our disk nor committed, so further ones had better gather into one batch.
+  bool has_batch_in_flight() const;
 
   // ---- for election, status and invariants
   /// Records of our log are damaged: until `effects::look` we have no vote (mending.hpp).
@@ -90,6 +99,9 @@ class zab_peer {
   zxid_t last_logged() const;
   zxid_t committed() const;
   zxid_t delivered() const;
+  zxid_t commit_point() const;  ///< delivered and on our own disk
+  std::size_t log_memory_bytes() const;
+  const health::node_health& health() const;
   epoch_t accepted_epoch() const;
   epoch_t current_epoch() const;
   commit::role role() const;

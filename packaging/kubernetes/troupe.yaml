@@ -122,7 +122,11 @@ spec:
             - {name: data, mountPath: /var/lib/troupe}
             - {name: configuration, mountPath: /etc/troupe}
             - {name: links, mountPath: /etc/troupe-links}
+            # For the temporary files of `kubectl exec ... troupe`.
+            - {name: tmp, mountPath: /tmp}
       volumes:
+        - name: tmp
+          emptyDir: {}
         - name: configuration
           configMap: {name: troupe}
         - name: links

@@ -91,10 +91,7 @@ class child {
 
 class command_target : public target {
  public:
-  explicit command_target(const target_options& o) : options_(o) {
-    if (options_.scratch.empty()) options_.scratch = fs::temp_directory_path();
-    options_.scratch = fs::absolute(options_.scratch);
-  }
+  explicit command_target(const target_options& o) : options_(o) { options_.scratch = scratch_directory(o); }
 
   const fs::path& scratch() const override { return options_.scratch; }
 
@@ -113,7 +110,7 @@ class command_target : public target {
   }
 
   std::vector<std::string> list() const override {
-    std::istringstream lines(run("list", options_.commands.list, "", ""));
+    std::istringstream lines(run_list());
     std::vector<std::string> out;
     for (std::string line; std::getline(lines, line);) {
       while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
@@ -130,6 +127,35 @@ class command_target : public target {
   std::string place(const std::string& name) const override { return name; }
 
  private:
+  /// `aws s3 ls` and `rclone lsf` fail on a place without files, and the exit code does not tell that from an outage. After a
+  /// successful `put` the place is not empty, so a second failure is a real one.
+  std::string run_list() const {
+    if (!has_listed_ && !options_.read_only) {
+      try {
+        auto names = run("list", options_.commands.list, "", "");
+        has_listed_ = true;
+        return names;
+      } catch (const storage_error& e) {
+        if (options_.cancelled()) throw;
+        put_marker(e.what());
+      }
+    }
+    auto names = run("list", options_.commands.list, "", "");
+    has_listed_ = true;
+    return names;
+  }
+
+  void put_marker(const std::string& why) const {
+    const fetched marker(unique("marker"), true);
+    persistence::write_at(persistence::open_file(marker.file(), O_WRONLY | O_CREAT | O_TRUNC), marker.file(),
+                          "This is a backup repository of Troupe.\n", 0);
+    try {
+      run("put", options_.commands.put, "troupe-repository.txt", marker.file().filename());
+    } catch (const storage_error& e) {
+      throw storage_error(why + "; " + e.what());
+    }
+  }
+
   fs::path unique(const char* what) const {
     static std::atomic<unsigned> number{0};
     return options_.scratch / ("new-" + std::to_string(::getpid()) + "-" + what + std::to_string(++number));
@@ -165,6 +191,7 @@ class command_target : public target {
   }
 
   target_options options_;
+  mutable bool has_listed_ = false;
 };
 
 }  // namespace

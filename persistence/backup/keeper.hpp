@@ -1,6 +1,6 @@
 #pragma once
-/// Keeps the backups of an ensemble up to date, beside one of its nodes: what the plan says is due is done. It knows nothing of
-/// processes and of whose turn it is: actors/backup/backup_service.cpp runs it, and so does the simulator.
+/// Keeps the backups of an ensemble up to date, beside one of its nodes: it does what the plan says is due, and reports what the
+/// repository holds. It knows nothing of processes or assignments; worker.hpp runs it.
 
 #include <cstdint>
 #include <functional>
@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "cluster/backup/messages.hpp"
 #include "persistence/backup/node_log.hpp"
 #include "persistence/backup/plan.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/store.hpp"
 
 namespace troupe::backup {
@@ -23,37 +25,44 @@ struct keeper_settings {
   /// Long work is hurried once the ensemble has gone on by so many transactions. While a checkpoint is read, the node can use
   /// none of its pages again.
   zxid_t hurry_after = 50'000;
-  /// A node that stays behind what the store has for so long does not lag: it is of another ensemble.
+  /// A node that stays behind the repository for so long does not lag: it belongs to another ensemble.
   std::int64_t lag_patience_ms = 10'000;
+  std::int64_t longest_retry_ms = 60'000;
+  std::uint32_t location = 0;  ///< archive_state::location of the configured repository
 };
 
-struct keeper_surroundings {
-  std::function<std::int64_t()> now_ms;                  ///< since 1970
-  std::function<void(const std::string& line)> tell;     ///< for the operator: begins with "info " or "warn "
-  std::function<void()> go_on = [] {};                   ///< throws persistence::storage_error if the work has to end
-  std::function<void()> leave_room = [] {};              ///< the same if the node's disk may take no more
+struct keeper_callbacks {
+  std::function<std::int64_t()> now_ms;  ///< since 1970
+  std::function<void(const notice&)> log;
+  /// Whenever the state may have changed, also during long work.
+  std::function<void(const archive_state&)> report = [](const archive_state&) {};
+  /// A failure after which the work continues.
+  std::function<void(const std::string& why)> failed = [](const std::string&) {};
+  std::function<void()> check_cancelled = [] {};         ///< throws persistence::storage_error if the work has to end
+  std::function<void()> check_disk_space = [] {};        ///< the same if the node's disk may take no more
   std::function<void(bool hurried)> rest = [](bool) {};  ///< between the steps of long work
-  std::function<void()> give_way = [] {};                ///< between the steps of keeping the log, which cannot wait
-  /// What the node knows of by now, asked during long work. 0: the log has to wait for its end.
+  std::function<void()> give_way = [] {};                ///< between the steps of archiving, which cannot wait
+  /// The node's commit point, asked during long work. 0: archiving waits for the end of that work.
   std::function<zxid_t()> committed = [] { return zxid_t{0}; };
-  /// The store has the log up to there; said during long work, too.
-  std::function<void(zxid_t)> log_kept = [](zxid_t) {};
-  /// The log could not be kept during long work, which goes on.
-  std::function<void(const std::string& why)> log_failed = [](const std::string&) {};
+  /// Why a restore test cannot start (`starting`) or continue within the node's memory limit; empty if it can.
+  std::function<std::string(bool starting)> memory_shortage = [](bool) { return std::string(); };
+  std::function<std::uint64_t()> new_id = new_repository_id;
 };
 
 class keeper {
  public:
-  keeper(store&, node_files, keeper_settings, keeper_surroundings);
+  /// `known`: what the ensemble has recorded of its backups.
+  keeper(store&, node_files, const keeper_settings&, keeper_callbacks, archive_state known = {});
   ~keeper();
   keeper(const keeper&) = delete;
   keeper& operator=(const keeper&) = delete;
 
-  /// Does what is due next, if anything is. `committed`: what the node knows of. Throws persistence::storage_error.
+  /// Does what is due next, if anything is. Throws persistence::storage_error.
   void work(zxid_t committed);
-  /// Others may have written to the store: it is read anew before the next work, as after a failure.
-  void forget() { begun_ = false; }
+  /// Only reads the repository, to which another process writes, and reports its contents. Throws the same.
+  void observe(zxid_t committed);
   const situation& now() const { return now_; }
+  archive_state state() const;
 
  private:
   /// Tells a transaction from one with the same zxid in another history.
@@ -63,36 +72,57 @@ class keeper {
     bool surely_committed = false;  ///< the end of a backup that was taken by hand need not be
   };
 
-  void begin();
-  zxid_t end_of_log(const contents&, const manifest& newest);
-  std::optional<landmark> end_of_piece(const log_piece&);
-  bool has_reached_store();
+  // ---- keeper_survey.cpp: what the repository holds
+  bool survey(bool may_write);
+  bool read_repository(bool may_write);
+  std::optional<landmark> check_last_pieces(contents&, bool may_write);
+  std::optional<landmark> end_of_piece(const log_piece&, bool warn);
+  bool node_has_reached(const landmark&);
+  void wait_for_node(zxid_t end);
+  void accept_repository(std::optional<std::uint64_t> id, bool may_write);
+  void plan_from_listing(bool may_write);
+  void read_proof();
+  void request_test(std::int64_t failed_ms);
+  bool listing_is_unchanged();
+  void set_listing(contents);
+  const manifest* newest_base() const;
+
+  // ---- keeper.cpp: the work
+  void begin_step(zxid_t committed);
   void do_step(step);
   void take_base();
+  void list_again();
   void between_steps();
   void keep_log_meanwhile();
   void keep_log();
   void warn_of_gap() const;
-  void note_kept(zxid_t);
   void merge_log();
   void prove();
+  void check_files(const contents&, const manifest&);
+  void note_failed_test(bool damaged);
+  void publish() const { callbacks_.report(state()); }
 
   store& store_;
   node_files node_;
   keeper_settings settings_;
-  keeper_surroundings surroundings_;
+  keeper_callbacks callbacks_;
   situation now_;
+  archive_state state_;  ///< but for the fields that `state` takes from `now_`
+
+  bool surveyed_ = false;  ///< `listing_` and `now_` describe the repository
+  contents listing_;
+  bool starts_timeline_ = false;     ///< the newest base backup in `listing_` is from before a restore or recovery
   std::vector<log_piece> unmerged_;  ///< that follow on each other
-  bool begun_ = false;
-
-  std::optional<landmark> newest_in_store_;  ///< until the node is known to have the same
   std::optional<std::int64_t> lags_since_ms_;
+  std::int64_t requested_ms_ = 0;  ///< the last proof::failed_ms that has led to a restore test
 
-  step long_work_ = step::nothing;  ///< that is under way; `log`: it is merged
+  step long_work_ = step::nothing;  ///< in progress; `log`: it is merged
   zxid_t begun_at_ = 0;             ///< what was committed at its beginning
   zxid_t base_ends_at_ = 0;         ///< of the base backup that is being taken
+  std::int64_t kept_ms_ = 0;        ///< the time of the last transaction that this object has archived
   bool closes_gap_ = false;
-  unsigned log_failures_ = 0;  ///< in a row, during long work
+  std::string memory_shortage_;  ///< that has stopped the present restore test
+  unsigned log_failures_ = 0;    ///< in a row, during long work
   std::int64_t log_again_ms_ = 0;
 };
 

@@ -90,6 +90,7 @@ std::string to_json(const manifest& m) {
   out["bytes"] = m.bytes;
   out["sha256"] = m.sha256;
   if (!m.key.empty()) out["key"] = m.key;
+  if (!m.timeline.empty()) out["timeline"] = m.timeline;
   return out.dump(2) + "\n";
 }
 
@@ -114,6 +115,7 @@ manifest parse_manifest(std::string_view text) {
     m.bytes = in.at("bytes").get<std::uint64_t>();
     m.sha256 = in.at("sha256").get<std::string>();
     m.key = in.value("key", "");
+    m.timeline = in.value("timeline", "");
     m.level = in.value("level", first_level);
     return m;
   } catch (const nlohmann::json::exception& e) {
@@ -126,13 +128,15 @@ std::string to_json(const proof& p) {
   out["proven"] = p.proven_ms;
   out["name"] = p.name;
   out["last"] = persistence::zxid_text(p.last);
+  if (p.failed_ms != 0) out["failed"] = p.failed_ms;
   return out.dump(2) + "\n";
 }
 
 std::optional<proof> parse_proof(std::string_view text) {
   try {
     const auto in = nlohmann::json::parse(text);
-    return proof{in.at("proven").get<std::int64_t>(), in.at("name").get<std::string>(), zxid_in(in, "last")};
+    return proof{in.at("proven").get<std::int64_t>(), in.at("name").get<std::string>(), zxid_in(in, "last"),
+                 in.value("failed", std::int64_t{0})};
   } catch (const std::exception&) {
     return {};
   }

@@ -27,6 +27,8 @@ struct manifest {
   std::string sha256;           ///< of the file, as sha256sum prints it
   std::string key;              ///< which one encrypts it (secret::id); empty: none
   level_t level = first_level;  ///< of the rows: releases that know less can't read them
+  /// The mark of the restore or recovery that founded the ensemble (ensemble_mark.hpp); empty: there was none.
+  std::string timeline{};
 };
 
 std::string to_json(const manifest&);
@@ -40,6 +42,8 @@ struct proof {
   std::int64_t proven_ms = 0;
   std::string name;  ///< of the base backup
   zxid_t last = 0;   ///< the log was replayed up to it
+  /// When `troupe backup verify` has failed since then; 0: it has not. This asks the ensemble for a restore test.
+  std::int64_t failed_ms = 0;
 };
 std::string to_json(const proof&);
 /// Nothing: it is none.

@@ -24,7 +24,7 @@ std::optional<log_records> read_journal(const std::filesystem::path& file, persi
   try {
     persistence::journal blocks(file, mark, on);
     auto records = blocks.read_upto(upto);
-    if (!records) records = blocks.recover();
+    if (!records) records = blocks.read_beside_writer();
     log.refresh();
     if (log.journal() == mark) return records;
   } catch (const storage_error&) {

@@ -1,6 +1,7 @@
 #pragma once
 /// What is to be done next for the backups of an ensemble. Pure.
 
+#include <algorithm>
 #include <cstdint>
 
 #include "schema/ids.hpp"
@@ -15,6 +16,8 @@ struct policy {
 
   /// Between base backups, if only time makes them due; else 0.
   std::int64_t period_ms() const { return every_transactions == 0 ? every_ms : 0; }
+  /// Between two comparisons of the repository's listing with what was archived.
+  std::int64_t check_every_ms() const { return std::min<std::int64_t>(12 * log_every_ms, 60'000); }
 };
 
 /// Times are since 1970; 0: never.
@@ -27,8 +30,11 @@ struct situation {
   zxid_t kept = 0;                ///< the last transaction that is safe
   zxid_t committed = 0;
   std::int64_t proven_ms = 0;
-  unsigned failed_trials = 0;  ///< since then
-  std::int64_t failed_ms = 0;  ///< the last of them
+  unsigned failed_trials = 0;       ///< since then
+  std::int64_t failed_ms = 0;       ///< the last of them
+  bool damaged = false;             ///< no base backup was taken since then
+  std::int64_t prove_after_ms = 0;  ///< no restore test starts earlier
+  bool test_requested = false;      ///< a restore test by hand has failed
 };
 
 enum class step : std::uint8_t { nothing, base, log, prove };

@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include "persistence/backup/node_log.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/state_chunk.hpp"
 
@@ -31,6 +32,9 @@ void replay::apply(const log_record& r) {
   } catch (const std::logic_error& e) {
     throw std::runtime_error("transaction " + persistence::zxid_text(r.zxid) + " does not fit the tree: " + e.what());
   }
+  last_ = r;
 }
+
+std::int64_t replay::time_ms() const { return last_.zxid == 0 ? 0 : time_of(last_); }
 
 }  // namespace troupe::backup

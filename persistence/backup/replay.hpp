@@ -28,6 +28,8 @@ class replay {
 
   const tree::database& tree() const { return *tree_; }
   tree::database& tree() { return *tree_; }
+  /// When the leader made the last record that was applied; 0 if none was.
+  std::int64_t time_ms() const;
   /// The object is of no use afterwards.
   std::unique_ptr<tree::database> take_tree() { return std::move(tree_); }
 
@@ -38,6 +40,7 @@ class replay {
   std::unique_ptr<tree::database> tree_ = std::make_unique<tree::database>();
   persistence::state_sum rows_;
   tree_outline checkpoint_;
+  log_record last_;
   std::vector<tree::applied_change> changes_;
 };
 

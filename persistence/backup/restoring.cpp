@@ -14,7 +14,7 @@ using persistence::zxid_text;
 namespace {
 
 bool reaches(const contents& all, const manifest& m, const moment& when) {
-  if (when.zxid) return m.checkpoint <= *when.zxid && *when.zxid <= all.end_of(m);
+  if (when.zxid) return m.checkpoint <= *when.zxid && (when.allow_gap || *when.zxid <= all.end_of(m));
   // One that ends before that time holds it too: nobody wrote in between, as far as is known.
   if (when.time_ms) return m.checkpoint_ms <= *when.time_ms;
   return true;
@@ -112,6 +112,20 @@ std::string hint_of(const manifest& m, zxid_t good) {
   return "; what stands before it can be restored: --backup=" + m.name + " --to-zxid=" + zxid_text(good);
 }
 
+/// For a restore that uses up the log of its base backup without passing the moment.
+void require_nothing_later(const contents& all, const manifest& m, const moment& when) {
+  const auto end = all.end_of(m);
+  if (when.allow_gap || (when.zxid && *when.zxid <= end)) return;
+  const auto covered = coverage_of(all, when.known_archived);
+  const auto* next = covered.gap_after(end);
+  // Without a moment, only this base backup and its own log are asked for.
+  if (next != nullptr && (next->cuts_off_log() || when.zxid || when.time_ms)) throw archive_gap(next->text());
+  const auto better = when.zxid || when.time_ms ? choose(all, when) : std::nullopt;
+  if (when.zxid || (better && all.end_of(*better) > end))
+    throw archive_gap("the log of the backup " + m.name + " ends at " + zxid_text(end) + ", before that moment" +
+                      (better ? "; use the backup " + better->name : ""));
+}
+
 /// Of the same key: what has another one can be read only with that.
 const manifest* base_before(const contents& all, const manifest& m) {
   const auto leads_there = [&](const manifest& other) {
@@ -131,6 +145,8 @@ std::optional<manifest> choose(const contents& all, const moment& when) {
 
 std::unique_ptr<replay> restore(const store& from, const contents& all, const manifest& m, const moment& when,
                                 persistence::state_store* copy, const progress& told) {
+  // Only the records have times; any other request can be refused before the work.
+  if (!when.time_ms) require_nothing_later(all, m, when);
   auto out = std::make_unique<replay>();
   restoration to(from, *out, when);
   const auto log = pieces_after(m.last, all.log);
@@ -159,6 +175,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
     if (!to.done() && out->tree().zxid() != piece.last)
       throw damaged_file(piece.name() + ": ends at " + zxid_text(out->tree().zxid()) + hint_of(m, good));
   }
+  if (when.time_ms && !to.done()) require_nothing_later(all, m, when);
   if (out->tree().zxid() == 0) throw storage_error("the backup " + m.name + " is empty");
   return out;
 }
@@ -181,6 +198,19 @@ void for_each_record(const store& from, const contents& all, zxid_t first,
     for (const auto& piece : pieces_after(std::max(m.last, last), all.log))
       if (wanted) from.open(piece).read(take, no_progress);
   }
+}
+
+std::int64_t end_time_ms(const store& from, const contents& all, const restorable_range& range) {
+  const auto piece =
+      std::find_if(all.log.begin(), all.log.end(), [&](const log_piece& one) { return one.last == range.last; });
+  if (range.last_ms != 0 || piece == all.log.end()) return range.last_ms;
+  log_record last;
+  const auto read_through = [&](container_reader& parts) {
+    while (const auto next = parts.next()) for_each_record(next->second, [&](log_record r) { last = std::move(r); });
+  };
+  from.open(*piece).read(read_through, no_progress);
+  if (last.zxid != range.last) throw damaged_file(piece->name() + ": ends at " + zxid_text(last.zxid));
+  return time_of(last);
 }
 
 verdict verify(const store& from, const contents& all, const manifest& m, const progress& told) {

@@ -230,7 +230,7 @@ contents store::list() {
 }
 
 manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told,
-                     const std::function<void(zxid_t)>& ends_at) {
+                     const std::function<void(zxid_t)>& ends_at, bool replace) {
   remove_unfinished();
   making file(*this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
   auto m = read_node(node, committed, now_ms, file.parts(), {told, ends_at});
@@ -239,7 +239,7 @@ manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_
   m.sha256 = file.sum();
   m.key = key_id();
   for (const auto& other : list().bases)
-    if (other.name == m.name && other.key == m.key) return other;  // nothing was written since
+    if (other.name == m.name && other.key == m.key && !replace) return other;  // nothing was written since
   file.put(file_of(m));
   put_text(described_by(m), to_json(m));
   known_.erase(described_by(m));
@@ -307,9 +307,13 @@ std::string store::get_text(const std::string& name) const {
   return persistence::read_at(fd, file.file(), longest_text, 0);
 }
 
-std::optional<proof> store::last_proof() const {
+bool store::has(const std::string& name) const {
   const auto names = target_->list();
-  if (std::find(names.begin(), names.end(), proof_name) == names.end()) return {};
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+std::optional<proof> store::last_proof() const {
+  if (!has(proof_name)) return {};
   return parse_proof(get_text(proof_name));
 }
 
@@ -328,6 +332,7 @@ void store::remove_unfinished() const {
     if (!gone && changed < long_ago && at->path().filename().string().starts_with("new-")) old.push_back(at->path());
   }
   for (const auto& file : old) fs::remove(file, ec);
+  target_->remove_unfinished();
 }
 
 std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,

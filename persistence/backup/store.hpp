@@ -67,11 +67,14 @@ class store {
   void step_done() const;
 
   contents list();
+  /// The next listing reads every manifest again.
+  void forget_manifests() { known_.clear(); }
   /// Takes a base backup of a node's data; it is listed on return, or nothing is there. `committed`: what is behind it is
-  /// left out, since it may come to nothing. `ends_at` is told early what its last transaction will be.
+  /// left out, since it may come to nothing. `ends_at` is told early what its last transaction will be. `replace`: an existing
+  /// backup of the same name is corrupted.
   manifest take(
       const node_files&, zxid_t committed, std::int64_t now_ms, const progress& = no_progress,
-      const std::function<void(zxid_t)>& ends_at = [](zxid_t) {});
+      const std::function<void(zxid_t)>& ends_at = [](zxid_t) {}, bool replace = false);
   /// Records that follow on `after`.
   log_piece add_log(zxid_t after, const log_records&);
   /// One file in the place of several, which follow on each other.
@@ -80,6 +83,9 @@ class store {
   saved_file open(const log_piece&) const;
   void remove(const log_piece& piece) { target_->remove(piece.name()); }
 
+  bool has(const std::string& name) const;
+  void put_text(const std::string& name, const std::string& text);
+  std::string get_text(const std::string& name) const;
   std::optional<proof> last_proof() const;
   void keep_proof(const proof&);
 
@@ -93,8 +99,6 @@ class store {
 
  private:
   class making;
-  void put_text(const std::string& name, const std::string& text);
-  std::string get_text(const std::string& name) const;
   void remove_unfinished() const;
 
   std::unique_ptr<target> target_;

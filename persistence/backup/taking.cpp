@@ -8,6 +8,7 @@
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/checkpoint/state_sum.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 
 namespace troupe::backup {
 
@@ -118,10 +119,20 @@ std::string ensemble_in(const std::string& owner) {
 
 }  // namespace
 
+bool needs_new_timeline(const node_files& node, const std::vector<manifest>& bases) {
+  const auto timeline = persistence::read_mark(node.data, *node.on);
+  if (timeline.empty() || bases.empty()) return false;
+  return std::none_of(bases.begin(), bases.end(), [&](const manifest& m) { return m.timeline == timeline; });
+}
+
 void require_same_ensemble(const node_files& node, const manifest& m) {
+  // Release 0.2 records no timeline.
+  if (!m.timeline.empty() && m.timeline != persistence::read_mark(node.data, *node.on))
+    throw storage_error("the repository is used by another ensemble, which was restored or recovered (timeline " +
+                        m.timeline + "); give each ensemble its own repository");
   if (m.ensemble.empty() || m.ensemble == ensemble_in(persistence::describe_owner(node.data, *node.on))) return;
-  throw storage_error("the store has backups of another ensemble, '" + m.ensemble +
-                      "': give each a directory of its own");
+  throw storage_error("the repository has backups of another ensemble, '" + m.ensemble +
+                      "'; give each ensemble its own repository");
 }
 
 manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms, container_writer& to,
@@ -132,6 +143,7 @@ manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms
   manifest m;
   m.source = persistence::describe_owner(data, *node.on);
   m.ensemble = ensemble_in(m.source);
+  m.timeline = persistence::read_mark(data, *node.on);
   m.taken_ms = now_ms;
   copy_data(node, committed, to, m, news);
   if (m.last == 0)

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <vector>
 
 #include "persistence/backup/container.hpp"
 #include "persistence/backup/manifest.hpp"
@@ -11,7 +12,10 @@
 
 namespace troupe::backup {
 
-/// Throws persistence::storage_error if the backup is of an ensemble of another name than the node's.
+/// True if the node's ensemble was restored or recovered, and none of these backups is its own. Its name may differ from theirs.
+bool needs_new_timeline(const node_files&, const std::vector<manifest>& bases);
+
+/// Throws persistence::storage_error if the backup is of an ensemble of another name or timeline than the node's.
 void require_same_ensemble(const node_files&, const manifest&);
 
 /// What is told on the way, on the caller's thread.

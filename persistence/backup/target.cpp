@@ -6,8 +6,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
+#include <cstdlib>
 #include <stdexcept>
 
+#include "persistence/backup/manifest.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/new_file.hpp"
 
@@ -73,6 +76,17 @@ class directory_target : public target {
     if (ec) fail_file(directory_ / name, "remove", ec.value());
   }
 
+  void remove_unfinished() override {
+    constexpr std::string_view suffix = ".unfinished";
+    const auto long_ago = fs::file_time_type::clock::now() - std::chrono::hours(24);
+    for (const auto& name : list()) {
+      if (!name.ends_with(suffix) || !is_repository_file(name.substr(0, name.size() - suffix.size()))) continue;
+      std::error_code gone;
+      const auto changed = fs::last_write_time(directory_ / name, gone);
+      if (!gone && changed < long_ago) remove(name);
+    }
+  }
+
   std::string place(const std::string& name) const override { return (directory_ / name).string(); }
 
  private:
@@ -96,12 +110,32 @@ fetched::~fetched() {
   if (temporary_) fs::remove(file_, ignored);
 }
 
+fs::path scratch_directory(const target_options& options) {
+  if (!options.scratch.empty()) return fs::absolute(options.scratch);
+  const auto* named = std::getenv("TMPDIR");
+  auto directory = fs::absolute(named != nullptr && *named != '\0' ? named : "/tmp");
+  if (::access(directory.c_str(), W_OK) != 0)
+    throw storage_error(directory.string() + ": temporary files cannot be written there; set TMPDIR");
+  return directory;
+}
+
+bool is_repository_file(std::string_view name) {
+  if (name == "proof.json" || parse_log_name(name)) return true;
+  constexpr std::size_t dash = 8, dot = dash + 1 + 16;
+  if (name.size() <= dot || (name.substr(dot) != ".backup" && name.substr(dot) != ".json")) return false;
+  constexpr std::string_view digits = "0123456789abcdef";
+  return name.find_first_not_of(digits) == dash && name[dash] == '-' && name.find_first_not_of(digits, dash + 1) == dot;
+}
+
 std::unique_ptr<target> open_directory(const target_options& o) { return std::make_unique<directory_target>(o); }
 
 std::unique_ptr<target> open_target(const target_options& o) {
-  if (o.directory.empty() == !o.commands.any())
+  if ((o.directory.empty() && o.s3.url.empty()) == !o.commands.any())
     throw std::invalid_argument(
-        "say where backups are kept: either a directory (to), or the commands put, get, list and remove");
+        "say where backups are kept: either a directory or s3://bucket/prefix (--repository), or the commands put, "
+        "get, "
+        "list and remove");
+  if (!o.s3.url.empty()) return open_s3(o);
   if (!o.directory.empty()) return open_directory(o);
   const auto& c = o.commands;
   if (c.put.empty() || c.get.empty() || c.list.empty() || c.remove.empty())

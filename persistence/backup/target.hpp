@@ -1,10 +1,11 @@
 #pragma once
-/// Where backups are kept: files by name. A directory, or whatever commands of the user's reach.
+/// Where backups are kept: files by name. A directory, an S3 bucket, or whatever commands of the user's reach.
 
 #include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::backup {
@@ -35,6 +36,8 @@ class target {
   virtual std::vector<std::string> list() const = 0;
   /// Nothing happens if there is none.
   virtual void remove(const std::string& name) = 0;
+  /// Removes what a `put` that was killed has left in the repository, once it is too old to be in progress.
+  virtual void remove_unfinished() {}
   virtual std::string place(const std::string& name) const = 0;  ///< for messages
 
   /// Called again and again while a file is on its way or a command runs. It may use the target; what it throws ends the wait.
@@ -47,24 +50,42 @@ struct target_commands {
   bool any() const { return !put.empty() || !get.empty() || !list.empty() || !remove.empty(); }
 };
 
+struct s3_options {
+  std::string url;  ///< "s3://bucket/prefix"
+  std::string endpoint, region;
+  std::filesystem::path ca_file, credentials_file;
+};
+
 struct target_options {
-  std::filesystem::path directory;  ///< empty: the commands
+  std::filesystem::path directory;  ///< empty: S3, or the commands
+  s3_options s3;
   target_commands commands;
   std::filesystem::path scratch;  ///< empty: the directory itself; or what the system has for temporary files
   std::int64_t patience_ms = std::int64_t{60} * 60 * 1000;  ///< a command that takes longer is ended
+  bool read_only = false;  ///< the caller only reads, so an empty repository is not initialized
   /// Asked while a command runs: true ends it.
   std::function<bool()> cancelled = [] { return false; };
 };
+
+/// `options.scratch`, or the system's directory for temporary files. Throws persistence::storage_error.
+std::filesystem::path scratch_directory(const target_options& options);
+
+/// True for the names of base backups, manifests, log files and the proof.
+bool is_repository_file(std::string_view name);
 
 /// A directory, which must be there. What root puts there belongs to its owner.
 std::unique_ptr<target> open_directory(const target_options&);
 
 /// Each command is run by /bin/sh: %f is a file's name, %p the path of a local file, relative to the directory that the
 /// command is run in, %% a percent sign. `put` copies %p to %f, `get` %f to %p, `list` prints a name a line, `remove` removes
-/// %f. Exit code 0: done.
+/// %f. Exit code 0: done. Many tools fail to list a place that is still empty: if the first `list` fails, a marker file is put and
+/// `list` runs again.
 std::unique_ptr<target> open_commands(const target_options&);
 
-/// The one or the other. Throws std::invalid_argument, which says what is missing.
+/// Throws std::invalid_argument if the URL, the endpoint or the region is malformed.
+std::unique_ptr<target> open_s3(const target_options&);
+
+/// The one that the options name. Throws std::invalid_argument, which says what is missing.
 std::unique_ptr<target> open_target(const target_options&);
 
 }  // namespace troupe::backup

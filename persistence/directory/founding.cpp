@@ -12,6 +12,7 @@
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/origin.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/slot_file.hpp"
@@ -31,6 +32,7 @@ void require_empty(const fs::path& directory) {
   for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec)) {
     const auto name = at->path().filename().string();
     if (name == unfinished || name == "lock" || name == "lost+found" || name == "new") continue;
+    if (name.starts_with(set_aside_prefix)) continue;
     if (std::find(parts.begin(), parts.end(), name) != parts.end() && fs::exists(directory / unfinished)) continue;
     throw storage_error(directory.string() + ": is not empty, it has '" + name +
                         "'; name an empty data directory, or move away what is there");
@@ -87,6 +89,15 @@ void move_into_place(const fs::path& directory) {
   sync_directory(directory);
 }
 
+/// The newest DIR/before-TIME; empty if there is none.
+fs::path last_set_aside(const fs::path& directory) {
+  fs::path last;
+  std::error_code ec;
+  for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec))
+    if (at->path().filename().string().starts_with(set_aside_prefix) && at->path() > last) last = at->path();
+  return last;
+}
+
 void remove_leftovers(const fs::path& directory) {
   std::error_code ignored;
   if (!fs::exists(directory / unfinished, ignored)) return;
@@ -99,6 +110,11 @@ void remove_leftovers(const fs::path& directory) {
 void refuse_unfinished(const fs::path& directory) {
   std::error_code ignored;
   if (!fs::exists(directory / unfinished, ignored)) return;
+  if (const auto aside = last_set_aside(directory); !aside.empty())
+    throw storage_error(directory.string() +
+                        ": holds a restore or recovery that did not finish. Its earlier data is in " + aside.string() +
+                        "; run the restore again, or `troupe recover --data=" + aside.string() +
+                        " --into=" + directory.string() + "`");
   throw storage_error(directory.string() +
                       ": holds an import or a restoration that did not come to its end; run it again, or remove the "
                       "directory's content");
@@ -117,6 +133,15 @@ bool belongs_to_nobody(const fs::path& directory) {
 
 void found_directory(const fs::path& directory, epoch_t epoch, const std::function<void(state_store&)>& fill,
                      const std::string& mark, bool among_others) {
+  const auto fill_and_mark = [&](state_store& state) {
+    fill(state);
+    return mark;
+  };
+  found_marked_directory(directory, epoch, fill_and_mark, among_others);
+}
+
+void found_marked_directory(const fs::path& directory, epoch_t epoch,
+                            const std::function<std::string(state_store&)>& fill, bool among_others) {
   const bool existed = check_directory(directory);
   if (existed) require_empty(directory);
   make_directory(directory);
@@ -127,8 +152,9 @@ void found_directory(const fs::path& directory, epoch_t epoch, const std::functi
     const auto made = directory / unfinished;
     make_directory(made);
     zxid_t checkpoint = 0;
+    std::string mark;
     const auto level = write_stores(made, epoch, [&](state_store& state) {
-      fill(state);
+      mark = fill(state);
       checkpoint = state.zxid();
     });
     if (among_others) establish_origin(made, false, checkpoint);

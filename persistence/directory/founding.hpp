@@ -21,6 +21,10 @@ void found_directory(const std::filesystem::path& directory, epoch_t epoch,
                      const std::function<void(state_store&)>& fill, const std::string& mark = {},
                      bool among_others = false);
 
+/// The same for a mark that depends on the data: `fill` returns it.
+void found_marked_directory(const std::filesystem::path& directory, epoch_t epoch,
+                            const std::function<std::string(state_store&)>& fill, bool among_others = false);
+
 /// Throws storage_error unless the directory is empty, or can be made: asked of all before the first is founded.
 void require_foundable(const std::filesystem::path& directory);
 

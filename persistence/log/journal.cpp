@@ -98,15 +98,35 @@ std::optional<log_records> journal::read_upto(zxid_t last) const {
   return out;
 }
 
-log_records journal::recover() {
+log_records journal::read_to_end() {
   log_records out;
   for (auto b = read_block(0); b.sequence == sequence_ + 1; b = read_block(position_)) {
     take_records(b.records(), out);
     ++sequence_;
     position_ += aligned(b.bytes.size());
   }
-  for (auto from = position_; from < size_; from += searched_at_once) refuse_later_blocks(from);
   return out;
+}
+
+log_records journal::recover() {
+  auto out = read_to_end();
+  require_intact_end();
+  return out;
+}
+
+log_records journal::read_beside_writer() {
+  auto out = read_to_end();
+  try {
+    require_intact_end();
+  } catch (const data_damage&) {
+    // Blocks are written in order. If a later one is new, the one that was missing is intact by now.
+    if (read_block(position_).sequence != sequence_ + 1) throw;
+  }
+  return out;
+}
+
+void journal::require_intact_end() const {
+  for (auto from = position_; from < size_; from += searched_at_once) refuse_later_blocks(from);
 }
 
 void journal::refuse_later_blocks(std::size_t from) const {

@@ -57,6 +57,8 @@ class journal {
 
   /// The records that LMDB does not have, oldest first. Throws storage_error if a block rotted. Once, after opening.
   log_records recover();
+  /// The same for a journal to which a running node appends: blocks that arrive during the read are left out.
+  log_records read_beside_writer();
   /// The same up to the block that has `last`, without a look at the rest of the file. Nothing if the blocks end before it:
   /// only `recover` can tell why.
   std::optional<log_records> read_upto(zxid_t last) const;
@@ -89,6 +91,8 @@ class journal {
   /// What a header says, unchecked; 0: it is none of this journal.
   std::uint64_t sequence_in(std::string_view header) const;
   block read_block(std::size_t at) const;
+  log_records read_to_end();
+  void require_intact_end() const;
   /// Looks at one piece of the file.
   void refuse_later_blocks(std::size_t from) const;
   void take_records(std::string_view from, log_records& to) const;

@@ -9,11 +9,13 @@
 #include "cluster/members/members_record.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/founding.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/log/journal.hpp"
 #include "persistence/log/lmdb_log.hpp"
 #include "persistence/store/file_io.hpp"
+#include "schema/flat_message.hpp"
 
 namespace troupe::persistence {
 
@@ -49,6 +51,7 @@ std::optional<shared_bytes> survivors::opened::find(zxid_t zxid) const {
 survivors::survivors(const std::vector<std::filesystem::path>& directories, const progress& told) {
   for (const auto& directory : directories) {
     if (!check_directory(directory)) fail_file(directory, "open", ENOENT);
+    refuse_unfinished(directory);
     std::error_code ignored;
     if (!std::filesystem::exists(directory / "log", ignored) && !std::filesystem::exists(directory / "state", ignored))
       throw storage_error(directory.string() + ": holds no data of a node; name its data-dir");
@@ -153,10 +156,12 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
     if (out.lost_from != 0) return;
     for (auto other = opened_.begin(); !payload && other != opened_.end(); ++other)
       if (payload = (*other)->find(zxid); payload) ++mended;
-    if (payload)
-      apply_record(*out.tree, {zxid, *payload}, changes);
-    else
+    if (!payload) {
       out.lost_from = zxid;
+      return;
+    }
+    apply_record(*out.tree, {zxid, *payload}, changes);
+    out.time_ms = wire::flat_message(*payload).get<wire::Transaction>().getTimeMs();
   };
   from.log->visit(base->state->zxid(), [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
     apply(zxid, payload ? std::optional(shared_bytes::copy_of(*payload)) : std::nullopt);

@@ -40,6 +40,7 @@ class survivors {
   struct result {
     std::unique_ptr<tree::database> tree;
     std::vector<std::string> notes;  ///< what was taken from where, what is missing
+    std::int64_t time_ms = 0;        ///< of the last transaction; 0: the checkpoint has it
     zxid_t lost_from = 0;  ///< from here on the newest log can't be read in any of them; 0: all of it could be
   };
   /// The tree at the end of the newest log: its damaged records, and a damaged checkpoint, are taken from the others. Writes

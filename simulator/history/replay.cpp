@@ -18,6 +18,13 @@ bool deletes_orphans(const txn& t) {
   return last.what == change::kind::del && last.op == zk::op::close_session && t.origin == 0;
 }
 
+/// `troupe recover` makes the first transaction of a much later epoch, without a clock and on nobody's behalf.
+bool is_recovery(zxid_t last, const txn& t) {
+  constexpr epoch_t least_jump = 100;
+  return epoch_of(t.zxid) >= epoch_of(last) + least_jump && counter_of(t.zxid) == 1 && t.time_ms == 0 &&
+         t.session == 0 && t.origin == 0;
+}
+
 class player {
  public:
   player(index& x, findings& f) : x_(x), f_(f), model_(x.h.base, x.h.set) {}
@@ -30,8 +37,11 @@ class player {
     for (auto& t : x_.h.log) {
       for (; next < judged_.size() && x_.calls[judged_[next]].zxid < t.zxid; ++next) judge(judged_[next]);
       check_order(last, t);
+      if (is_recovery(last, t))
+        play_recovery(t);
+      else
+        play(t);
       last = t.zxid;
-      play(t);
       if (f_.full()) break;
     }
     for (; next < judged_.size() && !f_.full(); ++next) judge(judged_[next]);
@@ -131,6 +141,28 @@ class player {
       if (i != none) check_result(t, static_cast<std::uint32_t>(i), k);
     }
     model_.finish(t);
+  }
+
+  /// A recovery ends every session and deletes every ephemeral znode, and does nothing else.
+  void play_recovery(const txn& t) {
+    const auto report = [&](const std::string& fault) {
+      if (!fault.empty()) f_.add("log_sessions", "the recovery at " + hex(t.zxid) + " " + fault, {}, {t.zxid});
+    };
+    for (const auto& c : t.changes) {
+      const auto* deleted = c.what == change::kind::del ? model_.find(c.path) : nullptr;
+      if (c.what != change::kind::close_session && (deleted == nullptr || deleted->owner == 0))
+        report("touches " + c.path + ", which is not ephemeral");
+      report(model_.apply(t, c));
+    }
+    model_.finish(t);
+    for (const auto& earlier : x_.h.log) {
+      if (earlier.zxid >= t.zxid) break;
+      if (earlier.changes.empty() || earlier.changes.back().what != change::kind::open_session) continue;
+      const auto id = earlier.changes.back().session;
+      const auto* s = model_.find_session(id);
+      if (s != nullptr && (s->closed == 0 || !s->ephemerals.empty()))
+        report("leaves session " + hex(id) + ", or an ephemeral znode of it");
+    }
   }
 
   void check_sessions(const txn& t) {

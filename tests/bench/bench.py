@@ -6,6 +6,7 @@ import pathlib
 import signal
 import sys
 
+import isolation
 import points
 import servers
 import tables
@@ -25,7 +26,8 @@ def arguments():
     parser = argparse.ArgumentParser(
         prog="./dev bench", formatter_class=argparse.RawDescriptionHelpFormatter,
         description="Measures Troupe and Apache ZooKeeper in turn, and says what fell by more than noise since tests/bench/README.md.",
-        epilog="\n".join("%-10s %s" % (group, " ".join(members)) for group, members in points.GROUPS.items()))
+        epilog="\n".join("%-10s %s" % (group, " ".join(members)) for group, members in points.GROUPS.items()) +
+        "\n\n./dev bench isolation --help: what a bystander notices of floods and faults")
     parser.add_argument("points", nargs="*", metavar="POINT", help="one of those below, or a group of them; without: zookeeper, alone")
     parser.add_argument("--write", action="store_true",
                         help="put the figures into the tables of tests/bench/README.md, but for those that other work has disturbed")
@@ -97,6 +99,8 @@ def committed_rows(group):
 
 
 def main():
+    if sys.argv[1:2] == ["isolation"]:
+        return isolation.main(sys.argv[2:])
     how = arguments()
     for number in (signal.SIGTERM, signal.SIGHUP):  # as Ctrl-C does: everything is ended and removed on the way out
         signal.signal(number, lambda got, _: sys.exit("ended by " + signal.Signals(got).name))

@@ -76,7 +76,7 @@ class Troupe(Servers, harness.Ensemble):
 class ZooKeeper(Servers, harness.External):
     name = "ZooKeeper"
 
-    def __init__(self, size):
+    def __init__(self, size, more_lines=""):
         if not zookeeper_server.installed:
             raise Failure("ZooKeeper is not installed: Debian's packages zookeeper and default-jre-headless")
         self.directory = tempfile.mkdtemp(prefix="zookeeper-")
@@ -87,7 +87,7 @@ class ZooKeeper(Servers, harness.External):
         peers = "".join("server.%d=127.0.0.1:%d:%d\n" % (i, base + 500 + i, base + 1000 + i) for i in self.nodes)
         try:
             for i in self.nodes:
-                self._configure(i, peers if size > 1 else "")
+                self._configure(i, more_lines + (peers if size > 1 else ""))
             self.start_all()
             harness.wait_until(lambda: all(map(harness.mode_of, self.addresses)), "every ZooKeeper serves")
         except BaseException:

@@ -5,7 +5,7 @@ import os
 import struct
 
 # Kinds of fault_control.hpp.
-NONE, SYNC_ERROR, WRITE_ERROR, NO_SPACE, SYNC_STALL, SHORT_WRITE = range(6)
+NONE, SYNC_ERROR, WRITE_ERROR, NO_SPACE, SYNC_STALL, SHORT_WRITE, SLOW_SYNCS, LOW_SPACE = range(8)
 SIZE = 80
 
 

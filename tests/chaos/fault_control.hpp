@@ -14,6 +14,8 @@ enum class disk_fault : std::uint64_t {
   no_space = 3,     ///< from the countdown-th write on all writes fail with ENOSPC, until the fault is taken back
   sync_stall = 4,   ///< the countdown-th flush takes stall_ms longer, once
   short_write = 5,  ///< the countdown-th write writes half and then the disk fails with EIO: a torn record
+  slow_syncs = 6,   ///< each flush takes stall_ms longer, or until the fault is taken back
+  low_space = 7,    ///< statvfs reports one free block, until the fault is taken back
 };
 
 struct fault_control {

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/uio.h>
@@ -74,6 +75,14 @@ bool strikes(fault_control& c, bool lasts = false) {
   return true;
 }
 
+void slow_down(fault_control& c) {
+  constexpr std::uint64_t step_ms = 5;
+  ++c.fired;
+  for (std::uint64_t ms = 0; ms < c.stall_ms && static_cast<disk_fault>(c.kind.load()) == disk_fault::slow_syncs;
+       ms += step_ms)
+    ::usleep(step_ms * 1000);
+}
+
 /// 0, or the error with which a flush fails.
 int sync_fault(int fd) {
   auto& s = here();
@@ -82,6 +91,7 @@ int sync_fault(int fd) {
   ++c.syncs;
   auto kind = static_cast<disk_fault>(c.kind.load());
   if (kind == disk_fault::sync_error && strikes(c)) return EIO;
+  if (kind == disk_fault::slow_syncs) slow_down(c);
   if (kind == disk_fault::sync_stall && strikes(c)) {
     auto ms = c.stall_ms.load();
     timespec t{static_cast<time_t>(ms / 1000), static_cast<long>(ms % 1000 * 1'000'000)};
@@ -183,6 +193,17 @@ ssize_t pwritev2(int fd, const iovec* v, int n, off_t at, int flags) {
 ssize_t pwritev64v2(int fd, const iovec* v, int n, off_t at, int flags) { return pwritev2(fd, v, n, at, flags); }
 ssize_t pwritev(int fd, const iovec* v, int n, off_t at) { return pwritev2(fd, v, n, at, 0); }
 ssize_t pwritev64(int fd, const iovec* v, int n, off_t at) { return pwritev(fd, v, n, at); }
+
+int statvfs(const char* path, struct statvfs* to) noexcept {
+  const int fd = ::open(path, O_PATH | O_CLOEXEC);
+  if (fd < 0) return -1;
+  const int done = ::fstatvfs(fd, to);
+  ::close(fd);
+  auto* control = here().control;
+  if (done == 0 && control != nullptr && static_cast<disk_fault>(control->kind.load()) == disk_fault::low_space)
+    to->f_bavail = 1;
+  return done;
+}
 
 // Clocks that jump. What the kernel itself times (sleeps, deadlines) goes by its own clock.
 int clock_gettime(clockid_t clock, timespec* to) noexcept {

@@ -78,6 +78,14 @@ OPCODES = {
     "del": (NOTHING, lambda p, z: [string(p) + WRONG_VERSION]),
     "delete_container": (NOTHING, lambda p, z: [string(p)]),
     "multi": (NOTHING, lambda p, z: [multi_of((raw.CHECK, string(p) + integer(-1)), (raw.CREATE2, raw.create_body(p)))]),
+    "filtered_list": (BY_ACL, lambda p, z: [path_and_watch(p) + bytes([kind]) for kind in range(3)]),
+    "list_with_stat_and_data": (BY_ACL, lambda p, z: [path_and_watch(p) + b"\0\1\1"]),
+    "list_recursive": (BY_ACL, lambda p, z: [string(p) + integer(1000)]),
+    "check_not_exists": (NOTHING, lambda p, z: [string(p) + WRONG_VERSION]),
+    "check_stat": (NOTHING, lambda p, z: [string(p) + integer(-1) + b"\xff" * 68]),
+    "create_if_not_exists": (NOTHING, lambda p, z: [raw.create_body(p)]),
+    "try_remove": (NOTHING, lambda p, z: [string(p) + WRONG_VERSION]),
+    "remove_recursive": (NOTHING, lambda p, z: [string(p) + integer(0)]),
     "check": (NOTHING, "a part of multi"),
     "call": (BY_ACL, "test_request_types"),
     "subscribe": (BY_ACL, "test_subscriptions"),
@@ -100,7 +108,7 @@ REQUEST_TYPES = {
 
 WORDS = {
     **dict.fromkeys("dump wchc wchp".split(), PATHS),
-    **dict.fromkeys("conf cons crst dirs envi gtmk hash isro mntr ruok srst srvr stat stmk wchs".split(), NOTHING),
+    **dict.fromkeys("apiv conf cons crst dirs envi ftfl gtmk hash isro lgif mntr ruok srst srvr stat stmk wchs".split(), NOTHING),
 }
 
 COMMANDS = {
@@ -112,11 +120,11 @@ COMMANDS = {
 
 # Below /console/api/.
 CONSOLE_READS = {"overview": NOTHING, "connections": NOTHING, "watchers": NOTHING, "ephemerals": PATHS, "children": BY_ACL,
-                 "znode": BY_ACL, "changes": BY_ACL}
+                 "znode": BY_ACL, "changes": BY_ACL, "top": NOTHING}
 CONSOLE_WRITES = {"create": NOTHING, "set": NOTHING, "delete": NOTHING}
 
-ROUTES = dict.fromkeys("/ /metrics /healthz /readyz /commands /commands/ /why".split(), NOTHING)
-ROUTE_PREFIXES = {"/commands/", "/console", "/console/api/"}  # the tables above, and the console's static files
+ROUTES = dict.fromkeys("/ /metrics /healthz /readyz /commands /commands/ /why /top".split(), NOTHING)
+ROUTE_PREFIXES = {"/console", "/console/api/"}  # the tables above, and the console's static files
 
 
 def source(name):
@@ -410,6 +418,7 @@ class Disclosure(harness.EnsembleTest):
 
     def test_other_routes(self):
         declared = re.findall(r'"(/[\w/.-]*)"', source("actors/http/server.cpp"))
+        declared += ["/commands", "/commands/"]  # the default of http-commands-path
         self.assertEqual(set(declared) - {"/proc/self/fd"}, {*ROUTES, *ROUTE_PREFIXES}, "classify each route in ROUTES")
         questions = ({"slow": ""}, {"lately": ""}, {"session": self.owner.client_id[0]})
         for route, reveals in ROUTES.items():

@@ -6,6 +6,7 @@ import glob
 import json
 import os
 import re
+import select
 import shutil
 import socket
 import struct
@@ -21,7 +22,8 @@ import raw_client
 SOURCE = os.environ.get("TROUPE_SOURCE", os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 CONSOLE = "/console/api/"
 # What an expression may have beside names of numbers.
-PROMQL = {"by", "or", "sum", "max", "min", "rate", "increase", "scalar", "job", "__name__", "__rate_interval", "up", "label_values"}
+PROMQL = {"by", "or", "sum", "max", "min", "rate", "increase", "scalar", "job", "__name__", "__rate_interval", "up", "label_values",
+          "max_over_time"}
 
 
 @harness.needs_processes
@@ -82,6 +84,14 @@ class HttpPort(harness.EnsembleTest):
                               universal_newlines=True)
         self.assertEqual(said.returncode, 0, said.stdout)
 
+    def test_the_alert_for_a_lost_quorum_fires_when_all_nodes_are_down(self):
+        promtool = shutil.which(os.environ.get("PROMTOOL", "promtool"))
+        if not promtool:
+            self.skipTest("promtool, of Debian's package prometheus, is not here")
+        said = subprocess.run([promtool, "test", "rules", SOURCE + "/tests/ensemble/quorum_alert.yml"], stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True)
+        self.assertEqual(said.returncode, 0, said.stdout)
+
     def test_dashboard_and_alerts_name_what_exists(self):
         leader = self.ensemble.wait_for_all()
         known = set(self.numbers(leader)) | set(self.numbers(self.ensemble.followers()[0]))
@@ -108,7 +118,13 @@ class HttpPort(harness.EnsembleTest):
                 self.ensemble.pause(node)
             harness.wait_until(lambda: self.ask("/readyz")[0] == 503, "a node without a quorum says that it does not serve")
             self.assertEqual(self.ask("/healthz"), (200, "ok\n"))
-            self.assertIn("not currently serving requests", self.json("/commands/mntr", status=503)["error"])
+            for name in "ruok", "srvr":  # ZooKeeper says so with status 200, which keeps liveness probes passing
+                self.assertEqual(self.json("/commands/" + name),
+                                 {"command": name, "error": "This ZooKeeper instance is not currently serving requests"})
+            for name in "monitor", "zabstate", "environment", "system_properties", "get_trace_mask":
+                self.assertIsNone(self.json("/commands/" + name)["error"], name)
+            self.assertEqual(self.json("/commands/set_trace_mask", traceMask=306)["tracemask"], 306)
+            self.assertEqual(self.json("/commands/zabstate")["zabstate"], "ELECTION")
             for question in ("znode", "connections"):
                 self.assertIn("this node has no leader", self.json(CONSOLE + question, path="/", status=503)["error"])
             self.assertIn('server_state="looking"', self.ask("/metrics")[1])
@@ -125,6 +141,28 @@ class HttpPort(harness.EnsembleTest):
         self.assertEqual(self.ask("/healthz")[0], 200)
         silent[0].sendall(b"GET /healthz HTTP/1.0\r\n\r\n")  # the probe did not have to wait until it was given up
         self.assertIn(b"200 OK", silent[0].recv(100))
+
+    def test_handlers_that_wait_hold_up_no_probe(self):
+        leader = self.ensemble.wait_for_all()
+        address = ("127.0.0.1", int(self.ensemble.setting(leader, "http-port")))
+        followers = self.ensemble.followers()
+        waiting = []
+        try:
+            for node in followers:
+                self.ensemble.pause(node)
+            for user in range(40):  # each needs a session, which the leader cannot commit now
+                waiting.append(socket.create_connection(address, timeout=harness.PATIENCE_S))
+                self.addCleanup(waiting[-1].close)
+                waiting[-1].sendall(b"GET /console/api/znode?path=/ HTTP/1.0\r\nHost: localhost\r\nAuthorization: Basic %s\r\n\r\n"
+                                    % base64.b64encode(b"user%d:x" % user))
+            self.assertIn(b"too many requests of this kind", waiting[-1].makefile("rb").read())
+            for probe in "/healthz", "/metrics", "/commands/ruok":
+                self.assertEqual(self.ask(probe, leader)[0], 200)
+            self.assertEqual(select.select(waiting[:1], [], [], 0)[0], [], "the probes were answered only after the console")
+        finally:
+            for node in followers:
+                self.ensemble.resume(node)
+        self.ensemble.wait_for_all()
 
     # ---- ZooKeeper's admin commands
 
@@ -147,7 +185,7 @@ class HttpPort(harness.EnsembleTest):
         self.assertEqual(self.json("/commands/configuration")["client_port"], self.ensemble.address(1)[1])
         self.assertEqual(sorted(self.json("/commands/voting_view")["current_config"]), ["1", "2", "3"])
         self.assertGreater(self.json("/commands/monitor")["znode_count"], 1)
-        self.assertEqual(self.json("/commands/nonsense", status=404)["error"], "Unknown command: nonsense")
+        self.assertEqual(self.json("/commands/nonsense")["error"], "Unknown command: nonsense")
 
     # ---- the console's interface
 
@@ -253,7 +291,10 @@ class HttpPort(harness.EnsembleTest):
         for headers in ({"Origin": "http://elsewhere.example"}, {"Sec-Fetch-Site": "cross-site"},
                         {"Host": "elsewhere.example"}):
             self.json(CONSOLE + "create", path=home + "/x", body=b"", headers=headers, status=403)
-        self.json("/commands/connections", headers={"Host": "elsewhere.example"}, status=403)
+        for page in "/", CONSOLE + "connections", "/why":
+            self.json(page, headers={"Host": "elsewhere.example"}, status=403)
+        self.assertIsNone(self.json("/commands/connections", headers={"Host": "service.example"})["error"])
+        self.assertIsNone(self.json("/commands/crst", headers={"Host": "service.example"})["error"])
         self.json("/commands/srst", headers={"Sec-Fetch-Site": "cross-site"}, status=403)
         self.assertEqual(self.ask("/metrics", headers={"Host": "elsewhere.example"})[0], 200)
         self.json(CONSOLE + "create", path=home + "/x", body=b"", headers={"Origin": "http://" + own})

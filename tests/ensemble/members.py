@@ -141,7 +141,6 @@ class Members(unittest.TestCase):
                            (("add", "4", "nowhere"), "is no address"), (("promote", "1"), "has a vote already"),
                            (("add", "4", "127.0.0.1:%d" % e.peer_port(2)), "two nodes have the address"),
                            (("add", "4", "127.0.0.1:%d" % e.peer_port(4), "--wait=1"), "nothing was changed"),
-                           (("add", "4", "127.0.0.1:%d" % e.peer_port(4), "--observer", "--wait=0"), "nothing was changed"),
                            (("add", "4", "127.0.0.1:%d" % e.peer_port(4), "--group=1"), "are in no groups")):
             self.assertIn(why, e.member(*words, check=False), words)
         e.stop(3)

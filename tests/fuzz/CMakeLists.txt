@@ -59,6 +59,8 @@ troupe_fuzzer(free_pages 500 troupe_persistence)
 troupe_fuzzer(high_water 600 troupe_persistence)
 troupe_fuzzer(identity 300 troupe_persistence)
 troupe_fuzzer(journal 300 troupe_persistence)
+troupe_fuzzer(http_requests 400 troupe_actors)
+troupe_fuzzer(key_stores 1500 troupe_actors)
 troupe_fuzzer(four_letter_words 300 troupe_actors)
 troupe_fuzzer(peer_messages 300 troupe_zab)
 

@@ -640,6 +640,18 @@ void configurations() {
   seed("configuration", "twice", "[troupe]\nid = 1\nid = 2\ndata-dir = \"d\\n\\\"\"\n");
 }
 
+void http_requests() {
+  const auto add = [](const char* name, const std::string& text) { seed("http_requests", name, byte(16) + text); };
+  add("command", "GET /commands/stmk?traceMask=306 HTTP/1.0\r\n\r\n");
+  add("why", "GET /why?session=0x1f&slow&a=%00%ff+b HTTP/1.1\r\nHost: [::1]:80\r\nRange: bytes=0-1,0-1\r\n\r\n");
+  add("post",
+      "POST /console/api/set?path=%2Fa HTTP/1.1\r\nHost: zk1:80\r\nOrigin: http://zk1:80\r\n"
+      "Authorization: Basic YW5uOmFwcGxl\r\nContent-Length: 3\r\n\r\nabc");
+  add("chunked",
+      "POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n8\r\n12345678\r\n9\r\n123456789\r\n0\r\n\r\n");
+  add("gzip", "POST /x HTTP/1.1\r\nHost: a\r\nContent-Encoding: gzip\r\nContent-Length: 1\r\n\r\nx");
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -658,4 +670,5 @@ int main(int argc, char** argv) {
   audits();
   zookeeper_files();
   configurations();
+  http_requests();
 }

@@ -41,7 +41,12 @@ class Containers(unittest.TestCase):
         lines = re.search(r"printf '%s\\n' ((?:'[^']*' ?)+)> /etc/troupe/node.conf", CONTAINER)[1]
         self.configuration.write_text("\n".join(re.findall(r"'([^']*)'", lines)) + "\n")
         entry = json.loads(re.search(r"^ENTRYPOINT (.*)$", CONTAINER, re.M)[1])
-        self.assertEqual(entry, ["/usr/bin/troupe", "node", "--config-file=/etc/troupe/node.conf"])
+        self.assertEqual(entry, ["/usr/share/troupe/container/entrypoint"])
+        stand_in = self.configuration.with_name("troupe")
+        stand_in.symlink_to("/bin/echo")
+        started = run(SOURCE / "packaging/container/entrypoint", "--set=id=2",
+                      env={"PATH": "%s:%s" % (stand_in.parent, os.environ["PATH"]), "ZOO_SERVICE_PORT": "2181"})
+        self.assertEqual(started.split(), ["node", "--config-file=/etc/troupe/node.conf", "--set=id=2"])
         holds = values(run(TROUPE, "node", "--config-file=%s" % self.configuration, "--print-config"))
         self.assertEqual(holds["client-address"], '"0.0.0.0"')
         self.assertEqual(holds["data-dir"], '"%s"' % re.search(r"^VOLUME (.*)$", CONTAINER, re.M)[1])

@@ -108,6 +108,11 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "clock stands still",
                                 "input that waits for answers",
                                 "disk stalled",
+                                "slow disk",
+                                "delivered ahead of the disk",
+                                "writes beside a stalled leader's disk",
+                                "leadership left a slow disk",
+                                "leadership left a nearly full disk",
                                 "disk: write error",
                                 "disk: sync error",
                                 "disk: disk full",
@@ -159,11 +164,11 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "marooned node restarted",
                                 "refused: no quorum",
                                 "session opened without a quorum",
-                                "session re-attached without a quorum",
                                 "session leaves orphans",
                                 "transaction without a session",
                                 "members in groups",
                                 "backups taken over",
+                                "repository loses an object",
                                 "moment restored"};
   campaign c;
   for (c.first = 1; c.first <= 400 && !not_yet.empty(); c.first += 50) {

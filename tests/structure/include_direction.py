@@ -15,11 +15,13 @@ ALLOWED = {
     "cluster": "",
     "cluster/tree": "",
     "cluster/session": "",
+    "cluster/backup": "",
     "cluster/members": "cluster",
+    "cluster/health": "cluster/members",
     "cluster/extension": "cluster/tree",
     "cluster/commit": "cluster cluster/tree cluster/session cluster/members cluster/extension",
     "cluster/watch": "cluster cluster/tree cluster/commit",
-    "cluster/zab": "cluster cluster/tree cluster/members cluster/commit",
+    "cluster/zab": "cluster cluster/tree cluster/members cluster/health cluster/commit",
 
     "persistence/store": "cluster cluster/tree cluster/zab",
     "persistence/lmdb": "persistence/store",
@@ -30,12 +32,13 @@ ALLOWED = {
     "persistence/repair": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
                           "persistence/checkpoint persistence/directory",
     "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "
-                          "persistence/directory",
+                          "persistence/directory cluster/backup",
     "persistence/zookeeper": "cluster/tree persistence/store",
 
     "actors/io": "",
     "actors/tls": "actors/io",
-    "actors/zkclient": "actors/io",
+    "actors/kerberos": "",
+    "actors/zkclient": "cluster/tree actors/io actors/kerberos",
     "actors/client": "cluster/tree actors/io",
     "actors/recipes": "actors/client",
     "actors/admin": "cluster/*",
@@ -44,12 +47,12 @@ ALLOWED = {
     "actors/gateway": "cluster/* actors actors/io actors/admin",
     "actors/peer": "cluster/* actors actors/io actors/tls actors/admin",
     "actors/config": "cluster/* persistence/store persistence/directory actors/io actors/tls actors/audit actors/admin actors/gateway "
-                     "actors/peer",
+                     "actors/peer actors/kerberos",
     "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
     "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
-    "actors/backup": "cluster/* persistence/* actors actors/io actors/zkclient actors/admin actors/config",
+    "actors/backup": "cluster/* persistence/* actors actors/io actors/admin actors/config",
     "actors/node": "cluster/* persistence/* actors actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
-                   "actors/config actors/extension actors/http actors/backup",
+                   "actors/config actors/extension actors/http actors/backup actors/kerberos",
 
     "simulator/history": "",
     "simulator/disk": "persistence/*",

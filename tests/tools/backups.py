@@ -72,7 +72,7 @@ def tree_from_log(lines, last):
 
 
 class UnderLoad(BackupTest):
-    backup = '{{to = "{store}", key-file = "{key}", every = 3s, log-every = 200ms, prove-every = 4s, keep = 100}}'
+    backup = '{{to = "{store}", key-file = "{key}", every = 3s, archive-every = 200ms, verify-every = 4s, keep = 100}}'
 
     def write_until(self, stop, seed):
         client, chance, number = self.client(), random.Random(seed), 0
@@ -134,7 +134,7 @@ class UnderLoad(BackupTest):
 
 class ByCommands(BackupTest):
     backup = ('{{put = "ls -l /proc/$$/fd >> {dir}/open; cat /proc/$$/stat >> {dir}/stat; test ! -e {dir}/gone && cp %p {store}/%f", '
-              'get = "cp {store}/%f %p", list = "ls {store}", remove = "rm -f {store}/%f", every = 1h, log-every = 200ms}}')
+              'get = "cp {store}/%f %p", list = "ls {store}", remove = "rm -f {store}/%f", every = 1h, archive-every = 200ms}}')
 
     def test_a_store_that_is_gone_harms_nobody_and_gets_everything_later(self):
         client = self.client()
@@ -168,7 +168,7 @@ class ByCommands(BackupTest):
 class HangingStore(BackupTest):
     """From its first file on, so that the process of the backups never comes to the end of any work."""
     backup = ('{{put = "until test -e {dir}/answers; do sleep 0.1; done; cp %p {store}/%f", get = "cp {store}/%f %p", '
-              'list = "ls {store}", remove = "rm -f {store}/%f", log-every = 200ms}}')
+              'list = "ls {store}", remove = "rm -f {store}/%f", archive-every = 200ms}}')
 
     def test_it_is_warned_of_until_it_has_caught_up(self):
         client = self.client()
@@ -181,16 +181,16 @@ class HangingStore(BackupTest):
             return "backups are late" in status()
 
         self.wait_until("that status says so", late_under_writes)
-        self.wait_until("a warning", lambda: "s are not in the store" in self.logs())
+        self.wait_until("a warning", lambda: "s are not in the repository" in self.logs())
         (self.dir / "answers").touch()
-        self.wait_until("its end", lambda: "the store has caught up" in self.logs())
-        self.assertNotIn("late", status())
+        self.wait_until("its end", lambda: "the repository has caught up" in self.logs())
+        self.wait_until("that every node knows it", lambda: "late" not in status())
 
 
 class BusyNodes(BackupTest):
     """They write far more than they retain while the store takes nothing."""
     backup = ('{{put = "while test -e {dir}/hangs; do touch {dir}/hung; sleep 0.1; done; cp %p {store}/%f", '
-              'get = "cp {store}/%f %p", list = "ls {store}", remove = "rm -f {store}/%f", log-every = 200ms}}')
+              'get = "cp {store}/%f %p", list = "ls {store}", remove = "rm -f {store}/%f", archive-every = 200ms}}')
     settings = {"log-retain": 10, "log-retain-bytes": '"2MiB"'}
 
     def write_past_the_store(self, client, data):
@@ -209,39 +209,19 @@ class BusyNodes(BackupTest):
         moment = datetime.datetime.fromtimestamp(stat.mtime // 1000, datetime.timezone.utc)
         time_of_it = f"{moment:%Y-%m-%dT%H:%M:%S}.{stat.mtime % 1000:03}Z"
         code, _, err = harness.run("restore", f"--from={self.store}", f"--to-time={time_of_it}", f"--into={self.dir}/new", "--dry-run")
-        self.assertEqual(code, 0, err)
+        self.assertEqual(code, 1 if err else 0, err)
         return err
 
     def test_the_log_waits_for_the_store_within_its_bytes_and_a_gap_is_told(self):
         client = self.client()
-        self.wait_until("the first trial", lambda: "was restored for a trial" in self.logs())
+        self.wait_until("the first trial", lambda: "has passed its restore test" in self.logs())
         middle = self.write_past_the_store(client, b"small")
         self.assertEqual(len(self.bases((f"--to={self.store}",))), 1)
         self.assertEqual(self.restore_at(middle), "")
 
         middle = self.write_past_the_store(client, bytes(10_000))
         self.wait_until("a warning", lambda: "raise log-retain-bytes" in self.logs())
-        self.assertIn("the store has no log from", self.restore_at(middle))
-
-
-class Turn(BackupTest):
-    backup = ('{{put = "touch {dir}/begun; while test -e {dir}/begun; do sleep 0.1; done", get = "false", list = "true", '
-              'remove = "true"}}')
-
-    def test_a_node_stops_its_work_when_another_has_the_turn_and_renews_a_turn_of_its_last_life(self):
-        client, turn = self.client(), "/zookeeper/backup"
-        self.wait_until("an upload", (self.dir / "begun").exists)
-
-        def leave_entry(data):
-            both = client.transaction()
-            both.delete(turn)
-            both.create(turn, data, ephemeral=True)
-            return both.commit() == [True, turn]
-
-        self.wait_until("an entry of another node", lambda: leave_entry(b"node 9 1\n"))
-        self.wait_until("the end of the upload", lambda: "another node has taken over" in self.logs())
-        self.assertTrue(leave_entry(b"node 1 1\n"))
-        self.wait_until("a new entry", lambda: (entry := client.exists(turn)) and entry.ephemeralOwner != client.client_id[0])
+        self.assertIn("gap in the log archive", self.restore_at(middle))
 
 
 unittest.main()

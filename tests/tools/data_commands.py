@@ -116,7 +116,7 @@ class Running(OneNode):
         self.client.create("/later", b"")
         self.output_of("backup", "now", f"--data={self.data}", f"--to={backups}")
         (backups / "half.backup").write_bytes(b"no manifest")
-        names = [line.split()[0] for line in self.output_of("backup", "list", f"--to={backups}").splitlines()]
+        names = [line.split()[0] for line in self.output_of("backup", "list", f"--to={backups}").splitlines() if " of ensemble " in line]
         self.assertEqual(len(names), 2)
         self.assertIn("is whole", self.output_of("backup", "verify", f"--to={backups}", names[0]))
 
@@ -244,7 +244,7 @@ class Stopped(OneNode):
 
     def test_a_stopped_nodes_subtree_is_exported(self):
         lines = self.output_of("export", f"--data={self.data}", "--path=/app").splitlines()
-        self.assertEqual(json.loads(lines[0]), {"path": "/app", "data": "third"})
+        self.assertEqual(json.loads(lines[0]), {"path": "/app", "data": "third", "sequence": 3})
 
 
 unittest.main()

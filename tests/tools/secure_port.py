@@ -190,6 +190,22 @@ tls-certificate = "{certificate}"
         (made / "ca.key").write_text("x")
         self.assert_refused(harness.run("certs", f"--dir={made}", "app"), "are no authority")
 
+    def test_undelete_works_with_only_tls_and_enforced_authentication(self):
+        self.start(f'tls-authorities = "{self.ours.file}"\nenforce-auth-schemes = ["x509"]\n', plain=False)
+        ann = self.ours.sign("ann")
+        client = self.client(ann)
+        client.start(60)
+        client.create("/app/entry", b"1", makepath=True)
+        acl = [make_acl("x509", "CN=ann", read=True, delete=True)]
+        client.set_acls("/app", acl)
+        place = (f"--repository={self.dir}/backups", f"--data={self.dir}/data")
+        self.assertEqual(harness.run("backup", "now", *place)[0], 0)
+        client.delete("/app", recursive=True)
+        code, _, err = harness.run("undelete", "/app", *place, f"--server=127.0.0.1:{self.port}", f"--tls-authorities={self.ours.file}",
+                                   f"--tls-certificate={ann}")
+        self.assertEqual(code, 0, err)
+        self.assertEqual((client.get("/app/entry")[0], client.get_acls("/app")[0]), (b"1", acl))
+
     def test_only_clients_with_a_certificate_of_the_authority_are_let_in(self):
         stranger = Authority(self.dir, "stranger").sign("intruder")
         self.start('tls-authorities = "authority.pem"', plain=False)
@@ -356,14 +372,18 @@ tls-certificate = "{certificate}"
 
     def test_files_that_cannot_serve_are_refused_before_the_start(self):
         text = f'[troupe]\ndata-dir = "d"\nclient-port = 0\nsecure-client-port = {self.port}\n'
-        self.write("\xfe\xed\xfe\xed", "keystore.jks")
+        (self.dir / "keystore.jceks").write_bytes(b"\xce\xce\xce\xce")
+        (self.dir / "empty.pem").touch()
+        subprocess.run(["openssl", "x509", "-in", self.dir / "node.pem", "-out", self.dir / "node.crt"], check=True)
         self.ours.make("other")
         subprocess.run(["openssl", "pkey", "-in", self.dir / "node.key", "-aes128", "-passout", "pass:x", "-out", self.dir / "locked.key"],
                        check=True)
         subprocess.run(["openssl", "genpkey", "-quiet", "-algorithm", "RSA", "-out", self.dir / "rsa.key"], check=True)
         for files, why in (('', "'tls-certificate' is missing"),
                            ('tls-certificate = "none.pem"\n', "none.pem: cannot be read: No such file"),
-                           ('tls-certificate = "keystore.jks"\n', "keytool -importkeystore"),
+                           ('tls-certificate = "keystore.jceks"\n', "keytool -importkeystore"),
+                           ('tls-certificate = "empty.pem"\n', "empty.pem: is empty"),
+                           ('tls-certificate = "node.pem"\ntls-key = "node.crt"\n', "node.crt: holds no private key"),
                            ('tls-certificate = "node.pem"\ntls-key = "other.key"\n', "other.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "rsa.key"\n', "rsa.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "locked.key"\n', "without a password"),
@@ -374,7 +394,8 @@ tls-certificate = "{certificate}"
 
     def test_a_zookeeper_configuration_with_tls_starts_a_node(self):
         zoo_cfg = self.write(f'''tickTime=2000
-dataDir=data
+dataDir={self.dir}/data
+admin.enableServer=false
 secureClientPort={self.port}
 secureClientPortAddress=127.0.0.1
 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory

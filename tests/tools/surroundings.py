@@ -53,6 +53,31 @@ class NodeTest(harness.CommandTest):
 
 
 class Surroundings(NodeTest):
+    def test_the_http_port_accepts_again_after_an_error_of_accept(self):
+        base = harness.free_ports(2)
+        no_memory = self.dir / "no-memory"
+        no_memory.touch()
+        node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {base}\nhttp-port = {base + 1}\n',
+                          env=dict(os.environ, LD_PRELOAD=FULL_KERNEL, NO_MEMORY=str(no_memory)))
+        self.wait_for_line(node, "node 1 leads epoch")
+        with socket.create_connection(("127.0.0.1", base + 1)):
+            self.wait_for_line(node, "HTTP port: cannot accept connections: Cannot allocate memory")
+        no_memory.unlink()
+        self.assertEqual(health("127.0.0.1", base + 1), b"ok\n")
+
+    def test_one_wildcard_certificate_fits_the_short_names_of_pods(self):
+        base = harness.free_ports(4)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "*.late")[0], 0)
+        members = f'members = [{{id = 1, address = "pod-0.late:{base + 2}"}}, {{id = 2, address = "pod-1.late:{base + 3}"}}]'
+        for n in 1, 2:
+            node = self.start(f'[troupe]\nid = {n}\ndata-dir = "data{n}"\nballast = false\nclient-port = {base + n - 1}\n{members}\n'
+                              'link-certificate = "*.late.pem"\nlink-authorities = "ca.pem"\n',
+                              env=dict(os.environ, LD_PRELOAD=NAME_SERVER, LATE_NAMES=str(self.dir)))
+            self.wait_for_line(node, "listening for peers at ")
+            if n == 1:
+                self.log.rename(self.dir / "first-log")
+        self.wait_for_line(node, "link with node 1", "is up, with TLS")
+
     def test_a_node_waits_for_its_own_name_to_be_known(self):
         base = harness.free_ports(1)
         known = self.dir / "known"

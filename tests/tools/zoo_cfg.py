@@ -6,8 +6,10 @@ import ssl
 import subprocess
 import time
 import unittest
+import urllib.request
 
 import harness
+from zookeeper_node import ZooCfgTest
 
 DEBIANS = pathlib.Path("/etc/zookeeper/conf_example/zoo.cfg")
 
@@ -25,7 +27,7 @@ def mode(port, tls=None):
 
 class ZooCfg(harness.CommandTest):
     def start(self, file):
-        node = subprocess.Popen([harness.EXECUTABLE, "node", f"--zoo-cfg={file}"], stderr=subprocess.PIPE, text=True)
+        node = subprocess.Popen([harness.EXECUTABLE, "node", f"--zoo-cfg={file}"], stderr=subprocess.PIPE, text=True, cwd=self.dir)
         self.addCleanup(node.stderr.close)
         self.addCleanup(node.wait)
         self.addCleanup(node.terminate)
@@ -41,7 +43,7 @@ class ZooCfg(harness.CommandTest):
     def test_debians_own_starts_a_node(self):
         port = harness.free_ports(1)
         text = DEBIANS.read_text().replace("dataDir=/tmp/zookeeper", f"dataDir={self.dir}/data")
-        text = text.replace("clientPort=2181", f"clientPort={port}\nclientPortAddress=127.0.0.1")
+        text = text.replace("clientPort=2181", f"clientPort={port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false")
         self.start(self.write(text, "zoo.cfg"))
         self.wait_for_mode(port, "standalone")
         self.assertTrue((self.dir / "data" / "troupe" / "identity").exists())
@@ -51,7 +53,7 @@ class ZooCfg(harness.CommandTest):
         servers = "".join(f"server.{i}=127.0.0.1:{base + 499 + i}:{base + 999 + i}{role}\n"
                           for i, role in ((1, ""), (2, ""), (3, ":observer")))
         dynamic = "".join(line + f";127.0.0.1:{base + i}\n" for i, line in enumerate(servers.splitlines()))
-        usual = "# an ensemble\ntickTime=500\ninitLimit=10\nsyncLimit=5\nautopurge.purgeInterval=1\n"
+        usual = "# an ensemble\ntickTime=500\ninitLimit=10\nsyncLimit=5\nautopurge.purgeInterval=1\nadmin.enableServer=false\n"
         for i in (1, 2, 3):
             (self.dir / f"data-{i}").mkdir()
             (self.dir / f"data-{i}" / "myid").write_text(f"{i}\n")
@@ -77,32 +79,36 @@ class ZooCfg(harness.CommandTest):
             (self.dir / f"data-{i}").mkdir()
             (self.dir / f"data-{i}" / "myid").write_text(f"{i}\n")
             self.start(self.write(f"dataDir=data-{i}\nsecureClientPort={base + i - 1}\nsecureClientPortAddress=127.0.0.1\n"
-                                  "sslQuorum=true\n" + stores + servers, f"{i}.cfg"))
+                                  "sslQuorum=true\nadmin.enableServer=false\n" + stores + servers, f"{i}.cfg"))
         tls = ssl.create_default_context(cafile=self.dir / "certs" / "ca.pem")
         tls.load_cert_chain(self.dir / "certs" / "localhost.pem")
         for port in base, base + 1:
             self.wait_for_mode(port, "leader", "follower", tls=tls)
 
     def test_one_that_asks_for_more_than_there_is_is_refused_and_what_is_ignored_is_told(self):
-        file = self.write("dataDir=d\nclientPort=2181\nquorum.auth.enableSasl=true\nautopurge.purgeInterval=1\n", "zoo.cfg")
-        self.assert_refused(harness.run("node", f"--zoo-cfg={file}"), f"{file}:3: quorum.auth.enableSasl=true: nodes show each other a secret instead",
+        file = self.write("dataDir=d\nclientPort=2181\nssl.crl=true\nautopurge.purgeInterval=1\n"
+                          "secureClientPort=2281\nssl.keyStore.location=/n.pem\nssl.clientAuth=none\n", "zoo.cfg")
+        self.assert_refused(harness.run("node", f"--zoo-cfg={file}"), f"{file}:3: ssl.crl=true: Troupe does not check",
                             f"{file}:4: autopurge.purgeInterval is ignored: ")
         self.assertFalse((self.dir / "d").exists())
 
-    def translated(self, lines, cwd=None):
+    def translated(self, lines, *flags, cwd=None):
         """(exit code, the configuration, remarks) of a file that has these lines from line 3 on."""
         file = self.write("dataDir=data\nclientPort=2181\n" + lines, "zoo.cfg")
-        return harness.run("node", f"--zoo-cfg={file}", "--print-config", cwd=cwd)
+        return harness.run("node", f"--zoo-cfg={file}", "--print-config", *flags, cwd=cwd or self.dir)
 
     def test_values_are_read_as_zookeeper_reads_them(self):
         for lines, holds in (("enforce.auth.enabled=TRUE\nenforce.auth.schemes=digest", 'enforce-auth-schemes = ["digest"]'),
                              ("sslQuorum=True\nssl.quorum.keyStore.location=/n.pem\nssl.quorum.trustStore.location=/ca.pem",
                               'link-certificate = "/n.pem"'),
                              ("secureClientPort=2281\nssl.keyStore.location=/n.pem\nssl.clientAuth=NONE", "secure-client-port = 2281"),
-                             ("admin.enableServer=False\nadmin.serverPort=8080", "http-port = 0"),
+                             ("admin.enableServer=False", "http-port = 0"),
                              ("quorum.auth.enableSasl=False", "client-port = 2181"),
-                             ("jute.maxbuffer=0x200000", 'max-request-size = "2MiB"'),
-                             ("znode.container.checkIntervalMs=5000", "container-check-interval = 5s"),
+                             ("admin.enableServer=false\nmetricsProvider.httpPort=7000", "http-port = 0"),
+                             ("admin.serverAddress=127.0.0.1\nmetricsProvider.httpPort=7000", 'http-address = "127.0.0.1"'),
+                             ("admin.enableServer=true", "http-port = 8080"),
+                             ("4lw.commands.whitelist=ruok, mntr", 'four-letter-words = ["ruok", "mntr", "srvr"]'),
+                             ("dataDir=data\nsuperUser=zo\\u00eb", 'sasl-super-user = "zo\u00eb"'),
                              ("server.7=localhost:2888:3888", "id = 7")):
             with self.subTest(lines):
                 code, printed, remarks = self.translated(lines)
@@ -110,14 +116,20 @@ class ZooCfg(harness.CommandTest):
                 self.assertIn(holds, printed.splitlines())
 
     def test_what_is_asked_for_in_vain_is_told(self):
-        for lines, told in (("sslQuorum=yes", ":3: sslQuorum=yes is neither true nor false"),
-                            ("audit.enable=true # since May", "is neither true nor false"),
-                            ("admin.enableServer=true", "add admin.serverPort=8080")):
+        for lines, told in (("audit.enable=true # since May", "is neither true nor false"),
+                            ("jute.maxbuffer=50000000", "ZooKeeper reads it only as -Djute.maxbuffer"),
+                            ("requireClientAuthScheme=sasl", "ZooKeeper ignores it too"),
+                            ("4lw.commands.whitelist=ruok,stats", "stats is ignored"),
+                            ("localSessionsEnabled=true", "a standalone server has no local sessions")):
             with self.subTest(lines):
-                self.assertIn(told, self.translated(lines)[2])
+                code, _, remarks = self.translated(lines)
+                self.assertEqual(code, 0)
+                self.assertIn(told, remarks)
 
     def test_a_wrong_line_is_named_with_what_to_do(self):
-        for lines, told in (("server.0=a:1:2\nserver.1=b:1:2", ":3: server.0=a:1:2: servers have numbers from 1 to 255"),
+        for lines, told in (("server.256=a:1:2\nserver.1=b:1:2", ":3: server.256=a:1:2: servers have ids from 0 to 255"),
+                            ("server.0=a:1:2\nserver.254=b:1:2", "server.0 takes this id"),
+                            ("sslQuorum=yes", ":3: sslQuorum=yes is neither true nor false"),
                             ("maxClientCnxns=60 # each", "a comment needs a line of its own"),
                             ("initLimit=99999999999999999", "is larger than")):
             with self.subTest(lines):
@@ -126,7 +138,63 @@ class ZooCfg(harness.CommandTest):
     def test_data_that_zookeeper_found_from_its_working_directory_are_not_passed_over(self):
         home = self.dir / "home"
         (home / "data" / "version-2").mkdir(parents=True)
-        self.assert_refused(self.translated("", cwd=home), f"write dataDir={home}/data")
+        self.assert_refused(self.translated("", cwd=home), f"troupe import --zookeeper={home}/data ")
+
+    def test_a_relative_datadir_begins_at_the_working_directory_unless_the_data_is_beside_the_file(self):
+        home = self.dir / "home"
+        home.mkdir()
+        self.assertIn(f'data-dir = "{home}/data/troupe"', self.translated("", cwd=home)[1])
+        (self.dir / "data" / "troupe").mkdir(parents=True)
+        self.assertIn(f'data-dir = "{self.dir}/data/troupe"', self.translated("", cwd=home)[1])
+        (home / "data" / "troupe").mkdir(parents=True)
+        self.assertIn(f'data-dir = "{self.dir}/data/troupe"', self.translated("", cwd=home)[1])
+
+    def test_the_default_admin_port_exposes_nothing_more_and_displaces_no_other_port(self):
+        (self.dir / "data").mkdir()
+        self.write("1", "data/myid")
+        loopback = 'http-address = "127.0.0.1"'
+        for lines, flags, holds in (("", ["--set=http-port=9100"], loopback),
+                                    ("", ["--set=console=true"], loopback),
+                                    ("", [], 'http-address = "0.0.0.0"'),
+                                    ("metricsProvider.httpPort=8080\nmetricsProvider.httpHost=127.0.0.1", [], loopback),
+                                    ("metricsProvider.httpPort=7000", ["--set=http-address=127.0.0.1"], 'metrics-address = "127.0.0.1"'),
+                                    ("metricsProvider.httpPort=7000", ["--set=http-port=7000"], "metrics-port = 0"),
+                                    ("clientPort=8080", [], "http-port = 0"),
+                                    ("", ["--set=actor-port=8080"], "http-port = 0"),
+                                    ("server.1=a:8080:3888\nserver.2=b:8080:3888", [], "http-port = 0")):
+            with self.subTest(lines=lines, flags=flags):
+                self.assertIn(holds, self.translated(lines, *flags)[1].splitlines())
+
+    def test_a_guard_of_a_closed_port_does_not_stop_the_start(self):
+        for lines in "ssl.crl=true", "admin.enableServer=false\nadmin.needClientAuth=true":
+            with self.subTest(lines):
+                code, _, remarks = self.translated(lines)
+                self.assertEqual(code, 0)
+                self.assertIn("does not enable", remarks)
+
+    def test_properties_that_only_java_env_has_are_named(self):
+        self.write('# -Djute.maxbuffer=1\nJVMFLAGS="-Dzookeeper.snapCount=5 -Dzookeeper.sessionRequireClientSASLAuth=true"\n', "java.env")
+        self.assertIn("(zookeeper.sessionRequireClientSASLAuth)", self.translated("", "-Dzookeeper.snapCount=5")[2])
+
+    def test_set_takes_strings_and_lists_without_quotes(self):
+        printed = self.translated("", "--set=sasl-users=/a/file#1", "--set=ensemble=12", "--set=four-letter-words=ruok,srvr",
+                                  "--set=memory=1GiB", "--set=tick=1s")[1]
+        for line in 'sasl-users = "/a/file#1"', 'ensemble = "12"', 'four-letter-words = ["ruok", "srvr"]', 'memory = "1GiB"', "tick = 1s":
+            self.assertIn(line, printed.splitlines())
+        self.assert_refused(self.translated("", "--set=tick=soon"), "'tick' must be a duration")
+
+    def test_the_backup_commands_take_it_too(self):
+        (self.dir / "backups").mkdir()
+        self.write("dataDir=data\nclientPort=2181\n", "zoo.cfg")
+        command = "backup", "list", "--zoo-cfg=zoo.cfg"
+        self.assert_refused(harness.run(*command, cwd=self.dir), "zoo.cfg: has no key `backup`")
+        self.assertEqual(harness.run(*command, '--set=backup={to = "backups"}', cwd=self.dir)[0], 0)
+
+    def test_the_manual_has_the_table_of_keys(self):
+        page = (harness.SOURCE / "docs/zoo-cfg.md").read_text()
+        copy = self.write(page, "page.md")
+        self.assertEqual(harness.run(f"--update-reference={copy}")[0], 0)
+        self.assertEqual(copy.read_text(), page, "run `troupe --update-reference=docs/zoo-cfg.md`")
 
     def test_it_is_printed_as_a_configuration_of_troupe_that_says_the_same(self):
         zoo_cfg = self.write("dataDir=d\nclientPort=2182\ntickTime=700\n", "zoo.cfg")
@@ -134,6 +202,82 @@ class ZooCfg(harness.CommandTest):
         self.assertEqual(code, 0)
         self.assertIn("client-port = 2182\n", printed)
         self.assertEqual(harness.run("node", f"--config-file={self.write(printed)}", "--print-config"), (0, printed, ""))
+
+
+class Behaviour(ZooCfgTest):
+    def test_a_standalone_server_ignores_local_sessions(self):
+        self.standalone("localSessionsEnabled=true")
+        self.assertEqual(self.shell("create", "-e", "/e")[0], 0)
+
+    def test_reconfig_needs_reconfigenabled_and_knows_server_0(self):
+        lines = self.server_lines(0, 1, 2) + "skipACL=yes\n"
+        for server, port in self.ports.items():
+            self.start_node(server, port, lines + ("reconfigEnabled=true" if server == 1 else ""))
+        harness.wait_until(lambda: all(harness.mode_of(("127.0.0.1", port)) for port in self.ports.values()), "all serve")
+        self.assertIn("Reconfig is disabled", self.shell("reconfig", "-remove", "2")[1])
+        self.assertIn("set reconfigEnabled=true", harness.run("member", "remove", "2", "--zoo-cfg=0.cfg", cwd=self.dir)[2])
+        self.port = self.ports[1]
+        harness.wait_until(lambda: self.shell("reconfig", "-remove", "0")[0] == 0, "the ensemble removes server 0")
+        self.assertEqual(re.findall(r"server\.(\d+)", self.shell("config")[1]), ["1", "2"])
+
+    def test_a_znode_of_50_mb_reaches_a_follower_and_survives_a_restart(self):
+        lines = self.server_lines(1, 2) + "syncLimit=20\n"
+        flags = "-Djute.maxbuffer=50000000", "--new", "--set=link-timeout=60s", "--set=snapshot-distance-bytes=1MiB"
+        data = b"0123456789" * 4_999_000
+        nodes = self.ensemble(lines, *flags)
+        client = self.client()
+        client.create("/large", data)
+        harness.close_client(client)
+        for node in nodes.values():
+            node.terminate()
+            node.wait()
+        self.ensemble(lines, *flags)
+        for self.port in self.ports.values():
+            self.assertEqual(self.shell("get", "/large") == (0, data.decode() + "\n"), True)
+
+    def tls_context(self):
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "localhost")[0], 0)
+        context = ssl.create_default_context(cafile=self.dir / "certs/ca.pem")
+        context.load_cert_chain(self.dir / "certs/localhost.pem")
+        return context
+
+    UNIFIED = "client.portUnification=true\nssl.keyStore.location=certs/localhost.pem\nssl.trustStore.location=certs/ca.pem\n"
+
+    def test_a_unified_port_serves_clients_with_and_without_tls(self):
+        self.tls_context()
+        self.standalone(self.UNIFIED)
+        with socket.create_connection(("127.0.0.1", self.port)):  # a client that sends nothing delays nobody
+            self.assertNotIn("x509", self.shell("whoami")[1])
+            self.assertIn("x509: CN=localhost", self.shell("--tls-authorities=certs/ca.pem", "--tls-certificate=certs/localhost.pem",
+                                                           "whoami", host="localhost")[1])
+
+    def test_only_the_listed_tls_versions_and_cipher_suites_are_negotiated(self):
+        context = self.tls_context()
+
+        def negotiated():
+            with context.wrap_socket(socket.create_connection(("127.0.0.1", self.port)), server_hostname="localhost") as secured:
+                return secured.cipher()[:2]
+
+        self.standalone(self.UNIFIED + "ssl.ciphersuites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_EMPTY_RENEGOTIATION_INFO_SCSV")
+        self.assertEqual(negotiated(), ("ECDHE-ECDSA-AES128-GCM-SHA256", "TLSv1.2"))
+        self.standalone(self.UNIFIED + "ssl.enabledProtocols=TLSv1.3")
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        self.assertRaises(ssl.SSLError, negotiated)
+
+    def test_peers_without_hostname_verification_accept_a_certificate_for_another_name(self):
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "elsewhere")[0], 0)
+        self.ensemble(self.server_lines(1, 2) + "sslQuorum=true\nssl.quorum.hostnameVerification=false\n"
+                      "ssl.quorum.keyStore.location=certs/elsewhere.pem\nssl.quorum.trustStore.location=certs/ca.pem\n")
+
+    def test_a_node_starts_without_an_optional_admin_port_that_is_taken(self):
+        with socket.create_server(("127.0.0.1", 0)) as taken:
+            metrics = harness.free_ports(1)
+            node = self.standalone(f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={taken.getsockname()[1]}\n"
+                                   f"metricsProvider.httpPort={metrics}\nmetricsProvider.httpHost=127.0.0.1",
+                                   "--set=http-port-required=false")
+        harness.wait_until(lambda: "running without the admin port" in node.log.read_text(), "the node warns")
+        with urllib.request.urlopen(f"http://127.0.0.1:{metrics}/metrics") as page:
+            self.assertEqual(page.status, 200)
 
 
 unittest.main()

@@ -1,14 +1,60 @@
 #include "tools/commands/backup_place.hpp"
 
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/backup/archive_file.hpp"
 #include "actors/backup/backup_repository.hpp"
+#include "base/clock.hpp"
+#include "base/hex.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
 
-void add_place_options(CLI::App& command, backup_place& to, const char* directory_option) {
-  command.add_option("--config-file", to.config_file, "of a node whose key `backup` says all of this")
-      ->type_name("FILE");
-  command.add_option(directory_option, to.config.to, "the directory of the backups")->type_name("DIR");
+namespace {
+
+void override_access(backup_config& configured, const backup_config& given) {
+  if (!given.key_file.empty()) configured.key_file = given.key_file;
+  if (!given.s3_endpoint.empty()) configured.s3_endpoint = given.s3_endpoint;
+  if (!given.s3_region.empty()) configured.s3_region = given.s3_region;
+  if (!given.s3_ca.empty()) configured.s3_ca = given.s3_ca;
+  if (!given.s3_credentials_file.empty()) configured.s3_credentials_file = given.s3_credentials_file;
+}
+
+/// Empty for the default. In a container with a read-only root file system, only the data directory can be written.
+std::filesystem::path scratch_of(const backup_place& place) {
+  const bool is_directory = !place.config.to.empty() && !place.config.in_s3();
+  if (is_directory || !place.node || ::access(place.node->data_dir.c_str(), W_OK) != 0) return {};
+  try {
+    return backup::scratch_directory({});
+  } catch (const persistence::storage_error&) {
+    return place.node->data_dir;
+  }
+}
+
+/// What the node has recorded of the repository at this place; empty if it uses another one, or none.
+backup::archive_state recorded_state(const backup_place& place, const std::filesystem::path& data) {
+  if (::access(data.c_str(), R_OK | X_OK) != 0) return {};
+  try {
+    auto state = actors::read_archive_file(data).record.state;
+    if (state.location == backup_service::location_of(place.config)) return state;
+  } catch (const std::exception& e) {
+    complain(e.what());  // no restore depends on that file
+  }
+  return {};
+}
+
+}  // namespace
+
+void add_place_options(CLI::App& command, backup_place& to, const std::string& alias) {
+  command
+      .add_option(alias.empty() ? "--repository" : "--repository," + alias, to.config.to,
+                  "the backup repository: a directory, s3://bucket/prefix, or the configuration file of a node")
+      ->type_name("WHERE");
+  add_node_source_options(command, to.source, "of a node whose key `backup` names the repository");
   const auto add = [&](const char* name, std::string& command_line, const char* says) {
     command.add_option(name, command_line, says)->type_name("COMMAND");
   };
@@ -16,30 +62,66 @@ void add_place_options(CLI::App& command, backup_place& to, const char* director
   add("--get", to.config.get, "copies %f to %p");
   add("--list", to.config.list, "prints the names of all files, one a line");
   add("--remove", to.config.remove, "removes %f");
-  command.add_option("--key-file", to.config.key_file, "encrypts and decrypts: `openssl rand -hex 32` makes one")
+  add_access_options(command, to.config);
+}
+
+void add_access_options(CLI::App& command, backup_config& to) {
+  command.add_option("--key-file", to.key_file, "the key of encrypted backups: `openssl rand -hex 32` makes one")
+      ->type_name("FILE");
+  command.add_option("--s3-endpoint", to.s3_endpoint, "of the S3 service (AWS_ENDPOINT_URL, or Amazon S3)")
+      ->type_name("URL");
+  command.add_option("--s3-region", to.s3_region, "of the bucket (AWS_REGION, or us-east-1)")->type_name("REGION");
+  command.add_option("--s3-ca", to.s3_ca, "CA certificates of the S3 service (AWS_CA_BUNDLE, or the system's)")
+      ->type_name("FILE");
+  command
+      .add_option("--s3-credentials-file", to.s3_credentials_file,
+                  "in the format of ~/.aws/credentials (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)")
       ->type_name("FILE");
 }
 
 void complete(backup_place& place) {
-  if (place.config_file.empty()) return;
+  std::error_code ignored;
+  if (place.source.empty() && std::filesystem::is_regular_file(place.config.to, ignored))
+    place.source.config_file = std::exchange(place.config.to, {});
+  if (place.source.empty()) return;
   if (place.config.on()) throw usage_error("--config-file says where the backups are: leave the other options out");
-  node_actor_config caf;
-  const auto loaded = load_configuration(place.config_file, caf);
-  std::string problems;
-  for (const auto& error : loaded.errors) problems += (problems.empty() ? "" : "\n") + error;
-  if (!problems.empty()) throw usage_error(problems);
-  if (!loaded.config.backup.on())
-    throw usage_error(place.config_file.string() + ": has no key `backup`; docs/backup.md has an example");
-  place.config = loaded.config.backup;
-  place.node = loaded.config;
+  const auto& node = place.node.emplace(config_of(place.source));
+  if (!node.backup.on())
+    throw usage_error(place.source.file().string() + ": has no key `backup`; docs/backup.md has an example");
+  const auto given = std::exchange(place.config, node.backup);
+  override_access(place.config, given);
 }
 
-backup::store open_store(const backup_config& config) {
+backup::store open_store(const backup_place& place, bool read_only) {
   try {
-    return backup_service::open_repository(config, {}, was_told_to_stop);
+    return backup_service::open_repository(place.config, scratch_of(place), was_told_to_stop, read_only);
   } catch (const std::invalid_argument& e) {
     throw usage_error(e.what());
   }
+}
+
+backup::contents list_with_warnings(backup::store& from) {
+  auto all = from.list();
+  for (const auto& problem : all.problems) complain(problem);
+  return all;
+}
+
+zxid_t known_archived_zxid(const backup_place& place, const backup::store& from) {
+  zxid_t known = 0;
+  try {
+    const auto recorded = place.node ? recorded_state(place, place.node->data_dir) : backup::archive_state{};
+    if (recorded.archived != 0 && backup::read_repository_id(from) == recorded.repository_id) known = recorded.archived;
+    if (const auto proof = from.last_proof()) known = std::max(known, proof->last);
+  } catch (const persistence::storage_error& e) {
+    complain(e.what());  // no restore depends on these files
+  }
+  return known;
+}
+
+void require_known_repository(const backup_place& place, const std::filesystem::path& data, backup::store& in) {
+  const auto recorded = recorded_state(place, data);
+  if (recorded.repository_id != 0)
+    backup::require_presence(in.list(), backup::read_repository_id(in), recorded.repository_id, recorded.base_name);
 }
 
 backup::manifest wanted(const backup::contents& all, const std::string& name, const backup::moment& when) {
@@ -49,7 +131,27 @@ backup::manifest wanted(const backup::contents& all, const std::string& name, co
   if (some.bases.empty())
     throw usage_error("there is no backup" + (name.empty() ? "" : " '" + name + "'") +
                       "; `troupe backup list` names them");
+  for (const auto& gap : backup::coverage_of(all, when.known_archived).gaps)
+    if (when.zxid && *when.zxid > gap.after && (gap.resumes == 0 || *when.zxid < gap.resumes))
+      throw backup::archive_gap(gap.text());
   throw usage_error("no backup reaches to that moment; `troupe backup list` says what they hold");
+}
+
+epoch_t last_epoch_of(const backup::contents& all, const backup::manifest& m) {
+  auto epoch = std::max(m.epoch, epoch_of(all.end_of(m)));
+  if (m.name != all.bases.back().name) return epoch;
+  // Clients have also seen the transactions after a gap.
+  for (const auto& piece : all.log) epoch = std::max(epoch, epoch_of(piece.last));
+  return epoch;
+}
+
+std::string moment_text(zxid_t zxid, std::int64_t time_ms) {
+  return to_hex(zxid) + (time_ms == 0 ? "" : " (" + utc_text(time_ms) + ")");
+}
+
+std::string moment_text(const backup::replay& restored, const backup::manifest& m) {
+  const auto time_ms = restored.time_ms();
+  return moment_text(restored.tree().zxid(), time_ms != 0 ? time_ms : m.checkpoint_ms);
 }
 
 }  // namespace troupe::tools

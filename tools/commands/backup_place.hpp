@@ -1,5 +1,5 @@
 #pragma once
-/// Where backups are, as the command line or a node's configuration says it.
+/// The backup repository, as the command line or a node's configuration names it. Every command takes the same options.
 
 #include <CLI/CLI.hpp>
 #include <filesystem>
@@ -8,26 +8,49 @@
 
 #include "actors/config/configuration.hpp"
 #include "persistence/backup/restoring.hpp"
+#include "tools/commands/node_source.hpp"
 #include "tools/commands/progress_bar.hpp"
 
 namespace troupe::tools {
 
 struct backup_place {
-  std::filesystem::path config_file;  ///< of a node: everything below stands there
-  std::optional<node_config> node;    ///< what it says, if there is one
+  node_source source;
+  std::optional<node_config> node;  ///< what that file says
   backup_config config;
+
+  bool is_named() const { return !source.empty() || config.on(); }
 };
 
-/// Adds --config-file, `directory_option` (--to or --from), --put, --get, --list, --remove and --key-file.
-void add_place_options(CLI::App&, backup_place&, const char* directory_option);
+/// Adds --repository with its older name `alias` (or none), --config-file, the four commands, and the options below.
+void add_place_options(CLI::App&, backup_place&, const std::string& alias = {});
+/// Adds --key-file and the options of S3. They override a configuration file.
+void add_access_options(CLI::App&, backup_config&);
 
 /// Reads the configuration file, if one is named. Throws usage_error.
 void complete(backup_place&);
 
 /// Ctrl-C cancels the repository's commands. Throws usage_error.
-backup::store open_store(const backup_config&);
+backup::store open_store(const backup_place&, bool read_only = false);
 
-/// The newest that reaches to the moment, or the one that is named. Throws usage_error.
+/// Lists the repository, and prints the files that cannot be read.
+backup::contents list_with_warnings(backup::store&);
+
+/// The last transaction that a restore test, or the node of the configuration file, has seen in the repository; 0 if unknown.
+/// Call it before listing the repository, which may grow in between.
+zxid_t known_archived_zxid(const backup_place&, const backup::store&);
+
+/// Throws persistence::storage_error if the node with this data directory knows a repository at this place, and it is not there.
+void require_known_repository(const backup_place&, const std::filesystem::path& data, backup::store&);
+
+/// The newest that reaches to the moment, or the one that is named. Throws usage_error or backup::archive_gap.
 backup::manifest wanted(const backup::contents&, const std::string& name, const backup::moment&);
+
+/// The highest epoch that this base backup and its log show.
+epoch_t last_epoch_of(const backup::contents&, const backup::manifest&);
+
+/// "0x100000005 (2026-01-31T23:59:59.123Z)"; without the time if it is 0.
+std::string moment_text(zxid_t, std::int64_t time_ms);
+/// The same for a tree that was restored from this base backup.
+std::string moment_text(const backup::replay&, const backup::manifest&);
 
 }  // namespace troupe::tools

@@ -19,6 +19,7 @@
 #include <memory>
 #include <stdexcept>
 
+#include "base/hex.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
@@ -53,11 +54,18 @@ void require(bool worked, const std::string& what) {
   throw std::runtime_error(what + ": " + why.data());
 }
 
+/// When root renews a certificate, the node's user must still be able to read it.
+bool keep_owner(const std::filesystem::path& former, int fd) {
+  struct stat status {};
+  if (::geteuid() != 0 || ::stat(former.c_str(), &status) != 0) return true;
+  return ::fchown(fd, status.st_uid, status.st_gid) == 0;
+}
+
 /// Whole, or as it was before.
 void put(const std::filesystem::path& file, const std::string& text, mode_t mode) {
   const std::string fresh = file.string() + ".new";
   const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-  const bool written = fd >= 0 && ::fchmod(fd, mode) == 0 &&
+  const bool written = fd >= 0 && keep_owner(file, fd) && ::fchmod(fd, mode) == 0 &&
                        ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
   const int failed = errno;
   if (fd >= 0) ::close(fd);
@@ -114,6 +122,23 @@ bool is_address(const std::string& name) {
          ::inet_pton(AF_INET6, name.c_str(), ignored.data()) == 1;
 }
 
+/// A common name has at most 64 characters. It is a client's identity, so a longer name ends in its hash to stay unique.
+std::string common_name(const std::string& name) {
+  constexpr std::size_t longest = 64;
+  if (name.size() <= longest) return name;
+  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
+  require(EVP_Digest(name.data(), name.size(), hash.data(), nullptr, EVP_sha256(), nullptr) == 1, "SHA-256 failed");
+  const auto suffix = "-" + bytes_to_hex({reinterpret_cast<const char*>(hash.data()), 12});
+  return name.substr(0, longest - suffix.size()) + suffix;
+}
+
+/// Each CA has a name of its own, so that an old and a new CA can be trusted together.
+std::string new_ca_name() {
+  std::array<unsigned char, 6> random{};
+  require(RAND_bytes(random.data(), static_cast<int>(random.size())) == 1, "no random number");
+  return "troupe CA " + bytes_to_hex({reinterpret_cast<const char*>(random.data()), random.size()});
+}
+
 /// `by`: none, it signs itself, as an authority.
 signer make(const std::string& name, int days, const signer* by) {
   signer made;
@@ -131,14 +156,20 @@ signer make(const std::string& name, int days, const signer* by) {
   X509_gmtime_adj(X509_getm_notAfter(own), days * seconds_a_day);
   X509_set_pubkey(own, made.key.get());
   auto* subject = X509_get_subject_name(own);
-  require(X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>(name.c_str()),
+  const auto cn = common_name(name);
+  require(X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>(cn.c_str()),
                                      -1, -1, 0) == 1,
           "'" + name + "' cannot stand in a certificate");
   auto* issuer = by != nullptr ? by->own.get() : own;
   X509_set_issuer_name(own, X509_get_subject_name(issuer));
   extend(own, issuer, NID_basic_constraints, by != nullptr ? "critical,CA:FALSE" : "critical,CA:TRUE");
   extend(own, issuer, NID_subject_key_identifier, "hash");
-  if (by != nullptr) extend(own, issuer, NID_subject_alt_name, (is_address(name) ? "IP:" : "DNS:") + name);
+  extend(own, issuer, NID_key_usage, by != nullptr ? "critical,digitalSignature" : "critical,keyCertSign,cRLSign");
+  if (by != nullptr) {
+    extend(own, issuer, NID_authority_key_identifier, "keyid,issuer");
+    extend(own, issuer, NID_ext_key_usage, "serverAuth,clientAuth");
+    extend(own, issuer, NID_subject_alt_name, (is_address(name) ? "IP:" : "DNS:") + name);
+  }
   require(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0, "it cannot be signed");
   return made;
 }
@@ -158,7 +189,7 @@ int certs_command(const certs_options& o) {
   if (std::filesystem::create_directories(o.directory))
     std::filesystem::permissions(o.directory, std::filesystem::perms::owner_all);
   if (!std::filesystem::exists(o.directory / "ca.pem") && !std::filesystem::exists(o.directory / "ca.key")) {
-    const auto made = make("troupe", days_of_authority, nullptr);
+    const auto made = make(new_ca_name(), days_of_authority, nullptr);
     put(o.directory / "ca.key", pem_of(made.key.get()), only_owner);
     put(o.directory / "ca.pem", pem_of(made.own.get()), everybody);
   }

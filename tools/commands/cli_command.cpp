@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "tools/commands/client_login.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/interruption.hpp"
@@ -27,13 +28,32 @@ class command_line_options {
       return std::string(text != nullptr ? text : "");
     };
     shell.session.tls = {said("TROUPE_TLS_AUTHORITIES"), said("TROUPE_TLS_CERTIFICATE")};
+    if (!said("TROUPE_SASL").empty()) set_sasl_user(said("TROUPE_SASL"));
+    if (like_zkcli) properties_ = client_flags();
     while (at_ < given_.size() && given_[at_].size() > 1 && given_[at_][0] == '-') read(given_[at_++]);
+    read_java_files();
     command.assign(given_.begin() + static_cast<std::ptrdiff_t>(at_), given_.end());
   }
   shell_options shell;
   words command;
 
  private:
+  void set_sasl_user(const std::string& credentials) {
+    const auto colon = credentials.find(':');
+    if (colon == 0 || colon == std::string::npos) throw command_error("--sasl and TROUPE_SASL take USER:PASSWORD");
+    shell.session.sasl.user = credentials.substr(0, colon);
+    shell.session.sasl.password = credentials.substr(colon + 1);
+  }
+
+  void read_java_files() {
+    try {
+      if (!client_configuration_.empty()) read_client_configuration(client_configuration_, properties_);
+      apply_jaas_login(properties_, shell.session.sasl);
+    } catch (const std::runtime_error& unreadable) {
+      throw command_error(unreadable.what());
+    }
+  }
+
   void read(const std::string& word) {
     auto name = word.substr(word.starts_with("--") ? 2 : 1);
     const auto equals = name.find('=');
@@ -62,9 +82,14 @@ class command_line_options {
     } else if (name == "stop-at-error" || name == "e") {
       shell.stop_at_error = true;
     } else if (name == "client-configuration") {
-      throw command_error(
-          "-client-configuration names a file of Java's client: for TLS, say --tls-authorities=FILE and "
-          "--tls-certificate=FILE; this shell has no SASL");
+      client_configuration_ = value();
+    } else if (name == "sasl") {
+      set_sasl_user(value());
+    } else if (name == "kerberos") {
+      auto& login = shell.session.sasl.kerberos.emplace();
+      if (equals != std::string::npos) login.service = value();
+    } else if (name == "jaas") {
+      properties_["java.security.auth.login.config"] = value();
     } else if (!shell.like_zkcli) {
       throw command_error("unknown option " + word + " (`troupe cli --help`)");
     }
@@ -72,6 +97,8 @@ class command_line_options {
 
   const words& given_;
   std::size_t at_ = 0;
+  system_properties properties_;
+  std::string client_configuration_;
 };
 
 void run_given(shell& in, const words& command) {
@@ -149,6 +176,11 @@ run_command add_cli(CLI::App& program) {
   app->add_option("--server", ignored, "where (localhost:2181)")->type_name("HOST:PORT,...");
   app->add_option("--timeout", ignored, "of the session (30000)")->type_name("MS");
   app->add_option("--auth", ignored, "an identity of scheme digest; repeatable")->type_name("USER:PASSWORD");
+  app->add_option("--sasl", ignored, "logs in by SASL DIGEST-MD5. Or in the environment: TROUPE_SASL")
+      ->type_name("USER:PASSWORD");
+  app->add_flag("--kerberos", flag,
+                "logs in with the ticket from kinit; --kerberos=SERVICE if it is not \"zookeeper\"");
+  app->add_option("--jaas", ignored, "logs in as the section Client of this JAAS file says")->type_name("FILE");
   app->add_option("--tls-authorities", ignored, "the servers speak TLS: who signs their certificates")
       ->type_name("FILE");
   app->add_option("--tls-certificate", ignored, "to show them, with its key")->type_name("FILE");

@@ -3,12 +3,14 @@
 #include <iostream>
 #include <sstream>
 
+#include "base/printable.hpp"
+
 namespace troupe::tools {
 
 std::string complaint(const std::string& what) {
   std::istringstream lines(what);
   std::string text;
-  for (std::string line; std::getline(lines, line);) text += "troupe: " + line + "\n";
+  for (std::string line; std::getline(lines, line);) text += "troupe: " + printable_lines(line) + "\n";
   return text;
 }
 

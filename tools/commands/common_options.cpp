@@ -2,6 +2,7 @@
 
 #include "base/hex.hpp"
 #include "cluster/tree/path.hpp"
+#include "tools/commands/client_login.hpp"
 
 namespace troupe::tools {
 
@@ -28,12 +29,23 @@ void add_server_options(CLI::App& command, server_options& to) {
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")
       ->allow_extra_args(false);
+  command.add_option("--jaas", to.jaas, "logs in by SASL as the section Client of this JAAS file says")
+      ->type_name("FILE");
   command.add_option("--tls-authorities", to.tls.authorities, "its ports speak TLS: who signs its certificates")
       ->type_name("FILE")
       ->envname("TROUPE_TLS_AUTHORITIES");
   command.add_option("--tls-certificate", to.tls.certificate, "to show there, with its key")
       ->type_name("FILE")
       ->envname("TROUPE_TLS_CERTIFICATE");
+}
+
+client_options connection_options(const server_options& server) {
+  client_options result;
+  result.servers = server.servers;
+  result.tls = server.tls;
+  for (const auto& identity : server.identities) result.identities.push_back({"digest", identity});
+  apply_jaas_login({{"java.security.auth.login.config", server.jaas.string()}}, result.sasl);
+  return result;
 }
 
 zxid_t parse_zxid(const std::string& text) {

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "actors/config/configuration_reader.hpp"
 #include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
 #include "persistence/directory/data_directory.hpp"
@@ -92,7 +93,7 @@ std::string node_conf(const ensemble_plan& plan, int id) {
         "; All clients of an ensemble on one machine come from one address, so it has no bound of its own.\n"
         "max-client-connections = 0\n";
   }
-  for (const auto& setting : plan.settings) text += setting + "\n";
+  for (const auto& setting : plan.settings) text += in_file_syntax(setting) + "\n";
   return text;
 }
 

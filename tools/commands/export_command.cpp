@@ -3,6 +3,7 @@
 #include <iostream>
 #include <memory>
 
+#include "cluster/tree/path.hpp"
 #include "cluster/tree/walk.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/new_file.hpp"
@@ -75,23 +76,40 @@ void say_left_out(std::size_t ephemerals) {
   if (ephemerals != 0) complain(counted(ephemerals, "ephemeral znode") + " left out: they belong to their sessions");
 }
 
+/// A counter is left out if an import reaches it by creating the children.
+void print_znode(znode_line line, std::size_t exported_children) {
+  if (line.sequence < 0 || static_cast<std::size_t>(line.sequence) <= exported_children) line.sequence = 0;
+  std::cout << json_of(line) << "\n";
+}
+
 int export_lines(const export_options& o) {
   std::size_t ephemerals = 0;
   if (o.data.empty()) {
-    client from(o.server.servers, o.server.identities, o.server.tls);
+    client from(connection_options(o.server));
     const auto found = while_showing("reading " + o.path, [&] { return read_subtree(from, o.path); });
-    for (const auto& [path, line] : found.znodes) std::cout << json_of(line) << "\n";
+    std::map<std::string_view, std::size_t> children;
+    for (const auto& one : found.znodes)
+      if (one.first != "/") ++children[tree::parent_of(one.first)];
+    for (const auto& [path, line] : found.znodes) print_znode(line, children.contains(path) ? children[path] : 0);
     ephemerals = found.ephemerals;
   } else {
     persistence::stopped_directory from(o.data);
     const auto tree = newest_tree(from);
     if (tree->find(o.path) == nullptr) throw std::runtime_error(o.path + ": there is no such znode");
+    const auto is_exported = [&](const std::string& path, const tree::znode& node) {
+      return tree->stat_of(node).ephemeral_owner == 0 &&
+             (o.path != "/" || (path != "/zookeeper" && !path.starts_with("/zookeeper/")));
+    };
+    std::map<const tree::znode*, std::size_t> children;
     tree::walk(*tree, o.path, [&](const std::string& path, const tree::znode& node) {
-      if (o.path == "/" && (path == "/zookeeper" || path.starts_with("/zookeeper/"))) return;
-      if (tree->stat_of(node).ephemeral_owner != 0)
-        ++ephemerals;
-      else
-        std::cout << json_of(line_of(*tree, path, node)) << "\n";
+      if (is_exported(path, node)) ++children[tree->parent_of(node)];
+    });
+    tree::walk(*tree, o.path, [&](const std::string& path, const tree::znode& node) {
+      if (tree->stat_of(node).ephemeral_owner != 0 && !path.starts_with("/zookeeper/")) ++ephemerals;
+      if (!is_exported(path, node)) return;
+      auto line = line_of(*tree, path, node);
+      line.sequence = tree->creates_of(node);
+      print_znode(std::move(line), children.contains(&node) ? children[&node] : 0);
     });
   }
   say_left_out(ephemerals);

@@ -109,7 +109,7 @@ int import_lines(const import_options& o) {
   const auto wanted = read_lines(o.file.empty() ? std::cin : file, o.file.empty() ? "standard input" : o.file, o.path);
   if (wanted.empty())
     throw usage_error("import: there is no znode" + (o.path == "/" ? "" : " at " + o.path) + " in what was read");
-  client to(o.server.servers, o.server.identities, o.server.tls);
+  client to(connection_options(o.server));
   const auto done = write_znodes(to, wanted, o.dry_run, [](const std::string& what) { std::cout << what << "\n"; });
   std::cout << done.created << (o.dry_run ? " to create, " : " created, ") << done.changed
             << (o.dry_run ? " to change, " : " changed, ") << done.same << " as they were\n";

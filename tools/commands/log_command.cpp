@@ -6,6 +6,7 @@
 #include "actors/extension/audit_file.hpp"
 #include "actors/extension/feed.hpp"
 #include "base/clock.hpp"
+#include "base/printable.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common_options.hpp"
@@ -48,7 +49,7 @@ std::string what_it_did(const feed::change& c) {
 
 void print(const feed::transaction& t, bool as_json) {
   if (as_json) {
-    for (const auto& line : audit_lines(t)) std::cout << line;
+    for (const auto& line : audit_lines(t)) std::cout << printable_json(line);
     return;
   }
   for (const auto& change : t.changes)
@@ -57,7 +58,7 @@ void print(const feed::transaction& t, bool as_json) {
 }
 
 int log_command(const log_options& o) {
-  if (o.of.place.empty()) throw usage_error("log: --data=DATA-DIR is missing, or --backup=DIR");
+  if (!o.of.is_named()) throw usage_error("log: --data=DATA-DIR is missing, or --repository=WHERE");
   const auto from = o.from.empty() ? 0 : parse_zxid(o.from);
   o.of.for_each_record(from, [&](const log_record& record) {
     auto told = actors::told(record.zxid, record.payload);

@@ -5,6 +5,7 @@
 #include <spdlog/details/null_mutex.h>
 #include <spdlog/sinks/base_sink.h>
 
+#include "base/printable.hpp"
 #include "tools/commands/patient_write.hpp"
 
 namespace troupe::tools {
@@ -16,8 +17,12 @@ class log_sink final : public spdlog::sinks::base_sink<spdlog::details::null_mut
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
+    // Messages quote paths and names that clients chose, which must neither forge a line nor control a terminal.
+    const auto text = printable({message.payload.data(), message.payload.size()}, "\t");
+    auto escaped = message;
+    escaped.payload = text;
     spdlog::memory_buf_t line;
-    formatter_->format(message, line);
+    formatter_->format(escaped, line);
     write_patiently(fd_, {line.data(), line.size()});
   }
   void flush_() override {}

@@ -8,14 +8,15 @@
 #include <thread>
 
 #include "actors/config/listen_addresses.hpp"
-#include "actors/peer/secret.hpp"
 #include "actors/zkclient/client.hpp"
+#include "cluster/commit/connection.hpp"
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/members/members_record.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
+#include "tools/commands/ensemble_place.hpp"
 
 namespace troupe::tools {
 
@@ -26,12 +27,6 @@ using steady = std::chrono::steady_clock;
 
 constexpr auto ask_again_after = 250ms;
 
-struct ensemble_place {
-  std::filesystem::path directory;    ///< of `troupe up`
-  std::filesystem::path config_file;  ///< of a node of the ensemble
-  server_options server;
-};
-
 struct member_options {
   ensemble_place where;
   int id = 0;
@@ -40,41 +35,6 @@ struct member_options {
   std::optional<std::uint32_t> weight, group;
   int patience_s = 60;
 };
-
-void add_place(CLI::App& command, ensemble_place& to) {
-  command.add_option("--dir", to.directory, "the ensemble of this directory of `troupe up`")->type_name("DIR");
-  command
-      .add_option("--config-file", to.config_file,
-                  "the ensemble of the node with this configuration, whose link-secret shows that you may do it")
-      ->type_name("FILE");
-  add_server_options(command, to.server);
-}
-
-void prove_by(const node_config& c, client_options& to) {
-  if (c.link_secret.empty()) return;
-  to.identities.push_back({"operator", peer::operator_token(peer::read_secret(c.link_secret), c.ensemble)});
-}
-
-client_options connection_to(const ensemble_place& p) {
-  client_options out;
-  out.servers = p.server.servers;
-  for (const auto& identity : p.server.identities) out.identities.push_back({"digest", identity});
-  if (!p.directory.empty()) {
-    const auto nodes = read_ensemble(p.directory);
-    if (out.servers.empty()) out.servers = connect_string(nodes);
-    prove_by(nodes.front().config, out);
-  } else if (!p.config_file.empty()) {
-    node_actor_config caf;
-    const auto read = load_configuration(p.config_file, caf);
-    if (!read.errors.empty()) throw usage_error(read.errors.front());
-    if (out.servers.empty()) out.servers = own_address(with_known_addresses(read.config));
-    prove_by(read.config, out);
-  }
-  if (out.servers.empty())
-    throw usage_error(
-        "which ensemble? --config-file=FILE of one of its nodes, --dir=DIR of `troupe up`, or --server=HOST:PORT");
-  return out;
-}
 
 struct ensemble_answer {
   zk::err error = zk::err::ok;
@@ -103,10 +63,13 @@ zab::membership members_of(client& of) {
   if (list.members.empty())
     throw std::runtime_error(
         "the ensemble is a single node that has no address for others: give it one in `members`, and start it again");
-  return {std::move(list.members), {}, list.version};
+  // A leader of an earlier release knows the initial version only as 0.
+  return {std::move(list.members), {}, list.version == members::initial_config_version ? 0 : list.version};
 }
 
 std::string why_refused(zk::err e) {
+  if (e == commit::reconfig_disabled)
+    return "reconfiguration is disabled: set reconfigEnabled=true in zoo.cfg, or reconfig = true in node.conf";
   switch (e) {
     case zk::err::no_auth:
       return "it takes the super user: --auth=super:PASSWORD, or --config-file=FILE of a node whose link-secret you "
@@ -282,8 +245,8 @@ run_command add_member(CLI::App& app) {
   };
   auto* listing = add_one("list", "Prints them.", false);
   auto* adding = add_one("add",
-                         "Makes a node a member, once it is in step: start it before, or meanwhile, with the\n"
-                         "others and itself in its `members`.",
+                         "Makes a node a member; a voter only once it is in step: start it before, or meanwhile,\n"
+                         "with the others and itself in its `members`.",
                          true);
   add_address(adding);
   adding->add_flag("--observer", options->observer, "it learns, and has no vote");

@@ -21,11 +21,13 @@
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/processors.hpp"
-#include "actors/config/zoo_cfg.hpp"
+#include "actors/http/server.hpp"
+#include "actors/kerberos/environment.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/crash_message.hpp"
 #include "tools/commands/log_sink.hpp"
+#include "tools/commands/node_source.hpp"
 #include "tools/commands/patient_write.hpp"
 #include "tools/commands/process.hpp"
 
@@ -33,9 +35,7 @@ namespace troupe::tools {
 namespace {
 
 struct node_options {
-  std::filesystem::path config_file;  ///< empty: none
-  std::filesystem::path zoo_cfg;      ///< ZooKeeper's configuration in its place; empty: none
-  std::vector<std::string> settings;  ///< KEY=VALUE for group troupe, in the place of the file's
+  node_source source;
   bool print_config = false;
   bool is_new = false;  ///< it has never belonged to an ensemble, nor have the others
 };
@@ -54,6 +54,14 @@ void hold_signals() {
   signal(SIGPIPE, SIG_IGN);
   signal(SIGXFSZ,
          SIG_IGN);  // a write past `ulimit -f` fails, and the node says which one, instead of ending without a word
+}
+
+/// A request to reload that arrives during the start waits until the node runs.
+void hold_reload_signal() {
+  sigset_t held;
+  sigemptyset(&held);
+  sigaddset(&held, SIGHUP);
+  pthread_sigmask(SIG_BLOCK, &held, nullptr);
 }
 
 /// Lines wait in a bounded queue for a thread of their own; the oldest go when it is full.
@@ -75,7 +83,8 @@ void fit_connections(node_config& config) {
   files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
   ::getrlimit(RLIMIT_NOFILE, &files);
-  const rlim_t other = other_descriptors + config.members.size();
+  const rlim_t for_http = std::min<rlim_t>(http::max_descriptors(config), files.rlim_cur / 8);
+  const rlim_t other = other_descriptors + config.members.size() + for_http;
   const std::size_t ports = config.serves_actors() ? 2 : 1;
   const std::size_t most = (files.rlim_cur > 2 * other ? files.rlim_cur - other : other) / ports;
   if (config.max_connections <= most) return;
@@ -139,7 +148,7 @@ void start_again() {
   ::execv("/proc/self/exe", arguments.data());
 }
 
-int run(node_config& config, node_actor_config& caf) {
+int run(node_config& config, node_actor_config& caf, const reload_source& source) {
   hold_signals();
   if (!config.pid_file.empty()) write_pid(config.pid_file, ::getpid());
   const auto log = open_log(config.log_level);  // outlives the thread that writes it, which spdlog::shutdown() joins
@@ -149,7 +158,7 @@ int run(node_config& config, node_actor_config& caf) {
   fit_threads(config);
   int code = 2;
   try {
-    code = run_node(config, caf);
+    code = run_node(config, caf, source);
   } catch (const std::exception& e) {
     spdlog::shutdown();
     write_patiently(STDERR_FILENO, complaint(e.what()));
@@ -162,16 +171,19 @@ int run(node_config& config, node_actor_config& caf) {
   return 1;
 }
 
+configuration_result load_again(const node_options& options) {
+  node_actor_config caf;
+  return load_node_source(options.source, caf).loaded;
+}
+
 int node_command(const node_options& options) {
   node_actor_config caf;
   configuration_result loaded;
-  if (!options.zoo_cfg.empty()) {
-    auto translated = load_zoo_cfg(options.zoo_cfg, caf, options.settings);
+  if (!options.source.empty()) {
+    auto translated = load_node_source(options.source, caf);
     for (const auto& remark : translated.remarks) complain(remark);
     loaded = std::move(translated.loaded);
-  } else if (!options.config_file.empty()) {
-    loaded = load_configuration(options.config_file, caf, options.settings);
-  } else if (!options.print_config || !options.settings.empty()) {
+  } else if (!options.print_config || !options.source.settings.empty()) {
     complain("node: --config-file=FILE is missing; docs/configuration.md has every key, and --print-config");
     return 2;
   }
@@ -181,6 +193,8 @@ int node_command(const node_options& options) {
     print_configuration(std::cout, loaded.config, caf);
     return std::cout.flush() ? 0 : 1;
   }
+  hold_reload_signal();
+  kerberos::use_configuration(loaded.config.kerberos_config);
   wait_for_predecessor(loaded.config);
   const auto starting = with_start_addresses(loaded.config);
   wait_for_own_names(starting);
@@ -193,28 +207,17 @@ int node_command(const node_options& options) {
     persistence::make_directory(directory);
     persistence::mark_new(directory);
   }
-  return run(loaded.config, caf);
+  const reload_source source{loaded.config, [&options] { return load_again(options); }};
+  return run(loaded.config, caf, source);
 }
 
 }  // namespace
 
 run_command add_node(CLI::App& app) {
   auto options = std::make_shared<node_options>();
-  auto* command = app.add_subcommand("node", "Runs one node in the foreground until SIGTERM or SIGINT.");
-  auto* config_file =
-      command->add_option("--config-file", options->config_file, "its configuration: an INI file with a group [troupe]")
-          ->type_name("FILE");
-  command
-      ->add_option(
-          "--zoo-cfg", options->zoo_cfg,
-          "ZooKeeper's configuration instead (zoo.cfg); with --print-config: the same as a configuration of Troupe")
-      ->type_name("FILE")
-      ->excludes(config_file);
-  command
-      ->add_option("--set", options->settings,
-                   "a line of group [troupe] in the place of the file's, such as id=2; repeatable")
-      ->type_name("KEY=VALUE")
-      ->allow_extra_args(false);
+  auto* command =
+      app.add_subcommand("node", "Runs one node in the foreground until SIGTERM or SIGINT. SIGHUP reloads it.");
+  add_node_source_options(*command, options->source, "its configuration: an INI file with a group [troupe]");
   command->add_flag("--print-config", options->print_config,
                     "prints every key with the value that holds (without a file: the defaults), and exits");
 

@@ -102,6 +102,8 @@ void add_sessions(const node_config& c, int timeout_ms, node_report& report) {
   const std::string proven = value_of(*answer, "zk_backup_proven_age\t");
   if (!age.empty()) report.backup_age_ms = std::strtoll(age.c_str(), nullptr, 10);
   if (!proven.empty()) report.backup_proven_age_ms = std::strtoll(proven.c_str(), nullptr, 10);
+  report.backups_failing = value_of(*answer, "zk_backup_repository_available\t") == "0" ||
+                           value_of(*answer, "zk_backup_verify_failed\t") == "1";
   if (value_of(*answer, "zk_backup_late\t") == "1")
     report.backup_late_ms = std::strtoll(value_of(*answer, "zk_backup_lag\t").c_str(), nullptr, 10);
   report.epoch = static_cast<epoch_t>(std::strtoul(value_of(*answer, "zk_current_epoch\t").c_str(), nullptr, 10));

@@ -21,6 +21,7 @@ struct node_report {
   /// Of the newest backup, and since one was last proven to restore; -1: there is none. Nothing: none are taken.
   std::optional<std::int64_t> backup_age_ms, backup_proven_age_ms;
   std::optional<std::int64_t> backup_late_ms;  ///< the lag of the store, if it is late
+  bool backups_failing = false;                ///< the repository is unavailable, or a restore test has failed
 };
 
 /// Nothing unless the node serves: srvr with a Mode line, and conf with its data directory, not that of another node.

@@ -1,26 +1,23 @@
 /// `troupe restore`: a backup as the beginning of nodes, or a part of it into a running ensemble.
 
-#include <unistd.h>
-
 #include <charconv>
-#include <cstring>
-#include <ctime>
 #include <iostream>
 #include <memory>
 #include <random>
 
 #include "base/clock.hpp"
+#include "base/hex.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "persistence/directory/founding.hpp"
-#include "persistence/directory/stopped_directory.hpp"
-#include "persistence/store/file_io.hpp"
+#include "persistence/directory/new_history.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup_place.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common_options.hpp"
-#include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/progress_bar.hpp"
-#include "tools/commands/subtree.hpp"
+#include "tools/commands/subtree_restore.hpp"
+#include "tools/commands/time_argument.hpp"
 
 namespace troupe::tools {
 
@@ -37,170 +34,161 @@ struct restore_options {
   std::vector<fs::path> into;
   std::string name, to_zxid, to_time, path, mark;
   server_options server;
-  bool replace = false, dry_run = false, remove = false;
+  bool replace = false, dry_run = false, remove = false, allow_gap = false;
 };
 
-/// As `troupe log` prints it, or without the milliseconds: then the end of that second.
-std::int64_t parse_time(const std::string& text) {
-  std::tm parts{};
-  const auto* end = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  std::string_view rest = end == nullptr ? "" : end;
-  if (rest.ends_with('Z')) rest.remove_suffix(1);
-  unsigned ms = 999;
-  const bool has_ms = rest.size() == 4 && rest.front() == '.' &&
-                      std::from_chars(rest.data() + 1, rest.data() + 4, ms).ptr == rest.data() + 4;
-  if (end == nullptr || (!rest.empty() && !has_ms))
-    throw usage_error("'" + text +
-                      "' is no time; one looks like 2026-01-31T23:59:59Z or 2026-01-31T23:59:59.123Z, in UTC");
-  return static_cast<std::int64_t>(::timegm(&parts)) * 1000 + ms;
+/// A mark tells the restored ensemble from the original, and from those that were restored before. A generated one reads
+/// "RANDOM-at-ZXID-epoch-EPOCH", so that each machine gets the same tree and epoch, whatever its clock and the repository say by then.
+constexpr std::string_view before_zxid = "-at-", before_epoch = "-epoch-";
+
+std::string new_mark(zxid_t zxid, epoch_t epoch) {
+  return to_hex_digits(std::random_device{}(), 8) + std::string(before_zxid) + zxid_text(zxid) +
+         std::string(before_epoch) + std::to_string(epoch);
+}
+
+std::optional<zxid_t> zxid_in_mark(std::string_view mark) {
+  const auto begin = mark.find(before_zxid);
+  if (begin == std::string_view::npos) return {};
+  mark.remove_prefix(begin + before_zxid.size());
+  return mark.starts_with("0x") ? parse_hex(mark.substr(0, mark.find('-'))) : std::nullopt;
+}
+
+epoch_t first_epoch(const std::string& mark, const backup::contents& all, const backup::manifest& m) {
+  epoch_t epoch = 0;
+  if (mark.empty()) {
+    // Also beyond an ensemble that was restored before, and has backed itself up here.
+    for (const auto& one : all.bases) epoch = std::max(epoch, last_epoch_of(all, one) + epochs_ahead);
+    return epoch;
+  }
+  const auto at = mark.rfind(before_epoch);
+  if (at == std::string::npos) return last_epoch_of(all, m) + epochs_ahead;
+  std::from_chars(mark.data() + at + before_epoch.size(), mark.data() + mark.size(), epoch);
+  if (epoch <= last_epoch_of(all, m))
+    throw usage_error("the backup " + m.name + " is younger than the mark " + mark +
+                      ": that ensemble runs already; start this node on an empty data-dir");
+  return epoch;
 }
 
 backup::moment moment_of(const restore_options& o) {
   backup::moment out;
+  out.allow_gap = o.allow_gap;
   if (!o.to_zxid.empty()) out.zxid = parse_zxid(o.to_zxid);
-  if (!o.to_time.empty()) out.time_ms = parse_time(o.to_time);
+  if (!o.to_time.empty()) out.time_ms = parse_time_argument(o.to_time, system_clock_ms()).last_ms;
   return out;
 }
 
-/// What all nodes of a restored ensemble begin with.
-struct beginning {
-  /// Tells it from the ensemble that was backed up, and from those that were restored before. One of ours ends with the epoch,
-  /// so that this is the same on each machine, whatever the store has got meanwhile.
-  std::string mark;
-  epoch_t epoch = 0;
-};
-constexpr std::string_view before_epoch = "-epoch-";
-
-beginning beginning_of(const std::string& mark, const backup::contents& all, const backup::manifest& m) {
-  const auto last_epoch = [&](const backup::manifest& one) { return std::max(one.epoch, epoch_of(all.end_of(one))); };
-  if (mark.empty()) {
-    // Also beyond an ensemble that was restored before, and has backed itself up here.
-    epoch_t epoch = 0;
-    for (const auto& one : all.bases) epoch = std::max(epoch, last_epoch(one) + epochs_ahead);
-    char chance[20];
-    std::snprintf(chance, sizeof chance, "%08x", std::random_device{}());
-    return {chance + std::string(before_epoch) + std::to_string(epoch), epoch};
+/// One run of the command: the repository, the moment, and the base backup that leads there.
+class restore_job {
+ public:
+  explicit restore_job(const restore_options& options)
+      : options_(options), when_(moment_of(options)), store_(open_store(options.place, true)) {
+    when_.known_archived = known_archived_zxid(options.place, store_);
+    all_ = list_with_warnings(store_);
+    if (const auto marked = zxid_in_mark(options.mark)) follow_mark(*marked);
+    base_ = wanted(all_, options.name, when_);
   }
-  const auto at = mark.rfind(before_epoch);
-  if (at == std::string::npos) return {mark, last_epoch(m) + epochs_ahead};
-  epoch_t epoch = 0;
-  std::from_chars(mark.data() + at + before_epoch.size(), mark.data() + mark.size(), epoch);
-  if (epoch <= last_epoch(m))
-    throw usage_error("the backup " + m.name + " is younger than the mark " + mark +
-                      ": that ensemble runs already; start this node on an empty data-dir");
-  return {mark, epoch};
-}
 
-bool holds_data(const fs::path& directory) {
-  std::error_code ignored;
-  return fs::exists(directory / "log" / "data.mdb", ignored);
-}
-
-void require_free(const fs::path& directory, bool replace) {
-  if (replace && holds_data(directory))
-    persistence::lock_for_reading(directory);  // refuses a node that runs
-  else
-    persistence::require_foundable(directory);
-}
-
-/// What a stopped node has goes to a directory beside it.
-std::optional<fs::path> move_aside(const fs::path& given) {
-  const auto directory = fs::absolute(given.has_filename() ? given : given.parent_path());
-  if (!holds_data(directory)) return {};
-  const auto unused = persistence::lock_for_reading(directory);  // refuses a node that runs
-  const auto to = directory.string() + ".before-" + utc_text(std::time(nullptr) * std::int64_t{1000}).substr(0, 19);
-  if (::rename(directory.c_str(), to.c_str()) != 0)
-    throw persistence::storage_error(directory.string() + ": cannot be moved to " + to + ": " + std::strerror(errno) +
-                                     "; move what is in it elsewhere by hand");
-  return to;
-}
-
-/// A time within a gap of the log gives an earlier tree than was asked for.
-void warn_of_gap(const restore_options& o, const backup::contents& all, const backup::manifest& m, zxid_t restored) {
-  if (o.to_time.empty() || restored != all.end_of(m)) return;
-  const auto next =
-      std::find_if(all.bases.begin(), all.bases.end(), [&](const auto& other) { return other.last > restored; });
-  if (next == all.bases.end() || next->checkpoint <= restored) return;
-  std::cerr << "troupe: the store has no log from " << zxid_text(restored) << " to " << zxid_text(next->checkpoint)
-            << ", so the tree may be older than that time; the next that it has: --to-zxid="
-            << zxid_text(next->checkpoint) << "\n";
-}
-
-std::unique_ptr<backup::replay> tree_of_backup(const restore_options& o, const backup::store& from,
-                                               const backup::contents& all, const backup::manifest& m) {
-  std::unique_ptr<backup::replay> restored;
-  {
-    progress_bar bar("reading the backup");
-    restored = backup::restore(from, all, m, moment_of(o), nullptr, std::ref(bar));
-  }
-  warn_of_gap(o, all, m, restored->tree().zxid());
-  return restored;
-}
-
-int restore_nodes(const restore_options& o, backup::store& from, const backup::contents& all,
-                  const backup::manifest& m) {
-  const auto when = moment_of(o);
-  const auto begin = beginning_of(o.mark, all, m);
-  for (const auto& directory : o.into) require_free(directory, o.replace);
-  if (o.dry_run) {
-    const auto restored = tree_of_backup(o, from, all, m);
-    std::cout << counted(restored->tree().node_count(), "znode") << " as of " << zxid_text(restored->tree().zxid())
-              << " would be restored; nothing was changed\n";
-    return 0;
-  }
-  for (const auto& directory : o.into) {
-    zxid_t zxid = 0;
-    std::size_t znodes = 0;
-    const auto aside = o.replace ? move_aside(directory) : std::nullopt;
-    try {
-      progress_bar bar("restoring");
-      persistence::found_directory(
-          directory, begin.epoch,
-          [&](persistence::state_store& to) {
-            const auto restored = backup::restore(from, all, m, when, &to, std::ref(bar));
-            zxid = restored->tree().zxid();
-            znodes = restored->tree().node_count();
-            auto rest = restored->tree().take_delta();
-            // Behind all that the old ensemble ever wrote.
-            rest.zxid = make_zxid(begin.epoch, 1);
-            to.write(rest);
-            bar(1, 1);  // the last moment at which it can be interrupted
-          },
-          begin.mark);
-    } catch (...) {
-      if (aside) fs::rename(*aside, directory);
-      throw;
+  void restore_nodes() {
+    const auto epoch = first_epoch(options_.mark, all_, base_);
+    for (const auto& directory : options_.into) {
+      if (options_.replace)
+        persistence::require_replaceable(directory);
+      else
+        persistence::require_foundable(directory);
     }
-    warn_of_gap(o, all, m, zxid);
-    std::cout << directory.string() << ": " << counted(znodes, "znode") << " as of " << zxid_text(zxid)
-              << ", ready for a node to start on" << (aside ? "; what it had is in " + aside->string() : "") << "\n";
+    if (options_.dry_run) {
+      const auto restored = read_tree();
+      std::cout << counted(restored->tree().node_count(), "znode") << " as of " << zxid_text(reached_)
+                << " would be restored; nothing was changed\n";
+      print_reached();
+      return;
+    }
+    auto mark = options_.mark;
+    for (const auto& directory : options_.into) restore_node(directory, epoch, mark);
+    print_reached();
+    report_shortfall();
+    std::cout << "On another machine: the same with --mark=" << mark << ", or an empty data-dir\n";
   }
-  std::cout << "On another machine: the same with --mark=" << begin.mark << ", or an empty data-dir\n";
-  return 0;
-}
 
-int restore_subtree(const restore_options& o, const backup::store& from, const backup::contents& all,
-                    const backup::manifest& m) {
-  std::map<std::string, znode_line, tree::walk_order> lines;
-  {
-    const auto restored = tree_of_backup(o, from, all, m);
-    const auto& tree = restored->tree();
-    tree::walk(tree, o.path, [&](const std::string& path, const tree::znode& node) {
-      if (path == "/zookeeper" || path.starts_with("/zookeeper/")) return;
-      if (tree.stat_of(node).ephemeral_owner == 0) lines.emplace(path, line_of(tree, path, node));
-    });
+  void restore_subtree() {
+    auto restored = read_tree();
+    const subtree_restore earlier(restored->tree(), options_.path);
+    const auto moment = moment_text(*restored, base_);
+    restored.reset();
+    if (earlier.empty()) throw usage_error(options_.path + ": there is no such znode in the backup as of " + moment);
+    std::cout << options_.path << " as of " << moment << ":\n";
+    earlier.write(options_.server, options_.remove, options_.dry_run);
   }
-  if (lines.empty()) throw usage_error(o.path + ": there is no such znode in the backup " + m.name);
-  client to(o.server.servers, o.server.identities, o.server.tls);
-  const auto told = [](const std::string& what) { std::cout << what << "\n"; };
-  const auto removed = o.remove ? remove_others(to, o.path, lines, o.dry_run, told) : 0;
-  const auto done = write_znodes(to, lines, o.dry_run, told);
-  const char* to_do = o.dry_run ? " to " : " ";
-  std::cout << done.created << to_do << (o.dry_run ? "create, " : "created, ") << done.changed << to_do
-            << (o.dry_run ? "change, " : "changed, ") << removed << to_do << (o.dry_run ? "delete, " : "deleted, ")
-            << done.same << " as they were\n";
-  return 0;
-}
+
+ private:
+  void follow_mark(zxid_t marked) {
+    if (when_.zxid && *when_.zxid < marked)
+      throw usage_error("the mark " + options_.mark + " belongs to a restore up to " + zxid_text(marked) +
+                        "; leave --to-zxid out");
+    // Without a moment the newest backup is meant, which may be one of the restored ensemble itself.
+    if (!when_.zxid && !when_.time_ms) first_epoch(options_.mark, all_, wanted(all_, options_.name, {}));
+    when_ = {.zxid = marked};
+  }
+
+  std::unique_ptr<backup::replay> read_tree() {
+    auto restored = with_progress("reading the backup", [&](const auto& told) {
+      return backup::restore(store_, all_, base_, when_, nullptr, told);
+    });
+    note_reached(*restored);
+    report_shortfall();
+    return restored;
+  }
+
+  /// Sets `mark` if it is empty.
+  void restore_node(const fs::path& directory, epoch_t epoch, std::string& mark) {
+    std::string summary;
+    const auto found = [&] {
+      progress_bar bar("restoring");
+      persistence::found_marked_directory(directory, epoch, [&](persistence::state_store& to) {
+        const auto restored = backup::restore(store_, all_, base_, when_, &to, std::ref(bar));
+        note_reached(*restored);
+        persistence::begin_new_history(restored->tree(), epoch, to);
+        summary = counted(restored->tree().node_count(), "znode") + " as of " + zxid_text(reached_);
+        bar(1, 1);  // the last moment at which it can be interrupted
+        if (mark.empty()) mark = new_mark(reached_, epoch);
+        return mark;
+      });
+    };
+    fs::path aside;
+    if (options_.replace)
+      aside = persistence::replace_data(directory, found);
+    else
+      found();
+    std::cout << directory.string() << ": " << summary << ", ready for a node to start on"
+              << (aside.empty() ? "" : "; what it had is in " + aside.string()) << "\n";
+  }
+
+  void note_reached(const backup::replay& restored) {
+    reached_ = restored.tree().zxid();
+    reached_text_ = moment_text(restored, base_);
+  }
+
+  /// The time has a line of its own, because scripts parse the line before it.
+  void print_reached() const { std::cout << "The last transaction is " << reached_text_ << ".\n"; }
+
+  /// Says so if the archive ended before the moment.
+  void report_shortfall() const {
+    if (reached_ != all_.end_of(base_) || when_.zxid == reached_) return;
+    const auto covered = backup::coverage_of(all_, when_.known_archived);
+    const auto* gap = covered.gap_after(reached_);
+    if (gap != nullptr && when_.allow_gap) complain("restored only up to " + zxid_text(reached_) + ": " + gap->text());
+    if (gap == nullptr && (when_.zxid || when_.time_ms) && reached_ == covered.ranges.back().last)
+      std::cout << "The repository has no later transaction than " << zxid_text(reached_) << ".\n";
+  }
+
+  const restore_options& options_;
+  backup::moment when_;
+  backup::store store_;
+  backup::contents all_;
+  backup::manifest base_;
+  zxid_t reached_ = 0;
+  std::string reached_text_;
+};
 
 int restore_command(restore_options& o) {
   complete(o.place);
@@ -210,11 +198,18 @@ int restore_command(restore_options& o) {
         "into a running ensemble)");
   if (!o.server.servers.empty() && o.path.empty())
     throw usage_error("restore: --path=/a is missing: what is to be restored in the running ensemble; / is everything");
-  auto from = open_store(o.place.config);
-  const auto all = from.list();
-  for (const auto& problem : all.problems) complain(problem);
-  const auto m = wanted(all, o.name, moment_of(o));
-  return o.into.empty() ? restore_subtree(o, from, all, m) : restore_nodes(o, from, all, m);
+  try {
+    restore_job job(o);
+    if (o.into.empty())
+      job.restore_subtree();
+    else
+      job.restore_nodes();
+  } catch (const backup::archive_gap& e) {
+    throw backup::archive_gap(std::string(e.what()) +
+                              "\nnothing was restored; --allow-gap restores the last state before the gap, and "
+                              "`troupe backup list` shows what is restorable");
+  }
+  return std::cout.flush() ? 0 : 1;
 }
 
 }  // namespace
@@ -240,9 +235,14 @@ run_command add_restore(CLI::App& app) {
       ->type_name("NAME");
   auto* zxid =
       command->add_option("--to-zxid", options->to_zxid, "as it was right after this transaction")->type_name("ZXID");
-  command->add_option("--to-time", options->to_time, "as it was then, such as 2026-01-31T23:59:59Z")
+  command
+      ->add_option("--to-time", options->to_time,
+                   "as it was then: 2026-01-31T23:59:59Z, with an offset such as +02:00, \"2026-01-31 23:59 local\",\n"
+                   "or \"10 minutes ago\". Without a zone: UTC")
       ->type_name("TIME")
       ->excludes(zxid);
+  command->add_flag("--allow-gap", options->allow_gap,
+                    "if the log archive has a gap before that moment: restores the last state before the gap");
   add_server_options(*command, options->server);
   add_path_option(*command, options->path, "with --server: this znode and what is below it")->needs("--server");
   command->add_flag("--delete", options->remove, "with --server: deletes what is below it and not in the backup")

@@ -30,8 +30,10 @@ void print_backups(const node_report& from) {
   const auto proven_ms = from.backup_proven_age_ms.value_or(-1);
   const auto proven = proven_ms < 0 ? "none proven to restore yet" : "proven to restore " + age_text(proven_ms);
   std::printf("backups: %s, %s\n", taken.c_str(), proven.c_str());
+  if (from.backups_failing)
+    std::printf("backups need attention: the repository is unavailable, or a restore test has failed\n");
   if (from.backup_late_ms)
-    std::printf("backups are late: the transactions of the last %" PRId64 " s are not in the store\n",
+    std::printf("backups are late: the transactions of the last %" PRId64 " s are not in the repository\n",
                 *from.backup_late_ms / 1000);
 }
 
@@ -54,7 +56,7 @@ int status_command(const std::filesystem::path& directory) {
       continue;
     }
     add_sessions(n.config, timeout_ms, *report);
-    // Only the node that takes the backups knows that they are late.
+    // Of release 0.2, only the node that takes the backups knows that they are late.
     const bool known_to_be_late = knows_backups && knows_backups->backup_late_ms;
     if (report->backup_age_ms && !known_to_be_late) knows_backups = report;
     serving.push_back(n.config.id);

@@ -24,7 +24,7 @@ struct tree_options {
 
 struct diff_options {
   std::string before, after, path = "/";
-  std::filesystem::path key_file;
+  backup_place access;
 };
 
 std::unique_ptr<tree::database> tree_of(const kept_history& of, const std::string& at) {
@@ -32,7 +32,7 @@ std::unique_ptr<tree::database> tree_of(const kept_history& of, const std::strin
 }
 
 int tree_command(const tree_options& o) {
-  if (o.of.place.empty()) throw usage_error("tree: --data=DATA-DIR is missing, or --backup=DIR");
+  if (!o.of.is_named()) throw usage_error("tree: --data=DATA-DIR is missing, or --repository=WHERE");
   const auto tree = tree_of(o.of, o.at);
   if (tree->find(o.path) == nullptr) {
     complain(o.path + ": there is no such znode as of " + persistence::zxid_text(tree->zxid()));
@@ -55,15 +55,15 @@ int tree_command(const tree_options& o) {
 }
 
 /// "DIR" or "DIR@ZXID".
-std::unique_ptr<tree::database> named_tree(const std::string& name, const std::filesystem::path& key_file) {
+std::unique_ptr<tree::database> named_tree(const std::string& name, const backup_place& access) {
   const auto at = std::min(name.rfind("@0x"), name.size());
-  return tree_of({name.substr(0, at), key_file}, at == name.size() ? "" : name.substr(at + 1));
+  return tree_of({name.substr(0, at), access}, at == name.size() ? "" : name.substr(at + 1));
 }
 
 /// Exit code 1 if they differ, as diff has it.
 int diff_command(const diff_options& o) {
-  const auto before = named_tree(o.before, o.key_file);
-  const auto after = named_tree(o.after, o.key_file);
+  const auto before = named_tree(o.before, o.access);
+  const auto after = named_tree(o.after, o.access);
   bool same = true;
   tree::walk(*before, o.path, [&](const std::string& path, const tree::znode& node) {
     const auto old = line_of(*before, path, node);
@@ -111,11 +111,11 @@ run_command add_diff(CLI::App& app) {
                          "times: DIR@ZXID. Exit code 1 if they differ.");
   command
       ->add_option("before", options->before,
-                   "a data-dir, or what `troupe tree --backup` takes; DIR@0xZXID: as it was then")
+                   "a data-dir, or what `troupe tree --repository` takes; DIR@0xZXID: as it was then")
       ->required();
   command->add_option("after", options->after, "another one")->required();
   add_path_option(*command, options->path, "only this znode and what is below it");
-  command->add_option("--key-file", options->key_file, "if backups are encrypted")->type_name("FILE");
+  add_access_options(*command, options->access.config);
   return [options] { return diff_command(*options); };
 }
 

@@ -1,7 +1,5 @@
 /// `troupe why`: what nodes remember of themselves, of a session, or of requests that were slow, in one list by time.
 
-#include <httplib.h>
-
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
@@ -11,21 +9,18 @@
 #include <utility>
 #include <vector>
 
+#include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/ensemble_directory.hpp"
+#include "tools/commands/http_nodes.hpp"
 
 namespace troupe::tools {
 namespace {
 
 struct why_options {
-  std::string session;              ///< as clients and logs print it; empty: whatever happened
-  bool slow = false;                ///< in its place: requests that were slow
-  std::filesystem::path directory;  ///< of `troupe up`; empty: only `nodes`
-  std::vector<std::string> nodes;   ///< HOST:PORT, their HTTP ports; with https:// in front, those with TLS
-  std::string authorities;          ///< PEM file: who signs their certificates; empty: those whom this machine trusts
+  std::string session;  ///< as clients and logs print it; empty: whatever happened
+  bool slow = false;    ///< in its place: requests that were slow
+  http_nodes nodes;
 };
-
-constexpr int why_patience_s = 5;
 
 struct told_event {
   std::int64_t at_ms;
@@ -46,67 +41,10 @@ std::string moment_text(std::int64_t at_ms) {
   return all;
 }
 
-struct asked_node {
-  endpoint where;
-  bool tls = false;
-};
-
-/// HOST:PORT, also of an address as a browser shows it.
-std::string authority_of(std::string address) {
-  for (const std::string_view scheme : {"http://", "https://"}) {
-    if (address.starts_with(scheme)) address.erase(0, scheme.size());
-  }
-  return address.substr(0, address.find('/'));
-}
-
-std::vector<asked_node> nodes_of(const why_options& options) {
-  std::vector<asked_node> found;
-  if (!options.directory.empty()) {
-    for (const auto& n : read_ensemble(options.directory)) {
-      if (n.config.http_port == 0)
-        throw usage_error(n.name() + " has no HTTP port: give it an http-port in " + n.config_file().string());
-      found.push_back({{n.config.http_address, n.config.http_port}, n.config.http_tls});
-    }
-  }
-  for (const auto& text : options.nodes) {
-    const bool tls = text.starts_with("https://");
-    const auto where = parse_endpoint(authority_of(text));
-    if (!where) throw usage_error("--node=" + text + " is not HOST:PORT, the HTTP port of a node");
-    found.push_back({*where, tls});
-  }
-  if (found.empty()) throw usage_error("say which nodes to ask: --dir=DIR of `troupe up`, or --node=HOST:PORT");
-  return found;
-}
-
-std::string cause_of(httplib::Error error) {
-  switch (error) {
-    case httplib::Error::Connection:
-    case httplib::Error::ConnectionTimeout:
-      return "the node is down, or this is not its http-port";
-    case httplib::Error::SSLConnection:
-      return "it speaks no TLS; leave https:// out";
-    case httplib::Error::SSLServerVerification:
-      return "its certificate is not for this name, or not of an authority in --tls-authorities=FILE";
-    case httplib::Error::Read:
-      return "the node hangs, or this is not its http-port, or it wants https:// in front";
-    default:
-      return httplib::to_string(error);
-  }
-}
-
 /// What is wrong, or nothing.
-std::string ask_why(const asked_node& node, const std::string& authorities, const std::string& question,
-                    std::vector<told_event>& events) {
-  const auto& where = node.where;
-  httplib::Client client((node.tls ? "https://" : "http://") + where.text());
-  if (!authorities.empty()) client.set_ca_cert_path(authorities.c_str());
-  client.set_connection_timeout(why_patience_s);
-  client.set_read_timeout(why_patience_s);
-  const auto answer = client.Get("/why?" + question);
-  if (!answer) return where.text() + " does not answer: " + cause_of(answer.error());
-  const auto told = nlohmann::json::parse(answer->body, nullptr, false);
-  if (answer->status != 200 || !told.contains("events"))
-    return where.text() + ": " + (told.contains("error") ? told["error"].get<std::string>() : "is no node of Troupe");
+std::string ask_why(const asked_node& node, const std::string& question, std::vector<told_event>& events) {
+  nlohmann::json told;
+  if (auto wrong = get_json(node, "/why?" + question, {}, "events", told); !wrong.empty()) return wrong;
   for (const auto& one : told["events"])
     events.push_back({one["at_ms"], told["node"], one["text"], one["kind"] == "node", one["session"]});
   return {};
@@ -139,8 +77,8 @@ int why_command(const why_options& options) {
   const auto question = question_of(options);
   std::vector<told_event> events;
   bool all_answered = true;
-  for (const auto& where : nodes_of(options)) {
-    const auto wrong = ask_why(where, options.authorities, question, events);
+  for (const auto& where : nodes_of(options.nodes)) {
+    const auto wrong = ask_why(where, question, events);
     if (wrong.empty()) continue;
     complain(wrong);
     all_answered = false;
@@ -151,7 +89,7 @@ int why_command(const why_options& options) {
   for (const auto& one : events) {
     std::cout << moment_text(one.at_ms) << "  node " << one.node << (one.of_node ? " " : ": ");
     if (!one.of_node && question == "lately") std::cout << "session " << one.session << " ";
-    std::cout << one.text << "\n";
+    std::cout << printable(one.text) << "\n";
   }
   if (events.empty() && all_answered) std::cout << nothing_known(options) << " in the last 15 minutes.\n";
   return std::cout.flush() && all_answered && !events.empty() ? 0 : 1;
@@ -169,15 +107,7 @@ run_command add_why(CLI::App& app) {
   command->add_option("session", options->session, "as clients and logs print it, such as 0x1000a2b3c4d0001")
       ->type_name("SESSION");
   command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");
-  command->add_option("--dir", options->directory, "asks the nodes of this directory of `troupe up`")->type_name("DIR");
-  command
-      ->add_option("--node", options->nodes,
-                   "asks the node with this HTTP port; https:// in front: with TLS; repeatable")
-      ->type_name("HOST:PORT")
-      ->allow_extra_args(false);
-  command->add_option("--tls-authorities", options->authorities, "of these nodes: who signs their certificates")
-      ->type_name("FILE")
-      ->envname("TROUPE_TLS_AUTHORITIES");
+  add_http_nodes_options(*command, options->nodes);
   return [options] { return why_command(*options); };
 }
 

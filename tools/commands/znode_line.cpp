@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "base/base64.hpp"
+#include "base/printable.hpp"
 #include "cluster/tree/path.hpp"
 #include "persistence/store/log_store.hpp"
 #include "schema/expiring.hpp"
@@ -23,7 +24,7 @@ std::string decoded_data(const std::string& text) {
   return std::move(*data);
 }
 
-std::string dumped(const json& line) { return line.dump(-1, ' ', false); }
+std::string dumped(const json& line) { return printable_json(line.dump(-1, ' ', false)); }
 
 bool is_text(const std::string& data) {
   try {
@@ -55,6 +56,15 @@ session_id expiry_of(const json& line) {
   return ttl_owner(ms);
 }
 
+std::int32_t sequence_of(const json& line) {
+  if (!line.contains("sequence")) return 0;
+  const auto& sequence = line.at("sequence");
+  const auto number = sequence.is_number_integer() ? sequence.get<std::int64_t>() : -1;
+  if (number < 0 || number > INT32_MAX)
+    throw std::runtime_error("sequence must be a whole number from 0 to " + std::to_string(INT32_MAX));
+  return static_cast<std::int32_t>(number);
+}
+
 }  // namespace
 
 zk::acl_list without_open_acl(zk::acl_list list) {
@@ -76,6 +86,7 @@ std::string json_of(const znode_line& line, const zk::stat* stat) {
         {{"scheme", entry.who.scheme}, {"id", entry.who.name}, {"perms", zk::permissions_text(entry.perms)}});
   if (line.expiry == container_owner) out["container"] = true;
   if (is_ttl_owner(line.expiry)) out["ttl"] = ttl_of(line.expiry);
+  if (line.sequence != 0) out["sequence"] = line.sequence;
   if (stat != nullptr) {
     out["czxid"] = persistence::zxid_text(stat->czxid);
     out["mzxid"] = persistence::zxid_text(stat->mzxid);
@@ -106,6 +117,7 @@ znode_line parse_znode(std::string_view text) {
                          {entry.at("scheme").get<std::string>(), entry.at("id").get<std::string>()}});
     out.acl = without_open_acl(std::move(out.acl));
     out.expiry = expiry_of(in);
+    out.sequence = sequence_of(in);
     return out;
   } catch (const json::exception& e) {
     throw std::runtime_error(std::string("is no znode in JSON: ") + e.what());
@@ -123,7 +135,8 @@ znode_line line_of(const tree::database& db, const std::string& path, const tree
 std::string acl_text(const zk::acl_list& list) {
   std::string out;
   for (const auto& entry : list)
-    out += (out.empty() ? "" : ",") + entry.who.scheme + ":" + entry.who.name + ":" + zk::permissions_text(entry.perms);
+    out += (out.empty() ? "" : ",") + entry.who.scheme + ":" + printable(entry.who.name) + ":" +
+           zk::permissions_text(entry.perms);
   return out.empty() ? "world:anyone:cdrwa" : out;
 }
 

@@ -4,7 +4,8 @@
 ///     {"path":"/a","data":"text","acl":[{"scheme":"digest","id":"ann:...","perms":"cdrwa"}]}
 ///
 /// Data that are no UTF-8 stand as "base64"; a znode without data has "data":null. Without "acl" it is open to all.
-/// A container has "container":true, a znode with a time to live "ttl" in milliseconds.
+/// A container has "container":true, a znode with a time to live "ttl" in milliseconds. "sequence" is the number of the next
+/// sequential child.
 
 #include <optional>
 #include <string>
@@ -20,6 +21,7 @@ struct znode_line {
   std::optional<std::string> data;
   zk::acl_list acl;       ///< empty: open to all
   session_id expiry = 0;  ///< a mark of schema/expiring.hpp. 0: it stays, or it was read by a client, who can't tell
+  std::int32_t sequence = 0;  ///< the number of its next sequential child; 0: not stated
   bool operator==(const znode_line&) const = default;
 };
 

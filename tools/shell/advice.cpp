@@ -76,7 +76,7 @@ std::string advice_for(const refusal& refused, znodes& nodes) try {
     case zk::err::not_read_only:
       return "This server has lost its quorum: it only reads until enough of the others are back";
     case zk::err::system_error:
-      return "A leader of Troupe answers so when its disk is full: `troupe why` tells";
+      return "Troupe answers so when the ensemble lacks disk space or memory: `troupe why` tells which";
     case zk::err::unimplemented:
       return "This server does not know the request";
     default:

@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "base/hex.hpp"
+#include "base/printable.hpp"
 #include "schema/zookeeper_records.hpp"
 
 namespace troupe::tools::cli {
@@ -40,7 +41,7 @@ std::string acl_text(const zk::acl_list& list) {
   std::string text;
   for (const auto& entry : list) {
     if (!text.empty()) text += '\n';
-    text += "'" + entry.who.scheme + ",'" + entry.who.name + "\n: " + zk::permissions_text(entry.perms);
+    text += "'" + entry.who.scheme + ",'" + printable(entry.who.name) + "\n: " + zk::permissions_text(entry.perms);
   }
   return text;
 }
@@ -93,19 +94,10 @@ std::string hex_dump(std::string_view data) {
 }
 
 bool is_utf8(std::string_view text) {
-  for (std::size_t at = 0; at < text.size();) {
-    const auto first = static_cast<unsigned char>(text[at]);
-    const std::size_t length = first < 0x80 ? 1 : first >> 5 == 6 ? 2 : first >> 4 == 14 ? 3 : first >> 3 == 30 ? 4 : 0;
-    if (length == 0 || at + length > text.size()) return false;
-    std::uint32_t point = length == 1 ? first : first & (0x7FU >> length);
-    for (std::size_t i = 1; i < length; ++i) {
-      const auto next = static_cast<unsigned char>(text[at + i]);
-      if (next >> 6 != 2) return false;
-      point = point << 6 | (next & 0x3FU);
-    }
-    constexpr std::array<std::uint32_t, 5> least{0, 0, 0x80, 0x800, 0x10000};
-    if (point < least[length] || point > 0x10FFFF || (point >= 0xD800 && point < 0xE000)) return false;
-    at += length;
+  while (!text.empty()) {
+    const auto length = utf8_length(text);
+    if (length == 0) return false;
+    text.remove_prefix(length);
   }
   return true;
 }

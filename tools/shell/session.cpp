@@ -148,6 +148,7 @@ void session::connect() {
   client_options to;
   to.servers = with_ports(options_.servers.substr(0, options_.servers.find('/')));
   to.identities = options_.identities;
+  to.sasl = options_.sasl;
   to.tls = options_.tls;
   to.session_timeout_ms = options_.timeout_ms;
   to.read_only = options_.read_only;

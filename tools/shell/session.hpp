@@ -36,6 +36,7 @@ struct session_options {
   bool read_only = false;
   bool patient = false;  ///< waits for servers as long as `timeout_ms`, instead of asking each of them once
   std::vector<client_options::identity> identities;
+  zkclient::sasl_login sasl;
   client_options::tls_files tls;
 };
 

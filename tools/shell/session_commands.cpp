@@ -1,5 +1,6 @@
 /// The session and the shell itself.
 
+#include "base/printable.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/json_forms.hpp"
 
@@ -26,7 +27,7 @@ void who_am_i(shell& in, const arguments&) {
     return in.say_json({{"identities", list}});
   }
   in.say("Auth scheme: User");
-  for (const auto& [scheme, user] : found) in.say(scheme + ": " + user);
+  for (const auto& [scheme, user] : found) in.say(scheme + ": " + printable(user));
 }
 
 void version(shell& in, const arguments&) {

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/hex.hpp"
+#include "base/printable.hpp"
 #include "tools/shell/advice.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/formats.hpp"
@@ -28,7 +29,7 @@ std::string zkcli_usage() {
 
 /// JSON has no bytes: what is no text is said to be so.
 std::string to_line(const nlohmann::ordered_json& value) {
-  return value.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  return printable_json(value.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }
 
 }  // namespace
@@ -119,14 +120,17 @@ void shell::fail(const command_error& error) {
 
 void shell::warn(const std::string& line) {
   std::cout << std::flush;
-  std::cerr << line << std::endl;
+  std::cerr << printable_lines(line) << std::endl;
 }
 
 void shell::advise(const std::string& line) {
   if (!options_.like_zkcli) warn("  " + line);
 }
 
-void shell::say(const std::string& lines) {
+void shell::say(const std::string& text) {
+  // Standard output may be a terminal while the commands come from a pipe. A file or a pipe gets a znode's data unchanged.
+  static const bool to_terminal = ::isatty(STDOUT_FILENO) == 1;
+  const auto lines = to_terminal ? printable_lines(text) : text;
   if (!options_.terminal || all_wanted_) {
     std::cout << lines << '\n';
     return;
@@ -187,7 +191,7 @@ void shell::on_event(const watch_event& event) {
     say_json({{"event", event_name(event.type)}, {"path", event.path}, {"zxid", to_hex(event.zxid)}});
   } else {
     std::cout << "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:" << event_name(event.type)
-              << " path:" << event.path << "\n";
+              << " path:" << printable(event.path) << "\n";
   }
   std::cout << std::flush;
   if (after_telling) after_telling();

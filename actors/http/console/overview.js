@@ -113,7 +113,8 @@ function backupsOf(n) {
   return facts([
     ["Newest", n.backup_age < 0 ? "none yet" : `${duration(n.backup_age)} ago`],
     ["Proven to restore", make("span", { class: late && "said bad" }, n.backup_proven_age < 0 ? "never" : `${duration(n.backup_proven_age)} ago`)],
-    ...(n.backup_here ? [["Log waits for the store", make("span", { class: n.backup_late > 0 && "said bad" }, duration(n.backup_lag))]] : []),
+    ["Archive lag", make("span", { class: n.backup_late > 0 && "said bad" }, duration(n.backup_lag))],
+    ["State", make("span", { class: !n.backup_healthy && "said bad" }, n.backup_healthy ? "healthy" : "needs attention")],
     ["Tries that failed", String(n.backup_failures)],
   ]);
 }

@@ -36,7 +36,8 @@ std::string_view resulting_path(const operation& request, audit_recorder::change
   while (!applied.empty()) {
     const auto& change = applied.front();
     applied = applied.subspan(1);
-    if (change.what == tree::applied_change::kind::created && change.path.starts_with(request.path)) return change.path;
+    const bool is_create = audit_name(static_cast<zk::op>(change.op)) == "create";
+    if (is_create && change.path.starts_with(request.path)) return change.path;
   }
   return request.path;
 }
@@ -75,11 +76,11 @@ void audit_recorder::add_write(const connection& client, const waiting& request,
     std::vector<operation> parts;
     if (error != zk::err::ok || !decode_multi(request.request, parts)) return add_without_path();
     for (const auto& part : parts)
-      if (part.op != zk::op::check) add(audit_entry_of(part, resulting_path(part, applied)));
+      if (!is_check(part.op)) add(audit_entry_of(part, resulting_path(part, applied)));
     return;
   }
   if (request.op == zk::op::reconfig || request.op == zk::op::hand_over) return add_without_path();
-  if (about(request.op).by != service::change) return;
+  if (about(request.op).by != service::change || is_check(request.op)) return;
   operation single;
   jute::reader body(request.request);
   if (!decode(request.op, body, single)) return add_without_path();

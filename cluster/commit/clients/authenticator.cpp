@@ -10,11 +10,27 @@
 
 namespace troupe::commit {
 
+namespace {
+
+constexpr char gssapi_token_tag = 0x60;
+/// Tickets of Active Directory list the user's groups, and reach 64 KiB.
+constexpr std::size_t max_kerberos_token_bytes = 128 << 10;
+constexpr std::size_t max_kerberos_queue_bytes = 32 << 20;
+
+std::size_t queued_bytes_of(std::string_view token) {
+  constexpr std::size_t state_bytes = 2 << 10;
+  return token.size() + state_bytes;
+}
+
+}  // namespace
+
 void authenticator::on_auth(connection& client, std::int32_t xid, std::string_view body, effects& fx) {
   jute::reader in(body);
   in.i32();  // type: always 0
   const auto scheme = in.ustring();
   const auto secret = in.buffer();
+  // Without a reply, as in ZooKeeper: the client then tries the next server, which may be the right one.
+  if (scheme == "ensemble" && !is_for_this_ensemble(client, secret, fx)) return connections_.close(client, fx);
   const bool succeeded = in.ok() && authenticate(client, scheme, secret, fx);
   audit_.record_login(client, scheme, succeeded, fx);
   // ZooKeeper's replies to auth carry zxid 0.
@@ -25,19 +41,34 @@ void authenticator::on_auth(connection& client, std::int32_t xid, std::string_vi
 bool authenticator::authenticate(connection& client, std::string_view scheme, std::string_view secret,
                                  effects& fx) const {
   // "ip" and "x509" add nothing: the connection has had these identities since it was opened.
-  if (scheme == "ip") return true;
+  if (scheme == "ip" || scheme == "ensemble") return true;
   if (scheme == "x509")
     return std::any_of(client.creds->begin(), client.creds->end(),
                        [](const zk::id& id) { return id.scheme == "x509"; });
-  if (scheme == "digest") {
-    auto identity = tree::digest_id(secret);
+  if (scheme == "digest" && settings_.accepts_digest) {
+    if (secret.data() == nullptr) return false;  // null, which ZooKeeper tells from empty
+    auto identity = tree::digest_id(secret, settings_.digest_algorithm);
     const bool is_superuser = !settings_.super_digest.empty() && identity.name == settings_.super_digest;
     if (is_superuser && !add_superuser(client, fx)) return false;
     return add_identity(client, std::move(identity), fx);
   }
   const auto& token = settings_.operator_token;
   if (scheme != "operator" || token.empty() || secret.size() != token.size()) return false;
-  return CRYPTO_memcmp(secret.data(), token.data(), token.size()) == 0 && add_superuser(client, fx);
+  client.is_operator = CRYPTO_memcmp(secret.data(), token.data(), token.size()) == 0;
+  return client.is_operator && add_superuser(client, fx);
+}
+
+bool authenticator::is_for_this_ensemble(const connection& client, std::string_view name, effects& fx) const {
+  const auto& names = settings_.ensemble_names;
+  if (name.empty() || names.empty() || std::find(names.begin(), names.end(), name) != names.end()) return true;
+  fx.log.push_back("disconnected the client at " + client.creds->front().name +
+                   ": it expects an ensemble whose name is not in ensemble-auth-names");
+  audit_.record_login(client, "ensemble", false, fx);
+  return false;
+}
+
+void authenticator::exempt_from_acls(conn_id id, effects& fx) {
+  if (auto* client = connections_.find(id)) add_identity(*client, acl_exemption, fx);
 }
 
 void authenticator::on_sasl(connection& client, std::int32_t xid, std::string_view body, effects& fx) {
@@ -45,18 +76,74 @@ void authenticator::on_sasl(connection& client, std::int32_t xid, std::string_vi
   const auto token = in.buffer();
   if (!in.ok()) return connections_.close(client, fx);
   // A null token makes the client continue without SASL.
-  if (settings_.users.empty()) return send_sasl_reply(client, xid, zk::err::ok, nullptr, fx);
-  if (client.sasl_nonce.empty()) {  // the first step, whose token is empty
+  if (settings_.users.empty() && !settings_.accepts_kerberos)
+    return send_sasl_reply(client, xid, zk::err::ok, nullptr, fx);
+  // No mechanism is named: the first token of DIGEST-MD5 is empty.
+  const bool begins_kerberos = client.sasl_nonce.empty() && token.starts_with(gssapi_token_tag);
+  if (client.kerberos_state || begins_kerberos) return submit_kerberos(client, xid, token, fx);
+  on_digest_md5(client, xid, token, fx);
+}
+
+void authenticator::on_digest_md5(connection& client, std::int32_t xid, std::string_view token, effects& fx) {
+  if (settings_.users.empty())
+    return fail_sasl(client, xid, "the client uses DIGEST-MD5, and this node has only Kerberos", fx);
+  if (client.sasl_nonce.empty()) {
     client.sasl_nonce = tree::nonce_of(settings_.nonce_secret, ++nonces_issued_);
     const auto challenge = tree::digest_md5_challenge(client.sasl_nonce);
     return send_sasl_reply(client, xid, zk::err::ok, &challenge, fx);
   }
   const auto login = tree::check_digest_md5(token, std::exchange(client.sasl_nonce, {}), settings_.users);
-  const bool succeeded = login && add_identity(client, {"sasl", login->user}, fx) &&
-                         (login->user != settings_.super_user || add_superuser(client, fx));
-  audit_.record_login(client, "sasl", succeeded, fx);
-  if (succeeded) return send_sasl_reply(client, xid, zk::err::ok, &login->proof, fx);
-  send_sasl_reply(client, xid, is_enforced("sasl") ? not_authenticated : zk::err::auth_failed, nullptr, fx);
+  if (!login) return fail_sasl(client, xid, "unknown user or wrong password", fx);
+  complete_sasl(client, xid, login->user, &login->proof, fx);
+}
+
+void authenticator::submit_kerberos(connection& client, std::int32_t xid, std::string_view token, effects& fx) {
+  if (!settings_.accepts_kerberos)
+    return fail_sasl(client, xid, "the client uses Kerberos, and this node has no keytab", fx);
+  if (token.size() > max_kerberos_token_bytes)
+    return fail_sasl(client, xid, "the Kerberos token is larger than 128 KiB", fx);
+  if (kerberos_bytes_ + queued_bytes_of(token) > max_kerberos_queue_bytes) {
+    // Not AUTHFAILED, which is final for Java clients: after a disconnect they try again.
+    fx.log.push_back("disconnected session " + to_hex(client.session) + ": too many Kerberos logins are waiting");
+    return connections_.close(client, fx);
+  }
+  kerberos_bytes_ += queued_bytes_of(token);
+  client.awaits_kerberos = true;
+  auto& step = fx.kerberos.emplace_back();
+  step.conn = client.id;
+  step.xid = xid;
+  step.token = token;
+  step.state = std::exchange(client.kerberos_state, nullptr);
+}
+
+void authenticator::on_kerberos_result(kerberos_step step, effects& fx) {
+  kerberos_bytes_ -= queued_bytes_of(step.token);
+  auto* client = connections_.find(step.conn);
+  if (!client) return;
+  client->awaits_kerberos = false;
+  // The last reply must be a null token: after an empty one, Java's client waits for ever.
+  if (!step.identity.empty()) return complete_sasl(*client, step.xid, step.identity, nullptr, fx);
+  if (!step.reply) return fail_sasl(*client, step.xid, step.error, fx);
+  client->kerberos_state = std::move(step.state);
+  send_sasl_reply(*client, step.xid, zk::err::ok, &*step.reply, fx);
+}
+
+void authenticator::complete_sasl(connection& client, std::int32_t xid, const std::string& user,
+                                  const std::string* last_token, effects& fx) {
+  const auto& superusers = settings_.sasl_super_users;
+  const bool is_superuser = std::find(superusers.begin(), superusers.end(), user) != superusers.end();
+  if (!add_identity(client, {"sasl", user}, fx) || (is_superuser && !add_superuser(client, fx)))
+    return fail_sasl(client, xid, "the connection has too many identities", fx);
+  audit_.record_login(client, "sasl", true, fx);
+  send_sasl_reply(client, xid, zk::err::ok, last_token, fx);
+}
+
+void authenticator::fail_sasl(connection& client, std::int32_t xid, const std::string& why, effects& fx) {
+  audit_.record_login(client, "sasl", false, fx);
+  fx.log.push_back("the SASL login of session " + to_hex(client.session) + " from " + client.creds->front().name +
+                   " failed: " + why);
+  const auto unless_enforced = settings_.allows_failed_sasl ? zk::err::ok : zk::err::auth_failed;
+  send_sasl_reply(client, xid, is_enforced("sasl") ? not_authenticated : unless_enforced, nullptr, fx);
 }
 
 /// SetSASLResponse. Its zxid is always 0.

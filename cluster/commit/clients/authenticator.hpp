@@ -17,17 +17,25 @@ class authenticator {
 
   /// Answers at once. A failure closes the connection.
   void on_auth(connection&, std::int32_t xid, std::string_view body, effects&);
-  /// One step of a DIGEST-MD5 exchange (digest_md5.hpp). Answers at once. A failure closes the connection.
+  /// One step of a SASL login. DIGEST-MD5 is answered at once, and Kerberos by on_kerberos_result.
   void on_sasl(connection&, std::int32_t xid, std::string_view body, effects&);
+  void on_kerberos_result(kerberos_step, effects&);
+  void exempt_from_acls(conn_id, effects&);
   void on_certificate(connection&, std::string_view subject, effects&);
 
   /// Whether the connection has an identity of one of the enforced schemes. True if none is enforced.
   bool is_authenticated(const connection& client) const {
-    return settings_.enforced_schemes.empty() || has_enforced_identity(client);
+    return settings_.enforced_schemes.empty() || client.is_operator || has_enforced_identity(client);
   }
+  bool may_reconfigure(const connection& client) const { return settings_.allows_reconfig || client.is_operator; }
 
  private:
   bool authenticate(connection&, std::string_view scheme, std::string_view secret, effects&) const;
+  bool is_for_this_ensemble(const connection&, std::string_view name, effects&) const;
+  void on_digest_md5(connection&, std::int32_t xid, std::string_view token, effects&);
+  void submit_kerberos(connection&, std::int32_t xid, std::string_view token, effects&);
+  void complete_sasl(connection&, std::int32_t xid, const std::string& user, const std::string* last_token, effects&);
+  void fail_sasl(connection&, std::int32_t xid, const std::string& why, effects&);
   /// False if the connection has too many identities.
   bool add_identity(connection&, zk::id, effects&) const;
   bool add_superuser(connection& client, effects& fx) const { return add_identity(client, {"super", ""}, fx); }
@@ -39,6 +47,7 @@ class authenticator {
   connection_table& connections_;
   const audit_recorder& audit_;
   std::uint64_t nonces_issued_ = 0;
+  std::size_t kerberos_bytes_ = 0;  ///< of the steps that the acceptor has
 };
 
 }  // namespace troupe::commit

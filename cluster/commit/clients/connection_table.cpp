@@ -56,6 +56,13 @@ void connection_table::on_closed(conn_id id, effects& fx) {
   erase(*client);
 }
 
+connection* connection_table::take_scheduled() {
+  auto* client = find(scheduled_.front());
+  scheduled_.pop_front();
+  if (client) client->is_scheduled = false;
+  return client;
+}
+
 void connection_table::mark_persistent_watcher(connection& client) {
   if (!std::exchange(client.may_have_persistent_watch, true)) ++persistent_watchers_;
 }

@@ -5,6 +5,7 @@
 /// in that case.
 
 #include <algorithm>
+#include <deque>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -67,6 +68,14 @@ class connection_table {
   /// The gateway has lost the connection.
   void on_closed(conn_id, effects&);
 
+  /// Puts the connection at the end of the line of those whose deferred frames wait for a turn.
+  void schedule(connection& client) {
+    if (!std::exchange(client.is_scheduled, true)) scheduled_.push_back(client.id);
+  }
+  bool any_scheduled() const { return !scheduled_.empty(); }
+  /// Takes the first connection out of that line. Null if it has been closed.
+  connection* take_scheduled();
+
   /// The connection has asked for a persistent watch. Removing the watch does not undo this.
   void mark_persistent_watcher(connection&);
   bool has_persistent_watchers() const { return persistent_watchers_ > 0; }
@@ -77,6 +86,7 @@ class connection_table {
   subscription_service& subscriptions_;
   std::unordered_map<conn_id, connection> connections_;
   std::unordered_map<session_id, conn_id> attached_;
+  std::deque<conn_id> scheduled_;
   std::size_t persistent_watchers_ = 0;
 };
 

@@ -69,14 +69,16 @@ bool session_opener::connect_without_leader(connection& client, const connect_re
   }
   if (request.session != 0) {
     if (!service_.read_only) return false;
-    if (const auto* known = replica_.db().find_session(request.session)) {
-      accept(client, request.session, known->timeout_ms, fx);
-      return true;
-    }
-    // The other nodes may know this session, so this node must not report it as expired. An actor client reads under
-    // a new local session meanwhile, and keeps its own for a node with a quorum.
+    // Only a quorum knows whether a global session lives. ZooKeeper's clients would take a renewal as proof that it does,
+    // and a refusal as its expiry, so they get no answer.
     if (!on_actor_port(client.id)) {
       connections_.close(client, fx);
+      return true;
+    }
+    // An actor client counts as disconnected here. If this node does not know its session, the client reads under a new
+    // local session meanwhile, and keeps its own for a node with a quorum.
+    if (const auto* known = replica_.db().find_session(request.session)) {
+      accept(client, request.session, known->timeout_ms, fx);
       return true;
     }
   }

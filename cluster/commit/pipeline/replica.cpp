@@ -12,6 +12,7 @@ namespace troupe::commit {
 void replica::apply(zxid_t zxid, wire::Transaction::Reader transaction, std::vector<tree::tree_sum>& sums) {
   applied_.clear();
   db_->apply(zxid, transaction, applied_);
+  for (const auto& change : applied_) traffic_.on_applied(change);
   if (counter_of(zxid) % tree::tree_sum_every == 0) sums.push_back({zxid, db_->sum()});
   check_level();
   if (applied_member_change()) configured_members_.clear();

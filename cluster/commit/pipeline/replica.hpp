@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/commit/name_windows.hpp"
+#include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/tree/database.hpp"
 #include "cluster/tree/tree_sum.hpp"
@@ -22,6 +23,7 @@ class replica {
   const tree::database& db() const { return *db_; }
   zxid_t zxid() const { return db_->zxid(); }
   name_windows& child_names() { return child_names_; }
+  namespace_traffic& traffic() { return traffic_; }
   /// The data of /zookeeper/config as long as the membership was never changed. Empty if the tree has the data.
   std::string_view configured_members() const { return configured_members_; }
 
@@ -45,6 +47,7 @@ class replica {
   level_t known_level_;
   std::vector<tree::applied_change> applied_;
   name_windows child_names_;
+  namespace_traffic traffic_;
   std::string configured_members_;
   zxid_t zxid_at_last_tick_ = 0;
 };

@@ -8,7 +8,9 @@ namespace troupe::commit {
 void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op op, std::string_view body,
                                     effects& fx) {
   if (!client.has_room_for(body.size())) return connections_.close(client, fx);
-  client.queue.push({waiting::kind::local, op, xid, std::string(body), false, client.creds});
+  const auto work = reads_.estimate_work(client, op, body);
+  client.queued_read_work += work;
+  client.queue.push({waiting::kind::local, op, xid, std::string(body), false, client.creds, {}, work});
 }
 
 void reply_sequencer::reject(connection& client, std::int32_t xid, zxid_t zxid, zk::err error, effects& fx) {
@@ -40,6 +42,8 @@ void reply_sequencer::drain(connection& client, effects& fx) {
     const auto request = std::move(client.queue.front());
     client.queue.pop_moved(request.bytes.size());
     if (request.what == waiting::kind::local) {
+      client.queued_read_work -= request.work;
+      if (!client.deferred_frames.empty()) connections_.schedule(client);
       if (!reads_.answer(client, request.creds, request.xid, request.op, request.bytes, fx)) return;
     } else if (!request.bytes.empty()) {
       const auto then = request.what == waiting::kind::last_answer ? after_reply::close : after_reply::keep_open;

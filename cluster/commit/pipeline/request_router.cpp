@@ -9,24 +9,48 @@
 
 namespace troupe::commit {
 
+namespace {
+
+/// So many connections get a turn in one step, if their requests are small enough.
+constexpr std::uint64_t turns_per_step = 16;
+/// The reads that wait behind the writes of one connection may take this fraction of a step.
+constexpr std::uint64_t queued_reads_divisor = 4;
+constexpr std::size_t deferred_frame_overhead_bytes = 64;
+
+bool is_ping_request(std::string_view frame) {
+  jute::reader in(frame);
+  in.i32();  // xid
+  return static_cast<zk::op>(in.i32()) == zk::op::ping && in.ok();
+}
+
+}  // namespace
+
+bool request_router::is_blocked(const connection& client) const {
+  return service_.awaits_leader || client.phase == connection::state::connecting || client.awaits_kerberos ||
+         client.queued_read_work > budget_.units() / queued_reads_divisor;
+}
+
 void request_router::on_frame(connection& client, std::string_view frame, effects& fx) {
-  switch (client.phase) {
-    case connection::state::fresh:
-      if (service_.awaits_leader) return defer(client, frame, fx);
-      return to_.opener.on_connect_request(client, frame, fx);
-    case connection::state::connecting:
-      return defer(client, frame, fx);
-    case connection::state::closing:
-      return;
-    case connection::state::open:
-      break;
-  }
+  const bool overtakes = !client.deferred_frames.empty();
+  if (client.phase == connection::state::closing) return;
+  if (!overtakes && !budget_.is_spent() && !is_blocked(client)) return route(client, frame, fx);
+  if (client.phase != connection::state::open) return defer(client, frame, fx);
+  sessions_.touch(client);
+  // The credentials that a ping needs may be among the deferred frames.
+  if (!is_ping_request(frame) || !to_.authentication.is_authenticated(client)) return defer(client, frame, fx);
+  const auto zxid = overtakes ? zxid_of_overtaking_ping : replica_.zxid();
+  connections_.send_status(client, zk::xid_ping, zxid, zk::err::ok, after_reply::keep_open, fx);
+}
+
+void request_router::route(connection& client, std::string_view frame, effects& fx) {
+  count_work(1);
+  if (client.phase == connection::state::closing) return;
+  if (client.phase == connection::state::fresh) return to_.opener.on_connect_request(client, frame, fx);
   sessions_.touch(client);
   jute::reader in(frame);
   const auto xid = in.i32();
   const auto op = static_cast<zk::op>(in.i32());
   if (!in.ok()) return connections_.close(client, fx);
-  if (service_.awaits_leader && op != zk::op::ping) return defer(client, frame, fx);
   on_request(client, xid, op, in.rest(), fx);
 }
 
@@ -46,7 +70,9 @@ void request_router::on_request(connection& client, std::int32_t xid, zk::op op,
   if (op == zk::op::create_container) op = zk::op::create2;  // the same reply; the flags say that it is a container
   if (is_call(client, op, body)) return on_call(client, xid, op, body, fx);
   if (op == zk::op::ask && on_actor_port(client.id)) return to_.questions.ask(client, xid, body, fx);
-  if (is_for_leader(about(op).by)) return on_write(client, {waiting::kind::write, op, xid, {}}, body, fx);
+  const bool is_lone_check = op == zk::op::check && client.is_clickhouse;
+  if (is_for_leader(about(op).by) || is_lone_check)
+    return on_write(client, {waiting::kind::write, op, xid, {}}, body, fx);
   to_.replies.serve_locally(client, xid, op, body, fx);
 }
 
@@ -63,6 +89,8 @@ void request_router::on_write(connection& client, waiting&& request, std::string
   if (service_.read_only)
     return connections_.send_status(client, request.xid, replica_.zxid(), zk::err::not_read_only,
                                     after_reply::keep_open, fx);
+  if (request.op == zk::op::reconfig && !to_.authentication.may_reconfigure(client))
+    return to_.replies.reject(client, request.xid, replica_.zxid(), reconfig_disabled, fx);
   if (client.has_local_session) {
     const auto upgrade = to_.opener.upgrade_if_needed(client, request.op, body, fx);
     if (upgrade == session_opener::upgrade_result::connection_closed) return;
@@ -74,20 +102,34 @@ void request_router::on_write(connection& client, waiting&& request, std::string
 
 void request_router::defer(connection& client, std::string_view frame, effects& fx) {
   client.deferred_bytes += frame.size();
-  if (client.deferred_frames.size() == max_waiting_requests || client.deferred_bytes > max_waiting_bytes)
+  const auto count = client.deferred_frames.size();
+  // One frame of an actor client may have any number of requests, so only their size limits those that wait for a turn.
+  const bool waits_for_leader = service_.awaits_leader || client.phase == connection::state::connecting;
+  if ((waits_for_leader && count >= max_waiting_requests) ||
+      client.deferred_bytes + count * deferred_frame_overhead_bytes > max_waiting_bytes)
     return connections_.close(client, fx);
   client.deferred_frames.emplace_back(frame);
+  if (!is_blocked(client)) connections_.schedule(client);
 }
 
 void request_router::resume(connection& client, effects& fx) {
   const auto id = client.id;
-  const auto frames = std::exchange(client.deferred_frames, {});
-  client.deferred_bytes = 0;
-  for (const auto& frame : frames) {
-    auto* still_open = connections_.find(id);  // each frame may close the connection
-    if (!still_open) return;
-    on_frame(*still_open, frame, fx);
+  const auto work_before = work_done();
+  // Each frame may close the connection.
+  for (auto* open = &client; open && !open->deferred_frames.empty() && !is_blocked(*open);
+       open = connections_.find(id)) {
+    const bool had_its_turn = work_done() - work_before > budget_.units() / turns_per_step;
+    if (had_its_turn || budget_.is_spent()) return connections_.schedule(*open);
+    const auto frame = std::move(open->deferred_frames.front());
+    open->deferred_frames.pop_front();
+    open->deferred_bytes -= frame.size();
+    route(*open, frame, fx);
   }
+}
+
+void request_router::resume_scheduled(effects& fx) {
+  while (connections_.any_scheduled() && !budget_.is_spent())
+    if (auto* client = connections_.take_scheduled()) resume(*client, fx);
 }
 
 }  // namespace troupe::commit

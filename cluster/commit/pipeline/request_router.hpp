@@ -1,10 +1,14 @@
 #pragma once
-/// Decides who handles each frame of a client. Frames that arrive during the handshake or between two leaders are
-/// deferred.
+/// Decides who handles each frame of a client.
+///
+/// A frame is deferred, and every later frame of its connection with it, during the handshake, between two leaders, when
+/// the step's budget of work is spent, and while many reads wait behind a write of that connection. Such reads must all
+/// be answered in the step that applies the write, because they must not see the next one. Pings overtake.
 
 #include <cstdint>
 #include <string_view>
 
+#include "base/work.hpp"
 #include "cluster/commit/clients/authenticator.hpp"
 #include "cluster/commit/clients/session_opener.hpp"
 #include "cluster/commit/pipeline/actor_questions.hpp"
@@ -25,19 +29,25 @@ class request_router {
   };
 
   request_router(const service_state& service, const replica& state, connection_table& connections,
-                 session_table& sessions, const audit_recorder& audit, handlers targets)
+                 session_table& sessions, const audit_recorder& audit, const work_budget& budget, handlers targets)
       : service_(service),
         replica_(state),
         connections_(connections),
         sessions_(sessions),
         audit_(audit),
+        budget_(budget),
         to_(targets) {}
 
   void on_frame(connection&, std::string_view frame, effects&);
-  /// Routes the deferred frames of the connection again, in their order.
+  /// Routes the deferred frames of the connection again, in their order, for its share of a step.
   void resume(connection&, effects&);
+  /// Resumes the scheduled connections in turn, until the budget is spent.
+  void resume_scheduled(effects&);
 
  private:
+  /// Whether its next frame has to wait for another event, and not only for a turn.
+  bool is_blocked(const connection&) const;
+  void route(connection&, std::string_view frame, effects&);
   void defer(connection&, std::string_view frame, effects&);
   void on_request(connection&, std::int32_t xid, zk::op, std::string_view body, effects&);
   void on_call(connection&, std::int32_t xid, zk::op, std::string_view body, effects&);
@@ -48,6 +58,7 @@ class request_router {
   connection_table& connections_;
   session_table& sessions_;
   const audit_recorder& audit_;
+  const work_budget& budget_;
   handlers to_;
 };
 

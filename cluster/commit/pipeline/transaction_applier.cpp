@@ -1,10 +1,12 @@
 #include "cluster/commit/pipeline/transaction_applier.hpp"
 
+#include "base/work.hpp"
 #include "schema/flat_message.hpp"
 
 namespace troupe::commit {
 
 void transaction_applier::apply(const log_record& record, effects& fx) {
+  count_work(6 + work_of_bytes(record.payload.size()) / 4);
   wire::flat_message message(record.payload);
   const auto transaction = message.get<wire::Transaction>();
   const auto previous = replica_.zxid();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace troupe::commit {
 
@@ -34,9 +35,15 @@ void write_submitter::send_to_leader(const request_view& request, std::int32_t x
 }
 
 void write_submitter::prepare(const request_view& request, const credentials_pointer& creds, effects& fx) {
-  if (backlog_.empty() && preparation_.has_room()) return prepare_now(request, fx);
-  backlog_.emplace_back(
-      request.origin, forwarded_request{request.id, request.session, 0, request.op, std::string(request.body), creds});
+  const auto before = load();
+  const bool has_room = preparation_.has_room();
+  if (has_room && backlog_.is_quiet(before)) return prepare_now(request, fx);
+  if (has_room && backlog_.try_pass(request, before)) {
+    prepare_now(request, fx);
+    return backlog_.on_prepared(before, load());
+  }
+  backlog_.push({request.origin, {request.id, request.session, 0, request.op, std::string(request.body), creds}},
+                before);
 }
 
 void write_submitter::prepare_now(const request_view& request, effects& fx) {
@@ -47,9 +54,11 @@ void write_submitter::prepare_now(const request_view& request, effects& fx) {
 
 void write_submitter::drain_backlog(effects& fx) {
   while (!backlog_.empty() && preparation_.has_room()) {
-    const auto& [origin, request] = backlog_.front();
-    prepare_now(view_of(origin, request), fx);
-    backlog_.pop_front();
+    const auto before = load();
+    const auto next = backlog_.pop(before);
+    if (!next) return;
+    prepare_now(view_of(next->origin, next->request), fx);
+    backlog_.on_prepared(before, load());
   }
 }
 

@@ -1,15 +1,14 @@
 #pragma once
 /// Brings writes to the leader's preparation: by forwarding on a follower, directly on the leader. On the leader, writes
-/// wait in a backlog while too many transactions are pending.
+/// wait in the write scheduler while too many transactions are pending.
 
 #include <cstdint>
-#include <deque>
 #include <string_view>
-#include <utility>
 
 #include "cluster/commit/clients/connection_table.hpp"
 #include "cluster/commit/pipeline/node_clock.hpp"
 #include "cluster/commit/pipeline/service_state.hpp"
+#include "cluster/commit/pipeline/write_scheduler.hpp"
 #include "cluster/commit/preparation.hpp"
 
 namespace troupe::commit {
@@ -23,7 +22,8 @@ class write_submitter {
         clock_(clock),
         connections_(connections),
         pending_(pending),
-        preparation_(preparer) {}
+        preparation_(preparer),
+        backlog_(config.write_window_bytes, config.max_queued_write_bytes) {}
 
   /// Queues the write on its connection and sends it to the leader. False if the queue is full: the connection is closed.
   bool submit(connection&, waiting&& request, std::string_view body, effects&);
@@ -35,6 +35,8 @@ class write_submitter {
   }
   /// Prepares the writes of the backlog for which there is room by now.
   void drain_backlog(effects&);
+  void on_tick() { backlog_.on_tick(clock_.uptime_ms(), load()); }
+  std::size_t queued() const { return backlog_.size(); }
   /// After a change of role. Drops all that was meant for the former leader, and starts or stops the preparation.
   void restart(const tree::database&, effects&);
 
@@ -42,6 +44,10 @@ class write_submitter {
   void send_to_leader(const request_view&, std::int32_t xid, const credentials_pointer&, effects&);
   void prepare(const request_view&, const credentials_pointer&, effects&);
   void prepare_now(const request_view&, effects&);
+  pipeline_load load() const {
+    const auto& pending = preparation_.pending();
+    return {pending.pending_bytes(), pending.pending(), pending.applied_count()};
+  }
 
   const settings& settings_;
   const service_state& service_;
@@ -49,7 +55,7 @@ class write_submitter {
   connection_table& connections_;
   pending_requests& pending_;
   preparation& preparation_;
-  std::deque<std::pair<node_id, forwarded_request>> backlog_;  ///< each with its origin
+  write_scheduler backlog_;
 };
 
 }  // namespace troupe::commit

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/work.hpp"
 #include "cluster/commit/call_context.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/reads/reads.hpp"
@@ -14,6 +15,19 @@ namespace troupe::commit {
 bool read_service::is_read_only(const call_request& call) const {
   const auto* type = types_ ? types_->known.find(call.name, call.version) : nullptr;
   return type && type->about.read_only;
+}
+
+std::uint64_t read_service::estimate_work(const connection& client, zk::op op, std::string_view body) const {
+  constexpr std::uint64_t of_any_read = 4;
+  constexpr std::uint64_t unknown = 1'000'000;
+  if (op == zk::op::get_children || op == zk::op::get_children2) {
+    const auto* parent = replica_.db().find(jute::reader(body).ustring());
+    return of_any_read + (parent ? replica_.db().child_count(*parent) / 2 : 0);
+  }
+  if (op == zk::op::filtered_list || op == zk::op::list_with_stat_and_data || op == zk::op::list_recursive)
+    return unknown;
+  if (op == zk::op::get_ephemerals || op == zk::op::multi_read || op == zk::op::subscribe) return unknown;
+  return is_call(client, op, body) ? unknown : of_any_read + body.size() / 16;
 }
 
 bool read_service::has_budget(connection& client, const stream_batch& stream) const {
@@ -40,13 +54,21 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
     answer_call(client, *creds, xid, op, body, fx.stream);
   } else if (about(op).by == service::read) {
     if (op == zk::op::add_watch || op == zk::op::set_watches2) connections_.mark_persistent_watcher(client);
-    const reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
+    reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
+    reader.traffic = &replica_.traffic();
+    if (settings_.clickhouse_keeper) {
+      if (op == zk::op::get_data && is_keeper_path(jute::reader(body).ustring())) client.is_clickhouse = true;
+      reader.keeper = &keeper_.at_level(replica_.db().level());
+      reader.is_clickhouse = client.is_clickhouse;
+    }
     answer_read(replica_.db(), reader, xid, op, body, fx.stream);
   } else {
     return answer_other(client, xid, op, body, fx);
   }
+  meters_.on_read_reply(client, op, body, fx.stream.bytes.size() - reply_begin);
   if (audit_.enabled() && error_in_reply(std::string_view(fx.stream.bytes).substr(reply_begin)) == zk::err::no_auth)
     audit_.record_refusal(client, creds, op, body, zk::err::no_auth, fx);
+  count_work(1 + work_of_bytes(fx.stream.bytes.size() - reply_begin));
   client.step_bytes += fx.stream.bytes.size() - reply_begin;
   return true;
 }

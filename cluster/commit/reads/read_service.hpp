@@ -7,9 +7,11 @@
 #include <string_view>
 
 #include "cluster/commit/call.hpp"
+#include "cluster/commit/clickhouse/features.hpp"
 #include "cluster/commit/clients/audit_recorder.hpp"
 #include "cluster/commit/clients/connection_table.hpp"
 #include "cluster/commit/clients/session_table.hpp"
+#include "cluster/commit/tenants/tenant_meters.hpp"
 
 namespace troupe::commit {
 
@@ -23,7 +25,7 @@ class read_service {
   /// `types`: null if there are no request types.
   read_service(const settings& config, std::shared_ptr<const extension::request_types> types, const node_clock& clock,
                replica& state, connection_table& connections, session_table& sessions,
-               subscription_service& subscriptions, const audit_recorder& audit)
+               subscription_service& subscriptions, const audit_recorder& audit, tenant_meters& meters)
       : settings_(config),
         types_(std::move(types)),
         clock_(clock),
@@ -31,11 +33,14 @@ class read_service {
         connections_(connections),
         sessions_(sessions),
         subscriptions_(subscriptions),
-        audit_(audit) {}
+        audit_(audit),
+        meters_(meters) {}
 
   /// Must be called at the start of each event that may answer reads. Renews the connections' reply budgets.
   void begin_step() { ++step_; }
   bool is_read_only(const call_request&) const;
+  /// What `answer` will cost (base/work.hpp). Very high if only the answer can tell.
+  std::uint64_t estimate_work(const connection&, zk::op, std::string_view body) const;
   /// `creds`: those that the connection had when the request arrived. False if the connection was closed.
   bool answer(connection&, const credentials_pointer& creds, std::int32_t xid, zk::op, std::string_view body, effects&);
 
@@ -53,6 +58,8 @@ class read_service {
   session_table& sessions_;
   subscription_service& subscriptions_;
   const audit_recorder& audit_;
+  tenant_meters& meters_;
+  keeper_znodes keeper_;
   std::uint64_t step_ = 0;
 };
 

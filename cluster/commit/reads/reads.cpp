@@ -1,5 +1,9 @@
 #include "cluster/commit/reads/reads.hpp"
 
+#include <algorithm>
+
+#include "cluster/commit/clickhouse/features.hpp"
+#include "cluster/commit/connection.hpp"
 #include "cluster/commit/operation.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/reply.hpp"
@@ -12,8 +16,11 @@ namespace {
 using zk::err;
 namespace perm = zk::perm;
 
+/// ZooKeeper promises no order. A list that a person may read is sorted; sorting a long one would triple its cost.
+constexpr std::size_t max_sorted_ephemerals = 5'000;
+
 err list_children(reading& asked, jute::reader& body, bool with_stat) {
-  auto path = body.ustring();
+  auto path = zk::read_path(body);
   auto watch = body.boolean();
   if (!body.ok()) return err::marshalling_error;
   auto* node = asked.find(path);
@@ -36,14 +43,50 @@ zk::acl_list masked(zk::acl_list list) {
   return list;
 }
 
+/// Runs a handler on the tree that has its path, and counts the bytes that it read.
+err run_read(const operation_type& row, reading& asked, jute::reader& body) {
+  if (!row.audit.has_path) return row.read(asked, body);
+  const auto path = jute::reader(body.rest()).ustring();
+  if (asked.who.keeper && is_keeper_path(path)) {
+    reading of_keeper{*asked.who.keeper, asked.who, asked.stream, asked.out, asked.frame, asked.ignores_watches};
+    return row.read(of_keeper, body);
+  }
+  const auto begin = asked.stream.bytes.size();
+  const auto error = row.read(asked, body);
+  // As in ZooKeeper, only reads of data, Stat and children count.
+  if (error == err::ok && row.in_multi && asked.who.traffic)
+    asked.who.traffic->on_read(path, asked.stream.bytes.size() - begin);
+  return error;
+}
+
+/// A part of a multiRead. ClickHouse expects the result to have the type of its request, even if it is an error.
+void write_failed_read(reading& asked, zk::op op, err error) {
+  const auto type = asked.who.is_clickhouse ? op : zk::op::error;
+  write_multi_header(asked.out, static_cast<std::int32_t>(type), false, static_cast<std::int32_t>(error));
+  if (type == zk::op::error) asked.out.i32(static_cast<std::int32_t>(error));
+}
+
 }  // namespace
 
 void reading::leave_watch(watch_table table, std::string_view path) {
-  if (!in_multi) push_path(stream, stream_item::kind::watch, who.conn, path).table = table;
+  if (!ignores_watches) push_path(stream, stream_item::kind::watch, who.conn, path).table = table;
+}
+
+std::pair<std::string_view, zk::stat> reading::contents(std::string_view path, const tree::znode& node,
+                                                        std::string& scratch) const {
+  auto data = db.data_of(node);
+  if (const auto* quota = db.limited().find(tree::quotas::counted_by(path))) {
+    scratch = tree::text_of(quota->use);
+    data = scratch;
+  }
+  if (is_told_of_members(*this, path)) data = who.members;
+  auto stat = db.stat_of(node);
+  stat.data_length = static_cast<std::int32_t>(data.size());
+  return {data, stat};
 }
 
 err read_exists(reading& asked, jute::reader& body) {
-  auto path = body.ustring();
+  auto path = zk::read_path(body);
   auto watch = body.boolean();
   if (!body.ok()) return err::marshalling_error;
   if (path.find('\0') != path.npos) return err::bad_arguments;
@@ -58,25 +101,15 @@ err read_exists(reading& asked, jute::reader& body) {
 }
 
 err read_data(reading& asked, jute::reader& body) {
-  auto path = body.ustring();
+  auto path = zk::read_path(body);
   auto watch = body.boolean();
   if (!body.ok()) return err::marshalling_error;
   auto* node = asked.find(path);
   if (!node) return err::no_node;
   if (!asked.may(*node, perm::read)) return err::no_auth;
   if (watch) asked.leave_watch(watch_table::data, path);
-  auto data = asked.db.data_of(*node);
-  auto stat = asked.db.stat_of(*node);
-  std::string use;
-  if (auto* quota = asked.db.limited().find(tree::quotas::counted_by(path))) {
-    use = tree::text_of(quota->use);
-    data = use;
-    stat.data_length = static_cast<std::int32_t>(use.size());
-  }
-  if (is_told_of_members(asked, path)) {
-    data = asked.who.members;
-    stat.data_length = static_cast<std::int32_t>(data.size());
-  }
+  std::string scratch;
+  const auto [data, stat] = asked.contents(path, *node, scratch);
   data.data() ? asked.out.buffer(data) : asked.out.null_buffer();
   zk::write(asked.out, stat);
   return err::ok;
@@ -87,7 +120,7 @@ err read_children_and_stat(reading& r, jute::reader& body) { return list_childre
 
 err read_acl(reading& asked, jute::reader& body) {
   static const zk::acl_list open = {{perm::all, {"world", "anyone"}}};
-  auto path = body.ustring();
+  auto path = zk::read_path(body);
   if (!body.ok()) return err::marshalling_error;
   auto* node = asked.find(path);
   if (!node) return err::no_node;
@@ -100,7 +133,7 @@ err read_acl(reading& asked, jute::reader& body) {
 }
 
 err count_descendants(reading& asked, jute::reader& body) {
-  auto path = body.ustring();
+  auto path = zk::read_path(body);
   if (!body.ok()) return err::marshalling_error;
   auto* node = asked.db.find(path);
   if (!node) return err::no_node;
@@ -117,16 +150,23 @@ err read_ephemerals(reading& asked, jute::reader& body) {
   auto first = prefix.find_first_not_of(blanks);
   auto last = prefix.find_last_not_of(blanks);
   const bool all = first == prefix.npos || prefix.substr(first, last - first + 1) == "/";
-  auto paths = asked.db.ephemerals_of(asked.who.session);
-  if (!all) std::erase_if(paths, [&](const std::string& path) { return !path.starts_with(prefix); });
+  std::vector<std::string> paths;
+  asked.db.for_each_ephemeral(asked.who.session, [&](const tree::znode& node) {
+    auto path = asked.db.path_of(node);
+    if (all || path.starts_with(prefix)) paths.push_back(std::move(path));
+    return true;
+  });
+  if (paths.size() <= max_sorted_ephemerals) std::sort(paths.begin(), paths.end());
   asked.out.i32(static_cast<std::int32_t>(paths.size()));
   for (auto& path : paths) asked.out.ustring(path);
   return err::ok;
 }
 
 err who_am_i(reading& asked, jute::reader&) {
-  asked.out.i32(static_cast<std::int32_t>(asked.who.creds.size()));
+  const auto hidden = std::count(asked.who.creds.begin(), asked.who.creds.end(), acl_exemption);
+  asked.out.i32(static_cast<std::int32_t>(std::ssize(asked.who.creds) - hidden));
   for (auto& id : asked.who.creds) {
+    if (id == acl_exemption) continue;
     auto name = std::string_view(id.name);
     asked.out.ustring(id.scheme);
     asked.out.ustring(id.scheme == "digest" ? name.substr(0, name.find(':')) : name);
@@ -135,23 +175,25 @@ err who_am_i(reading& asked, jute::reader&) {
 }
 
 err multi_read(reading& asked, jute::reader& body) {
-  asked.in_multi = true;
+  const bool is_widened = asked.who.keeper != nullptr;
+  asked.ignores_watches = !is_widened;
   for (;;) {
     auto type = body.i32();
     auto done = body.boolean();
     body.i32();
     if (!body.ok()) return err::marshalling_error;
     if (done) break;
-    auto row = about(static_cast<zk::op>(type));
+    const auto op = static_cast<zk::op>(type);
+    auto row = about(op);
     if (!row.in_multi || !row.read) return err::marshalling_error;
+    if (!is_widened && op != zk::op::get_data && op != zk::op::get_children) return err::marshalling_error;
     const auto begin = asked.stream.bytes.size();
     write_multi_header(asked.out, type, false, 0);
-    auto error = row.read(asked, body);
+    auto error = run_read(row, asked, body);
     if (error == err::marshalling_error) return error;
     if (error != err::ok) {
       asked.stream.bytes.resize(begin);
-      write_multi_header(asked.out, static_cast<std::int32_t>(zk::op::error), false, static_cast<std::int32_t>(error));
-      asked.out.i32(static_cast<std::int32_t>(error));
+      write_failed_read(asked, op, error);
     }
     if (asked.stream.bytes.size() - asked.frame > max_multi_read_bytes) return err::quota_exceeded;
   }
@@ -165,11 +207,14 @@ void answer_read(const tree::database& db, const reader_of_znodes& who, std::int
   auto begin = asked.frame = asked.out.begin_frame();
   write_reply_header(asked.out, xid, db.zxid(), err::ok);
   jute::reader in(body);
-  if (auto error = about(op).read(asked, in); error != err::ok) {
+  if (auto error = run_read(about(op), asked, in); error != err::ok) {
     stream.bytes.resize(begin + 4);
     write_reply_header(asked.out, xid, db.zxid(), error);
   }
   asked.out.end_frame(begin);
+  const bool restores_watches = op == zk::op::set_watches || op == zk::op::set_watches2;
+  if (auto* last = stream.items.empty() || restores_watches ? nullptr : &stream.items.back())
+    if (last->what == stream_item::kind::watch && last->conn == who.conn) last->refusable = true;
   push_reply(stream, who.conn, begin);
 }
 

@@ -2,7 +2,10 @@
 /// What a node answers from its own database: reads, and the return of watches after a reconnect.
 
 #include <span>
+#include <string>
+#include <utility>
 
+#include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/commit/stream.hpp"
 #include "cluster/tree/database.hpp"
 
@@ -13,6 +16,10 @@ struct reader_of_znodes {
   std::span<const zk::id> creds;
   session_id session = 0;
   std::string_view members{};  ///< data of /zookeeper/config that the tree does not have; empty: it has them
+  const tree::database* keeper =
+      nullptr;  ///< has the znodes below /keeper; null: ClickHouse's extensions are not announced
+  bool is_clickhouse = false;
+  namespace_traffic* traffic = nullptr;
 };
 
 /// One read in progress: its reply is written behind the frame's header, and cut back to an error if it fails.
@@ -21,12 +28,14 @@ struct reading {
   const reader_of_znodes& who;
   stream_batch& stream;
   jute::writer out;
-  std::size_t frame = 0;  ///< where the reply begins in stream.bytes
-  bool in_multi = false;  ///< of a multiRead, which leaves no watches
+  std::size_t frame = 0;         ///< where the reply begins in stream.bytes
+  bool ignores_watches = false;  ///< as ZooKeeper's multiRead does
 
   /// ZooKeeper's root has two names, "/" and "", for those who read.
   const tree::znode* find(std::string_view path) const { return db.find(path.empty() ? "/" : path); }
   void leave_watch(watch_table, std::string_view path);
+  /// Data and Stat as clients see them: some below /zookeeper are not those of the tree. `scratch` may get the data.
+  std::pair<std::string_view, zk::stat> contents(std::string_view path, const tree::znode&, std::string& scratch) const;
   bool may(const tree::znode& n, std::int32_t wanted) const { return tree::allowed(db.acl_of(n), wanted, who.creds); }
 };
 
@@ -40,7 +49,8 @@ zk::err count_descendants(reading&, jute::reader& body);
 zk::err read_ephemerals(reading&, jute::reader& body);
 /// The identities of the connection, without their passwords' hashes.
 zk::err who_am_i(reading&, jute::reader& body);
-/// Several getData and getChildren at one state. Each has its own result or error.
+/// Several getData and getChildren at one state. Each has its own result or error. With ClickHouse's extensions also
+/// exists and the other lists, and with watches.
 zk::err multi_read(reading&, jute::reader& body);
 
 /// A multiRead whose reply grows past this is refused (QUOTAEXCEEDED): a request of a megabyte could ask for terabytes.

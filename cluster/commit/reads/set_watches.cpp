@@ -12,7 +12,7 @@ constexpr std::size_t min_path_bytes = 4;  ///< a string's length field
 template <class F>
 void for_each_path(jute::reader& r, F&& f) {
   for (auto n = r.count(min_path_bytes); n && r.ok(); --n) {
-    auto path = r.ustring();
+    auto path = zk::read_path(r);
     if (r.ok()) f(path);
   }
 }

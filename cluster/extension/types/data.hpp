@@ -39,6 +39,12 @@ class reply_room {
   std::size_t left_;
 };
 
+/// Whether the request has passed one of the limits of its type.
+inline bool is_limit(const request_failed& failure) {
+  return failure.code() == zk::err::quota_exceeded || failure.code() == zk::err::marshalling_error ||
+         failure.code() == zk::err::request_timeout;
+}
+
 /// Does it, unless the request would pass one of its limits by it: then false, and what was done before stands.
 template <class F>
 bool fits(F&& change) {
@@ -46,9 +52,7 @@ bool fits(F&& change) {
     change();
     return true;
   } catch (const request_failed& e) {
-    if (e.code() != zk::err::quota_exceeded && e.code() != zk::err::marshalling_error &&
-        e.code() != zk::err::request_timeout)
-      throw;
+    if (!is_limit(e)) throw;
     return false;
   }
 }

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "cluster/extension/typed.hpp"
 #include "cluster/extension/types/data.hpp"
 #include "cluster/extension/types/shipped.hpp"
@@ -8,6 +10,9 @@ namespace troupe::extension {
 namespace {
 
 using zk::err;
+
+/// One call with `partial` deletes no more. That takes a few milliseconds, for which all other requests wait.
+constexpr std::size_t max_partial_batch = 2'000;
 
 /// A znode whose children are being deleted, one after the other.
 struct level {
@@ -23,10 +28,25 @@ class delete_recursive final : public typed_request_type<wire::DeleteRecursiveRe
 
   void handle(wire::DeleteRecursiveRequest::Reader request, wire::DeleteRecursiveReply::Builder reply,
               request_context& tree) override {
-    std::string top = request.getPath();
+    std::size_t deleted = 0;
+    try {
+      reply.setMore(!delete_some(request, tree, deleted));
+    } catch (const request_failed& failure) {
+      // Listing may reach a limit just as deleting may. What was deleted until then stands.
+      if (!request.getPartial() || deleted == 0 || !is_limit(failure)) throw;
+      reply.setMore(true);
+    }
+    reply.setDeleted(deleted);
+  }
+
+ private:
+  /// False if some are left.
+  static bool delete_some(wire::DeleteRecursiveRequest::Reader request, request_context& tree, std::size_t& deleted) {
+    const std::string top = request.getPath();
+    std::size_t most = request.getMax();
+    if (request.getPartial()) most = std::min(most, max_partial_batch);
     std::vector<level> walk;  // from the top down to where we are
     walk.push_back({top, tree.some_children(top, {}), 0});
-    std::size_t deleted = 0;
     while (!walk.empty()) {
       auto& here = walk.back();
       if (here.next == here.children.names.size() && here.children.more) {
@@ -41,23 +61,15 @@ class delete_recursive final : public typed_request_type<wire::DeleteRecursiveRe
         continue;
       }
       if (walk.size() == 1 && request.getKeepTop()) break;
-      if (deleted == request.getMax()) {
-        if (!request.getPartial())
-          throw request_failed(err::quota_exceeded,
-                               top + " and below: more than " + std::to_string(deleted) + " znodes");
-        reply.setMore(true);
-        break;
+      if (deleted == most) {
+        if (request.getPartial()) return false;
+        throw request_failed(err::quota_exceeded, top + " and below: more than " + std::to_string(deleted) + " znodes");
       }
-      if (!request.getPartial() || deleted == 0) {
-        tree.remove(here.path);
-      } else if (!fits([&] { tree.remove(here.path); })) {
-        reply.setMore(true);
-        break;
-      }
+      tree.remove(here.path);
       ++deleted;
       walk.pop_back();
     }
-    reply.setDeleted(deleted);
+    return true;
   }
 };
 

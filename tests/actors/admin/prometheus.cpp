@@ -31,8 +31,8 @@ TEST_CASE("each number has a help line, a type and a value, once") {
       CHECK_MESSAGE(typed.insert(found[1]).second, line);
     } else {
       REQUIRE_MESSAGE(std::regex_match(line, found, sample), line);
-      const auto name = std::regex_replace(found[1].str(), std::regex("(latency|time)_(sum|count)$"), "$1");
-      CHECK_MESSAGE(typed.count(name) == 1, line);
+      const auto name = std::regex_replace(found[1].str(), std::regex("_(sum|count)$"), "");
+      CHECK_MESSAGE(typed.count(name) + typed.count(found[1]) == 1, line);
     }
   }
   CHECK(helped == typed);

@@ -143,7 +143,7 @@ TEST_CASE("a value of the wrong type is refused whatever the type of the key") {
   CHECK(contains(complaint("ensemble = 7"), "'ensemble' must be a string"));
   CHECK(contains(complaint("min-free-space = 256"), "'min-free-space' must be a size"));
   CHECK(contains(complaint("min-free-space = \"99999999999999TiB\""), "'min-free-space' must be a size"));
-  CHECK(contains(complaint("max-request-size = \"17MiB\""), "'max-request-size' must be a size"));
+  CHECK(contains(complaint("max-request-size = \"61MiB\""), "'max-request-size' must be a size"));
   CHECK(contains(complaint("four-letter-words = \"srvr\""), "'four-letter-words' must be a list"));
   CHECK(contains(complaint("super-digest = \"super:secret\""), "'super-digest' must be \"super:\" and the base64"));
   CHECK(contains(complaint("enforce-auth-schemes = [\"kerberos\"]"), "'enforce-auth-schemes' must be a list"));
@@ -298,6 +298,13 @@ TEST_CASE("the keys of backup are checked like the keys of the node") {
   CHECK(contains(complaint("backup = {to = \"b\", keep = 0}"), "a map whose 'keep' is a whole number from 1"));
   CHECK(contains(complaint("backup = {to = \"b\", evry = 1h}"), "'evry' is unknown"));
   CHECK(contains(complaint("backup = {put = \"cp\"}"), "either `to` or all of the commands"));
+}
+
+TEST_CASE("the former names of the keys of backup still work") {
+  const auto config = parse_backup("{to = \"b\", log-every = 1s, prove-every = 2s, patience = 3s}");
+  const auto same = parse_backup("{to = \"b\", archive-every = 1s, verify-every = 2s, command-timeout = 3s}");
+  CHECK(print_backup(config) == print_backup(same));
+  CHECK(contains(complaint("backup = {to = \"b\", log-every = 1s, archive-every = 2s}"), "either 'archive-every' or"));
 }
 
 TEST_CASE("the backup process gets the node's backup settings unchanged") {

@@ -28,6 +28,17 @@ TEST_CASE("the least limit of a cgroup and those above it holds") {
   CHECK(find_memory_limit(root.path).reason == "the limit of the cgroup /a");
 }
 
+TEST_CASE("memory.high, which systemd's MemoryHigh sets, is a limit too") {
+  const fake_root root;
+  root.write("proc/self/cgroup", "0::/a\n");
+  root.write("sys/fs/cgroup/a/memory.max", "max\n");
+  root.write("sys/fs/cgroup/a/memory.high", "1073741824\n");
+  CHECK(megabytes(root) == 1024);
+  CHECK(find_memory_limit(root.path).reason == "memory.high of the cgroup /a");
+  root.write("sys/fs/cgroup/a/memory.max", "536870912\n");
+  CHECK(megabytes(root) == 512);
+}
+
 TEST_CASE("in a container, which does not see the groups above its own, the limit stands at the top") {
   const fake_root root;
   root.write("proc/self/cgroup", "0::/\n");

@@ -4,9 +4,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <fstream>
+#include <sstream>
 
 #include "actors/config/java_properties.hpp"
+#include "actors/config/zoo_cfg_keys.hpp"
 #include "cluster/members/server_line.hpp"
 
 namespace troupe {
@@ -14,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A folder with zoo.cfg, whose dataDir is `data` beside it.
+/// The working directory, with zoo.cfg and its dataDir `data`.
 class zookeeper_folder {
  public:
   zookeeper_folder() {
@@ -22,19 +25,25 @@ class zookeeper_folder {
     REQUIRE(::mkdtemp(name.data()) != nullptr);
     path = name;
     fs::create_directory(path / "data");
+    fs::current_path(path);
   }
-  ~zookeeper_folder() { fs::remove_all(path); }
+  ~zookeeper_folder() {
+    fs::current_path(former_directory_);
+    fs::remove_all(path);
+  }
 
   void write(const std::string& name, const std::string& text) const { std::ofstream(path / name) << text; }
 
-  zoo_cfg_result load(const std::string& text) const {
+  zoo_cfg_result load(const std::string& text, const std::vector<std::string>& flags = {}) const {
     write("zoo.cfg", text);
     node_actor_config caf;
-    return load_zoo_cfg(path / "zoo.cfg", caf);
+    return load_zoo_cfg(path / "zoo.cfg", caf, {}, flags);
   }
 
   /// Of a file that has a data directory and a client port, and these lines from line 3 on.
-  zoo_cfg_result load_more(const std::string& lines) const { return load("dataDir=data\nclientPort=2181\n" + lines); }
+  zoo_cfg_result load_more(const std::string& lines, const std::vector<std::string>& flags = {}) const {
+    return load("dataDir=data\nclientPort=2181\n" + lines, flags);
+  }
 
   std::string complaint(const std::string& lines) const {
     const auto result = load_more(lines);
@@ -43,6 +52,9 @@ class zookeeper_folder {
   }
 
   fs::path path;
+
+ private:
+  fs::path former_directory_ = fs::current_path();
 };
 
 bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
@@ -94,7 +106,7 @@ TEST_CASE("an ensemble's zoo.cfg gives members with their roles, limits in ticks
   CHECK(c.max_client_connections == 0);
   CHECK(c.snapshot_distance == 5);
   CHECK(c.client_address == "10.0.0.2");
-  CHECK(c.four_letter_words == std::vector<std::string>{"ruok", "mntr"});
+  CHECK(c.four_letter_words == std::vector<std::string>{"ruok", "mntr", "srvr"});
 }
 
 TEST_CASE("a single server line opens a peer port only with standaloneEnabled=false") {
@@ -131,15 +143,15 @@ TEST_CASE("what a node goes without is told in a line each, with its place and t
       "ssl.keyStore.location=/k\nfsync.warningthresholdms=1\nsnapCount=5\nsnapCount=6\nsslQuorum=false\n");
   REQUIRE(loaded.errors == std::vector<std::string>{});
   CHECK(loaded.config.snapshot_distance == 6);
-  CHECK(remarks.size() == 6);
-  CHECK(loaded.config.http_port == 7000);
+  CHECK(remarks.size() == 5);
+  CHECK(loaded.config.http_port == 8080);
+  CHECK(loaded.config.metrics_port == 7000);
   CHECK(loaded.config.http_address == "0.0.0.0");
   const auto file = (folder.path / "zoo.cfg").string();
-  CHECK(any_has(remarks, file + ":3: autopurge.purgeInterval is ignored: Troupe removes by itself"));
-  CHECK(any_has(remarks, ":4: admin.serverPort is ignored: the admin commands are at port 7000, too"));
+  CHECK(any_has(remarks, file + ":3: autopurge.purgeInterval is ignored: Troupe trims"));
   CHECK(any_has(remarks, ":6: dataLogDir is ignored: "));
   CHECK(any_has(remarks, ":7: ssl.keyStore.location is ignored: "));
-  CHECK(any_has(remarks, ":8: fsync.warningthresholdms is ignored: Troupe has no such setting"));
+  CHECK(any_has(remarks, ":8: fsync.warningthresholdms is ignored: slow requests are logged"));
   CHECK(any_has(remarks, ":9: snapCount is ignored: " + file + ":10 sets it again"));
 }
 
@@ -152,12 +164,14 @@ TEST_CASE("a node does not begin with an empty tree beside ZooKeeper's data, unl
   CHECK(folder.load_more("").loaded.errors.empty());
 }
 
-TEST_CASE("what the author relies on and a node cannot honour is refused: SASL between nodes") {
+TEST_CASE("what the author relies on and a node cannot honour is refused") {
   const zookeeper_folder folder;
   folder.write("data/myid", "1");
-  CHECK(has(folder.complaint("client.portUnification=true"), "give each a port"));
-  CHECK(has(folder.complaint("quorum.auth.enableSasl=true"), "nodes show each other a secret instead"));
-  CHECK(has(folder.complaint("authProvider.1=com.example.Own"), "digest, sasl, x509, ip and world only"));
+  CHECK(has(folder.complaint("admin.needClientAuth=true"), "does not require client certificates"));
+  CHECK(has(folder.complaint("admin.forceHttps=true"), "ssl.quorum.keyStore.location is missing"));
+  CHECK(has(folder.complaint(three_servers + std::string("quorum.auth.enableSasl=true")), "a section QuorumServer"));
+  CHECK_FALSE(has(folder.complaint("SASLAuthenticationProvider.superPassword=hidden"), "hidden"));
+  CHECK(has(folder.complaint("authProvider.1=com.example.Own"), "digest, sasl, x509, ip, ensemble and world only"));
   CHECK(folder.load_more("authProvider.1=org.apache.zookeeper.server.auth.DigestAuthenticationProvider")
             .loaded.errors.empty());
 }
@@ -188,8 +202,8 @@ TEST_CASE("a port with TLS comes with its PEM files, and asks clients for certif
   CHECK(c.tls.key == c.tls.certificate);
   CHECK(c.tls.authorities == "/ca.pem");
   CHECK(c.tls.of_clients == tls::demand::need);
-  REQUIRE(remarks.size() == 1);
-  CHECK(has(remarks[0], "zoo.cfg:7: ssl.protocol is ignored: TLS 1.2 and 1.3 are spoken"));
+  CHECK(c.tls.protocols.empty());
+  CHECK(remarks.empty());
 }
 
 TEST_CASE("nodes speak TLS as ZooKeeper's keys say, beside those without while the port is shared") {
@@ -207,18 +221,21 @@ TEST_CASE("nodes speak TLS as ZooKeeper's keys say, beside those without while t
   CHECK(without.remarks.size() == 2);
   CHECK(has(folder.complaint("ssl.quorum.trustStore.location=/ca.pem\nsslQuorum=true"),
             "sslQuorum=true: ssl.quorum.keyStore.location is missing"));
-  CHECK(has(folder.complaint(files + "sslQuorum=true\nssl.quorum.hostnameVerification=false"), "for its address"));
+  CHECK_FALSE(folder.load_more(files + "sslQuorum=true\nssl.quorum.hostnameVerification=false")
+                  .loaded.config.link_verifies_names);
 }
 
 TEST_CASE("who gets in and what he may do is as ZooKeeper's keys say") {
   const zookeeper_folder folder;
   const std::string digest = "super:" + std::string(27, 'a') + "=";
+  folder.write("data/myid", "1");
   const auto [loaded, remarks] = folder.load_more(
-      "enforceQuota=true\nreadonlymode.enabled=true\nsuperUser=ann\n"
+      "enforceQuota=true\nsuperUser=ann\n"
       "localSessionsEnabled=true\nsessionRequireClientSASLAuth=true\naudit.enable=true\n"
       "X509AuthenticationProvider.superUser=CN=admin\n"
       "DigestAuthenticationProvider.superDigest=" +
-      digest + "\n");
+          digest + "\n" + three_servers,
+      {"readonlymode.enabled=true"});
   REQUIRE(loaded.errors == std::vector<std::string>{});
   CHECK(remarks.empty());
   const auto& c = loaded.config;
@@ -241,7 +258,7 @@ TEST_CASE("authentication that nobody could pass is refused") {
   CHECK(has(folder.complaint("enforce.auth.enabled=true\nenforce.auth.schemes=kerberos"),
             "zoo.cfg:4: enforce.auth.schemes"));
   const std::string sasl = "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n";
-  CHECK(has(folder.complaint(sasl), "--set=sasl-users=FILE"));
+  CHECK(any_has(folder.load_more(sasl).remarks, "--set=sasl-users=FILE"));
 }
 
 TEST_CASE("a port with TLS whose files are not named is refused") {
@@ -250,7 +267,7 @@ TEST_CASE("a port with TLS whose files are not named is refused") {
   const std::string usual = "secureClientPort=2281\nssl.keyStore.location=n.pem\n";
   CHECK(has(folder.complaint(usual), "ssl.trustStore.location is missing"));
   CHECK(has(folder.complaint(usual + "ssl.clientAuth=none\nssl.crl=true"),
-            "does not ask whether a certificate was revoked"));
+            "does not check whether a certificate was revoked"));
   CHECK(has(folder.complaint(usual + "ssl.clientAuth=perhaps\nssl.trustStore.location=ca.pem"), "ssl.clientAuth: "));
   CHECK(folder.load_more(usual + "ssl.clientAuth=none").loaded.errors.empty());
 }
@@ -266,12 +283,61 @@ TEST_CASE("what is wrong in a zoo.cfg is told with its place and its own name") 
   CHECK(has(folder.complaint(three_servers), "lacks this node's own id 7"));
   folder.write("data/myid", "1");
   CHECK(has(folder.complaint("server.1=zoo1:2888"), "is not like server.1=host:2888:3888"));
-  CHECK(has(folder.complaint("peerType=observer\n" + std::string(three_servers)), "server.1 says the opposite"));
+  CHECK(any_has(folder.load_more("peerType=observer\n" + std::string(three_servers)).remarks,
+                "server.1 says the opposite"));
   CHECK(has(folder.complaint("server.1=zoo1:2888:3888;2182"), "this node's server line says 2182"));
   CHECK(has(folder.complaint("dynamicConfigFile=none"), "none: cannot be read"));
   CHECK(has(folder.load("dataDir=data\n").loaded.errors.at(0), "clientPort is missing"));
   CHECK(has(folder.load("clientPort=1\n").loaded.errors.at(0), "dataDir is missing"));
-  CHECK(has(folder.complaint("clientPortAddress=B\xfcro"), "zoo.cfg:3: has letters that are not UTF-8"));
+  CHECK(has(folder.complaint("dataLogDir=C:\\users"), "zoo.cfg:3: dataLogDir=C:\\users: \\u needs four"));
+}
+
+TEST_CASE("the table has every key of ZooKeeper's guide") {
+  const char* source = std::getenv("TROUPE_SOURCE");
+  REQUIRE(source != nullptr);
+  std::ifstream guide(fs::path(source) / "tests/actors/config/zookeeper_guide_keys.txt");
+  std::size_t count = 0;
+  for (std::string key; std::getline(guide, key);) {
+    if (key.starts_with('#')) continue;
+    CHECK_MESSAGE(zoo::find_row(key) != nullptr, key);
+    ++count;
+  }
+  CHECK(count > 200);
+}
+
+TEST_CASE("each key that the table calls honoured is translated") {
+  const zookeeper_folder folder;
+  folder.write("data/myid", "1");
+  const auto everything_enabled =
+      three_servers +
+      std::string(
+          "secureClientPort=2281\nsslQuorum=true\nssl.keyStore.location=k\nssl.trustStore.location=t\n"
+          "ssl.quorum.keyStore.location=k\nssl.quorum.trustStore.location=t\nmetricsProvider.httpPort=7000\n");
+  for (const auto& row : zoo::key_rows()) {
+    std::istringstream names{std::string(row.names)};
+    for (std::string key; row.what == zoo::verdict::honoured && names >> key;) {
+      if (key.ends_with('*')) key.back() = '1';
+      const auto result = row.where == zoo::source::flag ? folder.load_more(everything_enabled, {key + "=1"})
+                                                         : folder.load_more(everything_enabled + key + "=1");
+      CHECK_FALSE_MESSAGE(any_has(result.remarks, key + " is ignored: it "), key);
+    }
+  }
+}
+
+TEST_CASE("a key counts only where ZooKeeper reads it, and zoo.cfg overrides a flag") {
+  const zookeeper_folder folder;
+  const auto dead = folder.load_more("jute.maxbuffer=50000000\nreadonlymode.enabled=true\nzookeeper.skipACL=yes\n",
+                                     {"zookeeper.tickTime=10", "snapCount=1", "log4j.configuration=x"});
+  REQUIRE(dead.loaded.errors.empty());
+  CHECK(dead.remarks.size() == 5);
+  CHECK(dead.loaded.config.max_request_bytes == node_config().max_request_bytes);
+  CHECK_FALSE(dead.loaded.config.read_only_mode);
+  CHECK_FALSE(dead.loaded.config.skips_acls);
+  const auto live =
+      folder.load_more("snapCount=5\n", {"zookeeper.snapCount=6", "jute.maxbuffer=0x7fffffff", "zookeeper.maxCnxns=9"});
+  CHECK(live.loaded.config.snapshot_distance == 5);
+  CHECK(live.loaded.config.max_request_bytes == 60U << 20);
+  CHECK(live.loaded.config.max_connections == 9);
 }
 
 TEST_CASE("a server's line is read in all its forms") {
@@ -308,6 +374,9 @@ TEST_CASE("properties are read as Java reads them") {
   check(3, "e", "1,2", 6);
   check(4, "f=g", "\\", 8);
   check(5, "h", "", 9);
+  CHECK(java_properties("a=zo\\u00eb\\ud83d\\ude00").at(0).value == "zo\xc3\xab\xf0\x9f\x98\x80");
+  CHECK(java_properties("a=B\xfcro").at(0).value == "B\xc3\xbcro");
+  CHECK(java_properties("a=1\\ \nb=2").size() == 2);
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ TEST_CASE("a client that sends no readOnly byte gets none (ZOOKEEPER-4814)") {
 }
 
 TEST_CASE("an ill-formed ConnectRequest closes the connection") {
-  for (auto bytes : {std::string(), std::string("ruok"), std::string(43, '\0'), std::string(46, '\0')}) {
+  for (auto bytes : {std::string(), std::string("ruok"), std::string(27, '\0'), std::string(46, '\1')}) {
     ensemble e;
     client c(e);
     c.frame(bytes);
@@ -54,6 +54,14 @@ TEST_CASE("an ill-formed ConnectRequest closes the connection") {
     CHECK_FALSE(c.take().has_value());
     CHECK(e.in_flight() == 0);
   }
+}
+
+TEST_CASE("bytes after the end of a ConnectRequest are ignored") {
+  ensemble e;
+  client c(e);
+  c.frame(body().i32(0).i64(0).i32(10000).i64(0).str(std::string(16, '\0')).flag(false).raw("more"));
+  e.commit();
+  CHECK(c.take_session());
 }
 
 TEST_CASE("a client that has seen a later zxid than the node has is closed without a reply") {

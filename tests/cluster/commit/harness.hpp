@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/work.hpp"
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/session/password.hpp"
 
@@ -107,7 +108,8 @@ class ensemble {
   std::function<void(node_id, stream_batch&&)> on_stream;  ///< gets what a node's notifier would get
   std::vector<log_record> records;                         ///< committed
   std::vector<troupe::commit::question> questions;         ///< asked of actors in the nodes
-  std::vector<std::string> warnings;                       ///< for the nodes' logs
+  std::vector<troupe::commit::kerberos_step> kerberos_steps;
+  std::vector<std::string> warnings;  ///< for the nodes' logs
 
   using types_of = std::function<std::shared_ptr<const extension::request_types>(node_id)>;
 
@@ -131,6 +133,28 @@ class ensemble {
     b.items.push_back({conn, what, 0, static_cast<std::uint32_t>(bytes.size())});
     commit::effects fx;
     at(n).on_requests(b, now_ms, fx);
+    route(n, fx);
+  }
+  struct step_result {
+    std::uint64_t work;
+    bool wants_turn;
+  };
+  /// Calls event(commit_processor&, effects&) with a budget. All other events here have none.
+  template <class F>
+  step_result step(node_id n, std::uint64_t budget, F event) {
+    constexpr std::uint64_t unlimited = std::uint64_t{1} << 60;
+    commit::effects fx;
+    const auto before = work_done();
+    at(n).begin_step(budget);
+    event(at(n), fx);
+    const step_result result{work_done() - before, at(n).wants_turn()};
+    at(n).begin_step(unlimited);
+    route(n, fx);
+    return result;
+  }
+  void kerberos_result(node_id n, commit::kerberos_step step) {
+    commit::effects fx;
+    at(n).on_kerberos_result(std::move(step), fx);
     route(n, fx);
   }
   void expire(session_id s) {
@@ -210,6 +234,7 @@ class ensemble {
 
   void route(node_id n, commit::effects& fx) {
     collect(n, fx);
+    for (auto& step : fx.kerberos) kerberos_steps.push_back(std::move(step));
     for (auto& q : fx.questions) questions.push_back(std::move(q));
     warnings.insert(warnings.end(), fx.log.begin(), fx.log.end());
     if (!fx.forward.empty()) {

@@ -78,13 +78,16 @@ TEST_CASE("a node that finds no leader for a while serves those who are content 
   CHECK(reader.ended());
 }
 
-TEST_CASE("without a leader a client keeps a session that we know, and is sent on with one that we do not") {
+TEST_CASE("without a leader only an actor client renews a global session, and only one that this node knows") {
   ensemble e(1, with_readers());
   client before(e);
   before.connect();
   e.role(1, commit::role::looking);
   pass(e, search_ms);
-  client again(e);
+  client of_zookeeper(e);
+  CHECK_FALSE(connect(of_zookeeper, true, before.session));
+  CHECK(of_zookeeper.ended());
+  client again(e, 1, actor_port_bit);
   const auto known = connect(again, true, before.session);
   REQUIRE(known);
   CHECK(known->session == before.session);

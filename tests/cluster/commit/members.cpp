@@ -44,8 +44,45 @@ struct changing {
 }  // namespace
 
 TEST_CASE_FIXTURE(changing, "before the first change everybody reads what the configurations say") {
-  CHECK(members_at(2) ==
-        "server.1=a:1:1001:participant\nserver.2=b:1:1001:participant\nserver.3=c:1:1001:participant\nversion=0");
+  CHECK(
+      members_at(2) ==
+      "server.1=a:1:1001:participant\nserver.2=b:1:1001:participant\nserver.3=c:1:1001:participant\nversion=100000000");
+}
+
+TEST_CASE("the ports of the configuration file are shown, unless a node has announced another client port") {
+  commit::settings s;
+  s.listed_members = members::parse_lines("server.1=a:1:7;a:2181,server.2=b:1:8;2181").members;
+  ensemble e(1, s);
+  e.at(1).on_members({members::parse_lines("server.1=a:1:1,server.2=b:1:1").members});
+  e.at(1).on_client_address(1, {"0.0.0.0", 2181});
+  e.at(1).on_client_address(2, {"b", 2182});
+  client c(e);
+  CHECK(c.connect().call(op::get_data, path_watch(members::config_path)).rest().buffer() ==
+        "server.1=a:1:7:participant;a:2181\nserver.2=b:1:8:participant;b:2182\nversion=100000000");
+}
+
+TEST_CASE_FIXTURE(changing, "the permission to change members is checked last, as in ZooKeeper") {
+  e.allow_level(known_level);
+  e.commit();
+  CHECK(reconfigure("nonsense", "", 77) == err::bad_version);
+  CHECK(reconfigure("nonsense", "") == err::bad_arguments);
+  CHECK(reconfigure("4=d:1:2,5=e:1:2", "2, 3") == err::new_config_no_quorum);
+  CHECK(reconfigure("4=d:1:2", "", members::initial_config_version) == err::no_auth);
+  CHECK(reconfigure("4=d:1:2:observer", "") == err::no_auth);
+}
+
+TEST_CASE_FIXTURE(changing, "an observer may be added before it runs, and keeps its election port") {
+  e.allow_level(known_level);
+  e.commit();
+  CHECK(sign_in("token") == err::ok);
+  c.send(op::reconfig, body().str("server.4=d:1:2:observer;d:3").str("").str("").i64(members::initial_config_version));
+  e.commit();
+  const auto begun = members::read_members(e.records.back());
+  REQUIRE(begun);
+  e.end_member_change(begun->end);
+  e.commit();
+  CHECK(members_at(2).find("server.4=d:1:2:observer;d:3\n") != std::string::npos);
+  CHECK(members::parse_lines(members_at(2)).version > members::initial_config_version);
 }
 
 TEST_CASE_FIXTURE(
@@ -59,7 +96,6 @@ TEST_CASE_FIXTURE(
   CHECK(e.warnings.back().find("node 9 is no member") != std::string::npos);
   CHECK(reconfigure("", "3", 77) == err::bad_version);
   CHECK(reconfigure("server.4=d:1:1", "") == err::new_config_no_quorum);
-  CHECK(reconfigure("4=d:1:1:observer", "") == err::new_config_no_quorum);
   client d(e);
   d.connect();
   d.send(op::auth, body().i32(0).str("operator").str("nonsense"), zk::xid_auth);

@@ -247,7 +247,7 @@ TEST_CASE_FIXTURE(operation_fixture,
 }
 
 TEST_CASE_FIXTURE(operation_fixture, "what is no operation gets UNIMPLEMENTED in its turn and ends the connection") {
-  for (int number : {0, 10, 13, 99, -10, -1, 500}) {
+  for (int number : {0, 10, 13, 99, -10, -1, 508}) {
     client d(e);
     d.connect();
     auto write = d.send(op::create, create_body("/seq-", "", 2));

@@ -96,3 +96,69 @@ TEST_CASE("an ACL may name users of SASL") {
   CHECK(c.call(op::get_data, path_watch("/a")).error() == err::no_auth);
   CHECK(c.call(op::create, create_body("/b", "", 0, {{zk::perm::all, {"sasl", ""}}})).error() == err::invalid_acl);
 }
+
+namespace {
+
+/// The test plays the Kerberos acceptor.
+struct kerberos_fixture {
+  ensemble e;
+  client c;
+  static commit::settings with_kerberos(bool allows_failed) {
+    commit::settings s;
+    s.accepts_kerberos = true;
+    s.allows_failed_sasl = allows_failed;
+    return s;
+  }
+  explicit kerberos_fixture(bool allows_failed = false) : e(1, with_kerberos(allows_failed)), c(e) { c.connect(); }
+  void finish(std::size_t step, const std::string& identity) {
+    auto result = e.kerberos_steps.at(step);
+    result.identity = identity;
+    e.kerberos_result(1, std::move(result));
+  }
+  std::vector<err> errors_since(std::size_t begin) {
+    std::vector<err> errors;
+    for (auto i = begin; i < e.streams[1].size(); ++i)
+      if (e.streams[1][i].what == seen::kind::reply) errors.push_back(e.streams[1][i].error());
+    return errors;
+  }
+};
+
+const std::string ticket = "\x60 ticket";
+
+}  // namespace
+
+TEST_CASE("requests after a Kerberos token wait for the acceptor, and then have the new identity") {
+  kerberos_fixture f;
+  REQUIRE(f.c.call(op::create, create_body("/a", "", 0, {{zk::perm::all, {"sasl", "ann@R"}}})).error() == err::ok);
+  const auto begin = f.e.streams[1].size();
+  f.c.send(op::sasl, body().str(ticket));
+  f.c.send(op::get_data, path_watch("/a"));
+  CHECK(f.errors_since(begin).empty());
+  f.finish(0, "ann@R");
+  CHECK(f.errors_since(begin) == std::vector{err::ok, err::ok});
+}
+
+TEST_CASE("a failed Kerberos login closes the connection, unless failed clients are allowed") {
+  for (const bool allows_failed : {false, true}) {
+    kerberos_fixture f(allows_failed);
+    f.c.send(op::sasl, body().str(ticket));
+    f.finish(0, "");
+    CHECK(f.c.ended() == !allows_failed);
+  }
+}
+
+TEST_CASE("the Kerberos tokens that wait are limited, also those of clients that have left") {
+  kerberos_fixture f;
+  const auto large = ticket + std::string((126 << 10) - ticket.size(), 'x');
+  const auto log_in_and_leave = [&] {
+    client one(f.e);
+    one.connect();
+    one.send(op::sasl, body().str(large));
+    f.e.item(1, request_batch::kind::closed, f.e.next_conn - 1, "");
+  };
+  for (int i = 0; i < 257; ++i) log_in_and_leave();
+  CHECK(f.e.kerberos_steps.size() == 256);
+  f.finish(0, "ann@R");
+  log_in_and_leave();
+  CHECK(f.e.kerberos_steps.size() == 257);
+}

@@ -254,6 +254,17 @@ TEST_CASE_FIXTURE(fixture, "delete-recursive may be asked to go on another time"
   CHECK_FALSE(exists("/t"));
 }
 
+TEST_CASE_FIXTURE(fixture, "a partial delete-recursive keeps what it has deleted, at whichever access its time ends") {
+  make("/t");
+  for (int i = 0; i < 40; ++i) make("/t/" + std::to_string(i));
+  std::int64_t now_us = 0;
+  for (const std::int64_t access_us : {5'000, 5'500, 6'000, 6'500}) {
+    types->how = std::make_unique<extension::in_place_executor>([&] { return now_us += access_us; });
+    CHECK(ask("delete-recursive", "{'path':'/t','partial':true}").ends_with("'more':true}"));
+  }
+  types->how = std::make_unique<extension::in_place_executor>();
+}
+
 TEST_CASE_FIXTURE(fixture, "delete-recursive of what has only just been proposed sees it") {
   c.send(op::create, create_body("/t"));
   for (int i = 0; i < 20; ++i) c.send(op::create, create_body("/t/" + std::to_string(i)));
@@ -334,8 +345,7 @@ TEST_CASE_FIXTURE(fixture, "of a hundred thousand znodes the first are taken, li
     CHECK((done.find("'more':true") != std::string::npos) == exists("/q"));
     ++requests;
   }
-  CHECK(requests >= 10);
-  CHECK(requests <= 30);
+  CHECK(requests == 51);  // of 2,000 znodes each
 }
 
 }  // namespace

@@ -53,8 +53,8 @@ TEST_CASE("lines as people type them are understood") {
 
 TEST_CASE("a line that is wrong is named") {
   for (auto& wrong : {std::pair{"server.1=a", "is no line server.N="},
-                      {"server.0=a:1:2", "has an id that is not 1 to 255"},
-                      {"server.300=a:1:2", "has an id that is not 1 to 255"},
+                      {"server.0=a:1:2,server.254=b:1:2", "repeats an id"},
+                      {"server.300=a:1:2", "has an id that is not 0 to 255"},
                       {"server.1=a:1:2,server.1=b:1:2", "repeats an id"},
                       {"weight.1=2", "there is no such server"},
                       {"server.1=a:1:2,weight.1=2000", "has a weight that is not 0 to 1000"},

@@ -204,14 +204,14 @@ TEST_CASE("while a subscription catches up, replies, events and other subscripti
   a.send(op::create, create_body("/b"));  // 7
   a.send(op::get_data, path_watch("/a"));
   a.send(op::ping, "");
-  r.set("/a", "4");  // 8
-  r.set("/b", "x");  // 9
-  CHECK(a.told().empty());
+  r.set("/a", "4");                          // 8
+  r.set("/b", "x");                          // 9
+  CHECK(a.told() == strings{"reply -2@0"});  // only the ping overtakes, and promises nothing
   b.send(op::get_data, path_watch("/a"));
   CHECK(b.told() == strings{"reply 1@9"});  // others do not wait
   r.settle();
   CHECK(a.told() == strings{"1@5: changed /a=2 v1", "1@6: changed /a=3 v2", "reply 3@6", "2@7: created /b",
-                            "event created /b@7", "reply 4@7", "reply 5@7", "reply -2@7", "1@8: changed /a=4 v3",
+                            "event created /b@7", "reply 4@7", "reply 5@7", "1@8: changed /a=4 v3",
                             "2@9: changed /b=x v1"});
   r.set("/a", "5");
   CHECK(a.told() == strings{"1@10: changed /a=5 v4"});
@@ -504,7 +504,7 @@ TEST_CASE("whoever looks at much lets others have their turn") {
   CHECK(r.notifier.subscribed().held_connections() == 0);
 }
 
-TEST_CASE("one read of the log is looked at in many turns, and nobody reads before it is through") {
+TEST_CASE("one read of the log is looked at in many turns, by all who wait for it") {
   rig r({.recent_bytes = 0, .turn_bytes = 500});
   r.chunk_records = 1000;
   actor_client first(r);
@@ -527,7 +527,7 @@ TEST_CASE("one read of the log is looked at in many turns, and nobody reads befo
     r.settle();
   }
   CHECK(second.told().size() == 101);
-  CHECK(r.reads == 2);
+  CHECK(r.reads == 1);
 }
 
 TEST_CASE(

@@ -6,8 +6,10 @@
 #include <unistd.h>
 
 #include <fstream>
+#include <set>
 
 #include "persistence/backup/restoring.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/storage.hpp"
 #include "schema/flat_message.hpp"
 #include "tests/persistence/fixture.hpp"
@@ -23,7 +25,7 @@ struct kept_node {
   std::uint32_t counter = 0;
   std::int64_t now_ms = 1'000'000'000;
   keeper_settings settings{.when = {.every_ms = 3'600'000, .log_every_ms = 1'000, .prove_every_ms = 3'600'000}};
-  keeper_surroundings around{[this] { return now_ms; }, [](const std::string&) {}};
+  keeper_callbacks around{[this] { return now_ms; }, [](const notice&) {}};
 
   static std::unique_ptr<target> directory_of(const std::filesystem::path& path) {
     target_options options;
@@ -77,10 +79,12 @@ struct kept_node {
     };
   }
 
+  void record_proof() { kept.keep_proof({now_ms, kept.list().bases.back().name, 0}); }
+
   /// A base backup that is proven, and two pieces of the log.
   void fill_store() {
     kept.take(data.path, last(), now_ms);
-    kept.keep_proof({now_ms, "", 0});
+    record_proof();
     keeper k(kept, data.path, settings, around);
     for (int i = 0; i < 2; ++i) {
       now_ms += settings.when.log_every_ms;
@@ -117,9 +121,9 @@ TEST_CASE_FIXTURE(kept_node,
                   "the log is kept during a base backup, which takes its time until the ensemble is far ahead") {
   kept.take(data.path, last(), now_ms, no_progress);
   create();
-  kept.keep_proof({now_ms + 1, "", 0});
   settings.hurry_after = 3;
   now_ms += settings.when.every_ms;
+  record_proof();
   int rests = 0;
   around.rest = [&](bool hurried) { rests += hurried ? 0 : 1; };
   keep_writing();
@@ -180,7 +184,10 @@ TEST_CASE_FIXTURE(kept_node, "the log is kept during the first base backup") {
 TEST_CASE_FIXTURE(kept_node,
                   "how far the log is kept is told during long work, and by whoever goes on with the store") {
   std::vector<zxid_t> told;
-  around.log_kept = [&](zxid_t end) { told.push_back(end); };
+  around.report = [&](const archive_state& state) {
+    if (state.log_end != 0) told.push_back(state.log_end);
+    if (kept.list().bases.empty()) CHECK_FALSE(state.restorable());
+  };
   const auto end_of_base = last();
   keep_writing(5);
   keeper(kept, data.path, settings, around).work(last());
@@ -190,7 +197,7 @@ TEST_CASE_FIXTURE(kept_node,
 
   told.clear();
   keeper(kept, data.path, settings, around).work(last());
-  CHECK(told == std::vector{last()});
+  CHECK(std::set(told.begin(), told.end()) == std::set{last()});
 }
 
 TEST_CASE_FIXTURE(kept_node, "the log is kept while a command puts or gets a base backup") {
@@ -214,7 +221,7 @@ TEST_CASE_FIXTURE(kept_node, "the log is kept while a command puts or gets a bas
 TEST_CASE_FIXTURE(kept_node, "a base backup goes on when the log cannot be kept meanwhile") {
   auto picky = by_commands("case %f in *.log) exit 1;; esac; ", "");
   int failures = 0;
-  around.log_failed = [&](const std::string&) { ++failures; };
+  around.failed = [&](const std::string&) { ++failures; };
   keep_writing(5);
   keeper(picky, data.path, settings, around).work(last());
   CHECK(failures > 0);
@@ -226,9 +233,9 @@ TEST_CASE_FIXTURE(kept_node, "a gap that the base backup under way closes is war
   const auto kept_before = last();
   create();
   now_ms += settings.when.every_ms;
-  kept.keep_proof({now_ms, "", 0});
+  record_proof();
   std::string told;
-  around.tell = [&](const std::string& line) { told += line + "\n"; };
+  around.log = [&](const notice& line) { told += line.text + "\n"; };
   around.rest = [this, base_end = last()](bool) {
     node.log->trim(base_end);
     node.log->write({});
@@ -236,7 +243,7 @@ TEST_CASE_FIXTURE(kept_node, "a gap that the base backup under way closes is war
   keep_writing(1);
   keeper worker(kept, data.path, settings, around);
   worker.work(last());
-  CHECK(persistence::has(told, "warn the node has no log behind " + persistence::zxid_text(kept_before)));
+  CHECK(persistence::has(told, "gap in the log archive: transactions after " + persistence::zxid_text(kept_before)));
   CHECK_FALSE(worker.now().base_wanted);
   CHECK(worker.now().kept == last());
 }
@@ -282,7 +289,7 @@ TEST_CASE_FIXTURE(kept_node, "base backups that close gaps in the log do not dri
   settings.keep = 3;
   settings.when.prove_every_ms = std::numeric_limits<std::int64_t>::max();
   std::vector<std::string> said;
-  around.tell = [&](const std::string& line) { said.push_back(line); };
+  around.log = [&](const notice& line) { said.push_back(line.text); };
   keeper k(kept, data.path, settings, around);
   std::vector<zxid_t> taken;
   for (int period = 0; period < 4; ++period) {
@@ -302,8 +309,7 @@ TEST_CASE_FIXTURE(kept_node, "base backups that close gaps in the log do not dri
   std::vector<zxid_t> left;
   for (const auto& m : kept.list().bases) left.push_back(m.last);
   CHECK(left == std::vector{taken[1], taken[2], taken[3], taken[6], taken[7], taken[8]});
-  CHECK(std::ranges::count_if(said, [](const auto& line) { return line.starts_with("warn the node has no log"); }) ==
-        5);
+  CHECK(std::ranges::count_if(said, [](const auto& line) { return line.starts_with("gap in the log archive"); }) == 5);
 }
 
 TEST_CASE_FIXTURE(kept_node, "a piece of the log that cannot be fetched now stays in the store") {
@@ -336,6 +342,140 @@ TEST_CASE_FIXTURE(kept_node, "an ensemble does not go on in the backups of anoth
   while (other.last() <= end) other.create();
   CHECK_THROWS_WITH(k.work(other.last()), doctest::Contains("another ensemble of this name"));
   CHECK(kept.list().log.size() == 2);
+}
+
+TEST_CASE_FIXTURE(kept_node, "a lost log file is reported at the next listing, and a base backup closes the gap") {
+  fill_store();
+  std::string failure;
+  around.failed = [&](const std::string& why) { failure = why; };
+  keeper k(kept, data.path, settings, around);
+  k.work(last());
+  const auto lost = kept.list().log.front();
+  kept.remove(lost);
+  now_ms += settings.when.check_every_ms();
+  k.work(last());
+  CHECK(persistence::has(failure, persistence::zxid_text(lost.after) + " up to " + persistence::zxid_text(lost.last)));
+  CHECK(k.state().failed_verifications == 1);
+  CHECK(k.state().archived == last());
+  k.work(last());
+  CHECK(k.state().failed_verifications == 0);
+}
+
+TEST_CASE_FIXTURE(kept_node, "merging does not hide a lost log file") {
+  fill_store();
+  settings.pieces_to_merge = 3;
+  keeper k(kept, data.path, settings, around);
+  log_piece lost;
+  for (int i = 0; i < 3; ++i) {
+    now_ms += settings.when.log_every_ms;
+    create();
+    k.work(last());
+    if (i == 1) kept.remove(lost = {last() - 1, last()});
+  }
+  const auto all = kept.list();
+  CHECK(all.end_of(all.bases.back()) == lost.after);
+}
+
+TEST_CASE_FIXTURE(kept_node, "a corrupted base backup is replaced although nobody has written since") {
+  const auto spoilt = kept.take(data.path, last(), now_ms);
+  cut_off(spoilt.name + ".backup");
+  keeper k(kept, data.path, settings, around);
+  CHECK_THROWS_AS(k.work(last()), persistence::storage_error);
+  CHECK_FALSE(k.state().restorable());
+  k.work(last());
+  k.work(last());
+  CHECK(k.state().restorable());
+  CHECK(k.state().verified_ms == now_ms);
+}
+
+TEST_CASE_FIXTURE(kept_node, "an empty directory in the place of the known repository is refused") {
+  keeper first(kept, data.path, settings, around);
+  first.work(last());
+  persistence::scratch mount_point;
+  store empty{directory_of(mount_point.path), {}};
+  const auto take_over = [&](store& repository) {
+    keeper next(repository, data.path, settings, around, first.state());
+    next.work(last());
+    return next.state();
+  };
+  CHECK_THROWS_WITH(take_over(empty), doctest::Contains("is missing"));
+  CHECK(std::filesystem::is_empty(mount_point.path));
+
+  SUBCASE("unless the operator has started a new one there") {
+    write_repository_id(empty, 7);
+    CHECK(take_over(empty).repository_id == 7);
+  }
+  SUBCASE("unless the configuration names another location") {
+    ++settings.location;
+    CHECK(take_over(empty).restorable());
+  }
+  SUBCASE("while a repository that has lost only its id gets it back") {
+    std::filesystem::remove(backups.path / repository_id_name);
+    take_over(kept);
+    CHECK(read_repository_id(kept) == first.state().repository_id);
+  }
+}
+
+TEST_CASE_FIXTURE(kept_node, "a restore test that runs out of memory is given up, and only checks the files") {
+  const auto base = kept.take(data.path, last(), now_ms);
+  around.memory_shortage = [](bool starting) { return starting ? "" : "no memory"; };
+  keeper k(kept, data.path, settings, around);
+  SUBCASE("which are intact") {
+    k.work(last());
+    CHECK(k.state().verify_skipped);
+    CHECK(k.state().verified_ms == 0);
+    CHECK(k.state().restorable());
+    CHECK(next_step(settings.when, k.now()) == step::nothing);
+  }
+  SUBCASE("which are corrupted") {
+    std::fstream(backups.path / (base.name + ".backup"), std::ios::in | std::ios::out).seekp(30) << "corrupted";
+    CHECK_THROWS_WITH(k.work(last()), doctest::Contains("checksum"));
+  }
+}
+
+TEST_CASE_FIXTURE(kept_node, "a restore test that has killed its worker is not repeated at once by the next") {
+  kept.take(data.path, last(), now_ms);
+  archive_state at_death;
+  around.report = [&](const archive_state& state) {
+    if (state.busy) at_death = state;
+  };
+  keeper(kept, data.path, settings, around).work(last());
+  std::filesystem::remove(backups.path / "proof.json");
+  keeper(kept, data.path, settings, around, at_death).work(last());
+  CHECK_FALSE(kept.last_proof().has_value());
+}
+
+TEST_CASE_FIXTURE(kept_node, "a restored ensemble starts a timeline, and the one before it is refused from then on") {
+  fill_store();
+  kept_node restored;
+  while (restored.last() <= last()) restored.create();
+  persistence::write_mark(restored.data.path, "1a2b3c4d");
+
+  archive_state has_backups_elsewhere;
+  has_backups_elsewhere.base_name = "00000001-0000000100000001";
+  now_ms += 1;
+  keeper k(kept, restored.data.path, settings, around);
+  k.work(restored.last());
+  CHECK(k.state().archived == restored.last());
+  CHECK(k.state().verified_ms == 0);
+  CHECK(kept.list().bases.back().timeline == "1a2b3c4d");
+  CHECK_THROWS_WITH(keeper(kept, data.path, settings, around).work(last()), doctest::Contains("another ensemble"));
+
+  restored.create();
+  persistence::write_mark(restored.data.path, "5e6f7a8b");
+  CHECK_THROWS_WITH(keeper(kept, restored.data.path, settings, around, has_backups_elsewhere).work(restored.last()),
+                    doctest::Contains("another ensemble"));
+}
+
+TEST_CASE_FIXTURE(kept_node, "an observer reports what another process has archived, and writes nothing") {
+  kept.take(data.path, last(), now_ms);
+  const auto archived = last();
+  create();
+  keeper k(kept, data.path, settings, around);
+  k.observe(last());
+  CHECK(k.state().archived == archived);
+  CHECK(kept.list().log.empty());
+  CHECK_FALSE(kept.has(repository_id_name));
 }
 
 TEST_CASE_FIXTURE(kept_node, "a backup that is killed as it reads does not keep the node from using its pages again") {

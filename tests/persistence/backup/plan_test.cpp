@@ -47,11 +47,14 @@ TEST_CASE("base backups without a pause, or a log that is always due, leave tria
 TEST_CASE("trials that fail again and again bring one new base backup, and come ever more seldom") {
   const policy p{.every_ms = 86'400'000, .prove_every_ms = 86'400'000};
   situation s{.now_ms = 3000, .base_ms = 1000, .kept = 7, .committed = 7, .failed_trials = 1, .failed_ms = 2000};
+  s.damaged = true;
   CHECK(next_step(p, s) == step::base);
   s.failed_trials = 2;
   CHECK(next_step(p, s) == step::nothing);
   s.now_ms = s.failed_ms + 120'000;
   CHECK(next_step(p, s) == step::prove);
+  s.now_ms = s.base_ms + p.every_ms;  // though nobody has written since
+  CHECK(next_step(p, s) == step::base);
 }
 
 TEST_CASE("an ensemble of which nothing is known is not backed up") {

@@ -1,0 +1,15 @@
+#pragma once
+/// DATA-DIR/archive: the node's copy of the archive state (schema/backup.capnp). Both functions throw
+/// persistence::storage_error.
+
+#include <filesystem>
+
+#include "cluster/backup/messages.hpp"
+
+namespace troupe::actors {
+
+/// Empty if there is no file. Of a record from before a restore or recovery, only the repository id is kept.
+backup::saved_record read_archive_file(const std::filesystem::path& data_dir);
+void write_archive_file(const std::filesystem::path& data_dir, backup::saved_record);
+
+}  // namespace troupe::actors

@@ -1,0 +1,144 @@
+#include "actors/backup/backup_actor.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <system_error>
+#include <utility>
+
+#include "actors/backup/archive_file.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr std::int64_t start_again_after_ms = 2000;
+constexpr std::int64_t heartbeat_warning_ms = 60'000;
+
+backup::clock_reading read_clocks(const node_context& ctx) { return {ctx.monotonic_ms(), ctx.wall_ms()}; }
+
+backup::coordinator make_coordinator(const node_context& ctx) {
+  backup::coordinator_settings settings;
+  settings.self = ctx.config.id;
+  settings.incarnation = ctx.around->random_number();
+  settings.archive_every_ms = ctx.config.backup.log_every_ms;
+  backup::saved_record saved;
+  try {
+    saved = read_archive_file(ctx.config.data_dir);
+  } catch (const std::exception& e) {
+    spdlog::warn(fmt::format("backup: {}; the state is taken from the other nodes and the repository", e.what()));
+  }
+  return {settings, saved, read_clocks(ctx)};
+}
+
+void log_notice(const backup::notice& line) {
+  const auto text = "backup: " + line.text;
+  if (line.level == backup::severity::warning)
+    spdlog::warn(text);
+  else
+    spdlog::info(text);
+}
+
+}  // namespace
+
+backup_actor::backup_actor(caf::actor_config& cfg, context_ptr ctx)
+    : io::event_based_actor(cfg), ctx_(std::move(ctx)), coordinator_(make_coordinator(*ctx_)) {}
+
+caf::behavior backup_actor::make_behavior() {
+  stop_node_on_exception(this, ctx_, "backup");
+  return {
+      [this](boxed<msg::tick>&) { send(ctx_->commit, box(msg::progress_wanted{})); },
+      [this](boxed<msg::progress>& now) { on_progress(*now); },
+      [this](boxed<msg::peer_frames>& frames) {
+        for (const auto& frame : frames->list) on_heartbeat(frame);
+      },
+  };
+}
+
+void backup_actor::on_progress(const msg::progress& now) {
+  read_reports();
+  backup::node_progress node;
+  node.serving = now.role != commit::role::looking;
+  node.leading = now.role == commit::role::leading;
+  node.standalone = now.standalone;
+  node.committed = now.committed;
+  node.legacy_worker = now.legacy_backup_worker;
+  node.tree_bytes = now.tree_bytes;
+  const auto effects = coordinator_.on_tick(node, read_clocks(*ctx_));
+
+  for (const auto& line : effects.log) log_notice(line);
+  if (effects.broadcast) {
+    msg::peer_send out;
+    out.frames.push_back({msg::peer_send::everyone, msg::channel::backup, backup::encode(*effects.broadcast)});
+    send(ctx_->links, box(std::move(out)));
+  }
+  if (effects.save) save(*effects.save);
+  supervise_process();
+  msg::backed_up hold;
+  if (const auto after = coordinator_.log_needed_after(); after != 0) hold.last = after;
+  send(ctx_->log_writer, box(hold));
+  ctx_->stats.backups.set(coordinator_.current_status(ctx_->monotonic_ms()));
+}
+
+void backup_actor::on_heartbeat(const msg::peer_frame& frame) {
+  const auto now_ms = ctx_->monotonic_ms();
+  try {
+    coordinator_.on_heartbeat(frame.from, backup::decode_heartbeat(frame.body), now_ms);
+  } catch (const std::exception& e) {
+    if (now_ms < warn_again_ms_) return;
+    warn_again_ms_ = now_ms + heartbeat_warning_ms;
+    spdlog::warn(fmt::format("backup: ignoring a malformed heartbeat from node {}: {}", frame.from, e.what()));
+  }
+}
+
+void backup_actor::read_reports() {
+  if (!process_) return;
+  try {
+    for (const auto& report : process_->receive()) {
+      if (const auto* state = std::get_if<backup::archive_state>(&report))
+        coordinator_.on_report(process_job_, *state, ctx_->monotonic_ms());
+      else
+        log_notice(std::get<backup::notice>(report));
+    }
+  } catch (const std::exception& e) {
+    process_->stop();
+    on_process_failure(std::string("the backup process sent a malformed report: ") + e.what());
+  }
+}
+
+void backup_actor::supervise_process() {
+  const auto job = coordinator_.job();
+  if (process_) {
+    if (job != process_job_) process_->stop();
+    if (const auto how = process_->reap()) {
+      if (!process_->stopping()) on_process_failure("the backup process ended with " + *how);
+      process_.reset();
+    }
+  }
+  if (!process_ && job && ctx_->monotonic_ms() >= start_again_ms_) {
+    process_job_ = *job;
+    try {
+      process_.emplace(ctx_->config);
+    } catch (const std::system_error& e) {
+      on_process_failure("the backup process cannot be started: " + e.code().message());
+    }
+  }
+  if (process_) process_->send(coordinator_.order());
+}
+
+void backup_actor::on_process_failure(const std::string& why) {
+  const auto now_ms = ctx_->monotonic_ms();
+  start_again_ms_ = now_ms + start_again_after_ms;
+  coordinator_.on_worker_failure(process_job_, why, now_ms);
+  spdlog::warn("backup: " + why + "; starting it again");
+}
+
+/// The file is only a copy, so a failure to write it does not stop the node.
+void backup_actor::save(const backup::saved_record& record) {
+  try {
+    write_archive_file(ctx_->config.data_dir, record);
+  } catch (const persistence::storage_error& e) {
+    spdlog::warn(fmt::format("backup: {}", e.what()));
+  }
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,76 @@
+#include "actors/backup/backup_process.hpp"
+
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <system_error>
+
+#include "actors/config/memory_limit.hpp"
+#include "base/child_process.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+std::vector<std::string> backup_process_arguments(const node_config& config) {
+  const auto memory = config.memory_bytes != 0 ? config.memory_bytes : find_memory_limit().bytes;
+  return {"troupe",
+          "backup",
+          "serve",
+          "--data=" + config.data_dir.string(),
+          "--reserve=" + std::to_string(2 * config.min_free_bytes),
+          "--memory=" + std::to_string(memory),
+          "--backup=" + print_backup(config.backup)};
+}
+
+struct pipe_ends {
+  io::descriptor read, write;
+};
+
+pipe_ends open_pipe() {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw std::system_error(errno, std::generic_category());
+  return {io::descriptor(ends[0]), io::descriptor(ends[1])};
+}
+
+}  // namespace
+
+backup_process::backup_process(const node_config& config) {
+  auto input = open_pipe();
+  auto output = open_pipe();
+  id_ = spawn_process({.program = "/proc/self/exe",
+                       .arguments = backup_process_arguments(config),
+                       .input = input.read.get(),
+                       .output = output.write.get(),
+                       .isolate = spawn_options::isolation::process_group});
+  to_process_ = std::move(input.write);
+  from_process_ = std::move(output.read);
+  for (const int end : {to_process_.get(), from_process_.get()}) ::fcntl(end, F_SETFL, O_NONBLOCK);
+}
+
+void backup_process::send(const backup::work_order& order) {
+  if (to_process_) backup_service::write_frame(to_process_.get(), backup::encode(order));
+}
+
+std::vector<backup::report> backup_process::receive() {
+  std::vector<backup::report> reports;
+  while (from_process_ && received_.fill(from_process_.get()))
+    while (const auto message = received_.next()) reports.push_back(backup::decode_report(*message));
+  return reports;
+}
+
+void backup_process::stop() {
+  to_process_.reset();
+  from_process_.reset();
+}
+
+std::optional<std::string> backup_process::reap() const {
+  int status = 0;
+  if (::waitpid(id_, &status, WNOHANG) != id_) return std::nullopt;
+  return exit_status_text(status);
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,39 @@
+#pragma once
+/// The node's end of one backup process (backup_service.hpp). No method waits for the process.
+
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/backup/pipe_frames.hpp"
+#include "actors/config/configuration.hpp"
+#include "actors/io/descriptor.hpp"
+#include "cluster/backup/messages.hpp"
+
+namespace troupe::actors {
+
+class backup_process {
+ public:
+  /// Throws std::system_error if the process cannot be started.
+  explicit backup_process(const node_config&);
+
+  /// The order is dropped if the pipe is full. The next one says the same or more.
+  void send(const backup::work_order&);
+  /// The reports that have arrived. Throws if one is malformed.
+  std::vector<backup::report> receive();
+  /// Closes the pipes. The process then ends its commands and exits, as it does when the node dies.
+  void stop();
+  bool stopping() const { return !to_process_; }
+  /// How the process has ended; nothing while it runs.
+  std::optional<std::string> reap() const;
+
+ private:
+  pid_t id_ = 0;
+  io::descriptor to_process_;
+  io::descriptor from_process_;
+  backup_service::frame_buffer received_;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,29 @@
+#pragma once
+/// Reads the secrets that a configuration refers to. Each function throws std::runtime_error, which names the file.
+
+#include <filesystem>
+#include <string>
+
+#include "actors/config/configuration.hpp"
+#include "actors/config/jaas.hpp"
+#include "actors/kerberos/identity_rules.hpp"
+
+namespace troupe {
+
+/// What a server checks SASL logins against.
+struct sasl_credentials {
+  tree::sasl_users users;        ///< of DIGEST-MD5
+  std::filesystem::path keytab;  ///< empty: no Kerberos
+  std::string principal;         ///< empty: every principal in the keytab
+};
+
+sasl_credentials sasl_credentials_of(const node_config&);
+kerberos::identity_rules identity_rules_of(const node_config&, const sasl_credentials&);
+
+/// The secret that the nodes share. Empty if the configuration has none.
+std::string link_secret_of(const node_config&);
+
+/// Whether a Kerberos principal is that of a single host. The nodes then have no key in common.
+bool is_host_principal(const std::string& principal);
+
+}  // namespace troupe

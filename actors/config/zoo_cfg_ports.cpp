@@ -1,0 +1,147 @@
+/// The ports for clients and for HTTP, and TLS at all ports.
+
+#include <algorithm>
+
+#include "actors/config/zoo_cfg_translation.hpp"
+
+namespace troupe::zoo {
+namespace {
+
+const std::string all_addresses = "0.0.0.0";
+constexpr std::int64_t default_admin_port = 8080;
+constexpr std::int64_t default_metrics_port = 7000;
+
+// In the next three, `theirs` is "ssl." or "ssl.quorum.", and `ours` is "tls-", "link-" or "http-".
+
+/// False if no key store is named.
+bool translate_key_store(translation& to, const std::string& theirs, const std::string& ours) {
+  to.copy_path(theirs + "keyStore.location", ours + "certificate");
+  to.copy_text(theirs + "keyStore.password", ours + "key-password");
+  to.copy_path(theirs + "keyStore.passwordPath", ours + "key-password-file");
+  return !to.text(theirs + "keyStore.location").empty() || to.is_overridden(ours + "certificate");
+}
+
+bool translate_trust_store(translation& to, const std::string& theirs, const std::string& ours) {
+  to.copy_path(theirs + "trustStore.location", ours + "authorities");
+  to.copy_text(theirs + "trustStore.password", ours + "authorities-password");
+  to.copy_path(theirs + "trustStore.passwordPath", ours + "authorities-password-file");
+  return !to.text(theirs + "trustStore.location").empty() || to.is_overridden(ours + "authorities");
+}
+
+void translate_negotiation(translation& to, const std::string& theirs, const std::string& ours) {
+  const auto highest = to.text(theirs + "protocol");
+  const auto enabled_key = theirs + "enabledProtocols";
+  auto protocols = split_list(to.text(enabled_key, highest == "TLSv1.2" ? highest : ""));
+  const auto is_obsolete = [](const std::string& name) { return name != "TLSv1.2" && name != "TLSv1.3"; };
+  // Java disables the older versions too. A list of nothing else is left for the key's own check to refuse.
+  if (!std::all_of(protocols.begin(), protocols.end(), is_obsolete)) std::erase_if(protocols, is_obsolete);
+  if (!protocols.empty()) to.set_list(ours + "protocols", protocols, enabled_key);
+  const auto ciphers = split_list(to.text(theirs + "ciphersuites"));
+  if (!ciphers.empty()) to.set_list(ours + "ciphers", ciphers, theirs + "ciphersuites");
+}
+
+void translate_plain_port(translation& to, const ensemble_facts& self) {
+  const auto* given = to.find("clientPort");
+  const auto port = to.number("clientPort");
+  if (port && self.client_port != 0 && *port != self.client_port)
+    to.refuse(*given, "but this node's server line says " + std::to_string(self.client_port) + ": remove one of them");
+  if (given == nullptr && self.client_port == 0 && to.find("secureClientPort") == nullptr)
+    to.errors.push_back(to.file().string() +
+                        ": clientPort is missing: say where clients connect, such as clientPort=2181");
+  to.set_number("client-port", port.value_or(self.client_port), "clientPort");
+  to.set_text("client-address", to.text("clientPortAddress", self.client_host.value_or(all_addresses)),
+              "clientPortAddress");
+}
+
+void translate_client_tls(translation& to) {
+  const auto port = to.number("secureClientPort");
+  const bool shares_port = to.is_true("client.portUnification");
+  if (!port && !shares_port) return;
+  const auto& asked_by = *to.find(port ? "secureClientPort" : "client.portUnification");
+  if (!translate_key_store(to, "ssl.", "tls-")) {
+    const std::string missing = "ssl.keyStore.location is missing: name the store with the node's certificate and key";
+    return port ? to.refuse(asked_by, missing) : to.ignore(asked_by, missing);
+  }
+  if (shares_port) to.set_flag("client-port-tls", true, "client.portUnification");
+  if (port) {
+    to.set_number("secure-client-port", *port, "secureClientPort");
+    to.set_text("secure-client-address", to.text("secureClientPortAddress", all_addresses), "secureClientPortAddress");
+  }
+  const auto demand = lower_case(to.text("ssl.clientAuth", "need"));
+  to.set_text("tls-client-certificates", demand, "ssl.clientAuth");
+  if (!translate_trust_store(to, "ssl.", "tls-") && demand != "none")
+    to.refuse(asked_by,
+              "ssl.trustStore.location is missing: name the store with the CA of the clients' certificates, or set "
+              "ssl.clientAuth=none");
+  translate_negotiation(to, "ssl.", "tls-");
+}
+
+void translate_peer_tls(translation& to) {
+  const bool is_required = to.is_true("sslQuorum");
+  const bool shares_port = to.is_true("portUnification");
+  if (!is_required && !shares_port) return;
+  const auto& asked_by = *to.find(is_required ? "sslQuorum" : "portUnification");
+  if (!translate_key_store(to, "ssl.quorum.", "link-"))
+    to.refuse(asked_by, "ssl.quorum.keyStore.location is missing: name the store with the node's certificate and key");
+  if (!translate_trust_store(to, "ssl.quorum.", "link-"))
+    to.refuse(asked_by, "ssl.quorum.trustStore.location is missing: name the store with the CA of the nodes");
+  if (shares_port) to.set_flag("link-tls-required", false, "portUnification");
+  to.copy_flag("ssl.quorum.hostnameVerification", "link-verify-names");
+  translate_negotiation(to, "ssl.quorum.", "link-");
+}
+
+/// Returns the port; 0 if there is none.
+std::int64_t translate_metrics_port(translation& to) {
+  const auto* provider = to.find("metricsProvider.className");
+  const bool is_prometheus = provider != nullptr && provider->value.ends_with(".PrometheusMetricsProvider");
+  if (provider != nullptr && !is_prometheus && !provider->value.ends_with(".DefaultMetricsProvider"))
+    to.ignore(*provider, "Troupe cannot load Java classes; it serves its metrics to Prometheus");
+  const auto port = to.number("metricsProvider.httpPort").value_or(is_prometheus ? default_metrics_port : 0);
+  if (port == 0) return 0;
+  to.set_number("metrics-port", port, "metricsProvider.httpPort");
+  // Left unset, it follows the http-address of --set.
+  const auto host = to.text("metricsProvider.httpHost", to.is_overridden("http-address") ? "" : all_addresses);
+  if (!host.empty()) to.set_text("metrics-address", host, "metricsProvider.httpHost");
+  return port;
+}
+
+/// The admin port is at all addresses, as in ZooKeeper, unless something else than ZooKeeper's admin keys asks for it.
+std::string default_admin_address(translation& to, std::int64_t metrics_port) {
+  const bool is_named = to.find("admin.serverPort") != nullptr;
+  const bool is_troupes = to.is_overridden("http-port") || to.is_overridden("console");
+  if (is_named || (!is_troupes && metrics_port != default_admin_port)) return all_addresses;
+  return metrics_port != 0 ? to.text("metricsProvider.httpHost", all_addresses) : "127.0.0.1";
+}
+
+void translate_http_ports(translation& to) {
+  const auto metrics_port = translate_metrics_port(to);
+  if (!to.is_true("admin.enableServer", true)) return;
+  const auto given = to.number("admin.serverPort");
+  const auto port = given.value_or(default_admin_port);
+  const bool serves_metrics = to.overridden_number("http-port").value_or(port) == metrics_port;
+  if (serves_metrics) to.set_number("metrics-port", 0, "");
+  to.set_number("http-port", port, "admin.serverPort");
+  to.set_text("http-address", to.text("admin.serverAddress", default_admin_address(to, metrics_port)),
+              "admin.serverAddress");
+  // Several servers on one machine often leave this port at its default, and only one of them gets it.
+  if (!given && !serves_metrics && !to.is_overridden("http-port")) to.set_flag("http-port-required", false, "");
+  to.copy_text("admin.commandURL", "http-commands-path");
+  const bool only_tls = to.is_true("admin.forceHttps");
+  if (!to.is_true("admin.portUnification") && !only_tls) return;
+  const auto& asked_by = *to.find(only_tls ? "admin.forceHttps" : "admin.portUnification");
+  to.set_flag("http-tls", true, asked_by.key);
+  to.set_flag("http-tls-required", only_tls, asked_by.key);
+  if (!translate_key_store(to, "ssl.quorum.", "http-"))
+    to.refuse(asked_by, "ssl.quorum.keyStore.location is missing: the admin port presents that store's certificate");
+}
+
+}  // namespace
+
+void translate_ports(translation& to, const ensemble_facts& self) {
+  translate_plain_port(to, self);
+  translate_client_tls(to);
+  translate_peer_tls(to);
+  translate_http_ports(to);
+}
+
+}  // namespace troupe::zoo

@@ -1,0 +1,83 @@
+#include "actors/node/reloader.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <exception>
+#include <utility>
+
+#include "actors/config/key.hpp"
+
+namespace troupe {
+
+reloader::reloader(const reload_source& source) : source_(source), thread_([this] { run(); }) {}
+
+reloader::~reloader() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_one();
+  thread_.join();
+}
+
+void reloader::add(std::string what, hook apply, const std::vector<std::string>& keys) {
+  hooks_.push_back({std::move(what), std::move(apply)});
+  reloaded_keys_.insert(keys.begin(), keys.end());
+}
+
+void reloader::request() {
+  {
+    const std::lock_guard lock(mutex_);
+    requested_ = true;
+  }
+  changed_.notify_one();
+}
+
+void reloader::run() {
+  for (;;) {
+    {
+      std::unique_lock lock(mutex_);
+      changed_.wait(lock, [this] { return requested_ || stopping_; });
+      if (stopping_) return;
+      requested_ = false;
+    }
+    try {
+      reload();
+    } catch (const std::exception& e) {
+      spdlog::error(fmt::format("reload failed: {}", e.what()));
+    }
+  }
+}
+
+void reloader::reload() const {
+  const auto fresh = source_.load();
+  if (!fresh.errors.empty()) {
+    for (const auto& error : fresh.errors) spdlog::error("reload: " + error);
+    spdlog::error("reload failed: the configuration has errors, so nothing was changed");
+    return;
+  }
+  std::size_t failures = 0;
+  for (const auto& [what, apply] : hooks_) {
+    try {
+      apply(fresh.config);
+    } catch (const std::exception& e) {
+      ++failures;
+      spdlog::error(fmt::format("reload: keeping the old values of {}: {}", what, e.what()));
+    }
+  }
+  warn_of_other_changes(fresh.config);
+  if (failures == 0) {
+    spdlog::info("reload complete");
+  } else {
+    spdlog::error(fmt::format("reload failed for {} of {} parts; the others were applied", failures, hooks_.size()));
+  }
+}
+
+void reloader::warn_of_other_changes(const node_config& fresh) const {
+  for (const auto& row : keys::node_keys()) {
+    if (!reloaded_keys_.contains(row.name) && row.print(fresh) != row.print(source_.at_start))
+      spdlog::warn(fmt::format("reload: '{}' has changed, which needs a restart", row.name));
+  }
+}
+
+}  // namespace troupe

@@ -1,0 +1,12 @@
+#pragma once
+/// Restricts the protocol versions and cipher suites of a port.
+
+#include "actors/tls/certificates.hpp"
+
+namespace troupe::tls {
+
+/// Applies `protocols` and `ciphers`. Suites that OpenSSL does not know are skipped, and a version without any listed suite is
+/// disabled. Throws std::runtime_error if no version remains.
+void restrict_negotiation(SSL_CTX&, const settings&);
+
+}  // namespace troupe::tls

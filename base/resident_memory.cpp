@@ -1,0 +1,32 @@
+#include "base/resident_memory.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
+#include <charconv>
+
+// Every sanitizer's runtime defines this function.
+extern "C" __attribute__((weak)) void
+__sanitizer_print_stack_trace();  // NOLINT(*-reserved-identifier,cert-dcl*,*-naming)
+
+namespace troupe {
+
+std::uint64_t resident_memory_bytes() {
+  if (&__sanitizer_print_stack_trace != nullptr) return 0;
+  // It stays open, so that the answer does not depend on a free descriptor.
+  static const int statm = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  std::array<char, 128> text{};
+  const auto size = ::pread(statm, text.data(), text.size() - 1, 0);
+  if (size <= 0) return 0;
+  std::array<std::uint64_t, 3> pages{};  // mapped, resident, resident and backed by a file
+  const char* next = text.data();
+  for (auto& number : pages) {
+    const auto [end, error] = std::from_chars(next, text.data() + size, number);
+    if (error != std::errc{} || *end != ' ') return 0;
+    next = end + 1;
+  }
+  return pages[1] > pages[2] ? (pages[1] - pages[2]) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)) : 0;
+}
+
+}  // namespace troupe

@@ -1,0 +1,12 @@
+#pragma once
+/// The memory that the kernel charges to this process and cannot take back.
+
+#include <cstdint>
+
+namespace troupe {
+
+/// Resident anonymous memory, without pages of mapped files. It costs one system call. 0 if it is not known, and under a
+/// sanitizer, whose own memory would be most of it.
+std::uint64_t resident_memory_bytes();
+
+}  // namespace troupe

@@ -1,0 +1,168 @@
+#include "cluster/backup/messages.hpp"
+
+#include <stdexcept>
+
+#include "schema/backup.capnp.h"
+#include "schema/flat_message.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+/// Error texts contain the output of the operator's commands. With this limit a message fits into one atomic write to a pipe.
+std::string shortened(std::string_view text) {
+  constexpr std::size_t longest_text = 1500;
+  return std::string(text.substr(0, longest_text));
+}
+
+void write(wire::ArchiveState::Builder to, const archive_state& from) {
+  to.setRepositoryId(from.repository_id);
+  to.setLocation(from.location);
+  to.setUnavailable(from.unavailable);
+  to.setCheckedMs(from.checked_ms);
+  to.setBaseName(shortened(from.base_name).c_str());
+  to.setBaseMs(from.base_ms);
+  to.setRestorableFrom(from.restorable_from);
+  to.setArchived(from.archived);
+  to.setArchivedMs(from.archived_ms);
+  to.setLogEnd(from.log_end);
+  to.setGaps(from.gaps);
+  to.setVerifiedMs(from.verified_ms);
+  to.setVerifyAfterMs(from.verify_after_ms);
+  to.setVerifySkipped(from.verify_skipped);
+  to.setFailedVerifications(from.failed_verifications);
+  to.setVerificationFailedMs(from.verification_failed_ms);
+  to.setDamaged(from.damaged);
+  to.setBusy(from.busy);
+  to.setFailures(from.failures);
+  to.setConsecutiveFailures(from.consecutive_failures);
+  to.setProblem(shortened(from.problem).c_str());
+}
+
+archive_state read(wire::ArchiveState::Reader from) {
+  archive_state to;
+  to.repository_id = from.getRepositoryId();
+  to.location = from.getLocation();
+  to.unavailable = from.getUnavailable();
+  to.checked_ms = from.getCheckedMs();
+  to.base_name = shortened(wire::view(from.getBaseName()));
+  to.base_ms = from.getBaseMs();
+  to.restorable_from = from.getRestorableFrom();
+  to.archived = from.getArchived();
+  to.archived_ms = from.getArchivedMs();
+  to.log_end = from.getLogEnd();
+  to.gaps = from.getGaps();
+  to.verified_ms = from.getVerifiedMs();
+  to.verify_after_ms = from.getVerifyAfterMs();
+  to.verify_skipped = from.getVerifySkipped();
+  to.failed_verifications = from.getFailedVerifications();
+  to.verification_failed_ms = from.getVerificationFailedMs();
+  to.damaged = from.getDamaged();
+  to.busy = from.getBusy();
+  to.failures = from.getFailures();
+  to.consecutive_failures = from.getConsecutiveFailures();
+  to.problem = shortened(wire::view(from.getProblem()));
+  return to;
+}
+
+void write(wire::BackupAssignment::Builder to, const assignment& from) {
+  to.setNumber(from.number);
+  to.setWorker(from.worker);
+  to.setIncarnation(from.incarnation);
+}
+
+assignment read(wire::BackupAssignment::Reader from) {
+  return {from.getNumber(), from.getWorker(), from.getIncarnation()};
+}
+
+void write(wire::ArchiveRecord::Builder to, const archive_record& from) {
+  write(to.initAuthor(), from.author);
+  to.setSequence(from.sequence);
+  write(to.initState(), from.state);
+}
+
+archive_record read(wire::ArchiveRecord::Reader from) {
+  return {read(from.getAuthor()), from.getSequence(), read(from.getState())};
+}
+
+}  // namespace
+
+shared_bytes encode(const heartbeat& from) {
+  capnp::MallocMessageBuilder message;
+  auto to = message.initRoot<wire::BackupHeartbeat>();
+  to.setIncarnation(from.incarnation);
+  to.setServing(from.serving);
+  to.setLeading(from.leading);
+  write(to.initAssignment(), from.assigned);
+  write(to.initRecord(), from.record);
+  to.setLagMs(from.lag_ms);
+  return wire::flatten(message);
+}
+
+heartbeat decode_heartbeat(const shared_bytes& bytes) {
+  wire::flat_message message(bytes);
+  const auto from = message.get<wire::BackupHeartbeat>();
+  if (from.getLagMs() < 0) throw std::runtime_error("the lag is negative");
+  return {from.getIncarnation(),      from.getServing(),      from.getLeading(),
+          read(from.getAssignment()), read(from.getRecord()), from.getLagMs()};
+}
+
+shared_bytes encode(const saved_record& from) {
+  capnp::MallocMessageBuilder message;
+  auto to = message.initRoot<wire::SavedArchiveRecord>();
+  write(to.initRecord(), from.record);
+  to.setWaitingSinceMs(from.waiting_since_ms);
+  to.setTimeline(from.timeline.c_str());
+  return wire::flatten(message);
+}
+
+saved_record decode_saved_record(const shared_bytes& bytes) {
+  wire::flat_message message(bytes);
+  const auto from = message.get<wire::SavedArchiveRecord>();
+  return {read(from.getRecord()), from.getWaitingSinceMs(), std::string(wire::view(from.getTimeline()))};
+}
+
+shared_bytes encode(const work_order& from) {
+  capnp::MallocMessageBuilder message;
+  auto to = message.initRoot<wire::BackupOrder>();
+  to.setCommitted(from.committed);
+  to.setObserveOnly(from.observe_only);
+  to.setTreeBytes(from.tree_bytes);
+  write(to.initKnown(), from.known);
+  return wire::flatten(message);
+}
+
+work_order decode_work_order(const shared_bytes& bytes) {
+  wire::flat_message message(bytes);
+  const auto from = message.get<wire::BackupOrder>();
+  return {from.getCommitted(), from.getObserveOnly(), from.getTreeBytes(), read(from.getKnown())};
+}
+
+shared_bytes encode(const report& from) {
+  capnp::MallocMessageBuilder message;
+  auto to = message.initRoot<wire::BackupReport>();
+  const auto* line = std::get_if<notice>(&from);
+  if (line == nullptr)
+    write(to.initState(), std::get<archive_state>(from));
+  else if (line->level == severity::info)
+    to.setInfo(shortened(line->text).c_str());
+  else
+    to.setWarning(shortened(line->text).c_str());
+  return wire::flatten(message);
+}
+
+report decode_report(const shared_bytes& bytes) {
+  wire::flat_message message(bytes);
+  const auto from = message.get<wire::BackupReport>();
+  switch (from.which()) {
+    case wire::BackupReport::STATE:
+      return read(from.getState());
+    case wire::BackupReport::INFO:
+      return notice{severity::info, std::string(wire::view(from.getInfo()))};
+    case wire::BackupReport::WARNING:
+      return notice{severity::warning, std::string(wire::view(from.getWarning()))};
+  }
+  throw std::runtime_error("unknown kind of report");
+}
+
+}  // namespace troupe::backup

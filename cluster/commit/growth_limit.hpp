@@ -1,0 +1,47 @@
+#pragma once
+/// Keeps the tree within the memory of the voters. The leader reserves room for each transaction that it proposes until the
+/// transaction is applied, so that no pipeline of writes can overshoot the limit.
+
+#include <cstdint>
+#include <deque>
+#include <limits>
+#include <span>
+#include <string>
+
+#include "cluster/commit/transaction_builder.hpp"
+#include "cluster/tree/database.hpp"
+
+namespace troupe::commit {
+
+class growth_limit {
+ public:
+  /// `node` has no room for a larger database::memory_bytes.
+  void set(std::uint64_t tree_limit_bytes, node_id node);
+  /// A leadership begins over this database, with nothing pending.
+  void start(const tree::database&);
+
+  /// Changes that add nothing always fit. What a transaction deletes does not make room for what it adds.
+  bool admits(std::span<const change_draft>) const;
+  /// Why a transaction was not admitted, for the server log.
+  std::string refusal() const;
+
+  /// These changes were proposed, as the last of `pending` transactions.
+  void reserve(std::span<const change_draft>, std::uint64_t pending);
+  /// The oldest pending transaction is applied.
+  void applied();
+
+ private:
+  struct reservation {
+    std::uint64_t transaction;  ///< the value of `applied_` once it is applied
+    std::uint64_t bytes;
+  };
+
+  const tree::database* db_ = nullptr;
+  std::uint64_t limit_bytes_ = std::numeric_limits<std::uint64_t>::max();
+  node_id limiting_node_ = 0;
+  std::deque<reservation> reservations_;
+  std::uint64_t reserved_bytes_ = 0;
+  std::uint64_t applied_ = 0;
+};
+
+}  // namespace troupe::commit

@@ -1,0 +1,130 @@
+#include "cluster/commit/pipeline/write_scheduler.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::commit {
+
+namespace {
+
+constexpr std::size_t max_interactive_write_bytes = 16 << 10;
+
+/// The leader cannot tell the local sessions of a node apart, so they share a flow. No session id is as small as a node's.
+session_id local_flow_of(node_id origin) { return static_cast<session_id>(origin); }
+
+std::size_t cost_of_write(std::string_view body) { return body.size() + pipeline_load::overhead_bytes; }
+
+bool opens_new_session(const request_view& request) {
+  return request.op == zk::op::create_session && !request.body.empty() && request.body.back() == 0;  // not `reattach`
+}
+
+}  // namespace
+
+write_scheduler::flow& write_scheduler::record_arrival(const request_view& request, const pipeline_load& load) {
+  tracks_sessions_ = true;
+  was_contended_ = was_contended_ || load.cost() >= narrow_window_;
+  auto& own = flows_[request.session != 0 ? request.session : local_flow_of(request.origin)];
+  if (request.op == zk::op::create_session || request.op == zk::op::close_session) return own;
+  own.last_write_bytes = cost_of_write(request.body);
+  if (!own.is_idle(load) || request.body.size() > max_interactive_write_bytes) own.is_bulk = true;
+  return own;
+}
+
+bool write_scheduler::try_pass(const request_view& request, const pipeline_load& load) {
+  if (!empty() || load.cost() >= window_) return false;
+  in_service_ = &record_arrival(request, load);
+  in_service_bytes_ = 0;  // nobody waits, so the write is not charged
+  return true;
+}
+
+write_scheduler::flow* write_scheduler::host_for(const request_view& request, const flow& own) {
+  if (const auto known = guests_.find(request.session); known != guests_.end()) return known->second.host;
+  if (!opens_new_session(request) || !own.queue.empty()) return nullptr;
+  // This may be a local session that becomes global. Its earlier writes are in its node's flow.
+  const auto local = flows_.find(local_flow_of(request.origin));
+  if (local != flows_.end() && !local->second.queue.empty()) return &local->second;
+  return queued_bytes_ > max_queued_bytes_ ? longest_ : nullptr;
+}
+
+void write_scheduler::push(queued_write write, const pipeline_load& load) {
+  const auto request = view_of(write.origin, write.request);
+  auto* target = &record_arrival(request, load);
+  if (auto* host = host_for(request, *target)) {
+    auto& visit = guests_[request.session];
+    visit.host = host;
+    ++visit.writes;
+    target = host;
+  }
+  const auto bytes = cost_of_write(request.body);
+  if (target->queue.empty()) schedule(*target);
+  target->queue.push_back(std::move(write));
+  target->queued_bytes += bytes;
+  if (!longest_ || target->queued_bytes > longest_->queued_bytes) longest_ = target;
+  queued_bytes_ += bytes;
+  ++size_;
+}
+
+void write_scheduler::schedule(flow& waiting) {
+  turns_.emplace(std::max(waiting.virtual_finish, virtual_time_), ++serial_, &waiting);
+}
+
+std::optional<write_scheduler::queued_write> write_scheduler::pop(const pipeline_load& load) {
+  if (empty() || load.cost() >= window_) return {};
+  std::tie(virtual_time_, std::ignore, in_service_) = turns_.top();
+  turns_.pop();
+  auto write = std::move(in_service_->queue.front());
+  in_service_->queue.pop_front();
+  in_service_bytes_ = cost_of_write(write.request.body);
+  in_service_->queued_bytes -= in_service_bytes_;
+  queued_bytes_ -= in_service_bytes_;
+  --size_;
+  const auto visit = guests_.find(write.request.session);
+  if (visit != guests_.end() && --visit->second.writes == 0) guests_.erase(visit);
+  return write;
+}
+
+void write_scheduler::on_prepared(const pipeline_load& before, const pipeline_load& after) {
+  auto& served = *std::exchange(in_service_, nullptr);
+  if (after.transactions != before.transactions) served.last_transaction = after.applied + after.transactions;
+  if (in_service_bytes_ == 0) return;
+  // With a large ACL, a write of a few bytes makes a large transaction.
+  served.virtual_finish = virtual_time_ + std::max(in_service_bytes_, after.cost() - before.cost());
+  if (!served.queue.empty()) schedule(served);
+}
+
+void write_scheduler::on_tick(std::int64_t uptime_ms, const pipeline_load& load) {
+  std::size_t interactive_bytes = 0;
+  longest_ = nullptr;
+  for (auto entry = flows_.begin(); entry != flows_.end();) {
+    auto& one = entry->second;
+    const auto written_bytes = std::exchange(one.last_write_bytes, 0);
+    if (written_bytes == 0 && one.is_idle(load)) {
+      entry = flows_.erase(entry);
+      continue;
+    }
+    if (written_bytes != 0) {
+      if (!one.is_bulk && !one.was_bulk) interactive_bytes += written_bytes + 2 * pipeline_load::overhead_bytes;
+      one.was_bulk = std::exchange(one.is_bulk, false);
+    }
+    ++entry;
+  }
+  if (!turns_.empty()) longest_ = std::get<flow*>(turns_.top());
+  // Before tracking began, a session may have had writes in flight that would show it as bulk.
+  if (interactive_bytes != 0 && tracked_whole_tick_) narrow_until_ms_ = uptime_ms + narrow_for_ms;
+  // Interactive sessions bring their own room, so that thousands of them are not held to the narrow window.
+  const auto wide = narrow_window_ * wide_window_factor;
+  window_ = uptime_ms < narrow_until_ms_ ? std::min(narrow_window_ + interactive_bytes, wide) : wide;
+  tracks_sessions_ = std::exchange(was_contended_, false) || !empty();
+  tracked_whole_tick_ = tracks_sessions_;
+}
+
+void write_scheduler::clear() {
+  flows_.clear();
+  guests_.clear();
+  turns_ = {};
+  longest_ = nullptr;
+  size_ = 0;
+  queued_bytes_ = 0;
+}
+
+}  // namespace troupe::commit

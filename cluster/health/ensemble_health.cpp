@@ -1,0 +1,39 @@
+#include "cluster/health/ensemble_health.hpp"
+
+namespace troupe::health {
+
+namespace {
+
+bool lacks_space(const ensemble_health& now, const zab::membership& members) {
+  const bool leader_is_low = now.of_leader.disk_space == state::critical;
+  if (leader_is_low && !now.can_transfer) return true;
+  bool any_is_low = leader_is_low;
+  std::vector<node_id> with_space;
+  if (!leader_is_low) with_space.push_back(now.leader);
+  for (const auto& follower : now.followers) {
+    // Without a report, the best guess is that the follower's disk is like ours.
+    if (follower.health ? follower.health->disk_space == state::critical : leader_is_low)
+      any_is_low = true;
+    else
+      with_space.push_back(follower.id);
+  }
+  return any_is_low && !members.quorum(with_space);
+}
+
+}  // namespace
+
+write_limits limits_of(const ensemble_health& now, const zab::membership& members) {
+  write_limits limits;
+  limits.space_low = lacks_space(now, members);
+  const auto fit_to = [&](node_id id, const node_health& voter) {
+    if (voter.tree_limit_bytes >= limits.tree_limit_bytes) return;
+    limits.tree_limit_bytes = voter.tree_limit_bytes;
+    limits.tree_limit_node = id;
+  };
+  fit_to(now.leader, now.of_leader);
+  for (const auto& follower : now.followers)
+    if (follower.health) fit_to(follower.id, *follower.health);
+  return limits;
+}
+
+}  // namespace troupe::health

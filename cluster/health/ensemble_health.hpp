@@ -1,0 +1,30 @@
+#pragma once
+/// What a leader knows of the health of its voters, and which writes it must refuse because of that.
+
+#include <optional>
+#include <vector>
+
+#include "cluster/health/node_health.hpp"
+#include "cluster/members/membership.hpp"
+
+namespace troupe::health {
+
+struct follower_health {
+  node_id id = 0;
+  std::optional<node_health> health;  ///< nothing: its release does not report it
+  bool in_sync = false;
+  zxid_t logged = 0;
+};
+
+struct ensemble_health {
+  node_id leader = 0;
+  node_health of_leader;
+  std::vector<follower_health> followers;  ///< the voters that are connected
+  bool can_transfer = false;               ///< the feature level allows a transfer of leadership
+};
+
+/// Disk space is low if the voters that have space are not a quorum: a minority may fill up and stop. Memory is different,
+/// because every node holds the whole tree and could not start again without it: the voter with the least room sets the limit.
+write_limits limits_of(const ensemble_health&, const zab::membership&);
+
+}  // namespace troupe::health

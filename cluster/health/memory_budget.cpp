@@ -1,0 +1,49 @@
+#include "cluster/health/memory_budget.hpp"
+
+#include <algorithm>
+
+namespace troupe::health {
+
+namespace {
+
+/// A level ends only this far below where it began, so that the server log does not repeat it.
+constexpr std::uint64_t hysteresis_percent = 2;
+
+/// Growth stops short of the limit by up to one write, and a znode can have this size.
+constexpr std::uint64_t large_write_bytes = std::uint64_t{1} << 20;
+
+/// Watches may always have this share. Beyond it they stop at the warning level, so that the watches of one node do not
+/// make the whole ensemble refuse writes.
+constexpr std::uint64_t watches_percent = 25;
+
+/// Small changes of the buffers are no news for the leader.
+constexpr std::uint64_t tree_limit_step_bytes = 1024;
+
+std::uint64_t left_of(std::uint64_t limit, std::uint64_t used) { return limit > used ? limit - used : 0; }
+
+}  // namespace
+
+state memory_budget::level_of(std::uint64_t used_bytes) const {
+  if (used_bytes + large_write_bytes >= share(limit_percent)) return state::critical;
+  return used_bytes >= share(warning_percent) ? state::warning : state::ok;
+}
+
+memory_allowance memory_budget::update(const memory_use& use) {
+  const auto counted = use.tree + use.watches + use.events + use.buffers;
+  peak_bytes_ = std::max(counted, std::min(peak_bytes_, left_of(use.resident, least_overhead_bytes)));
+  memory_allowance allowed;
+  allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, peak_bytes_));
+  allowed.used_bytes = counted + allowed.overhead_bytes;
+  if (memory_bytes_ == 0) return allowed;
+  const auto total = allowed.used_bytes;
+  level_ = std::clamp(level_, level_of(total), level_of(total + share(hysteresis_percent)));
+  const auto without_watches = total - use.watches;
+  allowed.level = level_;
+  allowed.tree_bytes = left_of(share(limit_percent), total - use.tree) / tree_limit_step_bytes * tree_limit_step_bytes;
+  allowed.watch_bytes = std::min(left_of(share(limit_percent), without_watches),
+                                 std::max(left_of(share(warning_percent), without_watches), share(watches_percent)));
+  allowed.restored_watch_bytes = left_of(memory_bytes_, without_watches);
+  return allowed;
+}
+
+}  // namespace troupe::health

@@ -1,0 +1,56 @@
+#pragma once
+/// Divides a node's memory: from what each part uses now, how far the tree and the watches may grow.
+///
+/// The results are sizes and not flags, so that whoever admits a write or a watch can check it exactly, however old the last
+/// measurement is.
+///
+/// What no part counts is overhead: checkpoints in progress, and the allocator's fragmentation. It is the resident memory beyond
+/// the peak of the counts. The peak is used because the allocator keeps what is freed, which is then room for new znodes.
+
+#include <cstdint>
+
+#include "cluster/health/node_health.hpp"
+
+namespace troupe::health {
+
+/// In bytes. All but `resident` are counts that the parts keep.
+struct memory_use {
+  std::uint64_t tree = 0;      ///< znodes, ACLs and sessions
+  std::uint64_t watches = 0;   ///< of this node's clients
+  std::uint64_t events = 0;    ///< kept for subscriptions and persistent watches
+  std::uint64_t buffers = 0;   ///< of connections, and transactions on their way to the disk and to other nodes
+  std::uint64_t resident = 0;  ///< of the whole process, according to the kernel; 0: unknown
+};
+
+struct memory_allowance {
+  state level = state::ok;
+  std::uint64_t overhead_bytes = 0;
+  std::uint64_t used_bytes = 0;  ///< the counts and the overhead
+  std::uint64_t tree_bytes = unlimited;
+  std::uint64_t watch_bytes = unlimited;           ///< up to which clients may set new watches
+  std::uint64_t restored_watch_bytes = unlimited;  ///< up to which clients that reconnect may bring theirs
+};
+
+class memory_budget {
+ public:
+  /// Code, stacks and fixed buffers of an idle node.
+  static constexpr std::uint64_t least_overhead_bytes = std::uint64_t{16} << 20;
+  /// The remaining tenth is for what grows between two measurements.
+  static constexpr std::uint64_t limit_percent = 90;
+  static constexpr std::uint64_t warning_percent = 75;
+
+  /// `memory_bytes` 0: there is no limit.
+  explicit memory_budget(std::uint64_t memory_bytes) : memory_bytes_(memory_bytes) {}
+
+  memory_allowance update(const memory_use&);
+
+ private:
+  std::uint64_t share(std::uint64_t percent) const { return memory_bytes_ * percent / 100; }
+  state level_of(std::uint64_t used_bytes) const;
+
+  std::uint64_t memory_bytes_;
+  state level_ = state::ok;
+  std::uint64_t peak_bytes_ = 0;  ///< of the counts, less what has gone back to the kernel since
+};
+
+}  // namespace troupe::health

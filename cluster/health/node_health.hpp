@@ -1,0 +1,45 @@
+#pragma once
+/// The state of a node's disk and memory. Each node measures its own, and learners report theirs to the leader.
+
+#include <cstdint>
+#include <limits>
+
+#include "schema/ids.hpp"
+
+namespace troupe::health {
+
+/// The numbers are those of schema/zab.capnp and of the metrics.
+enum class state : std::uint8_t { ok = 0, warning = 1, critical = 2 };
+
+inline constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
+
+struct node_health {
+  state disk_speed = state::ok;  ///< warning: recent writes of the log were slow; critical: they have stayed slow
+  state disk_space = state::ok;  ///< warning: below twice min-free-space; critical: below min-free-space
+  state memory = state::ok;      ///< warning: near the limit; critical: at the limit
+  std::uint64_t disk_free_bytes = 0;
+  std::uint64_t memory_used_bytes = 0;
+  std::uint64_t memory_limit_bytes = 0;        ///< the key `memory`; 0: unknown
+  std::uint64_t tree_limit_bytes = unlimited;  ///< the largest tree::database::memory_bytes that the node has room for
+
+  /// Whether the leader should hear of this before its next ping.
+  bool is_news_after(const node_health& reported) const {
+    const bool has_less_room = tree_limit_bytes < reported.tree_limit_bytes &&
+                               reported.tree_limit_bytes - tree_limit_bytes > memory_limit_bytes / 50;
+    return has_less_room || disk_speed != reported.disk_speed || disk_space != reported.disk_space ||
+           memory != reported.memory;
+  }
+  bool has_bad_disk() const { return disk_speed == state::critical || disk_space == state::critical; }
+  bool operator==(const node_health&) const = default;
+};
+
+/// Which writes the leader must refuse, given the health of the voters.
+struct write_limits {
+  bool space_low = false;  ///< writes that need disk space are refused
+  std::uint64_t tree_limit_bytes = unlimited;
+  node_id tree_limit_node = 0;  ///< the voter with the least room
+
+  bool operator==(const write_limits&) const = default;
+};
+
+}  // namespace troupe::health

@@ -1,0 +1,52 @@
+/// What the health of disks and memory means to a leader: which writes it refuses, and when another node is to lead. The rules
+/// are in cluster/health.
+
+#include <string>
+
+#include "cluster/zab/leader.hpp"
+
+namespace troupe::zab {
+
+health::ensemble_health leader::health_of_voters() const {
+  health::ensemble_health now;
+  now.leader = self_.id();
+  now.of_leader = self_.own_health;
+  now.can_transfer = self_.can_transfer;
+  for (const auto& [id, learner] : learners_)
+    if (learner.voter)
+      now.followers.push_back({id, learner.health, learner.up_to_date && !learner.lagging, learner.acked});
+  return now;
+}
+
+void leader::announce_write_limits(const health::ensemble_health& now, effects& fx) {
+  const auto limits = health::limits_of(now, self_.ensemble());
+  if (limits == self_.write_limits) return;
+  if (limits.space_low && !self_.write_limits.space_low) {
+    std::string low = now.of_leader.disk_space == health::state::critical ? " " + std::to_string(now.leader) : "";
+    for (const auto& follower : now.followers)
+      if (follower.health && follower.health->disk_space == health::state::critical)
+        low += " " + std::to_string(follower.id);
+    fx.warnings.push_back(
+        "refusing writes that need space (SYSTEMERROR): the ensemble depends on the nearly full disks of nodes" + low +
+        "; free space there");
+  } else if (!limits.space_low && self_.write_limits.space_low) {
+    fx.log.emplace_back("a quorum has disk space again: writes are accepted");
+  }
+  self_.write_limits = limits;
+  fx.local.emplace_back(limits);
+}
+
+void leader::review_health(std::int64_t now_ms, effects& fx) {
+  if (phase_ != phase::serving || self_.ended || heir_ != 0) return;
+  const auto now = health_of_voters();
+  announce_write_limits(now, fx);
+  if (!self_.members.settled()) return;
+  const auto transfer = self_.transfers.decide(now, self_.ensemble(), now_ms);
+  if (!transfer) return;
+  const bool is_slow = transfer->why == health::transfer::reason::slow_disk;
+  fx.warnings.push_back("transferring leadership to node " + std::to_string(transfer->to) +
+                        ": the disk of this node is " + (is_slow ? "slow" : "nearly full"));
+  self_.leaves_bad_disk = hand_over(transfer->to, fx);
+}
+
+}  // namespace troupe::zab

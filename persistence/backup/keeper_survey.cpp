@@ -1,0 +1,255 @@
+/// What the repository holds, and whether it is ours. The keeper reads all of this at its start and after each failure, and compares
+/// the listing with what it expects in between.
+
+#include <algorithm>
+#include <utility>
+
+#include "persistence/backup/coverage.hpp"
+#include "persistence/backup/keeper.hpp"
+#include "persistence/backup/taking.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+[[noreturn]] void refuse_other_history(zxid_t end) {
+  throw persistence::storage_error("the repository has backups of another ensemble of this name, up to " +
+                                   persistence::zxid_text(end) + "; give each ensemble its own repository");
+}
+
+/// From where on the log is still to be archived. Not simply from the newest base backup: the log of the one before it goes on.
+zxid_t end_of_archived_log(const contents& all) {
+  const auto& newest = all.bases.back();
+  const auto end = all.end_of(newest);
+  if (end != newest.last || all.bases.size() < 2) return end;
+  const auto& previous = all.bases[all.bases.size() - 2];
+  const auto before = all.end_of(previous);
+  return before >= newest.checkpoint && previous.timeline == newest.timeline ? std::min(before, newest.last) : end;
+}
+
+/// A gap in the log after the newest base backup.
+std::optional<gap> open_gap_in(const contents& all) {
+  contents newest;
+  newest.bases = {all.bases.back()};
+  newest.log = all.log;
+  const auto gaps = coverage_of(newest).gaps;
+  return gaps.empty() ? std::nullopt : std::optional(gaps.back());
+}
+
+}  // namespace
+
+/// False: the node has not yet caught up with the repository.
+bool keeper::survey(bool may_write) {
+  try {
+    if (!read_repository(may_write)) return false;
+  } catch (const persistence::storage_error&) {
+    state_.unavailable = true;
+    throw;
+  }
+  state_.unavailable = false;
+  state_.checked_ms = now_.now_ms;
+  lags_since_ms_.reset();
+  publish();
+  return true;
+}
+
+/// Nothing is taken over from a repository before it has passed every check.
+bool keeper::read_repository(bool may_write) {
+  store_.forget_manifests();
+  auto all = store_.list();
+  const auto id = read_repository_id(store_);
+  if (state_.repository_id != 0 && state_.location == settings_.location)
+    require_presence(all, id, state_.repository_id, state_.base_name);
+  if (may_write)
+    for (const auto& problem : all.problems) callbacks_.log({severity::warning, problem});
+
+  // An ensemble that has backups elsewhere was not restored just now: it has been given the wrong repository.
+  const bool may_start_timeline = state_.base_name.empty() || id == state_.repository_id;
+  const bool new_timeline = may_start_timeline && needs_new_timeline(node_, all.bases);
+  std::optional<landmark> end;
+  if (new_timeline) {
+    // The log of the earlier timeline must not seem to continue our base backup.
+    const auto earlier_end = all.end_of(all.bases.back());
+    if (now_.committed <= earlier_end) {
+      wait_for_node(earlier_end);
+      return false;
+    }
+  } else if (!all.bases.empty()) {
+    require_same_ensemble(node_, all.bases.back());
+    end = check_last_pieces(all, may_write);
+    if (end && !node_has_reached(*end)) return false;
+  }
+
+  accept_repository(id, may_write);
+  starts_timeline_ = new_timeline;
+  if (new_timeline && may_write)
+    callbacks_.log({severity::info, "this ensemble was restored or recovered: its backups start a new timeline after " +
+                                        all.bases.back().name});
+  const auto archived_before = state_.archived;
+  set_listing(std::move(all));
+  if (end && end->zxid == state_.archived) state_.archived_ms = end->time_ms;
+  if (state_.archived < archived_before && may_write)
+    callbacks_.failed("the repository has lost files: it could be restored up to " +
+                      persistence::zxid_text(archived_before) + ", and now up to " +
+                      persistence::zxid_text(state_.archived));
+  plan_from_listing(may_write);
+  return true;
+}
+
+/// A command may have been cut off in its `put`: of the last piece, or of a merged one whose parts are still there. Such a piece is
+/// dropped from the listing. Returns the last transaction that is known to be in the repository.
+std::optional<keeper::landmark> keeper::check_last_pieces(contents& all, bool may_write) {
+  const auto& newest = all.bases.back();
+  std::optional<landmark> end;
+  if (newest.records != 0) end = landmark{newest.last, newest.last_ms, false};
+  if (newest.key != store_.key_id()) return end;  // the pieces cannot be read, and a new base backup follows
+  const auto pieces = pieces_after(newest.last, all.log);
+  for (const auto& piece : pieces) {
+    const auto is_part = [&](const log_piece& other) { return other.after == piece.after && other.last < piece.last; };
+    if (piece != pieces.back() && std::none_of(all.log.begin(), all.log.end(), is_part)) continue;
+    end = end_of_piece(piece, may_write);
+    if (end) continue;
+    if (may_write) store_.remove(piece);
+    std::erase(all.log, piece);
+    return check_last_pieces(all, may_write);
+  }
+  return end;
+}
+
+/// Nothing: it is corrupted. A failure to fetch it says nothing about its content, and is thrown.
+std::optional<keeper::landmark> keeper::end_of_piece(const log_piece& piece, bool warn) {
+  std::optional<log_record> last;
+  const auto read_through = [&](container_reader& parts) {
+    while (const auto next = parts.next()) for_each_record(next->second, [&](log_record r) { last = std::move(r); });
+  };
+  try {
+    store_.open(piece).read(read_through, no_progress);
+  } catch (const damaged_file& e) {
+    if (warn) callbacks_.log({severity::warning, std::string(e.what()) + "; it is written again"});
+    return {};
+  }
+  if (!last) return {};
+  return landmark{last->zxid, time_of(*last), true};
+}
+
+/// Most ensembles have the same name, and all begin with the same zxids: the log of one must not go on in that of another.
+bool keeper::node_has_reached(const landmark& end) {
+  if (now_.committed < end.zxid) {
+    wait_for_node(end.zxid);
+    return false;
+  }
+  node_log log(node_);
+  if (log.is_replaced()) return false;
+  const auto ours = log.record_at(end.zxid);
+  if (ours && time_of(*ours) != end.time_ms) refuse_other_history(end.zxid);
+  if (!ours && end.surely_committed && log.spans(end.zxid)) refuse_other_history(end.zxid);
+  return true;
+}
+
+void keeper::wait_for_node(zxid_t end) {
+  if (!lags_since_ms_) lags_since_ms_ = now_.now_ms;
+  if (now_.now_ms - *lags_since_ms_ > settings_.lag_patience_ms) refuse_other_history(end);
+}
+
+void keeper::accept_repository(std::optional<std::uint64_t> id, bool may_write) {
+  const auto known = state_.location == settings_.location ? state_.repository_id : 0;
+  if (!id && may_write) {
+    id = known != 0 ? known : callbacks_.new_id();
+    write_repository_id(store_, *id);
+  }
+  if (id && state_.repository_id != 0 && *id != state_.repository_id) {
+    callbacks_.log({severity::warning, "backups now go to the repository " + repository_id_text(*id) + " instead of " +
+                                           repository_id_text(state_.repository_id)});
+    state_ = {};
+    now_ = {.now_ms = now_.now_ms, .committed = now_.committed};
+  }
+  state_.repository_id = id.value_or(known);
+  state_.location = settings_.location;
+}
+
+void keeper::plan_from_listing(bool may_write) {
+  unmerged_.clear();
+  now_.behind_base = 0;
+  now_.log_ms = 0;
+  const auto* base = newest_base();
+  now_.base_ms = base != nullptr ? std::min(base->taken_ms, now_.now_ms) : 0;
+  now_.base_wanted = base != nullptr && base->key != store_.key_id();
+  now_.kept = base != nullptr ? end_of_archived_log(listing_) : 0;
+  if (base == nullptr) {
+    now_.proven_ms = 0;
+    return;
+  }
+  read_proof();
+  const auto hole = open_gap_in(listing_);
+  if (!hole || !may_write) return;
+  now_.base_wanted = true;
+  if (now_.failed_trials == 0) note_failed_test(false);
+  callbacks_.failed("the backup " + base->name + " has failed its restore test: " + hole->text() +
+                    "; taking a new base backup");
+}
+
+/// `troupe backup verify` records its result in the repository, too.
+void keeper::read_proof() {
+  std::optional<proof> found;
+  try {
+    found = store_.last_proof();
+  } catch (const persistence::storage_error& e) {
+    callbacks_.log({severity::warning, e.what()});  // the next restore test writes it anew
+  }
+  if (found) request_test(found->failed_ms);
+  const auto* newest = newest_base();
+  if (!found || newest == nullptr || found->proven_ms <= now_.proven_ms || found->proven_ms > now_.now_ms) return;
+  const auto is_tested = [&](const manifest& base) {
+    return base.name == found->name && base.timeline == newest->timeline;
+  };
+  if (std::none_of(listing_.bases.begin(), listing_.bases.end(), is_tested)) return;
+  now_.proven_ms = found->proven_ms;
+  if (found->name != newest->name || found->proven_ms <= now_.failed_ms) return;
+  now_.failed_trials = 0;
+  now_.damaged = false;
+}
+
+/// The test by hand may have failed for a reason of its own, such as a wrong key, so only the ensemble's test counts.
+void keeper::request_test(std::int64_t failed_ms) {
+  if (failed_ms <= std::max({requested_ms_, now_.proven_ms, now_.failed_ms}) || failed_ms > now_.now_ms) return;
+  requested_ms_ = failed_ms;
+  now_.test_requested = true;
+  if (state_.verify_skipped) now_.prove_after_ms = 0;  // the checksums are still checked
+}
+
+bool keeper::listing_is_unchanged() {
+  require_repository_id(store_, state_.repository_id);
+  auto all = store_.list();
+  if (all.bases.empty() || all.bases.back().name != state_.base_name) return false;
+  const auto end = all.end_of(all.bases.back());
+  if (end != state_.archived || end < now_.kept || open_gap_in(all)) return false;
+  set_listing(std::move(all));
+  read_proof();
+  state_.checked_ms = now_.now_ms;
+  publish();
+  return true;
+}
+
+/// The reported state is always derived from a listing, never from what the keeper meant to write.
+void keeper::set_listing(contents all) {
+  listing_ = std::move(all);
+  const auto gaps = coverage_of(listing_).gaps;
+  state_.gaps = static_cast<std::uint32_t>(
+      std::count_if(gaps.begin(), gaps.end(), [](const gap& one) { return !one.new_timeline; }));
+  const manifest none;
+  const auto* newest = newest_base();
+  const auto& base = newest != nullptr ? *newest : none;
+  const auto end = newest != nullptr ? listing_.end_of(base) : 0;
+  if (base.name != state_.base_name) now_.damaged = false;
+  if (end != state_.archived) state_.archived_ms = end == now_.kept && end != base.last ? kept_ms_ : base.last_ms;
+  state_.base_name = base.name;
+  state_.restorable_from = base.checkpoint;
+  state_.archived = end;
+}
+
+/// Of this timeline; null if there is none.
+const manifest* keeper::newest_base() const {
+  return listing_.bases.empty() || starts_timeline_ ? nullptr : &listing_.bases.back();
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,39 @@
+#include "persistence/directory/new_history.hpp"
+
+#include <capnp/message.h>
+
+#include <string>
+#include <vector>
+
+#include "cluster/tree/walk.hpp"
+#include "schema/flat_message.hpp"
+
+namespace troupe::persistence {
+
+log_record begin_new_history(tree::database& database, epoch_t epoch, state_store& checkpoint) {
+  // A walk also finds the ephemerals of sessions that have ended already.
+  std::vector<std::string> ephemerals;
+  if (database.ephemeral_count() != 0)
+    tree::walk(database, "/", [&](const std::string& path, const tree::znode& node) {
+      if (database.stat_of(node).ephemeral_owner != 0) ephemerals.push_back(path);
+    });
+  std::vector<session_id> sessions;
+  database.for_each_session([&](session_id id, const tree::database::session_info&) { sessions.push_back(id); });
+
+  capnp::MallocMessageBuilder message;
+  auto transaction = message.initRoot<wire::Transaction>();
+  auto changes = transaction.initChanges(static_cast<unsigned>(ephemerals.size() + sessions.size()));
+  unsigned next = 0;
+  for (const auto& path : ephemerals) {
+    auto change = changes[next++];
+    change.setPath(path.c_str());
+    change.setDelete();
+  }
+  for (const auto id : sessions) changes[next++].setCloseSession(id);
+  std::vector<tree::applied_change> applied;
+  database.apply(make_zxid(epoch, 1), transaction.asReader(), applied);
+  checkpoint.write(database.take_delta());
+  return {make_zxid(epoch, 1), wire::flatten(message)};
+}
+
+}  // namespace troupe::persistence

@@ -1,0 +1,183 @@
+#include <doctest/doctest.h>
+
+#include "cluster/health/disk_speed.hpp"
+#include "cluster/health/memory_budget.hpp"
+#include "cluster/health/transfer_policy.hpp"
+
+namespace troupe::health {
+namespace {
+
+constexpr std::int64_t tick_ms = 20, sync_timeout_ms = 5000, slow_write_ms = 500;
+constexpr std::uint64_t mib = 1 << 20;
+
+struct sampled_disk {
+  disk_speed speed{slow_write_ms, sync_timeout_ms};
+  std::int64_t now_ms = 0;
+
+  void write(std::int64_t takes_ms) {
+    for (const auto since_ms = now_ms; now_ms < since_ms + takes_ms; now_ms += tick_ms) speed.sample(now_ms, since_ms);
+  }
+  void idle(std::int64_t ms) {
+    for (const auto end_ms = now_ms + ms; now_ms < end_ms; now_ms += tick_ms) speed.sample(now_ms, std::nullopt);
+  }
+};
+
+TEST_CASE("a disk is slow when its writes stay slow, and not for single stalls") {
+  sampled_disk disk;
+  for (int i = 0; i < 100; ++i) disk.write(slow_write_ms);
+  CHECK(disk.speed.current() == state::ok);
+  for (int i = 0; i < 10; ++i) {
+    disk.write(3000);
+    CHECK(disk.speed.current() == state::warning);
+    disk.idle(10'000);
+  }
+  for (int i = 0; i < 3; ++i) disk.write(3000);
+  CHECK(disk.speed.current() == state::critical);
+  disk.idle(3 * sync_timeout_ms);
+  CHECK(disk.speed.current() == state::critical);
+  disk.idle(sync_timeout_ms + tick_ms);
+  CHECK(disk.speed.current() == state::ok);
+}
+
+TEST_CASE("a pause of the process, or a threshold of zero, makes no disk slow") {
+  disk_speed paused(slow_write_ms, sync_timeout_ms);
+  paused.sample(0, 0);
+  paused.sample(60'000, 0);
+  CHECK(paused.current() == state::ok);
+  sampled_disk disabled{{0, sync_timeout_ms}};
+  disabled.write(60'000);
+  CHECK(disabled.speed.current() == state::ok);
+}
+
+/// Node 1 leads nodes 2 and 3.
+struct three_voters {
+  zab::membership members;
+  ensemble_health now{1, {}, {{2, node_health{}, true, 10}, {3, node_health{}, true, 20}}, true};
+  transfer_policy policy{sync_timeout_ms};
+  std::int64_t now_ms = 0;
+
+  three_voters() {
+    for (node_id id = 1; id <= 3; ++id) members.members.push_back({id});
+  }
+  follower_health& follower(node_id id) { return now.followers.at(id - 2U); }
+  void report(node_id id, state node_health::*what, state value) {
+    node_health health;
+    health.*what = value;
+    follower(id).health = health;
+  }
+  /// The target of the first transfer within that time; 0: there is none.
+  int target_within(std::int64_t ms) {
+    for (const auto end_ms = now_ms + ms; now_ms < end_ms; now_ms += tick_ms)
+      if (const auto chosen = policy.decide(now, members, now_ms)) return chosen->to;
+    return 0;
+  }
+  bool space_low() const { return limits_of(now, members).space_low; }
+};
+
+constexpr std::int64_t pause_ms = transfer_policy::pause_factor * sync_timeout_ms;
+
+TEST_CASE_FIXTURE(three_voters,
+                  "a leader with a slow disk transfers to the healthiest follower, and pauses before the next time") {
+  now.of_leader.disk_speed = state::warning;
+  CHECK(target_within(pause_ms) == 0);
+  now.of_leader.disk_speed = state::critical;
+  CHECK(target_within(tick_ms) == 3);
+  report(3, &node_health::disk_space, state::warning);
+  CHECK(target_within(pause_ms) == 0);
+  CHECK(target_within(tick_ms) == 2);
+}
+
+TEST_CASE_FIXTURE(three_voters, "a leader with a slow disk stays unless the healthy followers are a quorum") {
+  now.of_leader.disk_speed = state::critical;
+  SUBCASE("the disk of a follower is getting slow too") { report(2, &node_health::disk_speed, state::warning); }
+  SUBCASE("the disk of a follower is nearly full") { report(2, &node_health::disk_space, state::critical); }
+  SUBCASE("a follower lags") { follower(2).in_sync = false; }
+  SUBCASE("a follower is down") { now.followers.pop_back(); }
+  SUBCASE("a follower does not report its health") { follower(2).health.reset(); }
+  SUBCASE("the feature level has no transfers") { now.can_transfer = false; }
+  CHECK(target_within(2 * pause_ms) == 0);
+}
+
+TEST_CASE_FIXTURE(three_voters, "a leader that stays low on space transfers soon, but again only to ample space") {
+  now.of_leader.disk_space = state::critical;
+  CHECK(target_within(900) == 0);
+  now.of_leader.disk_space = state::warning;
+  CHECK(target_within(tick_ms) == 0);
+  now.of_leader.disk_space = state::critical;
+  CHECK(target_within(900) == 0);
+  CHECK(target_within(200) == 3);
+  for (const node_id id : {node_id{2}, node_id{3}}) report(id, &node_health::disk_space, state::warning);
+  CHECK(target_within(pause_ms / 2) == 0);
+  report(2, &node_health::disk_space, state::ok);
+  CHECK(target_within(tick_ms) == 2);
+  CHECK(target_within(sync_timeout_ms) == 0);
+}
+
+TEST_CASE_FIXTURE(three_voters, "a transfer that a node saw as a follower starts its pause") {
+  policy.on_transfer(0);
+  now.of_leader.disk_speed = state::critical;
+  CHECK(target_within(pause_ms) == 0);
+  CHECK(target_within(tick_ms) == 3);
+}
+
+TEST_CASE_FIXTURE(three_voters, "space is low only if the voters that have space are no quorum") {
+  report(2, &node_health::disk_space, state::critical);
+  CHECK_FALSE(space_low());
+  now.of_leader.disk_space = state::critical;
+  CHECK(space_low());
+  report(2, &node_health::disk_space, state::warning);
+  CHECK_FALSE(space_low());
+  SUBCASE("a follower is down") { now.followers.pop_back(); }
+  SUBCASE("a follower does not report its health") { follower(2).health.reset(); }
+  SUBCASE("the leader cannot transfer") { now.can_transfer = false; }
+  CHECK(space_low());
+}
+
+TEST_CASE_FIXTURE(three_voters, "the voter with the least room limits the tree") {
+  CHECK(limits_of(now, members) == write_limits{});
+  now.of_leader.tree_limit_bytes = 300;
+  node_health small;
+  small.tree_limit_bytes = 200;
+  follower(3).health = small;
+  follower(2).health.reset();
+  CHECK(limits_of(now, members) == write_limits{false, 200, 3});
+}
+
+TEST_CASE("memory warns at 75 percent and is full at 90, and a level ends only well below its start") {
+  memory_budget budget(1000 * mib);
+  const auto level_at = [&](std::uint64_t used_mib) {
+    return budget.update({.tree = used_mib * mib - memory_budget::least_overhead_bytes}).level;
+  };
+  CHECK(level_at(749) == state::ok);
+  CHECK(level_at(750) == state::warning);
+  CHECK(level_at(898) == state::warning);
+  CHECK(level_at(899) == state::critical);
+  CHECK(level_at(885) == state::critical);
+  CHECK(level_at(740) == state::warning);
+  CHECK(level_at(729) == state::ok);
+  CHECK(memory_budget(0).update({.tree = 1000 * mib}).tree_bytes == unlimited);
+}
+
+TEST_CASE("resident memory that no part counts is overhead, but memory that deletes have freed is not") {
+  memory_budget budget(1000 * mib);
+  CHECK(budget.update({.tree = 600 * mib, .resident = 900 * mib}).tree_bytes == 600 * mib);
+  CHECK(budget.update({.tree = 100 * mib, .resident = 900 * mib}).used_bytes == 400 * mib);
+  CHECK(budget.update({.tree = 100 * mib, .resident = 110 * mib}).used_bytes == 116 * mib);
+  CHECK(budget.update({.tree = 100 * mib, .resident = 300 * mib}).used_bytes == 300 * mib);
+}
+
+TEST_CASE("the tree may take what the other parts leave, and many watches stop before they block the tree") {
+  memory_budget budget(1000 * mib);
+  auto allowed = budget.update({.tree = 100 * mib, .watches = 10 * mib, .events = 20 * mib, .buffers = 54 * mib});
+  CHECK(allowed.tree_bytes == 800 * mib);
+  CHECK(allowed.watch_bytes == 560 * mib);
+  CHECK(allowed.restored_watch_bytes == 810 * mib);
+  CHECK(budget.update({.tree = 584 * mib}).watch_bytes == 250 * mib);
+  CHECK(budget.update({.tree = 784 * mib}).watch_bytes == 100 * mib);
+  allowed = budget.update({.buffers = 2000 * mib});
+  CHECK(allowed.tree_bytes == 0);
+  CHECK(allowed.watch_bytes == 0);
+}
+
+}  // namespace
+}  // namespace troupe::health

@@ -1,0 +1,87 @@
+// A leader whose own disk does not answer, while its followers do.
+
+#include <doctest/doctest.h>
+
+#include <array>
+
+#include "stepwise_node.hpp"
+
+namespace troupe::zab {
+namespace {
+
+/// Node 1 of three, which leads epoch 2. Its disk answers only by `sync`.
+struct leader_with_stalled_disk {
+  static constexpr std::size_t record_bytes = 1000;
+  static constexpr std::array<node_id, 2> followers{2, 3};
+
+  zab_peer peer{settings(), {1, 1, 0, 0}, 0};
+  effects fx;
+  std::uint64_t token = 0;
+
+  leader_with_stalled_disk() {
+    for (const auto id : followers) peer.on_link(id, true, 0, fx);
+    peer.lead(0, fx);
+    hear_from_both({0, follower_info{1}});
+    sync();
+    hear_from_both({2, ack_epoch{1}});
+    sync();
+    hear_from_both({2, ack_new_leader{}});
+    REQUIRE(peer.role() == commit::role::leading);
+  }
+  static zab_settings settings() {
+    auto s = node::settings(1, 3);
+    s.delivers_before_sync = true;
+    s.max_unsynced_bytes = 3 * record_bytes + record_bytes / 2;
+    s.window_bytes = 1;
+    return s;
+  }
+  void carry_out() {
+    token = std::max(token, fx.persist_token);
+    fx.clear();
+  }
+  void hear_from_both(const message& said) {
+    for (const auto id : followers) peer.on_message(id, said, 0, fx);
+  }
+  void sync() {
+    carry_out();
+    peer.on_durable(token, 0, fx);
+  }
+  void commit_one() {
+    carry_out();
+    std::vector<commit::prepared> list(1);
+    list[0].txn = shared_bytes::copy_of(std::string(record_bytes, 'x'));
+    peer.submit(std::move(list), 0, fx);
+    CHECK(peer.has_batch_in_flight());
+    hear_from_both({2, ack{peer.last_logged()}});
+    CHECK_FALSE(peer.has_batch_in_flight());
+  }
+};
+
+TEST_CASE_FIXTURE(leader_with_stalled_disk,
+                  "a leader delivers ahead of its disk up to a limit, and its commit point does not") {
+  for (std::uint32_t i = 1; i <= 3; ++i) {
+    commit_one();
+    CHECK(peer.delivered() == make_zxid(2, i));
+  }
+  commit_one();
+  CHECK(peer.committed() == make_zxid(2, 4));
+  CHECK(peer.delivered() == make_zxid(2, 3));
+  CHECK(peer.commit_point() == 0);
+  sync();
+  CHECK(peer.delivered() == make_zxid(2, 4));
+  CHECK(peer.commit_point() == make_zxid(2, 4));
+  CHECK(peer.log_memory_bytes() < 2 * record_bytes);
+}
+
+TEST_CASE("a pong carries the health of its node, or none from an earlier release") {
+  const auto decoded_health = [](const pong& sent) {
+    return std::get<pong>(decode_message(shared_bytes::copy_of(encode(message{1, sent}))).body).health;
+  };
+  pong sent;
+  CHECK_FALSE(decoded_health(sent).has_value());
+  sent.health = health::node_health{health::state::critical, health::state::ok, health::state::warning, 1, 2, 3, 4};
+  CHECK(decoded_health(sent) == sent.health);
+}
+
+}  // namespace
+}  // namespace troupe::zab

@@ -1,0 +1,150 @@
+"""A slow or nearly full disk on a minority of the nodes costs the clients nothing. Run as: bad_disks.py FAULT_SHIM"""
+
+import os
+import sys
+import threading
+import unittest
+
+import harness
+from harness import PATIENCE_S, wait_until
+from kazoo.exceptions import SystemZookeeperError
+from workload import check_trees_are_equal
+
+sys.path.append(str(harness.SOURCE / "tests/chaos"))
+import disk  # noqa: E402
+
+FOREVER_MS = 3_600_000
+WRITES = 30
+
+
+class Disks(unittest.TestCase):
+    """Each test has three nodes of its own, whose transaction logs are behind the fault shim."""
+
+    shim = ""
+    client = harness.EnsembleTest.client
+
+    def start(self, settings):
+        self.ensemble = harness.Ensemble(3, {"ballast": "false", **settings})
+        self.addCleanup(self.ensemble.close)
+        self.ensemble.down()
+        self.disks = {node: disk.Control(self.ensemble.path(node, "faults")) for node in self.ensemble.nodes}
+        for node in self.ensemble.nodes:
+            self.addCleanup(self.disks[node].close)
+            self.addCleanup(self.disks[node].disarm)
+            self.start_node(node)
+        self.leader = self.ensemble.wait_for_all()
+        self.followers = self.ensemble.followers()
+
+    def start_node(self, node):
+        environment = dict(os.environ, LD_PRELOAD=self.shim, CHAOS_DISK_CONTROL=self.disks[node].path,
+                           CHAOS_DISK_DIRECTORY=os.path.realpath(os.path.join(self.ensemble.data(node), "log")))
+        with open(self.ensemble.path(node, "log"), "ab") as log:
+            threading.Thread(target=self.ensemble.spawn(node, log, environment=environment).wait, daemon=True).start()
+
+    def metric(self, node, name):
+        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
+        return next((int(line.split("\t")[1]) for line in lines if line.startswith("zk_%s\t" % name)), None)
+
+    def create(self, client, data=b""):
+        """The zxid of a new znode."""
+        return client.create_async("/n-", data, sequence=True, include_data=True).get(timeout=PATIENCE_S)[1].czxid
+
+    def hold_syncs(self, node, client):
+        """Returns once a sync of that node is stuck."""
+        self.disks[node].arm(disk.SLOW_SYNCS, 0, FOREVER_MS)
+        client.create_async("/held")
+        wait_until(lambda: self.disks[node].fired, "node %d waits for its disk" % node)
+
+    def wait_for_other_leader(self):
+        return wait_until(lambda: next((n for n in self.followers if self.ensemble.mode(n) == "leader"), 0),
+                          "another node leads")
+
+    def times_logged(self, text):
+        return sum(self.ensemble.log(node).count(text) for node in self.ensemble.nodes)
+
+    def test_writes_do_not_wait_for_the_leaders_disk_and_survive_its_crash(self):
+        self.start({"sync-timeout": "600s", "snapshot-distance": "5"})
+        clients = [self.client(node, timeout=40) for node in (self.leader, self.followers[0])]
+        before = self.create(clients[0])
+        wait_until(lambda: self.metric(self.leader, "log_records") == self.metric(self.followers[0], "log_records"),
+                   "the leader has written its log")
+        self.hold_syncs(self.leader, clients[0])
+
+        zxids = [self.create(clients[i % 2]) for i in range(WRITES)]
+        self.assertEqual(self.disks[self.leader].fired, 1, "the leader's first sync has not returned")
+        self.assertEqual(zxids[-1], before + 1 + WRITES, "the same leader has committed all")
+        wait_until(lambda: self.metric(self.followers[0], "checkpoint_zxid") > zxids[0], "a follower writes a checkpoint")
+        self.assertLessEqual(self.metric(self.leader, "checkpoint_zxid"), before, "no checkpoint is ahead of the log")
+
+        self.ensemble.kill(self.leader)
+        self.disks[self.leader].disarm()
+        self.start_node(self.leader)
+        self.ensemble.wait_for_all()
+        self.assertEqual(len([path for path in check_trees_are_equal(self) if path.startswith("/n-")]), 1 + WRITES)
+        self.assertFalse(os.path.exists(os.path.join(self.ensemble.data(self.leader), "damaged")))
+
+    def test_the_clients_of_a_follower_do_not_wait_for_its_disk(self):
+        self.start({"sync-timeout": "600s"})
+        slow = self.followers[0]
+        client = self.client(slow, timeout=40)
+        self.hold_syncs(slow, client)
+        for _ in range(WRITES):
+            self.create(client)
+        self.assertEqual(self.disks[slow].fired, 1, "the follower's first sync has not returned")
+
+    def test_a_follower_leaves_when_its_disk_is_too_far_behind(self):
+        self.start({"sync-timeout": "600s", "memory": '"256MiB"'})  # it keeps 32 MiB for its disk
+        slow = self.followers[0]
+        client = self.client(self.leader, timeout=40)
+        self.hold_syncs(slow, client)
+        for _ in range(40):
+            client.set("/held", bytes(1_000_000))
+        wait_until(lambda: self.times_logged("MiB behind the ensemble"), "the follower leaves")
+        self.create(client)
+        self.disks[slow].disarm()
+        self.assertEqual(self.ensemble.wait_for_all(), self.leader)
+
+    def test_a_leader_whose_disk_stays_slow_transfers_leadership_once(self):
+        self.start({})
+        client = self.client(self.followers[0], timeout=40)
+        self.disks[self.leader].arm(disk.SLOW_SYNCS, 0, 2000)
+        epoch = self.create(client) >> 32
+        wait_until(lambda: self.create(client) >> 32 > epoch, "another epoch")
+        successor = self.wait_for_other_leader()
+        wait_until(lambda: self.create(client) and self.ensemble.mode(self.leader) == "follower", "the slow node follows")
+        self.assertEqual(self.metric(self.leader, "disk_speed_state"), 2)
+        self.assertEqual(self.ensemble.leader(), successor)
+        self.assertEqual(self.times_logged("transferring leadership"), 1)
+
+    def test_a_leader_whose_disk_is_nearly_full_refuses_nothing_and_transfers_leadership(self):
+        self.start({})
+        client = self.client(self.followers[0], timeout=40)
+        self.disks[self.leader].arm(disk.LOW_SPACE, 0)
+        epoch = self.create(client) >> 32
+        wait_until(lambda: self.create(client) >> 32 > epoch, "another epoch")  # a refusal would raise
+        self.assertEqual(self.ensemble.wait_for_all(), self.wait_for_other_leader())
+        self.assertEqual(self.metric(self.leader, "disk_space_state"), 2)
+        self.assertEqual(self.times_logged("transferring leadership"), 1)
+
+    def test_writes_are_refused_while_the_voters_with_space_are_no_quorum(self):
+        self.start({})
+        client = self.client(self.leader, timeout=40)
+
+        def is_refused():
+            try:
+                return not self.create(client)
+            except SystemZookeeperError:
+                return True
+
+        for node in self.followers:
+            self.disks[node].arm(disk.LOW_SPACE, 0)
+        wait_until(is_refused, "writes are refused")
+        self.assertEqual(self.times_logged("nearly full disks of nodes %d %d;" % tuple(self.followers)), 1)
+        self.disks[self.followers[0]].disarm()
+        wait_until(lambda: not is_refused(), "writes are accepted beside one nearly full follower")
+        self.assertEqual(self.ensemble.leader(), self.leader)
+
+
+if __name__ == "__main__":
+    Disks.shim = os.path.abspath(sys.argv.pop(1))
+    harness.main()

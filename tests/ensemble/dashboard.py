@@ -1,0 +1,82 @@
+"""The metrics of ZooKeeper's Grafana dashboard (10465) count what has happened."""
+
+import urllib.request
+
+import harness
+import raw_client
+
+
+@harness.needs_processes
+class Dashboard(harness.EnsembleTest):
+    processes = True
+
+    def metrics(self, node):
+        with urllib.request.urlopen("http://127.0.0.1:%s/metrics" % self.ensemble.setting(node, "http-port")) as answer:
+            lines = answer.read().decode().splitlines()
+        return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if not line.startswith("#"))}
+
+    def wait_for_growth(self, node, before, expected):
+        def growth():
+            now = self.metrics(node)
+            return {name: now.get(name, 0) - before.get(name, 0) for name in expected}
+        harness.wait_until(lambda: all(more >= expected[name] for name, more in growth().items()), "the metrics grow by %s" % expected)
+        self.assertEqual(growth(), expected)
+
+    def test_a_write_is_counted_at_each_stage(self):
+        e = self.ensemble
+        follower = e.followers()[0]
+        leader = e.leader()
+        client = self.client(follower)
+        client.sync("/")
+        before = {node: self.metrics(node) for node in (leader, follower)}
+        client.exists("/app", watch=lambda event: None)
+        client.create("/app", b"123")
+        client.get("/app", watch=lambda event: None)
+        client.get_children("/app", watch=lambda event: None)
+        client.set("/app", b"4")
+        client.create("/app/x")
+        client.exists("/app/x", watch=lambda event: None)
+        client.delete("/app/x")
+        everywhere = {'write_per_namespace_count{key="app"}': 4, 'write_per_namespace_sum{key="app"}': 7 + 5 + 6 + 6,
+                      "sync_processor_request_queued": 4, "sync_processor_batch_size_sum": 4, "request_commit_queued": 4,
+                      "propagation_latency_count": 4, "proposal_ack_creation_latency_count": 4}
+        self.wait_for_growth(leader, before[leader], {
+            **everywhere, "commit_count": 4, "prep_processor_request_queued": 4, "quorum_ack_latency_count": 4,
+            'ack_latency_count{key="%d"}' % follower: 4, "learner_commit_received_count": 0})
+        self.wait_for_growth(follower, before[follower], {
+            **everywhere, "commit_count": 0, "learner_commit_received_count": 4, "learner_proposal_received_count": 4,
+            "proposal_latency_count": 4, "commit_propagation_latency_count": 4, 'read_per_namespace_count{key="app"}': 3,
+            **{"node_%s_watch_count_sum" % event: 1 for event in ("created", "changed", "children", "deleted")}})
+
+    def test_a_reconnect_is_counted_at_its_node_and_at_the_leader(self):
+        e = self.ensemble
+        follower = e.followers()[0]
+        leader = e.leader()
+        with raw_client.RawClient(e.address(leader)) as first:
+            _, session, password = first.connect(timeout_ms=40000)
+        before = {node: self.metrics(node) for node in (leader, follower)}
+        with raw_client.RawClient(e.address(follower)) as client:
+            client.connect(session=session, password=password)
+        self.wait_for_growth(leader, before[leader], {"revalidate_count": 1})
+        self.wait_for_growth(follower, before[follower], {"connection_request_count": 1, "connection_revalidate_count": 1})
+
+    def test_a_restart_is_counted_as_a_synchronization(self):
+        e = self.ensemble
+        follower = e.followers()[0]
+        leader = e.leader()
+        before = self.metrics(leader)
+        e.kill(follower)
+        e.restart(follower)
+        e.wait_for_all()
+        self.wait_for_growth(leader, before, {"diff_count": 1, "snap_count": 0})
+        self.wait_for_growth(follower, {}, {"follower_sync_time_count": 1, "dbinittime_count": 1, "startup_txns_loaded_count": 1})
+
+    def test_the_process_is_described(self):
+        now = self.metrics(1)
+        for name in ("cpu_seconds_total", "start_time_seconds", "open_fds", "max_fds", "virtual_memory_bytes", "resident_memory_bytes"):
+            self.assertGreater(now["process_" + name], 0, name)
+        self.assertEqual([name for name in now if name.startswith("jvm")], [])
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,37 @@
+# For `promtool test rules`. Five ensembles, of which only "troupe-serving" has a leader after two minutes.
+rule_files: [../../monitoring/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="troupe-down", instance="a"}', values: "1 1 0x30"}
+      - {series: 'up{job="troupe-down", instance="b"}', values: "1 1 0x30"}
+      - {series: 'troupe_leading{job="troupe-down", instance="a"}', values: "1 1 stale"}
+      - {series: 'troupe_leading{job="troupe-down", instance="b"}', values: "0 0 stale"}
+
+      - {series: 'up{job="troupe-removed", instance="a"}', values: "1 1 stale"}
+      - {series: 'troupe_leading{job="troupe-removed", instance="a"}', values: "1 1 stale"}
+
+      - {series: 'up{job="troupe-minority", instance="a"}', values: "1x32"}
+      - {series: 'troupe_leading{job="troupe-minority", instance="a"}', values: "1 1 0x30"}
+
+      - {series: 'up{job="troupe-never-up", instance="a"}', values: "0x32"}
+
+      - {series: 'up{job="troupe-serving", instance="a"}', values: "1 1 0x30"}
+      - {series: 'up{job="troupe-serving", instance="b"}', values: "1x32"}
+      - {series: 'troupe_leading{job="troupe-serving", instance="a"}', values: "1 1 stale"}
+      - {series: 'troupe_leading{job="troupe-serving", instance="b"}', values: "0 0 1x30"}
+    promql_expr_test:
+      - expr: sum by (job) (ALERTS{alertname="TroupeNoLeader", alertstate="firing", severity="critical"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{job="troupe-down"}', value: 1}
+          - {labels: '{job="troupe-removed"}', value: 1}
+          - {labels: '{job="troupe-minority"}', value: 1}
+          - {labels: '{job="troupe-never-up"}', value: 1}
+      - expr: sum by (job) (ALERTS{alertname="TroupeNoLeader", alertstate="firing", severity="critical"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{job="troupe-down"}', value: 1}
+          - {labels: '{job="troupe-minority"}', value: 1}
+          - {labels: '{job="troupe-never-up"}', value: 1}

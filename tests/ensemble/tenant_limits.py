@@ -1,0 +1,208 @@
+"""Limits per tenant, `troupe limit` and `troupe top` (docs/limits.md)."""
+
+import base64
+import json
+import signal
+import urllib.request
+
+import harness
+from kazoo.security import make_digest_acl, make_digest_acl_credential
+from raw_client import (
+    AUTH, AUTH_XID, CREATE, EXISTS, GET_DATA, PING, PING_XID, SET_DATA, Closed, RawClient, create_body, path_and_watch, string)
+
+SUPERUSER = "super:secret"
+NO_AUTH = -102
+EPHEMERAL = 1
+
+
+class TenantLimits(harness.EnsembleTest):
+    processes = True
+    settings = {"super-digest": '"%s"' % make_digest_acl_credential(*SUPERUSER.split(":")), "min-session-timeout": "3s",
+                "max-session-timeout": "120s", "max-outstanding": "320", "four-letter-words": '["*"]'}
+
+    def setUp(self):
+        self.ensemble.wait_for_all()
+
+    def connect(self, login=None, node=1, timeout_ms=120_000):
+        client = RawClient(self.ensemble.address(node), timeout_s=harness.PATIENCE_S)
+        self.addCleanup(client.socket.close)
+        client.connect(timeout_ms=timeout_ms)
+        if login:
+            client.request(AUTH, bytes(4) + string("digest") + string(login), AUTH_XID)
+        return client
+
+    def limit(self, *words, login=SUPERUSER):
+        return harness.run("limit", *words, "--server=" + self.ensemble.connect, "--auth=" + login)
+
+    def set_limit(self, tenant, *options):
+        code, _, errors = self.limit("set", tenant, *options)
+        self.assertEqual(code, 0, errors)
+        self.addCleanup(self.limit, "remove", tenant)
+        for node in self.ensemble.nodes:
+            self.ensemble.wait_for(lambda: tenant in self.tenants(node), "node %d has the limit" % node)
+
+    def http(self, path, node=1, login=None):
+        request = urllib.request.Request("http://127.0.0.1:%s%s" % (self.ensemble.setting(node, "http-port"), path))
+        if login:
+            request.add_header("Authorization", "Basic " + base64.b64encode(login.encode()).decode())
+        with urllib.request.urlopen(request, timeout=harness.PATIENCE_S) as answer:
+            return answer.read().decode()
+
+    def tenants(self, node=1):
+        return {one["tenant"]: one for one in json.loads(self.http("/top", node, SUPERUSER))["tenants"]}
+
+    def metric(self, name, node=1):
+        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
+        return int(dict(line.split("\t") for line in lines)["zk_" + name])
+
+    @staticmethod
+    def replies(client, count):
+        """(xid, error) of the next replies, without those to pings."""
+        found = []
+        while len(found) < count:
+            xid, _, error, _ = client.receive()
+            if xid != PING_XID:
+                found.append((xid, error))
+        return found
+
+    def test_only_a_superuser_sees_and_changes_limits(self):
+        self.set_limit("digest:ann", "--requests=100", "--bytes=1MiB")
+        self.assertEqual(self.limit("set", "digest:ann", "--watches=7")[1], "digest:ann: 100 requests/s, 1MiB/s, 7 watches\n")
+        self.assertIn("digest:ann: 100 requests/s, 1MiB/s, 7 watches\n", self.limit("list")[1])
+        for words in (["list"], ["set", "digest:ann", "--requests=0"], ["remove", "digest:ann"]):
+            code, _, errors = self.limit(*words, login="ann:apple")
+            self.assertEqual(code, 1)
+            self.assertIn("only a superuser", errors)
+        ann = self.connect("ann:apple")
+        self.assertEqual(ann.request(SET_DATA, string("/zookeeper/config/limits") + string("") + bytes(4))[0], NO_AUTH)
+        self.assertEqual(ann.request(CREATE, create_body("/zookeeper/config/other"))[0], NO_AUTH)
+        for words in (["set", "ann", "--requests=1"], ["set", "/a", "--connections=1"], ["set", "/a"], ["set", "/a", "--bytes=x"]):
+            self.assertEqual(self.limit(*words)[0], 2, words)
+
+    def test_a_client_over_a_rate_is_slowed_and_keeps_its_session_while_others_are_served(self):
+        owner = self.connect()
+        owner.request(CREATE, create_body("/slowed", bytes(100_000)))
+        self.set_limit("digest:slow", "--bytes=100B")
+        slow = self.connect("slow:x", timeout_ms=3000)
+        self.assertEqual(slow.request(CREATE, create_body("/alive", flags=EPHEMERAL))[0], 0)
+        slow.send_request(GET_DATA, path_and_watch("/slowed"))  # its reply uses up the next 1,000 seconds
+        xids = [slow.xid] + [slow.send_request(EXISTS, path_and_watch("/")) for _ in range(1000)]
+        self.assertEqual(self.replies(slow, 1), [(xids[0], 0)])
+        self.assertEqual(slow.receive()[0], PING_XID, "the node shows that it is alive")
+
+        silent = self.connect(timeout_ms=3000)
+        silent.request(CREATE, create_body("/silent", flags=EPHEMERAL))
+        self.ensemble.wait_for(lambda: owner.request(EXISTS, path_and_watch("/silent"))[0] != 0, "a silent session expires")
+        self.assertEqual(owner.request(EXISTS, path_and_watch("/alive"))[0], 0)
+        self.assertEqual(self.metric("throttled_connections"), 1)
+        self.assertGreater(self.tenants()["digest:slow"]["delayed_requests"], 0)
+
+        self.assertEqual(self.limit("remove", "digest:slow")[0], 0)
+        self.assertEqual(self.replies(slow, 1000), [(xid, 0) for xid in xids[1:]])
+
+    def test_throttled_requests_do_not_fill_max_outstanding(self):
+        self.set_limit("/throttled", "--requests=1")
+        for _ in range(12):
+            client = self.connect(node=2)
+            for _ in range(100):
+                client.send_request(EXISTS, path_and_watch("/throttled/a"))
+        self.ensemble.wait_for(lambda: self.metric("throttled_connections", 2) == 12, "all are throttled")
+        self.assertGreater(self.metric("outstanding_requests", 2), 320)
+        other = self.connect(node=2)
+        xids = [other.send_request(EXISTS, path_and_watch("/")) for _ in range(100)]
+        self.assertEqual(self.replies(other, 100), [(xid, 0) for xid in xids])
+
+    def test_the_connection_past_a_limit_is_closed_and_a_superuser_gets_in(self):
+        self.set_limit("digest:few", "--connections=2")
+        first, second, third = (self.connect("few:x", node=3) for _ in range(3))
+        for client in (first, second):
+            client.request(PING, xid=PING_XID)
+        self.assertRaises(Closed, third.request, EXISTS, path_and_watch("/"))
+        self.assertEqual(first.request(EXISTS, path_and_watch("/"))[0], 0)
+        self.assertIn("tenant digest:few is at its limit of 2 connections", self.ensemble.log(3))
+        second.socket.close()
+        self.ensemble.wait_for(lambda: self.tenants(3)["digest:few"]["connections"] == 1, "one has left")
+        self.assertEqual(self.connect("few:x", node=3).request(EXISTS, path_and_watch("/"))[0], 0)
+
+        self.set_limit("ip:127.0.0.0/8", "--connections=1")
+        self.assertRaises(Closed, self.connect(node=3).request, EXISTS, path_and_watch("/"))
+        self.assertEqual(self.connect(SUPERUSER, node=3).request(EXISTS, path_and_watch("/"))[0], 0)
+
+    def test_the_connection_that_sets_a_watch_past_a_limit_is_closed(self):
+        first, second = self.connect(), self.connect()
+        first.request(EXISTS, path_and_watch("/watched/1", True))
+        self.set_limit("/watched", "--watches=2")
+        second.request(EXISTS, path_and_watch("/watched/2", True))
+        second.request(EXISTS, path_and_watch("/watched-not", True))
+        self.assertRaises(Closed, second.request, EXISTS, path_and_watch("/watched/3", True))
+        first.request(EXISTS, path_and_watch("/watched/3", True))
+        self.assertIn("tenant /watched is at its limit of 2 watches", self.ensemble.log(1))
+
+    def test_sighup_reloads_the_limits_of_the_file_and_those_set_at_run_time_replace_them(self):
+        def reload(limits):
+            self.ensemble.configure(1, {"limits": limits})
+            self.ensemble.signal(1, signal.SIGHUP)
+
+        def wait_for_rate(rate):
+            self.ensemble.wait_for(lambda: self.tenants().get("sasl:bob", {}).get("limits", {}).get("requests") == rate,
+                                   "the rate is %s" % rate)
+
+        reload('[{tenant = "sasl:bob", requests = 5, bytes = "1KiB"}]')
+        wait_for_rate(5)
+        self.limit("set", "sasl:bob", "--requests=9")
+        wait_for_rate(9)
+        self.limit("remove", "sasl:bob")
+        wait_for_rate(5)
+        reload("[]")
+        wait_for_rate(None)
+
+    def test_top_shows_identities_and_protected_paths_to_a_superuser_only(self):
+        owner = self.client(2, timeout=60, auth_data=[("digest", "busy:x")])
+        owner.create("/vault", acl=[make_digest_acl("busy", "x", all=True)])
+        owner.create("/vault/hidden", bytes(200_000))
+
+        def top_path(login):
+            owner.get("/vault/hidden")
+            paths = json.loads(self.http("/console/api/top", 2, login))["paths"]
+            return paths[0]["path"] if paths else None
+
+        self.ensemble.wait_for(lambda: top_path(SUPERUSER) == "/vault/hidden", "the path is the busiest")
+        self.ensemble.wait_for(lambda: top_path(None) == "/vault", "others see where the protected part begins")
+        node = "--node=127.0.0.1:" + self.ensemble.setting(2, "http-port")
+        code, out, errors = harness.run("top", node, "--auth=" + SUPERUSER)
+        self.assertEqual(code, 0, errors)
+        self.assertRegex(out, r"(?s)  127\.0\.0\.1 digest:busy\n.*  /vault/hidden\n")
+        metrics = self.http("/metrics", 2)
+        self.assertIn('troupe_top_path_bytes_per_second{path="/vault"}', metrics)
+        self.assertIn('troupe_top_client_requests_per_second{client="127.0.0.1"}', metrics)
+        for public in (metrics, self.http("/top", 2), self.http("/top", 2, "eve:fig"), harness.run("top", node)[1]):
+            self.assertIn("/vault", public)
+            self.assertNotIn("hidden", public)
+            self.assertNotIn("digest:busy", public)
+
+
+class SmallMemory(harness.EnsembleTest):
+    processes = True
+    size = 1
+    settings = {"memory": '"128MiB"', "ballast": "false"}
+
+    def connect(self, login):
+        client = RawClient(self.ensemble.address(1))
+        self.addCleanup(client.socket.close)
+        client.connect(timeout_ms=40_000)
+        client.request(AUTH, bytes(4) + string("digest") + string(login), AUTH_XID)
+        return client
+
+    def test_large_throttled_requests_do_not_stop_other_clients(self):
+        self.ensemble.tool("limit", "set", "digest:slow", "--bytes=1B", "--dir=" + self.ensemble.directory)
+        other = self.connect("other:x")
+        for number in range(20):  # more than the limits on outstanding bytes and on input
+            self.connect("slow:x").send_request(CREATE, create_body("/slow", bytes(900_000)))
+            self.assertEqual(other.request(EXISTS, path_and_watch("/"))[0], 0, number)
+        self.ensemble.wait_for(lambda: "wait for tenants' rates" in self.ensemble.log(1), "a slowed connection is closed")
+        self.assertEqual(other.request(CREATE, create_body("/other", bytes(1_000_000)))[0], 0)
+        self.ensemble.tool("limit", "remove", "digest:slow", "--dir=" + self.ensemble.directory)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,66 @@
+// Where a recursive delete begins in the transaction log.
+
+#include "persistence/backup/deletion_search.hpp"
+
+#include <doctest/doctest.h>
+
+#include "schema/flat_message.hpp"
+#include "schema/records.capnp.h"
+
+namespace troupe::backup {
+namespace {
+
+struct searched_log {
+  deletion_search search{"/app"};
+  zxid_t last = 0;
+  std::int64_t now_ms = 1000;
+
+  zxid_t add(session_id session, const char* path, bool deletes = true) {
+    capnp::MallocMessageBuilder message;
+    auto transaction = message.initRoot<wire::Transaction>();
+    transaction.setSession(session);
+    transaction.setTimeMs(now_ms);
+    auto change = transaction.initChanges(1)[0];
+    change.setPath(path);
+    if (deletes)
+      change.setDelete();
+    else
+      change.initSetData();
+    search.add({++last, wire::flatten(message)});
+    return last;
+  }
+  zxid_t first_found() const { return search.found().value_or(deletion{}).first; }
+};
+
+TEST_CASE_FIXTURE(searched_log, "a deletion begins with the first child that the same session deleted") {
+  add(1, "/application");
+  add(2, "/app/of-another");
+  const auto first = add(1, "/app/a");
+  add(2, "/app/b", false);
+  add(1, "/elsewhere", false);
+  CHECK_FALSE(search.found());
+  add(1, "/app");
+  CHECK(first_found() == first);
+  CHECK_FALSE(search.is_conclusive());
+}
+
+TEST_CASE_FIXTURE(searched_log, "a pause or another write separates a deletion from earlier deletes") {
+  const auto first = add(1, "/app/a");
+  now_ms += deletion_search::longest_pause_ms;
+  add(1, "/app");
+  CHECK(first_found() == first);
+
+  add(1, "/app/a");
+  now_ms += deletion_search::longest_pause_ms + 1;
+  const auto after_pause = add(1, "/app");
+  CHECK(first_found() == after_pause);
+  CHECK(search.is_conclusive());
+
+  add(1, "/app/a");
+  add(1, "/app/b", false);
+  const auto after_write = add(1, "/app");
+  CHECK(first_found() == after_write);
+}
+
+}  // namespace
+}  // namespace troupe::backup

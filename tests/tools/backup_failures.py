@@ -1,0 +1,239 @@
+"""Scheduled backups neither stop nor lose data silently: under other settings, and when the worker, a file or the mount is lost."""
+import os
+import shutil
+import signal
+import unittest
+
+from kazoo.client import KazooClient
+
+import harness
+
+SOURCE = os.environ.get("TROUPE_SOURCE", harness.SOURCE)
+
+
+class ScheduledBackups(harness.CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.repository = self.dir / "repository"
+        self.repository.mkdir()
+
+    def start(self, size=1, settings=None, place=None):
+        place = place or f'to = "{self.repository}"'
+        self.settings = {"backup": f"{{{place}, log-every = 200ms}}", "ballast": "false", **(settings or {})}
+        self.ensemble = harness.Ensemble(size, self.settings)
+        self.addCleanup(self.ensemble.close)
+
+    def client(self, node=1, **options):
+        client = KazooClient(self.ensemble.host(node), timeout=30, **options)
+        client.start(harness.PATIENCE_S)
+        self.addCleanup(harness.close_client, client)
+        return client
+
+    def logs(self):
+        return "".join(f"--- {node}\n" + self.ensemble.log(node)[-4000:] for node in self.ensemble.nodes)
+
+    def wait_until(self, what, condition):
+        try:
+            return harness.wait_until(condition, what, deadline_s=90, pause_s=0.1)
+        except AssertionError as error:
+            self.fail(f"{error}\n{self.logs()}")
+
+    def metric(self, node, name):
+        """None while the node does not serve."""
+        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
+        value = dict(line.split("\t", 1) for line in lines if "\t" in line).get("zk_backup_" + name)
+        return None if value is None else float(value)
+
+    def files(self, pattern):
+        return sorted(self.repository.glob(pattern))
+
+    def wait_for_archive(self, zxid):
+        def reached():
+            ends = [file.stem.split("-")[1] for file in self.files("*-*.log") + self.files("*-*.json") if file.stem[0] == "0"]
+            return any(int(end, 16) >= zxid for end in ends)
+        self.wait_until(f"{zxid:#x} is archived", reached)
+
+    def archive(self, client, data=b""):
+        zxid = client.set("/", data).mzxid
+        self.wait_for_archive(zxid)
+        return zxid
+
+    def wait_for_restore_test(self, node=1):
+        self.wait_until("a restore test", lambda: (self.metric(node, "proven_age") or -1) >= 0)
+
+    def restart(self, node=1):
+        self.ensemble.restart(node)
+        self.wait_until("the node serves", lambda: self.ensemble.mode(node))
+
+
+class OtherSettings(ScheduledBackups):
+    def test_enforced_authentication(self):
+        self.start(settings={"enforce-auth-schemes": '["digest"]'})
+        self.archive(self.client(auth_data=[("digest", "user:secret")]))
+
+    def test_local_sessions_that_are_not_upgraded(self):
+        self.start(settings={"local-sessions": "true", "upgrade-local-sessions": "false"})
+        self.archive(self.client())
+
+    def test_no_client_port(self):
+        self.start(settings={"backup": f'{{to = "{self.dir}/absent"}}'})
+        zxid = self.client().set("/", b"").mzxid
+        self.ensemble.down()
+        self.ensemble.tool("certs", f"--dir={self.dir}/certs", "127.0.0.1")
+        self.ensemble.configure(1, {"backup": f'{{to = "{self.repository}"}}', "client-port": 0,
+                                    "secure-client-port": self.ensemble.address(1)[1],
+                                    "tls-certificate": f'"{self.dir}/certs/127.0.0.1.pem"'})
+        self.ensemble.restart(1)
+        self.wait_for_archive(zxid)
+
+    def test_an_ensemble_that_is_held_at_level_4(self):
+        self.start(3, {"max-level": 4})
+        zxid = self.archive(self.client())
+        self.wait_until("all nodes know it", lambda: all((self.metric(n, "archived_zxid") or 0) >= zxid for n in (1, 2, 3)))
+
+
+class LostWorker(ScheduledBackups):
+    def test_every_node_reports_the_lag_and_another_takes_over(self):
+        self.start(3, place=f'put = "test ! -e {self.dir}/full && cp %p {self.repository}/%f", get = "cp {self.repository}/%f %p", '
+                            f'list = "ls {self.repository}", remove = "rm -f {self.repository}/%f"')
+        self.wait_for_restore_test()
+        [worker] = self.wait_until("a worker", lambda: [n for n in (1, 2, 3) if self.metric(n, "here")])
+        others = [n for n in (1, 2, 3) if n != worker]
+        client = self.client(others[0])
+        (self.dir / "full").touch()
+        self.ensemble.signal(worker, signal.SIGTERM)
+        self.wait_until("its end", lambda: not self.ensemble.runs(worker))
+        self.ensemble.wait_for_all(others)
+        zxid = client.retry(client.set, "/", b"waits").mzxid
+        self.wait_until("a lag on both", lambda: all((self.metric(n, "lag") or 0) > 1000 for n in others))
+        self.wait_until("another worker", lambda: any(self.metric(n, "here") for n in others))
+        (self.dir / "full").unlink()
+        self.wait_until("the recovery point on both", lambda: all((self.metric(n, "archived_zxid") or 0) >= zxid for n in others))
+        self.wait_until("health on both", lambda: all(self.metric(n, "healthy") and self.metric(n, "lag") == 0 for n in others))
+
+
+class DamagedRepository(ScheduledBackups):
+    def test_a_lost_log_file_is_named_and_a_new_base_backup_closes_the_gap(self):
+        self.start()
+        client = self.client()
+        self.archive(client)
+        self.wait_for_restore_test()
+        for _ in range(3):
+            last = self.archive(client)
+        lost = self.files("*.log")[-2]
+        lost.unlink()
+        after, until = (int(zxid, 16) for zxid in lost.stem.split("-"))
+        self.wait_until("a warning", lambda: f"after {after:#x} up to {until:#x} are missing" in self.logs())
+        self.wait_until("health", lambda: self.logs().count("has passed its restore test") == 2 and self.metric(1, "healthy"))
+        self.assertIn("has failed its restore test", self.logs())
+        self.assertGreaterEqual(self.metric(1, "failures_total"), 1)
+        self.assertGreaterEqual(int(self.files("*.backup")[-1].stem.split("-")[1], 16), last)
+
+    def test_a_failed_verify_by_hand_leads_to_a_new_base_backup(self):
+        self.start()
+        self.archive(self.client())
+        self.wait_until("a restore test", lambda: self.files("proof.json"))
+        self.files("*.backup")[-1].write_bytes(b"")
+        verify = ("backup", "verify", f"--to={self.repository}")
+        self.assertEqual(harness.run(*verify)[0], 1)
+        self.wait_until("the ensemble's own test", lambda: "has failed its restore test" in self.logs())
+        self.wait_until("the test of a new backup", lambda: self.logs().count("has passed its restore test") == 2)
+        self.wait_until("health", lambda: self.metric(1, "healthy"))
+        self.ensemble.tool(*verify)
+
+    def test_foreign_names_reach_no_command(self):
+        foreign = ["$(touch${IFS}ran).backup", "*.backup"]
+        for name in foreign:
+            (self.repository / name).touch()
+        self.start(place=f'put = "cp %p {self.repository}/%f", get = "cp {self.repository}/%f %p", list = "ls {self.repository}", '
+                         f'remove = "cd {self.dir} && rm -f {self.repository}/%f"')
+        self.client()
+        self.wait_until("a restore test, or a command", lambda: self.files("proof.json") or (self.dir / "ran").exists())
+        self.assertFalse((self.dir / "ran").exists())
+        self.assertTrue(all((self.repository / name).exists() for name in foreign))
+
+    def test_a_missing_mount_is_not_taken_for_a_new_repository(self):
+        self.start()
+        self.archive(self.client())
+        self.wait_for_restore_test()
+        self.ensemble.down()
+        self.repository.rename(self.dir / "mounted")
+        self.repository.mkdir()
+        self.restart()
+        client = self.client()
+        self.wait_until("a warning, or a file", lambda: "is missing" in self.logs() or self.files("*"))
+        code, _, err = harness.run("backup", "now", f"--config-file={self.ensemble.path(1, 'node.conf')}")
+        self.assertEqual(code, 1, err)
+        self.assertIn("is missing", err)
+        self.assertEqual(self.files("*"), [])
+        self.wait_until("the alert", lambda: self.metric(1, "repository_available") == 0)
+        self.assertEqual([self.metric(1, "healthy"), self.metric(1, "archived_zxid")], [0, 0])
+        self.assertIn("backups need attention", self.ensemble.tool("status", f"--dir={self.ensemble.directory}"))
+
+        (self.dir / "mounted").rename(self.repository)
+        self.archive(client)
+        self.wait_until("health", lambda: self.metric(1, "healthy"))
+
+        self.repository.rename(self.dir / "lost")
+        self.repository.mkdir()
+        client.set("/", b"while it runs")
+        self.wait_until("the alert again", lambda: self.metric(1, "repository_available") == 0)
+        self.assertEqual(self.files("*"), [])
+        self.ensemble.tool("backup", "init", f"--to={self.repository}")
+        self.wait_until("health with a new repository", lambda: self.metric(1, "healthy"))
+
+
+class Memory(ScheduledBackups):
+    def test_a_restore_test_that_does_not_fit_is_not_started(self):
+        self.start(settings={"backup": f'{{to = "{self.dir}/absent"}}'})
+        client = self.client()
+        for number in range(40):
+            client.create(f"/{number}", bytes(1_000_000))
+        self.ensemble.down()
+        self.ensemble.tool("backup", "now", f"--data={self.ensemble.data(1)}", f"--to={self.repository}")
+        self.ensemble.configure(1, {"backup": f'{{to = "{self.repository}"}}', "memory": '"80MiB"'})
+        self.restart()
+        self.wait_until("a warning, or a test", lambda: "restore test skipped" in self.logs() or self.files("proof.json"))
+        self.assertEqual(self.files("proof.json"), [])
+        self.wait_until("the metric", lambda: self.metric(1, "verify_skipped"))
+        self.assertEqual(self.metric(1, "verified_age_seconds"), -1)
+
+    def test_systemd_keeps_the_node_when_the_backup_process_is_killed(self):
+        with open(f"{SOURCE}/packaging/troupe.service") as unit:
+            self.assertIn("OOMPolicy=continue\n", unit.read())
+
+
+class NewTimeline(ScheduledBackups):
+    def go_on_after(self, command, settings):
+        """`command` gets the old data directory and an early zxid, and returns the arguments that fill a new directory."""
+        self.start()
+        client = self.client()
+        self.archive(client)
+        self.wait_for_restore_test()
+        early = self.archive(client, b"early")
+        self.archive(client, b"late")
+        harness.close_client(client)
+        self.ensemble.down()
+        old = self.dir / "old"
+        shutil.move(self.ensemble.data(1), old)
+        self.ensemble.tool(*command(old, early), f"--into={self.ensemble.data(1)}")
+        self.ensemble.configure(1, settings)
+        self.restart()
+        client = self.client()
+        self.archive(client, client.get("/")[0] + b", continued")
+        self.wait_until("a test of the new timeline", lambda: self.logs().count("has passed its restore test") == 2)
+        self.assertNotIn("has failed", self.logs())
+        self.assertIn('"early"', self.ensemble.tool("tree", f"--backup={self.repository}", f"--at={early:#x}", "--json"))
+        return self.ensemble.tool("tree", f"--backup={self.repository}", "--json")
+
+    def test_after_a_recovery_under_another_name(self):
+        tree = self.go_on_after(lambda old, _: ("recover", f"--data={old}"), {"ensemble": '"recovered"'})
+        self.assertIn("late, continued", tree)
+
+    def test_after_a_restore_to_an_earlier_point(self):
+        tree = self.go_on_after(lambda _, early: ("restore", f"--from={self.repository}", f"--to-zxid={early:#x}"), {})
+        self.assertIn("early, continued", tree)
+
+
+if __name__ == "__main__":
+    unittest.main()

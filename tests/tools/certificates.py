@@ -1,0 +1,287 @@
+"""Key stores, chains of CAs, renewal, and the certificates of `troupe certs`."""
+import os
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import unittest
+import urllib.request
+
+import harness
+from single_node import SingleNodeTest
+
+PASSWORD = "change it"
+CA = ("-addext", "basicConstraints=critical,CA:TRUE")
+LEAF = ("-addext", "basicConstraints=critical,CA:FALSE", "-addext", "subjectAltName=IP:127.0.0.1")
+EC = ("ec", "-pkeyopt", "ec_paramgen_curve:prime256v1")
+needs_keytool = unittest.skipUnless(shutil.which("keytool"), "needs keytool")
+
+
+@unittest.skipUnless(shutil.which("openssl"), "needs openssl")
+class CertificateTest(SingleNodeTest):
+    def setUp(self):
+        super().setUp()
+        self.secure, self.http = self.port + 1, self.port + 2
+        self.make("root", None, CA)
+        self.make("issuing", "root", CA)
+        self.make("node", "issuing")
+        self.make("app", "issuing")
+
+    def tool(self, *words):
+        done = subprocess.run(words, cwd=self.dir, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def keytool(self, *words):
+        self.tool("keytool", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", *words, "-noprompt")
+
+    def join(self, name, *parts):
+        self.write("".join((self.dir / part).read_text() for part in parts), name + ".new").replace(self.dir / name)
+
+    def make(self, name, issuer, extensions=LEAF, days=60, key=EC):
+        """NAME.crt, NAME.key, and NAME.pem with both."""
+        signed = ("-CA", issuer + ".crt", "-CAkey", issuer + ".key") if issuer else ()
+        self.tool("openssl", "req", "-x509", "-newkey", *key, "-nodes", "-days", str(days), "-subj", "/CN=" + name,
+                  "-keyout", name + ".key", "-out", name + ".crt", *signed, *extensions)
+        self.join(name + ".pem", name + ".crt", name + ".key")
+
+    def pkcs12(self, name, *more, file=None, password=PASSWORD):
+        self.tool("openssl", "pkcs12", "-export", "-in", name + ".pem", "-certfile", "issuing.crt", "-name", name,
+                  "-passout", "pass:" + password, "-out", file or name + ".p12", *more)
+
+    def with_tls(self, certificate, more=""):
+        return f'secure-client-port = {self.secure}\ntls-certificate = "{certificate}"\n{more}'
+
+    def context(self, trusts="issuing.crt", shows=None):
+        context = ssl.create_default_context(cafile=self.dir / trusts)
+        context.verify_flags = ssl.VERIFY_X509_PARTIAL_CHAIN
+        if shows:
+            context.load_cert_chain(self.dir / shows)
+        return context
+
+    def served_by(self, **options):
+        """The common name of the node's certificate, or None if the node refuses the client."""
+        try:
+            with self.context(**options).wrap_socket(self.connect(self.secure), server_hostname="127.0.0.1") as caller:
+                name = caller.getpeercert()["subject"][0][0][1]
+                caller.sendall(b"ruok")
+                return name if caller.recv(4) == b"imok" else None
+        except (ssl.SSLError, ConnectionError):
+            return None
+
+    def metric(self, name, scheme="http"):
+        with urllib.request.urlopen(f"{scheme}://127.0.0.1:{self.http}/metrics", context=self.context(), timeout=60) as page:
+            found = re.search(rf"(?m)^{name} (.*)$", page.read().decode())
+        return found and int(found[1])
+
+    def start_pair(self, settings):
+        """Two voters, which have a leader only if their link works."""
+        members = ", ".join(f'{{id = {n}, address = "127.0.0.1:{self.port + 1 + n}"}}' for n in (1, 2))
+        for n in 1, 2:
+            conf = self.write(f'[troupe]\nid = {n}\ndata-dir = "data{n}"\nballast = false\nclient-port = {self.port + n - 1}\n'
+                              f'members = [{members}]\n{settings}', f"node{n}.conf")
+            with open(self.log_file, "ab") as log:
+                self.node = subprocess.Popen([harness.EXECUTABLE, "node", "--new", f"--config-file={conf}"], stderr=log)
+            self.addCleanup(self.node.wait)
+            self.addCleanup(self.node.kill)
+        self.wait_for_line("is up, with TLS")
+        self.wait_for_line("leads epoch")
+
+
+class KeyStores(CertificateTest):
+    def test_a_node_serves_from_the_stores_of_openssl(self):
+        self.pkcs12("node")
+        self.pkcs12("node", "-legacy", file="legacy.p12")
+        self.pkcs12("node", file="open.p12", password="")
+        self.tool("openssl", "pkcs12", "-export", "-nokeys", "-in", "issuing.crt", "-passout", "pass:trust", "-out", "trust.p12")
+        self.tool("openssl", "pkey", "-in", "node.key", "-aes256", "-passout", "pass:" + PASSWORD, "-out", "pkcs8.key")
+        self.tool("openssl", "ec", "-in", "node.key", "-aes256", "-passout", "pass:" + PASSWORD, "-out", "traditional.key")
+        for form in "pkcs8", "traditional":
+            self.join(form + ".pem", "node.crt", "issuing.crt", form + ".key")
+        trust = 'tls-authorities = "trust.p12"\ntls-authorities-password = "trust"\n'
+        self.start(self.with_tls("open.p12", trust))
+        self.assertEqual(self.served_by(trusts="root.crt", shows="app.pem"), "node")  # so the node sends its chain
+        self.assertIsNone(self.served_by())
+        for store in "node.p12", "legacy.p12", "pkcs8.pem", "traditional.pem":
+            with self.subTest(store):
+                self.configure(self.with_tls(store, trust + f'tls-key-password = "{PASSWORD}"'))
+                self.assertIn("TLS for clients: new certificates are in use", self.reload())
+                self.assertEqual(self.served_by(trusts="root.crt", shows="app.pem"), "node")
+
+    @needs_keytool
+    def test_clients_peers_and_http_are_served_from_the_stores_of_keytool(self):
+        self.make("node", "issuing", key=("rsa:2048",))
+        self.pkcs12("node")
+        for kind in "jks", "pkcs12":
+            self.keytool("-importkeystore", "-srckeystore", "node.p12", "-srcstorepass", PASSWORD, "-destkeystore", "keys." + kind,
+                         "-deststoretype", kind, "-deststorepass", PASSWORD)
+            self.keytool("-importcert", "-file", "issuing.crt", "-keystore", "trust." + kind, "-storetype", kind, "-storepass", "trusted")
+        self.write(PASSWORD + "\n", "password")
+        for kind in "jks", "pkcs12":
+            with self.subTest(kind):
+                self.start(self.with_tls("keys." + kind, f'tls-key-password-file = "password"\ntls-authorities = "trust.{kind}"\n'
+                                         f'tls-authorities-password = "trusted"\nhttp-port = {self.http}\nhttp-tls = true'))
+                self.assertEqual(self.served_by(trusts="root.crt", shows="app.pem"), "node")
+                self.assertIsNone(self.served_by())
+                self.assertEqual(self.metric("troupe_leading", "https"), 1)
+                self.stop()
+        for store, password, why in ("keys.jks", "wrong", "the password is wrong"), ("keys.jks", "", "without a password"):
+            conf = self.configure(self.with_tls(store, f'tls-key-password = "{password}"'))
+            self.assert_refused(harness.run("node", f"--config-file={conf}"), store, why)
+        self.log_file.unlink()
+        self.start_pair('link-certificate = "keys.jks"\nlink-key-password-file = "password"\n'
+                        'link-authorities = "trust.pkcs12"\nlink-authorities-password = "trusted"')
+
+    def test_the_chain_of_a_key_is_not_trusted(self):
+        self.pkcs12("node")
+        self.start(self.with_tls("node.pem", f'tls-authorities = "node.p12"\ntls-authorities-password = "{PASSWORD}"'))
+        self.assertIsNone(self.served_by(shows="app.pem"))
+        self.assertEqual(self.served_by(shows="node.pem"), "node")
+
+    def test_a_wrong_password_is_refused_and_no_password_is_printed(self):
+        self.pkcs12("node")
+        conf = self.configure(self.with_tls("node.p12", 'tls-key-password = "hunter2"'))
+        self.assert_refused(harness.run("node", f"--config-file={conf}"), "node.p12: the password is wrong")
+        code, out, _ = harness.run("node", f"--config-file={conf}", "--print-config")
+        self.assertEqual((code, "hunter2" in out, "; tls-key-password is set" in out), (0, False, True))
+
+    def test_a_renewed_store_is_opened_with_its_new_password(self):
+        self.pkcs12("node", file="keys.p12")
+        self.write(PASSWORD, "password")
+        self.start(self.with_tls("keys.p12", 'tls-key-password-file = "password"'))
+        self.make("renewed", "issuing")
+        self.pkcs12("renewed", password="gehéim")
+        os.replace(self.dir / "renewed.p12", self.dir / "keys.p12")
+        self.assertIn("keeping the old values of TLS for clients", self.reload("reload failed"))
+        self.assertEqual(self.served_by(), "node")
+        self.write("gehéim\n", "password")
+        self.wait_for_line("new certificates are in use")
+        self.assertEqual(self.served_by(), "renewed")
+
+    def test_the_http_port_has_its_own_certificate_and_may_also_take_plain_http(self):
+        self.pkcs12("node")
+        settings = f'http-port = {self.http}\nhttp-tls = true\nhttp-certificate = "node.p12"\nhttp-key-password = "{PASSWORD}"\n'
+        self.start(settings)
+        self.assertEqual(self.metric("troupe_leading", "https"), 1)
+        self.assertRaises(OSError, self.metric, "troupe_leading")
+        self.stop()
+        self.start(settings + "http-tls-required = false")
+        self.assertEqual([self.metric("troupe_leading", scheme) for scheme in ("http", "https")], [1, 1])
+
+
+class Renewal(CertificateTest):
+    def test_a_key_of_another_type_is_refused_until_its_certificate_follows(self):
+        self.make("rsa", "issuing", key=("rsa:2048",))
+        self.start(self.with_tls("node.crt", 'tls-key = "node.key"'))
+        self.join("node.key", "rsa.key")
+        self.wait_for_line("holds no key of that certificate")
+        self.assertEqual(self.served_by(), "node")
+        self.join("node.crt", "rsa.crt")
+        self.wait_for_line("new certificates are in use")
+        self.assertEqual(self.served_by(), "rsa")
+
+    def test_a_client_refuses_a_key_of_another_type(self):
+        self.make("rsa", "issuing", key=("rsa:2048",))
+        self.join("mixed.pem", "app.crt", "rsa.key")
+        self.start(self.with_tls("node.pem"))
+        code, _, err = harness.run("cli", f"--server=127.0.0.1:{self.secure}", f"--tls-authorities={self.dir}/issuing.crt",
+                                   f"--tls-certificate={self.dir}/mixed.pem", "ls", "/")
+        self.assertNotEqual(code, 0)
+        self.assertIn("mixed.pem: holds no key of that certificate", err)
+
+    def test_a_file_is_read_again_although_its_modification_time_is_the_same(self):
+        """As after chmod or chown, which a test that runs as root cannot use."""
+        self.start(self.with_tls("node.pem"))
+        self.join("node.pem", "app.crt")
+        self.wait_for_line("the former certificates stay in use")
+        failed = os.stat(self.dir / "node.pem")
+        os.utime(self.dir / "app.pem", ns=(failed.st_atime_ns, failed.st_mtime_ns))
+        os.replace(self.dir / "app.pem", self.dir / "node.pem")
+        self.wait_for_line("new certificates are in use")
+        self.assertEqual(self.served_by(), "app")
+
+
+class Trust(CertificateTest):
+    def test_an_intermediate_ca_is_a_trust_anchor(self):
+        self.make("stranger", "root")
+        self.start(self.with_tls("node.pem", 'tls-authorities = "issuing.crt"'))
+        self.assertEqual(self.served_by(shows="app.pem"), "node")
+        self.assertIsNone(self.served_by(shows="stranger.pem"))
+        self.assertEqual(harness.run("cli", f"--server=127.0.0.1:{self.secure}", f"--tls-authorities={self.dir}/issuing.crt",
+                                     f"--tls-certificate={self.dir}/app.pem", "ls", "/")[:2], (0, "[zookeeper]\n"))
+
+    def test_a_peer_certificate_that_peers_would_refuse_is_reported_while_the_link_is_up(self):
+        self.join("link.pem", "node.pem")
+        self.start_pair('link-certificate = "link.pem"\nlink-authorities = "issuing.crt"')
+        self.assertNotIn("fails verification", self.log())
+        self.make("stranger", "root")
+        self.make("server", "issuing", (*LEAF, "-addext", "extendedKeyUsage=serverAuth"))
+        for name, why in ("stranger", "unable to get local issuer"), ("server", "certificate purpose"):
+            self.join("link.pem", name + ".pem")
+            self.assertRegex(self.reload(), "warning .*'link-certificate' fails verification .*" + why)
+
+    def test_a_reload_that_stops_requiring_client_certificates_warns(self):
+        self.start(self.with_tls("node.pem", 'tls-authorities = "issuing.crt"'))
+        self.assertNotIn("now admitted", self.reload())
+        self.configure(self.with_tls("node.pem"))
+        self.assertIn("clients without a certificate are now admitted", self.reload())
+        self.assertEqual(self.served_by(), "node")
+
+    def test_the_expiry_of_cas_is_watched(self):
+        self.make("brief", "root", CA, days=3)
+        self.make("long", "brief")
+        self.join("chain.pem", "long.crt", "brief.crt", "long.key")
+        for settings in self.with_tls("chain.pem"), self.with_tls("node.pem", 'tls-authorities = "brief.crt"'):
+            self.start(f"{settings}\nhttp-port = {self.http}")
+            self.assertIn(harness.wait_until(lambda: self.metric("troupe_certificate_days_left"), "the metric appears"), (2, 3))
+            self.assertIn("the CA certificate 'CN=brief' in ", self.log())
+            self.stop()
+
+    def test_a_tcp_health_check_is_not_a_refused_handshake(self):
+        self.start(self.with_tls("node.pem", f"http-port = {self.http}"))
+        for _ in range(4):
+            with self.connect(self.secure) as check:
+                check.shutdown(socket.SHUT_WR)
+                while check.recv(100):
+                    pass
+        self.connect(self.secure).sendall(b"this is no handshake")
+        self.wait_for_line("secure client port: refused")
+        self.assertEqual(self.metric("troupe_handshakes_refused"), 1)
+        self.assertIn("it does not speak TLS", self.log())
+
+
+class TroupeCerts(CertificateTest):
+    def certs(self, folder, *names):
+        self.assertEqual(harness.run("certs", f"--dir={self.dir / folder}", *names)[::2], (0, ""))
+
+    def test_strict_verifiers_accept_them_also_with_long_names(self):
+        names = ["troupe-0." + "x" * 60 + suffix for suffix in (".one", ".two")]
+        self.certs("certs", *names)
+        subjects = set()
+        for name in names:
+            for purpose in "sslserver", "sslclient":
+                self.tool("openssl", "verify", "-x509_strict", "-purpose", purpose, "-verify_hostname", name,
+                          "-CAfile", "certs/ca.pem", f"certs/{name}.pem")
+            subjects.add(subprocess.check_output(["openssl", "x509", "-noout", "-subject", "-in", self.dir / f"certs/{name}.pem"]))
+        self.assertEqual(len(subjects), 2)
+
+    def test_the_ca_is_rotated_while_the_node_serves(self):
+        for folder in "old", "new":
+            self.certs(folder, "127.0.0.1", "app")
+        self.join("both.pem", "old/ca.pem", "new/ca.pem")
+        self.join("ca.pem", "both.pem")
+        self.join("node.pem", "old/127.0.0.1.pem")
+        self.start(self.with_tls("node.pem", 'tls-authorities = "ca.pem"'))
+
+        def served():
+            return [self.served_by(trusts="both.pem", shows=folder + "/app.pem") is not None for folder in ("old", "new")]
+        self.assertEqual(served(), [True, True])
+        self.join("node.pem", "new/127.0.0.1.pem")
+        self.reload()
+        self.assertEqual(served(), [True, True])
+        self.join("ca.pem", "new/ca.pem")
+        self.reload()
+        self.assertEqual(served(), [False, True])
+
+
+unittest.main(warnings="ignore")

@@ -1,0 +1,75 @@
+"""The entry point of the image, run as a process with the variables of ZooKeeper's official image."""
+import os
+import pathlib
+import struct
+import subprocess
+
+import harness
+from zookeeper_node import ZooCfgTest
+
+ENTRYPOINT = harness.SOURCE / "packaging/container/entrypoint"
+
+
+class EntryPoint(ZooCfgTest):
+    def variables(self, server=1, **more):
+        return {"PATH": f"{pathlib.Path(harness.EXECUTABLE).parent}:{os.environ['PATH']}", "ZOO_CONF_DIR": str(self.dir / "conf"),
+                "ZOO_DATA_DIR": str(self.dir / f"data-{server}"), "ZOO_ADMINSERVER_ENABLED": "false", **more}
+
+    def printed(self, variables):
+        done = subprocess.run([ENTRYPOINT, "--print-config"], env=variables, capture_output=True, text=True)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        return done.stdout.splitlines()
+
+    def test_the_variables_become_the_configuration(self):
+        lines = self.printed(self.variables(ZOO_TICK_TIME="1000", ZOO_4LW_COMMANDS_WHITELIST="*", JVMFLAGS="-Xmx1g -Djute.maxbuffer=2097152",
+                                            ZOO_CFG_EXTRA="snapCount=7\n  enforceQuota=true"))
+        for line in ("tick = 1s", "init-timeout = 5s", "sync-timeout = 2s", "client-port = 2181", 'four-letter-words = ["*", "srvr"]',
+                     'max-request-size = "2MiB"', "snapshot-distance = 7", "enforce-quota = true", "http-port = 0"):
+            self.assertIn(line, lines)
+
+    def test_a_protection_that_is_asked_for_in_bitnamis_way_stops_the_start(self):
+        done = subprocess.run([ENTRYPOINT, "--print-config"], env=self.variables(ZOO_ENABLE_AUTH="yes"), capture_output=True, text=True)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("ZOO_ENABLE_AUTH=yes", done.stderr)
+        self.printed(self.variables(ZOO_ENABLE_AUTH="no"))
+
+    def test_a_mounted_zoo_cfg_overrides_the_variables_and_its_java_env_is_run(self):
+        (self.dir / "conf").mkdir()
+        self.write(f"dataDir={self.dir}/data-1\nclientPort=2182\ntickTime=700\n", "conf/zoo.cfg")
+        self.write('SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.skipACL=yes"\n', "conf/java.env")
+        lines = self.printed(self.variables(ZOO_TICK_TIME="1000"))
+        self.assertIn("tick = 700ms", lines)
+        self.assertIn("skip-acl = true", lines)
+
+    def test_a_compose_file_makes_an_ensemble_whose_status_zkserver_reports(self):
+        base = harness.free_ports(2)
+        servers = " ".join(f"server.{i + 1}=127.0.0.1:{base + 500 + i}:{base + 1000 + i};127.0.0.1:{base + i}" for i in (0, 1))
+        variables = [self.variables(i, ZOO_MY_ID=str(i), ZOO_SERVERS=servers) for i in (1, 2)]
+        nodes = [self.launch([ENTRYPOINT], one) for one in variables]
+        for i, node in enumerate(nodes):
+            self.wait_until_serving(node, base + i)
+        (self.dir / "zkServer.sh").symlink_to(ENTRYPOINT)
+
+        def status():
+            return subprocess.run([self.dir / "zkServer.sh", "status"], env=variables[1], capture_output=True, text=True)
+
+        self.assertRegex(status().stdout, "^Mode: (leader|follower)\n$")
+        nodes[1].kill()
+        nodes[1].wait()
+        self.assertNotEqual(status().returncode, 0)
+
+    def test_a_single_server_imports_the_data_that_zookeeper_left(self):
+        node = self.standalone()
+        self.assertEqual(self.shell("create", "/old", "kept")[0], 0)
+        node.terminate()
+        node.wait()
+        self.assertEqual(harness.run("export", f"--data={self.dir}/data-{self.port}/troupe", f"--zookeeper={self.dir}/data-1")[0], 0)
+        variables = self.variables(ZOO_SERVERS=f"server.1=localhost:2888:3888;127.0.0.1:{self.port}", ZOO_DATA_LOG_DIR=str(self.dir / "log"))
+        self.assertEqual(self.launch([ENTRYPOINT], variables).wait(harness.PATIENCE_S), 2)  # its log would be lost
+        (self.dir / "log" / "version-2").mkdir(parents=True)
+        (self.dir / "log" / "version-2" / "log.1").write_bytes(struct.pack(">4siq", b"ZKLG", 2, 0))  # only the header
+        self.wait_until_serving(self.launch([ENTRYPOINT], variables), self.port)
+        self.assertEqual(self.shell("get", "/old"), (0, "kept\n"))
+
+
+harness.main()

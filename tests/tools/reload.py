@@ -1,0 +1,32 @@
+"""SIGHUP reloads the configuration. Certificates are in certificates.py."""
+import unittest
+
+from raw_client import EXISTS, path_and_watch
+from single_node import SingleNodeTest
+
+
+class Reload(SingleNodeTest):
+    def test_the_log_level_changes_and_sessions_stay(self):
+        self.start()
+        client = self.session()
+        self.configure('log-level = "warn"\ntick = 1s')
+        self.reload("'tick' has changed, which needs a restart")
+        self.configure('log-level = "info"')
+        logged = self.reload()
+        self.assertNotIn("needs a restart", logged)
+        self.assertEqual(self.log().count("reload complete"), 1, "the level warn did not suppress the first one")
+        self.assertEqual(client.request(EXISTS, path_and_watch("/"))[0], 0)
+        self.stop()
+
+    def test_a_bad_file_changes_nothing(self):
+        self.start()
+        self.configure('log-level = "error"\nmax-conections = 5')
+        self.assertIn("unknown key 'max-conections'", self.reload("nothing was changed"))
+        (self.dir / "node.conf").unlink()
+        self.assertIn("node.conf", self.reload("nothing was changed"))
+        before = len(self.log())
+        self.stop()
+        self.assertIn(" info ", self.log()[before:])
+
+
+unittest.main()

@@ -1,0 +1,426 @@
+"""What comes back from a backup repository, and what is refused: restore, undelete, recover, and import of an export."""
+import datetime
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import threading
+import time
+import unittest
+
+from kazoo.client import KazooClient
+from kazoo.security import make_acl, make_digest_acl
+
+import harness
+
+
+class OneNode(harness.CommandTest):
+    """A node whose backups are taken by hand, or by itself if the class sets `policy`."""
+    policy = None
+
+    def setUp(self):
+        super().setUp()
+        self.store = self.dir / "store"
+        self.store.mkdir()
+        # Without a checkpoint after a gap, the next base backup would hold the whole log and fill the gap.
+        settings = {"backup": '{to = "%s", %s}' % (self.store, self.policy), "snapshot-distance": 1} if self.policy else None
+        self.node = harness.Ensemble(1, settings)
+        self.addCleanup(self.node.close)
+        self.data = pathlib.Path(self.node.data(1))
+        self.server = (f"--server={self.node.connect}", "--auth=ann:pass")
+        self.client = self.connect()
+        self.client.create("/a", b"first")
+        if self.policy:
+            harness.wait_until(lambda: (self.store / "proof.json").exists(), "the first backup is verified")
+
+    def connect(self, **options):
+        client = KazooClient(self.node.connect, timeout=40, auth_data=[("digest", "ann:pass")], **options)
+        client.start(60)
+        self.addCleanup(harness.close_client, client)
+        return client
+
+    def run_troupe(self, *arguments, **environment):
+        done = subprocess.run([harness.EXECUTABLE, *map(str, arguments)], env={**os.environ, **environment}, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=120)
+        return done.returncode, done.stdout, done.stderr
+
+    def output_of(self, *arguments, **environment):
+        code, out, err = self.run_troupe(*arguments, **environment)
+        self.assertEqual(code, 0, err)
+        return out
+
+    def assert_fails(self, arguments, *words):
+        code, out, err = self.run_troupe(*arguments)
+        self.assertNotEqual(code, 0, out)
+        for word in words:
+            self.assertIn(word, err)
+
+    def back_up(self):
+        return self.output_of("backup", "now", f"--data={self.data}", f"--to={self.store}").split()[0]
+
+    def stop(self):
+        self.client.stop()
+        self.node.down()
+
+    def write_archived(self, value):
+        """Returns the Stat, and the log file that has this write."""
+        stat = self.client.set("/a", value)
+
+        def log_files():
+            return sorted(file for file in self.store.glob("*.log") if zxids_of(file)[1] >= stat.mzxid)
+        return stat, harness.wait_until(log_files, "the write is archived")[0]
+
+    def make_queue(self):
+        """With the entries 15 to 19."""
+        self.client.create("/queue")
+        for entry in [self.client.create("/queue/n-", sequence=True) for _ in range(20)][:15]:
+            self.client.delete(entry)
+
+    def next_number(self, parent="/queue"):
+        return int(self.client.create(parent + "/n-", sequence=True)[-10:])
+
+
+def zxids_of(log_file):
+    return [int(digits, 16) for digits in log_file.stem.split("-")]
+
+
+def time_text(ms, zone=datetime.timezone.utc):
+    moment = datetime.datetime.fromtimestamp(ms // 1000, zone).replace(microsecond=ms % 1000 * 1000)
+    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+class Archive(OneNode):
+    policy = "log-every = 100ms"
+
+    def test_a_missing_log_file_fails_verify_and_restore_until_less_is_asked_for(self):
+        before, _ = self.write_archived(b"before")
+        _, missing = self.write_archived(b"lost")
+        after, _ = self.write_archived(b"after")
+        self.stop()
+        missing.unlink()
+        end, lost = zxids_of(missing)
+        gap = f"after {end:#x} up to {lost:#x} are missing"
+        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new")
+        self.assert_fails(("backup", "verify", f"--to={self.store}"), gap)
+        for moment in ((), (f"--to-time={time_text(after.mtime)}",), (f"--to-zxid={after.mzxid:#x}",)):
+            self.assert_fails(restore + moment, gap, "--allow-gap")
+            self.assertFalse((self.dir / "new").exists())
+            reached = re.search(rf"as of {end:#x} would be.*\n.* {end:#x} \((\S+)\)", self.output_of(*restore, *moment, "--allow-gap", "--dry-run"))[1]
+        listing = self.output_of("backup", "list", f"--repository={self.store}")
+        self.assertRegex(listing, rf"restorable from \S+ until {reached} .*\n.*{gap}")
+        self.output_of(*restore, f"--to-zxid={before.mzxid:#x}")
+
+        self.back_up()
+        code, _, err = self.run_troupe("backup", "verify", f"--to={self.store}")
+        self.assertEqual(code, 0, err)
+        self.assertIn(gap, err)
+
+    def test_a_lost_end_of_the_archive_is_noticed_if_it_was_verified(self):
+        self.write_archived(b"last")
+        self.stop()
+        self.output_of("backup", "verify", f"--to={self.store}")
+        max(self.store.glob("*.log")).unlink()
+        self.assert_fails(("restore", f"--from={self.store}", f"--into={self.dir}/new"), "are missing")
+
+    def test_a_time_has_an_offset_or_is_local_or_relative_and_is_not_in_the_future(self):
+        wanted, _ = self.write_archived(b"wanted")
+        last, _ = self.write_archived(b"last")
+        self.stop()
+        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
+        india = time_text(wanted.mtime, datetime.timezone(datetime.timedelta(hours=5, minutes=30)))
+        for text in (india, india.replace("+05:30", " +0530"), india.replace("+05:30", " local").replace("T", " ")):
+            self.assertIn(f"({time_text(wanted.mtime)})", self.output_of(*restore, f"--to-time={text}", TZ="IST-5:30"))
+        self.assertIn("has no later transaction", self.output_of(*restore, "--to-time=0 seconds ago"))
+        for text, why in (("10 hours ago", "no backup reaches"), (time_text(last.mtime + 3_600_000), "in the future"),
+                          ("2025-02-30 10:00", "does not exist"), ("2025-03-30 02:30 local", "does not exist"),
+                          ("2025-10-26 02:30 local", "occurred twice"), ("10 ms ago", "is not a time")):
+            self.assert_refused(self.run_troupe(*restore, f"--to-time={text}", TZ="CET-1CEST,M3.5.0,M10.5.0/3"), why)
+
+    def test_a_time_without_a_zone_is_utc_as_in_release_0_2(self):
+        wanted, _ = self.write_archived(b"wanted")
+        self.write_archived(b"last")
+        self.stop()
+        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
+        without_zone = f"--to-time={time_text(wanted.mtime)[:-1]}"
+        code, out, err = self.run_troupe(*restore, without_zone, TZ="IST-5:30")
+        self.assertEqual(code, 0, err)
+        self.assertIn(f"as of {wanted.mzxid:#x} would be restored", out)
+        self.assertRegex(err, f"read as UTC: {time_text(wanted.mtime)}.* local'")
+        self.assertEqual(self.run_troupe(*restore, without_zone, TZ="UTC0")[2], "")
+        for text, meaning in ((" 2021-1-5T 3:4:5", "2021-01-05T03:04:05"), ("2016-12-31T23:59:60", "2017-01-01T00:00:00")):
+            self.assertIn(f"read as UTC: {meaning}", self.run_troupe(*restore, f"--to-time={text}", TZ="IST-5:30")[2])
+
+    def test_a_lost_end_of_the_archive_is_noticed_if_the_node_remembers_it(self):
+        stat, piece = self.write_archived(b"last")
+        recorded = stat.mzxid.to_bytes(8, "little")
+        harness.wait_until(lambda: recorded in (self.data / "archive").read_bytes(), "the node has recorded it")
+        self.node.kill(1)
+        for file in self.store.glob("*.log"):
+            if file >= piece:
+                file.unlink()
+        config = f"--config-file={self.node.path(1, 'node.conf')}"
+        self.assert_fails(("backup", "verify", config), "are missing")
+        self.assert_fails(("restore", config, f"--into={self.dir}/new"), "are missing")
+
+    def test_a_mark_gives_another_machine_the_same_tree_whatever_its_clock_says(self):
+        wanted, _ = self.write_archived(b"wanted")
+        self.write_archived(b"last")
+        said = self.output_of("restore", f"--from={self.store}", f"--into={self.dir}/1", f"--to-time={time_text(wanted.mtime)}")
+        self.output_of("restore", f"--from={self.store}", f"--into={self.dir}/2", "--to-time=now", re.search(r"--mark=[^,]+", said)[0])
+        self.assertEqual(self.output_of("diff", self.dir / "1", self.dir / "2"), "")
+
+    def test_a_backup_without_any_log_can_be_named_but_a_moment_after_it_cannot(self):
+        self.store = self.dir / "by-hand"
+        first = self.back_up()
+        between = self.client.set("/a", b"between")
+        for _ in range(3):
+            self.client.set("/a", b"later")
+        self.stop()
+        self.back_up()
+        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
+        self.assertEqual(self.run_troupe("backup", "verify", f"--to={self.store}", first)[::2], (0, ""))
+        self.output_of(*restore, f"--backup={first}")
+        self.assert_fails((*restore, f"--to-zxid={between.mzxid:#x}"), "gap in the log archive")
+
+    def test_undelete_waits_for_the_archive_where_it_has_no_log_of_a_node(self):
+        self.client.delete("/a")
+        self.output_of("undelete", "/a", f"--repository={self.store}", *self.server)
+        self.assertEqual(self.client.get("/a")[0], b"first")
+
+
+class Undelete(OneNode):
+    """The base backup is older than all that happens, so everything comes from the node's log."""
+
+    def setUp(self):
+        super().setUp()
+        self.back_up()
+        self.undelete = ("undelete", f"--repository={self.store}", f"--data={self.data}", *self.server)
+
+    def test_a_recursive_delete_is_undone_with_data_acls_kinds_and_counters(self):
+        self.client.create("/queue/old", makepath=True)
+        self.client.delete("/queue", recursive=True)
+        self.make_queue()
+        lines = '{"path":"/queue/box","data":"","container":true}\n{"path":"/queue/box/t","data":null,"ttl":3600000}\n'
+        self.output_of("import", *self.server, self.write(lines, "lines"))
+        self.client.create("/queue/sealed/secret", b"s", makepath=True)
+        self.client.set_acls("/queue/sealed", [make_digest_acl("ann", "pass", read=True, delete=True)])
+        self.client.create("/queue/mine", ephemeral=True)
+        last = self.client.set("/queue", b"last").mzxid
+        self.client.delete("/queue", recursive=True)
+
+        self.assertIn('+ /queue/sealed/secret "s"', self.output_of(*self.undelete, "/queue", "--dry-run"))
+        self.assertIsNone(self.client.exists("/queue"))
+        self.assertIn(f"/queue as of {last:#x} ", self.output_of(*self.undelete, "/queue"))
+        self.assertEqual(self.next_number(), 23)
+        self.stop()
+        differences = self.run_troupe("diff", f"{self.data}@{last:#x}", self.data)[1]
+        self.assertEqual(differences, '- /queue/mine ""\n+ /queue/n-0000000023 ""\n')
+
+    def test_a_bad_write_is_reverted_by_its_zxid_or_its_time(self):
+        def write_badly():
+            good = self.client.exists("/a")
+            harness.wait_until(lambda: time.time() * 1000 > good.mtime + 1, "a later millisecond")
+            return self.client.set("/a", b"bad")
+
+        self.output_of(*self.undelete, "/a", f"--at={write_badly().mzxid:#x}")
+        self.assertEqual(self.client.get("/a")[0], b"first")
+        bad = write_badly()
+        self.client.create("/a/later")
+        self.output_of(*self.undelete, "/a", f"--at={time_text(bad.mtime)}", "--delete")
+        self.assertEqual((self.client.get("/a")[0], self.client.get_children("/a")), (b"first", []))
+
+    def test_what_cannot_be_found_is_said(self):
+        self.assert_fails((*self.undelete, "/a"), "/a was not deleted since")
+        self.client.delete("/a")
+        self.assert_fails(("undelete", "/a", f"--repository={self.store}", *self.server, "--wait=0"), "the repository ends at", "--data")
+        self.assert_fails((*self.undelete, "/a", "--at=0x900000001"), "in the future")
+
+
+class SequenceCounters(OneNode):
+    def test_they_do_not_go_back_by_a_restore_of_a_path(self):
+        self.make_queue()
+        self.back_up()
+        self.client.delete("/queue", recursive=True)
+        restore = ("restore", f"--from={self.store}", "--path=/queue", *self.server)
+        self.output_of(*restore)
+        self.assertEqual(self.next_number(), 20)
+        self.output_of(*restore, "--delete")
+        self.assertEqual(self.next_number(), 21)
+
+    def test_they_do_not_go_back_by_export_and_import(self):
+        self.make_queue()
+        self.client.delete("/queue/n-0000000019")
+        lines = self.output_of("export", *self.server, "--path=/queue")
+        without_counter = lines.replace(',"sequence":20', "")
+        for text, number in ((lines, 20), (without_counter, 19)):
+            self.client.delete("/queue", recursive=True)
+            self.output_of("import", *self.server, self.write(text, "lines"))
+            self.assertEqual(self.next_number(), number)
+        self.stop()
+        self.assertEqual(json.loads(self.output_of("export", f"--data={self.data}", "--path=/queue").splitlines()[0])["sequence"], 20)
+
+    def test_a_large_one_is_set_at_once_but_only_with_admin_permission(self):
+        self.output_of("import", *self.server, self.write('{"path":"/queue","data":"","sequence":2000000000}', "lines"))
+        self.assertEqual(self.next_number(), 2_000_000_000)
+
+        self.client.create("/shared", acl=[make_acl("world", "anyone", read=True, create=True, delete=True)])
+        self.client.delete(self.client.create("/shared/.troupe-sequence-2147483647"))
+        self.assertEqual(self.next_number("/shared"), 1)
+        line = '{"path":"/shared","data":"","acl":[{"scheme":"world","id":"anyone","perms":"cdr"}],"sequence":%d}'
+        self.output_of("import", *self.server, self.write(line % 1000, "lines"))
+        self.assertEqual(self.next_number("/shared"), 1000)
+        self.assert_fails(("import", *self.server, self.write(line % 2_000_000, "lines")), "ADMIN permission")
+
+
+class NewEnsemble(OneNode):
+    def assert_session_expires(self, replace_data):
+        """The client has seen a write that the new ensemble lacks, and holds a lock."""
+        self.client.create("/lock", ephemeral=True)
+        self.back_up()
+        session, states = self.client.client_id[0], []
+        self.client.add_listener(states.append)
+        self.client.set("/a", b"later")
+        self.node.down()
+        replace_data()
+        self.node.up()
+        harness.wait_until(lambda: states[-1:] == ["CONNECTED"], "the client is back")
+        self.assertNotEqual(self.client.client_id[0], session)
+        self.assertEqual((self.client.get("/a")[0], self.client.exists("/lock")), (b"first", None))
+
+    def test_no_session_survives_a_restore(self):
+        self.assert_session_expires(lambda: self.output_of("restore", f"--from={self.store}", f"--into={self.data}", "--replace"))
+
+    def test_no_session_survives_a_recovery_in_place_from_the_repository(self):
+        def recover():
+            said = self.output_of("recover", f"--data={self.data}", f"--repository={self.store}", "--use=repository", "--in-place")
+            self.assertIn("--use=repository loses the transactions after", said)
+        self.assert_session_expires(recover)
+
+    def test_a_repository_that_is_ahead_of_the_survivor_takes_a_choice(self):
+        self.stop()
+        survivor = self.dir / "survivor"
+        shutil.copytree(self.data, survivor, ignore=shutil.ignore_patterns("ballast"))
+        self.node.up()
+        self.connect().set("/a", b"later")
+        self.back_up()
+        recover = ("recover", f"--data={survivor}", f"--repository={self.store}")
+        self.assertRegex(self.output_of(*recover), "--use=data loses the transactions after .* in the repository")
+        self.assert_fails((*recover, "--in-place"), "the repository is ahead")
+        for name, source, value in (("1", "data", "first"), ("2", "data", "first"), ("3", "repository", "later")):
+            self.output_of(*recover, f"--use={source}", f"--into={self.dir / name}")
+            self.assertIn(f'/a "{value}"', self.output_of("tree", f"--data={self.dir / name}"))
+        marks = [(self.dir / name / "restored").read_text() for name in "123"]
+        self.assertEqual(marks[0], marks[1])
+        self.assertNotEqual(marks[0], marks[2])
+
+    def test_a_recovery_does_not_make_the_survivor_look_newer_than_the_repository(self):
+        self.stop()
+        self.output_of("recover", f"--data={self.data}", f"--into={self.dir}/recovered")
+        self.node.up()
+        self.connect().set("/a", b"later")
+        self.back_up()
+        again = ("recover", f"--data={self.dir}/recovered", f"--repository={self.store}")
+        self.assertIn("each may have writes that the other lacks", self.output_of(*again))
+        self.assert_fails((*again, "--in-place"), "another timeline")
+
+    def test_a_killed_recovery_in_place_names_the_files_that_it_has_set_aside(self):
+        self.stop()
+        self.output_of("recover", f"--data={self.data}", "--in-place")
+        (self.data / "identity").unlink()
+        (self.data / "unfinished").mkdir()
+        [aside] = self.data.glob("before-*")
+        self.assert_fails(("recover", f"--data={self.data}", "--in-place"), f"troupe recover --data={aside} --into={self.data}")
+        self.output_of("recover", f"--data={aside}", f"--into={self.data}")
+        self.assertIn('/a "first"', self.output_of("tree", f"--data={self.data}"))
+
+    def test_undelete_refuses_the_history_of_a_trial_restore(self):
+        self.back_up()
+        self.output_of("restore", f"--from={self.store}", f"--into={self.dir}/trial")
+        self.output_of("backup", "now", f"--data={self.dir}/trial", f"--to={self.dir}/later")
+        shutil.copytree(self.dir / "later", self.store, dirs_exist_ok=True)
+        self.assert_fails(("undelete", "/a", f"--repository={self.store}", *self.server), "another ensemble or timeline")
+
+    def test_replace_keeps_the_directory_itself_and_its_owner(self):
+        """A mount point cannot be renamed. Making one takes privileges, so the test looks at the inode."""
+        name = self.back_up()
+        restore = ("restore", f"--from={self.store}", f"--into={self.data}", "--replace")
+        self.assert_fails(restore, "stop the node first")
+        self.stop()
+        if os.geteuid() == 0:
+            for file in (self.data, *self.data.rglob("*")):
+                os.chown(file, 4321, 4321)
+        before = self.data.stat()
+        aside = pathlib.Path(re.search(r"what it had is in (.*)", self.output_of(*restore))[1])
+        self.assertEqual(self.data.stat().st_ino, before.st_ino)
+        self.assertEqual({file.stat().st_uid for file in (self.data, *self.data.rglob("*"))}, {before.st_uid})
+        self.assertIn("/a", self.output_of("tree", f"--data={aside}"))
+
+        files = set(self.data.rglob("*"))
+        (self.store / f"{name}.backup").write_bytes(b"corrupt")
+        self.assert_fails(restore, "restore another backup")
+        self.assertEqual(set(self.data.rglob("*")) | {self.data / "lock"}, files)
+
+
+class Repositories(OneNode):
+    def commands(self):
+        """Like `aws s3 ls`, this list fails where there is no file."""
+        return {"put": f"cp %p {self.store}/%f", "get": f"cp {self.store}/%f %p", "list": f"ls {self.store} | grep .",
+                "remove": f"rm -f {self.store}/%f"}
+
+    def test_the_first_backup_comes_although_an_empty_repository_cannot_be_listed(self):
+        options = [f"--{name}={command}" for name, command in self.commands().items()]
+        self.assert_fails(("backup", "list", *options), "list: the command failed")
+        self.assertEqual(list(self.store.iterdir()), [], "a command that only reads has written")
+        self.output_of("backup", "now", f"--data={self.data}", *options)
+        outage = [option for option in options if not option.startswith("--list")] + ["--list=false"]
+        self.assert_fails(("backup", "now", f"--data={self.data}", *outage), "list: the command failed")
+
+    def test_a_backup_by_hand_refuses_the_repository_of_another_history(self):
+        for _ in range(5):
+            self.client.set("/a", b"more")
+        self.back_up()
+        self.stop()
+        shutil.rmtree(self.data)
+        self.node.up()
+        client = self.connect()
+        for writes in (1, 10):  # behind the backup, and then ahead of it
+            for _ in range(writes):
+                client.set("/", b"other")
+            self.assert_fails(("backup", "now", f"--data={self.data}", f"--to={self.store}"), "is of another ensemble")
+        self.assertEqual(len(list(self.store.iterdir())), 2)
+
+    def test_writes_during_a_backup_are_not_taken_for_corruption(self):
+        done = threading.Event()
+
+        def write():
+            while not done.is_set():
+                self.client.set("/a", b"more")
+        writer = threading.Thread(target=write)
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(done.set)
+        for _ in range(10):
+            self.back_up()
+
+    def test_commands_work_without_a_directory_for_temporary_files(self):
+        name = self.back_up()
+        keys = ", ".join(f'{name} = "{command}"' for name, command in self.commands().items())
+        conf = self.write(f'[troupe]\ndata-dir = "{self.data}"\nbackup = {{{keys}}}\n')
+        self.assertIn(name, self.output_of("backup", "list", f"--config-file={conf}", TMPDIR=str(self.dir / "missing")))
+
+    def test_pruning_removes_what_a_killed_copy_has_left(self):
+        self.back_up()
+        old, running, foreign = (self.store / f"{name}.unfinished" for name in
+                                 ("00000001-0000000100000001.backup", "00000001-0000000100000002.backup", "notes"))
+        for file in (old, running, foreign):
+            file.touch()
+        for file in (old, foreign):
+            os.utime(file, (0, 0))
+        self.output_of("backup", "prune", f"--to={self.store}", "--keep=1")
+        self.assertEqual([file.exists() for file in (old, running, foreign)], [False, True, True])
+
+
+if __name__ == "__main__":
+    unittest.main()

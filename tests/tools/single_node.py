@@ -1,0 +1,1 @@
+../support/single_node.py

@@ -1,0 +1,18 @@
+#pragma once
+/// The shell's SASL login, from the files and flags of ZooKeeper's Java client.
+
+#include "actors/config/jaas.hpp"
+#include "actors/zkclient/client.hpp"
+
+namespace troupe::tools {
+
+/// The -D flags in CLIENT_JVMFLAGS and JVMFLAGS, which zkCli.sh passes to Java.
+system_properties client_flags();
+
+/// Adds the properties of zkCli's -client-configuration. Throws std::runtime_error, also if the file asks for TLS.
+void read_client_configuration(const std::string& file, system_properties&);
+
+/// Sets the login that the section Client of the properties' JAAS file describes, if there is one. Throws std::runtime_error.
+void apply_jaas_login(const system_properties&, zkclient::sasl_login&);
+
+}  // namespace troupe::tools

@@ -1,0 +1,31 @@
+#pragma once
+/// Where a command finds the configuration of a node: in Troupe's file or in ZooKeeper's.
+
+#include <CLI/CLI.hpp>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "actors/config/zoo_cfg.hpp"
+
+namespace troupe::tools {
+
+struct node_source {
+  std::filesystem::path config_file;
+  std::filesystem::path zoo_cfg;
+  std::vector<std::string> settings;     ///< KEY=VALUE, which override the file's
+  std::vector<std::string> definitions;  ///< NAME=VALUE of Java's system properties
+
+  const std::filesystem::path& file() const { return zoo_cfg.empty() ? config_file : zoo_cfg; }
+  bool empty() const { return file().empty(); }
+};
+
+/// Adds --config-file with this description, --zoo-cfg, --set and -D.
+void add_node_source_options(CLI::App&, node_source&, const std::string& description);
+
+zoo_cfg_result load_node_source(const node_source&, node_actor_config&);
+
+/// For commands that talk to a node. Throws usage_error.
+node_config config_of(const node_source&);
+
+}  // namespace troupe::tools

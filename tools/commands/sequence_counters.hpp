@@ -1,0 +1,22 @@
+#pragma once
+/// The counters from which sequential znodes get their numbers, read and raised through the client port.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "actors/zkclient/client.hpp"
+
+namespace troupe::tools {
+
+/// The number that the next sequential child of this znode gets.
+std::int32_t next_sequence_of(const zk::stat&);
+
+/// The smallest counter at which new sequential siblings sort after this znode; 0 if its name has no sequence number.
+std::int32_t sequence_after(std::string_view path);
+
+/// Raises the counter of each path to at least its number. Throws std::runtime_error.
+void raise_sequence_counters(zkclient::client&, const std::map<std::string, std::int32_t>& wanted);
+
+}  // namespace troupe::tools
