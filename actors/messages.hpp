@@ -50,7 +50,13 @@ struct throttled {
 };
 
 // ---- peer links
-enum class channel : std::uint16_t { election = 3, zab = 4, backup = 6 };  ///< frame kinds of link.capnp
+enum class channel : std::uint16_t {
+  election = 3,
+  zab = 4,
+  backup = 6,
+  status = 7,
+  mirror = 8
+};  ///< frame kinds of link.capnp
 struct peer_frame {
   node_id from;
   channel what;
@@ -58,9 +64,10 @@ struct peer_frame {
 };
 struct peer_frames {
   std::vector<peer_frame> list;
-};  ///< links -> election, broadcast, backup
+};  ///< links -> election, broadcast, backup, status
 struct peer_send {
-  static constexpr node_id everyone = 0;  ///< for channel::backup: each peer whose release accepts it
+  static constexpr node_id everyone =
+      0;  ///< for the channels backup, status and mirror: each peer whose release accepts it
   struct one {
     node_id to;
     channel what;
@@ -144,6 +151,21 @@ struct expired {
 struct role {
   zab::role_change what;
 };  ///< broadcast -> tracker, gateway, supervisor, checkpointer
+
+// ---- mirror of ZooKeeper
+/// Mirror -> broadcast: ZooKeeper's history has ended, and ZAB begins on this log.
+struct take_over {
+  zab::log_state log;
+  zxid_t applied = 0;
+};
+/// Broadcast -> mirror: a peer belongs to an ensemble that has committed this members record.
+struct ensemble_exists {
+  zxid_t zxid = 0;
+};
+/// Mirror -> tracker: the timeouts of the sessions that nobody hears of do not begin before this monotonic time.
+struct session_grace {
+  std::int64_t until_ms = 0;
+};
 
 // ---- disk
 struct persist {
@@ -272,7 +294,8 @@ struct report {
 /// Anyone -> supervisor: the node must stop, and why.
 struct fatal {
   std::string why;
-  persistence::damage damage = persistence::damage::none;  ///< of its data: it may start again, and heal
+  persistence::damage damage = persistence::damage::none;  ///< of its data: it may restart and repair the data
+  std::string corruption{};  ///< with `damage`: `why` without the remedy for a node that cannot repair itself
 };
 
 /// Signals -> supervisor: an orderly end.

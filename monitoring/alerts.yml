@@ -9,7 +9,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          action: "The others serve only while they are a majority. Its log says why it ended: start it again."
+          action: "Run `troupe status` on another node: it shows whether a quorum is left. The server log of this node says why it stopped."
       - alert: TroupeNoLeader
         # A node that is down has no troupe_leading. It still has `up`, unless service discovery has removed the target.
         expr: sum by (job) (troupe_leading or up{job=~".*troupe.*"} == 0 or max_over_time(troupe_leading[15m]) * 0) == 0
@@ -17,21 +17,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No node of {{ $labels.job }} leads: nobody serves"
-          action: "A majority of the voters must run and reach each other. See docs/disaster.md, No quorum."
+          action: "Run `troupe status`: it gives the reason and the remedies. See docs/troubleshooting.md, No leader."
       - alert: TroupeNodeWithoutLeader
         expr: troupe_serving == 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} runs, but has no leader"
-          action: "Its log says which peers it does not reach."
+          action: "`troupe status` on this node says which peers it cannot reach, and why."
       - alert: TroupeFollowerMissing
         expr: synced_followers < quorum_size - 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} followers of {{ $labels.job }} have everything: one is missing"
-          action: "A node is down, cut off, catching up or lagging. The next one may cost the quorum."
+          action: "A node is down, cut off, catching up or lagging: `troupe status` names it. The next failure may cost the quorum."
       - alert: TroupeDiskNearlyFull
         expr: troupe_disk_free_bytes < 2 * troupe_disk_reserve_bytes
         labels: {severity: critical}

@@ -34,6 +34,42 @@ struct ArchiveState {
   failures @18 :UInt64;
   consecutiveFailures @19 :UInt32;
   problem @20 :Text;
+
+  # cluster/backup/catalog.hpp
+  bases @21 :List(Base);
+  ranges @22 :List(Range);
+  tests @23 :List(RestoreTest);
+
+  struct Base {
+    takenMs @0 :Int64;
+    last @1 :Int64;
+    bytes @2 :UInt64;
+  }
+
+  struct Range {
+    first @0 :Int64;
+    last @1 :Int64;
+    firstMs @2 :Int64;
+    lastMs @3 :Int64;
+    followedBy @4 :Ending;
+  }
+
+  struct RestoreTest {
+    atMs @0 :Int64;
+    result @1 :Outcome;
+  }
+
+  enum Ending {
+    none @0;
+    gap @1;
+    newTimeline @2;
+  }
+
+  enum Outcome {
+    passed @0;
+    failed @1;
+    skipped @2;
+  }
 }
 
 struct BackupAssignment {

@@ -82,10 +82,12 @@ inline constexpr level_row level_table[] = {
     {"EnsembleIdentity.createdMs", 5},
     {"EnsembleIdentity.automatic", 5},
     {"Hello.version: accepts the frames of backup.capnp", 5},  // whatever the level of the ensemble
+    {"Hello.version: accepts the frames of status.capnp", 5},  // likewise
     {"Zab.introduction", 5},
     {"Introduction.members", 5},
     {"Introduction.serving", 5},
     {"Change.op: ClickHouse", 5},
+    {"StateMeta.nextSerial: local", 5},  // cluster/tree/tree_sum.hpp
 };
 
 /// For the log of a node that can't take part any more.

@@ -5,7 +5,8 @@
 #
 # Frame, both ways: 8 bytes (UInt32 length of what follows, UInt16 kind, UInt16 zero; little-endian), then one Cap'n
 # Proto message in its flat form. Kinds: 1 Hello, 2 Heartbeat (no body), 3 election.capnp, 4 zab.capnp, 5 Proof,
-# 6 backup.capnp (only to a peer that knows level 5).
+# 6 backup.capnp, 7 status.capnp, and 8 the zxid of the seal that has ended ZooKeeper's history (8 bytes, big-endian). The last
+# three go only to a peer that knows level 5.
 # The first frame each way is Hello: the dialer speaks first, and the acceptor answers after it has checked it. Whatever
 # does not fit (length over the limit, unknown kind, another ensemble, another id than expected) closes the connection.
 # A new link of a pair replaces the older one. A link that is silent for its timeout is closed; both ends send Heartbeat

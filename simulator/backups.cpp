@@ -240,12 +240,17 @@ bool backups::settled(std::string* why) const {
     *why = "no restore test has passed";
     return false;
   }
+  std::optional<std::string> base_name;
   for (const auto id : nodes_.ids()) {
     const auto& n = nodes_.at(id);
     if (!n.up || n.release < known_level) continue;
     const auto* a = agent_of(id);
     const auto status = a != nullptr ? a->coordinator.current_status(n.ctx->monotonic_ms()) : backup::status{};
-    if (status.healthy && status.archive.archived == nodes_.watch().last_committed()) continue;
+    // Until the worker's next heartbeat, another node may name a base backup that retention has just removed.
+    if (!base_name) base_name = status.archive.base_name;
+    const bool is_current =
+        status.archive.archived == nodes_.watch().last_committed() && status.archive.base_name == *base_name;
+    if (status.healthy && is_current) continue;
     *why = "node " + std::to_string(id) + " reports " + (status.healthy ? "healthy" : "unhealthy") + " backups up to " +
            persistence::zxid_text(status.archive.archived) + " " + status.archive.problem;
     return false;

@@ -85,6 +85,9 @@ constexpr std::array list{
     check_info{"backups_current",
                "The leader replaces a dead backup worker in time, no node understates the lag, a lost file is reported "
                "at the next listing, and without faults every node comes to report healthy, complete backups."},
+    check_info{"status_is_true",
+               "While no node serves, every node reports that there is no quorum. A leader never does, and a converged "
+               "node names its leader."},
     check_info{"protocol", "Every call is answered once, in order, with the body that belongs to it."},
     check_info{"calm",
                "While nothing fails and no role changes, a client that re-attached elsewhere keeps its connection "

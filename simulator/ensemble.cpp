@@ -11,6 +11,7 @@
 #include "actors/node/startup.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
 #include "base/work.hpp"
+#include "cluster/commit/tenants/heavy_hitters.hpp"
 #include "cluster/health/memory_budget.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "persistence/directory/origin.hpp"
@@ -35,6 +36,10 @@ constexpr std::uint64_t most_turns = 1'000'000;
 std::uint64_t work_of_last_item(const options& o, const tree::database& db) {
   return 140 + 12 * work_of_bytes(o.data_bytes) + 12 * db.ephemeral_count() + 2 * db.node_count();
 }
+
+/// A tick may report the busiest paths of two windows, and looks up each level of each path to see who may know it.
+constexpr std::uint64_t deepest_path = 6;
+constexpr std::uint64_t work_of_usage_report = 2 * commit::heavy_hitters::capacity * (deepest_path + 1);
 
 template <class T>
 T* sent(caf::message& m) {
@@ -809,7 +814,9 @@ void ensemble::run(seat& s) {
   if (s.part == part_commit)
     if (auto* e = stage_.next<msg::expired>(s)) observer_of(n).on_expiry(n, e->list);
   const auto work_before = work_done();
-  const auto last_item_before = work_of_last_item(world_.set, n.processor->database());
+  const bool may_report_usage = s.part == part_commit && stage_.next<msg::tick>(s) != nullptr;
+  const auto last_item_before =
+      work_of_last_item(world_.set, n.processor->database()) + (may_report_usage ? work_of_usage_report : 0);
   if (stage_.run(s)) fresh_.push_back(&s);
   const auto work = work_done() - work_before;
   if (n.on_disk.down()) {  // in the middle of an operation of its disk

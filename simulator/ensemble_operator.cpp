@@ -120,6 +120,9 @@ void ensemble_operator::tidy_up() {
   for (auto id : installed_) {
     // A stray gives way only to an ensemble that serves.
     if (nodes_.is_stray(id) && nodes_.leader() == 0 && world_.now_ms() >= correct_files_ms_) wipe(id);
+    // An observer can be added while it refuses to connect. Its server log says to move the old ensemble's data away.
+    const bool has_old_data = nodes_.at(id).lineage < nodes_.lineage();
+    if (has_old_data && members.find(id) && nodes_.leader() != 0 && wipe(id)) write_file(id, members.members);
     if (const auto* member = members.find(id)) all_placed &= place(*member, members);
     if (!nodes_.at(id).in_service && nodes_.at(id).lineage >= nodes_.lineage()) start(id);
   }

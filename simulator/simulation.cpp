@@ -16,6 +16,7 @@
 #include "simulator/history/check.hpp"
 #include "simulator/history/transaction_reader.hpp"
 #include "simulator/history/wgl.hpp"
+#include "simulator/status_check.hpp"
 #include "simulator/subscriber.hpp"
 #include "simulator/users.hpp"
 #include "simulator/watcher.hpp"
@@ -98,6 +99,7 @@ class run_of_one_seed {
   void step() {
     nodes_.step();
     ++steps_;
+    status_.poll();
     if (world_.broken()) throw *world_.broken();
   }
 
@@ -136,6 +138,7 @@ class run_of_one_seed {
     until([&](std::string* why) { return settled(why); }, nodes_.converges_within_ms());
     for (auto id : nodes_.ids())
       if (nodes_.at(id).up) nodes_.watch().compare_tree(nodes_.at(id));  // all are, but with `converges` switched off
+    status_.judge();
     if (world_.chance_of("calm").one_in(4)) calm();
     if (backups_) {
       backups_->end_faults();
@@ -257,6 +260,7 @@ class run_of_one_seed {
   world world_;
   history::history seen_;
   ensemble nodes_;
+  status_check status_{world_, nodes_};
   std::optional<ensemble_operator> operator_;
   std::vector<std::unique_ptr<client>> clients_;
   std::vector<std::unique_ptr<client>> former_clients_;  ///< of before a recovery: their timers still run

@@ -2,13 +2,14 @@
 find_package(CLI11 REQUIRED)
 pkg_check_modules(libcurl REQUIRED IMPORTED_TARGET GLOBAL libcurl)
 add_subdirectory(shell)
+add_subdirectory(migration)
 
 # main.cpp is compiled with the commands, so that the templates of CLI11 are compiled once.
 troupe_add_folder(troupe_commands STATIC tools/commands HEADERS node COLD)
 target_sources(troupe_commands PRIVATE main.cpp)
 set_source_files_properties(main.cpp PROPERTIES UNITY_GROUP tools_commands)
 target_compile_definitions(troupe_commands PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_cli troupe_zookeeper troupe_sim CLI11::CLI11 PRIVATE PkgConfig::libcurl)
+target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_cli troupe_migration troupe_zookeeper troupe_sim CLI11::CLI11 PRIVATE PkgConfig::libcurl)
 
 add_executable(troupe allocator.cpp)
 target_link_libraries(troupe PRIVATE troupe_commands troupe_warnings)

@@ -18,6 +18,7 @@
   ROW(status)                   \
   ROW(why)                      \
   ROW(simulate)                 \
+  ROW(migrate)                  \
   ROW(import)                   \
   ROW(export)                   \
   ROW(log)                      \

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "actors/admin/metrics.hpp"
+#include "actors/admin/status_json.hpp"
 #include "base/hex.hpp"
 #include "base/printable.hpp"
 #include "cluster/commit/clickhouse/features.hpp"
@@ -214,6 +215,12 @@ std::string print_dirs(const word_input& in) {
   return fmt::format("datadir_size: {}\nlogdir_size: {}\n", stats.state_size.load(), stats.log_size.load());
 }
 
+/// For `troupe status`.
+std::string print_diag(const word_input& in) {
+  const auto now = in.node.stats.status.get();
+  return (now ? encoded_status(*now) : "The node is starting.") + "\n";
+}
+
 std::string print_conf(const word_input& in) { return conf_text(in.node.current_conf()); }
 std::string print_trace_mask(const word_input& in) { return std::to_string(in.node.stats.trace_mask.load()); }
 std::string print_ruok(const word_input&) { return "imok"; }
@@ -227,6 +234,7 @@ constexpr four_letter_word word_table[]{
     {.name = "conf", .print = print_conf, .works_without_leader = true},
     {.name = "cons", .print = print_cons, .needs = query::connections},
     {.name = "crst", .print = print_crst, .needs = query::reset_connection_stats},
+    {.name = "diag", .print = print_diag, .works_without_leader = true},
     {.name = "dirs", .print = print_dirs},
     {.name = "dump", .print = print_dump, .needs = query::dump, .also_lists_connections = true, .shows_paths = true},
     {.name = "envi", .print = print_envi, .works_without_leader = true},

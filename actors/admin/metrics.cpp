@@ -450,6 +450,20 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.backups.lag_ms); }},
       {"backup_here", kind::gauge, troupe, backups, "Former name of backup_active",
        [](input in) { return value_of(in.backups.active); }},
+      // Mirror of ZooKeeper
+      {"mirror_active", kind::gauge, troupe, mirrors, "1 until the node takes over from ZooKeeper",
+       [](input in) { return value_of(in.stats.mirror.active); }},
+      {"mirror_in_sync", kind::gauge, troupe, mirrors, "1 while the node is in sync with the leader of ZooKeeper",
+       [](input in) { return value_of(in.stats.mirror.in_sync); }},
+      {"mirror_lag_seconds", kind::gauge, troupe, mirrors, "How long that leader's packets wait before they are read",
+       [](input in) { return value_of(static_cast<double>(in.stats.mirror.lag_ms) / 1000); }},
+      {"mirror_digest_differs", kind::gauge, troupe, mirrors, "1 if the tree does not match ZooKeeper's digest",
+       [](input in) { return value_of(in.stats.mirror.digest_differs); }},
+      {"mirror_in_doubt", kind::gauge, troupe, mirrors, "1 if the outcome of the seal is unknown",
+       [](input in) { return value_of(in.stats.mirror.in_doubt); }},
+      {"mirror_zookeeper_is_back", kind::gauge, troupe, mirrors,
+       "1 if ZooKeeper has had a leader since the guided cut-over",
+       [](input in) { return value_of(in.stats.mirror.zookeeper_is_back); }},
       // Leader
       {"leader_uptime", kind::gauge, zookeeper, leader, "Time since it leads (ms)",
        [](input in) { return value_of(in.now_ms - in.stats.leading_since_ms); }},
@@ -511,6 +525,8 @@ bool is_reported(metric::scope where, const node_view& node) {
       return node.stats.certificate_ends_s != 0;
     case metric::scope::backups:
       return node.stats.backups.wanted;
+    case metric::scope::mirrors:
+      return node.stats.mirror.configured;
   }
   return false;
 }

@@ -53,7 +53,7 @@ struct metric {
     process,          ///< one of Prometheus' standard metrics, which no other output has
   };
   /// Which nodes report the metric.
-  enum class scope : std::uint8_t { all, ensemble, leader, tls, backups };
+  enum class scope : std::uint8_t { all, ensemble, leader, tls, backups, mirrors };
 
   std::string name;
   kind type;

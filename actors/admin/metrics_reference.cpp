@@ -34,6 +34,8 @@ std::string_view scope_name(metric::scope where) {
       return "with TLS";
     case metric::scope::backups:
       return "with backups";
+    case metric::scope::mirrors:
+      return "with a mirror";
   }
   return {};
 }

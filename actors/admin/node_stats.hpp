@@ -13,9 +13,11 @@
 #include "actors/admin/current_members.hpp"
 #include "actors/admin/dashboard_stats.hpp"
 #include "actors/admin/latency_summary.hpp"
+#include "actors/admin/mirror_stats.hpp"
 #include "actors/admin/other_nodes.hpp"
 #include "actors/admin/recent_events.hpp"
 #include "actors/admin/resource_meters.hpp"
+#include "actors/admin/status_board.hpp"
 #include "actors/admin/tenant_stats.hpp"
 #include "base/recent_maximum.hpp"
 #include "base/relaxed.hpp"
@@ -80,6 +82,7 @@ struct node_stats {
   relaxed<std::uint64_t> checkpoints, log_size, state_size;  ///< sizes in bytes
   resource_meters resources;
   backup_stats backups;
+  mirror_stats mirror;
   dashboard_stats dashboard;
   // ---- for `troupe why`
   recent_events events;
@@ -89,6 +92,7 @@ struct node_stats {
   relaxed<std::uint64_t> voters;  ///< of the ensemble
   current_members members;
   other_nodes others;
+  status_board status;
   // ---- wiring: monotonic ms at start, wall clock ms at start
   relaxed<std::int64_t> started_ms, started_wall_ms;
 

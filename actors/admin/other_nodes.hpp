@@ -2,11 +2,14 @@
 /// What this node knows of the others, for those on other threads who show it.
 
 #include <bitset>
+#include <map>
 #include <mutex>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "cluster/zab/effects.hpp"
+#include "schema/levels.hpp"
 
 namespace troupe {
 
@@ -19,6 +22,26 @@ class other_nodes {
     std::vector<zab::learner_position> positions;
     zxid_t logged = 0;  ///< by the leader itself, at the same moment
   };
+
+  /// What the peer connections have learned about a node.
+  struct contact {
+    level_t known_level = 0;  ///< from its last handshake; 0: there was none
+    endpoint clients{};
+    std::string problem{};  ///< why the last connection or attempt has failed
+  };
+
+  void set_handshake(node_id peer, level_t known_level, const endpoint& clients) {
+    const std::lock_guard lock(mutex_);
+    contacts_[peer] = {known_level, clients, {}};
+  }
+  void set_problem(node_id peer, const std::string& problem) {
+    const std::lock_guard lock(mutex_);
+    contacts_[peer].problem = problem;
+  }
+  std::map<node_id, contact> contacts() const {
+    const std::lock_guard lock(mutex_);
+    return contacts_;
+  }
 
   void set_linked(node_id peer, bool up) {
     const std::lock_guard lock(mutex_);
@@ -45,6 +68,7 @@ class other_nodes {
  private:
   mutable std::mutex mutex_;
   view now_;
+  std::map<node_id, contact> contacts_;
 };
 
 }  // namespace troupe

@@ -60,6 +60,7 @@ struct connection_report {
   std::size_t outstanding = 0;      ///< requests without a reply
   std::size_t unsent_bytes = 0;
   connection_stats stats{};
+  bool throttled = false;  ///< its requests wait for a tenant's rate
 };
 
 struct sessions_report {

@@ -102,6 +102,15 @@ struct node_config {
   bool link_verifies_names{};
   bool reconfig{};
 
+  // ---- mirror of ZooKeeper
+  std::string mirror_servers;  ///< "host:port,host:port"; empty: no mirror
+  std::int64_t mirror_id_base{};
+  tls::settings mirror_tls;
+  bool mirror_verifies_names{};
+  std::string mirror_sasl_user;
+  std::filesystem::path mirror_sasl_password_file;
+  std::int64_t mirror_session_grace_ms{};
+
   // ---- timeouts
   std::int64_t tick_ms{};
   std::int64_t min_session_timeout_ms{};
@@ -193,6 +202,7 @@ struct node_config {
 
   // ---- derived
   bool alone() const { return members.size() < 2; }
+  bool mirrors() const { return !mirror_servers.empty(); }
   bool serves_actors() const { return actor_port != 0 || secure_actor_port != 0; }
   bool speaks_tls() const { return has_tls_for_clients() || http_tls; }
   bool has_tls_for_clients() const { return client_port_tls || secure_client_port != 0 || secure_actor_port != 0; }

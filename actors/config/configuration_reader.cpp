@@ -11,6 +11,7 @@
 
 #include "actors/config/configuration_value.hpp"
 #include "actors/config/key.hpp"
+#include "actors/config/mirror_config.hpp"
 #include "base/plain_text.hpp"
 #include "cluster/tree/acl.hpp"
 
@@ -138,6 +139,7 @@ class reader {
       if (row.derive && !set_.contains(row.name)) row.derive(c);
     keys::make_paths_absolute(keys::node_keys(), c, directory);
     c.link_tls.of_clients = tls::demand::need;  // peers always present certificates
+    c.mirror_tls.of_clients = tls::demand::need;
     c.directory = std::filesystem::absolute(directory).lexically_normal();
   }
 
@@ -190,6 +192,7 @@ class reader {
       wrong("troupe.client-port", "'client-port' is 0 and there is no 'secure-client-port': nobody could connect");
     }
     check_tls();
+    for (const auto& conflict : mirror_conflicts(c)) wrong("troupe.mirror", conflict);
     drop_optional_http_port_if_taken();
     if (!c.super_digest.empty() &&
         tree::digest_id(c.super_digest, c.digest_algorithm).name.size() != c.super_digest.size())

@@ -3,6 +3,7 @@
 
 #include <openssl/evp.h>
 
+#include "actors/config/mirror_config.hpp"
 #include "actors/config/value_types.hpp"
 #include "actors/gateway/connection_id.hpp"
 #include "actors/gateway/options.hpp"
@@ -18,6 +19,7 @@ bool is_tls_version(std::string_view name) { return name == "TLSv1.2" || name ==
 bool is_hash_algorithm(std::string_view name) { return EVP_get_digestbyname(std::string(name).c_str()) != nullptr; }
 bool is_certificate_subject(std::string_view name) { return name.find('=') != std::string_view::npos; }
 
+bool is_server_list(std::string_view list) { return !parse_mirror_servers(list).empty(); }
 bool is_any_string(std::string_view) { return true; }
 bool is_url_path(std::string_view path) { return path.size() > 1 && path.starts_with('/') && !path.ends_with('/'); }
 
@@ -171,6 +173,33 @@ table<node_config> make_node_keys() {
       {"link-tls-required", &c::link_tls_required, boolean{}, true,
        "If false, peers without TLS are also accepted. Use this while rolling out certificates node by node."},
 
+      // ---- mirror of ZooKeeper
+      {"mirror", &c::mirror_servers, string_value{"a string such as \"zk1:2888,zk2:2888,zk3:2888\"", is_server_list}, unset{},
+       "Quorum ports of all voters of the ZooKeeper ensemble that this node [mirrors](mirror.md) until the cut-over."},
+      {"mirror-id-base", &c::mirror_id_base, integer{0, trillion}, 1000,
+       "ZooKeeper knows this node by the server id `mirror-id-base` + `id`, which none of its servers may have. It must be "
+       "the same on all nodes."},
+      {"mirror-tls-certificate", nested(&c::mirror_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
+       "PEM file or key store with the certificate that this node presents to a ZooKeeper with `sslQuorum`."},
+      {"mirror-tls-key", nested(&c::mirror_tls, &pem::key), pem_file,
+       derived<c>{"`mirror-tls-certificate`", [](c& config) { config.mirror_tls.key = config.mirror_tls.certificate; }},
+       "PEM file with the private key of `mirror-tls-certificate`."},
+      {"mirror-tls-key-password-file", nested(&c::mirror_tls, &pem::key_password_file), file_path{}, unset{},
+       "File that contains the password of that key store or key."},
+      {"mirror-tls-ca", nested(&c::mirror_tls, &pem::authorities), pem_file, unset{},
+       "PEM file or trust store with the CA certificates that sign the certificates of ZooKeeper's servers."},
+      {"mirror-tls-ca-password-file", nested(&c::mirror_tls, &pem::authorities_password_file), file_path{}, unset{},
+       "File that contains the password of the trust store `mirror-tls-ca`."},
+      {"mirror-tls-verify-names", &c::mirror_verifies_names, boolean{}, true,
+       "If false, the certificate of a ZooKeeper server need not name its host in `mirror`."},
+      {"mirror-sasl-user", &c::mirror_sasl_user, string_value{"a user name, a string"}, unset{},
+       "User for DIGEST-MD5 at a ZooKeeper with `quorum.auth.serverRequireSasl`, as in its JAAS section `QuorumLearner`."},
+      {"mirror-sasl-password-file", &c::mirror_sasl_password_file, file_path{}, unset{},
+       "File that contains the password of `mirror-sasl-user`."},
+      {"mirror-session-grace", &c::mirror_session_grace_ms, duration{0, hour_ms}, 10 * second_ms,
+       "Time that is added once to the timeout of the sessions that are still at ZooKeeper at the cut-over. It should be "
+       "at least ZooKeeper's `syncLimit` times `tickTime`."},
+
       // ---- timeouts
       {"tick", &c::tick_ms, duration{10, 60 * second_ms}, 2 * second_ms,
        "Granularity of session expiry, from 10ms to 60s."},
@@ -249,8 +278,8 @@ table<node_config> make_node_keys() {
       {"four-letter-words", &c::four_letter_words,
        string_list{"a list of four-letter words such as [\"srvr\", \"mntr\"], or [\"*\"] for all", is_four_letter_word},
        strings{"*"},
-       "Four-letter words that the node answers; \"*\" means all. `troupe up` needs srvr, and `troupe status` needs srvr "
-       "and mntr."},
+       "Four-letter words that the node answers; \"*\" means all. `troupe up` needs srvr, and `troupe status` needs srvr, "
+       "mntr, and diag or the HTTP port."},
       {"max-ephemeral-bytes", &c::max_ephemeral_bytes, byte_size{kib, tib}, 16 * mib,
        "Maximum total size of one session's ephemeral znodes, counting the path, the ACL and 64 bytes for each. Up to "
        "16 MiB of them are deleted in the transaction that ends the session. From feature level 3, a session with more "

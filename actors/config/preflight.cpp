@@ -10,6 +10,7 @@
 
 #include "actors/config/configuration.hpp"
 #include "actors/config/credentials.hpp"
+#include "actors/config/mirror_config.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/kerberos/acceptor.hpp"
 #include "base/socket_address.hpp"
@@ -103,11 +104,13 @@ void check_certificates(const node_config& config, std::vector<std::string>& err
   if (config.has_tls_for_clients()) check(config.tls, tls::other_end::client);
   if (config.http_tls) check(config.http_tls_settings(), tls::other_end::http);
   if (!config.link_tls.certificate.empty()) check(config.link_tls, tls::other_end::node);
+  if (config.mirrors() && !config.mirror_tls.certificate.empty()) check(config.mirror_tls, tls::other_end::node);
 }
 
 void check_credentials(const node_config& config, std::vector<std::string>& errors) {
   try {
     link_secret_of(config);
+    mirror_password_of(config);
   } catch (const std::exception& e) {
     errors.emplace_back(e.what());
   }

@@ -46,10 +46,35 @@ std::filesystem::path translate_directory(translation& to) {
   to.copy_flag("db.autocreate", "auto-bootstrap");
   if (!to.is_true("datadir.autocreate", true) && !is_present(data))
     to.refuse(*given, data.string() + " does not exist, and datadir.autocreate is false: create or mount it");
-  if (is_present(data / "version-2") && !is_present(ours) && !to.is_overridden("data-dir"))
-    to.refuse(*given, "has data of ZooKeeper: import it with 'troupe import --zookeeper=" + data.string() +
-                          " --into=" + ours + "', or create that folder to start with an empty tree");
   return data;
+}
+
+std::string import_advice(translation& to, const std::filesystem::path& data) {
+  auto command = "troupe import --zookeeper=" + data.string();
+  if (const auto log = to.peek("dataLogDir"); !log.empty()) command += " --zookeeper-log=" + to.locate(log).string();
+  return "'" + command + " --into=" + (data / "troupe").string() + "'";
+}
+
+/// A node must not serve an empty tree beside ZooKeeper's data, unless the operator has made an empty folder for it.
+void guard_zookeeper_data(translation& to, const std::filesystem::path& data, bool is_standalone) {
+  const auto* given = to.find("dataDir");
+  if (given == nullptr || !is_present(data / "version-2") || to.is_overridden("data-dir")) return;
+  const auto ours = data / "troupe";
+  if (is_standalone) {
+    if (is_present(ours)) return;
+    to.refuse(*given, "has data of ZooKeeper: import it with " + import_advice(to, data) +
+                          ", or create that folder to start with an empty tree");
+    return;
+  }
+  // A member copies the data of the node that has the import. Its own first start fills the folder, so the rule lasts.
+  std::error_code ignored;
+  if (is_present(ours) && is_empty(ours, ignored)) return;
+  to.set_flag("auto-bootstrap", false, "dataDir");
+  if (is_present(ours)) return;
+  to.remarks.push_back(given->place + " has data of ZooKeeper, which this node does not serve: it waits for a member " +
+                       "that has data. If there is none, stop the nodes, remove " + ours.string() + " and run " +
+                       import_advice(to, data) +
+                       " on one machine, with --zookeeper for a copy of each other server too");
 }
 
 server_lines read_servers(translation& to) {
@@ -144,8 +169,9 @@ ensemble_facts translate_ensemble(translation& to) {
   const auto* peer_type = to.find("peerType");
   to.set_flag("reconfig", to.is_true("reconfigEnabled"), "reconfigEnabled");
   ensemble_facts facts;
+  facts.is_standalone = servers.empty() || (servers.size() == 1 && may_be_standalone);
+  if (!data.empty()) guard_zookeeper_data(to, data, facts.is_standalone);
   if (servers.empty()) return facts;
-  facts.is_standalone = servers.size() == 1 && may_be_standalone;
   if (!facts.is_standalone) translate_members(to, servers);
   const auto id = read_myid(to, data / "myid", servers);
   if (!id) return facts;

@@ -117,6 +117,11 @@ std::string translation::text(const std::string& key, const std::string& fallbac
   return found != nullptr && !found->value.empty() ? found->value : fallback;
 }
 
+std::string translation::peek(const std::string& key) const {
+  const auto found = properties_.find(key);
+  return found == properties_.end() ? "" : found->second.value;
+}
+
 std::optional<std::int64_t> translation::number(const std::string& key) {
   const auto* found = find(key);
   if (found == nullptr) return std::nullopt;

@@ -34,6 +34,8 @@ class translation {
   const property* find(const std::string& key);
   std::vector<const property*> find_all(const std::string& prefix);
   std::string text(const std::string& key, const std::string& fallback = "");
+  /// The value of a key that is not honoured, for messages. Empty if the key is missing.
+  std::string peek(const std::string& key) const;
   /// Nothing if the key is missing, or is not a number, which is an error.
   std::optional<std::int64_t> number(const std::string& key);
   bool is_true(const std::string& key, bool fallback = false);

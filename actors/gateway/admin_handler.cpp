@@ -18,7 +18,8 @@ admin::connection_report report_connection(const connection& conn, const options
           .expires_ms = conn.heard_ms + (conn.session != 0 ? conn.timeout_ms : opts.handshake_timeout_ms),
           .outstanding = conn.unanswered(),
           .unsent_bytes = conn.unsent(),
-          .stats = conn.stats};
+          .stats = conn.stats,
+          .throttled = conn.throttled};
 }
 
 /// Sorting and printing a million paths takes a second, which the I/O thread does not have. The report returns to the gateway.

@@ -141,7 +141,8 @@ void reply_writer::flush(connection& conn) {
     if (conn.state == phase::closing) return connections_.linger(conn);
   } else if (conn.out_at >= kept_output && conn.out_at >= conn.unsent()) {  // never moves more than was sent
     const auto erased = conn.out_at / 8 * 8;  // frames for actor clients are built in place, and must stay aligned
-    conn.out.erase(0, erased);
+    // A new buffer, because the limits count only unsent bytes: a client that stops reading must not keep the old one.
+    conn.out.substr(erased).swap(conn.out);
     conn.out_at -= erased;
   }
   if (conn.paced_by && conn.unsent() <= port_.opts.pause_output / 16)

@@ -10,8 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "actors/http/backups_json.hpp"
+#include "actors/http/history_recorder.hpp"
 #include "actors/http/node_query.hpp"
 #include "actors/http/recent_changes.hpp"
+#include "actors/http/subtree_reads.hpp"
 #include "actors/http/top_json.hpp"
 #include "base/base64.hpp"
 #include "base/hex.hpp"
@@ -51,7 +54,7 @@ console_answer refusal(zk::err error, const std::string& path) {
     case zk::err::no_auth:
       return failure(403, "you may not do this with " + path + ": sign in as somebody whom its ACL allows it");
     case zk::err::bad_version:
-      return failure(409, path + " was changed by somebody else meanwhile: look at it again");
+      return failure(409, path + " was changed by somebody else in the meantime: refresh it");
     case zk::err::node_exists:
       return failure(409, path + " exists already");
     case zk::err::not_empty:
@@ -62,6 +65,10 @@ console_answer refusal(zk::err error, const std::string& path) {
       return failure(
           400, "'" + path +
                    "' is no path for this: one begins with /, does not end with it, and has no empty name, . or ..");
+    case zk::err::invalid_acl:
+      return failure(400,
+                     "the ACL is not valid: it needs an entry, a digest id is user:hash, an ip id is an address or a "
+                     "network, and the scheme auth needs you to be signed in");
     case zk::err::quota_exceeded:
       return failure(409, "a quota or a limit is reached");
     case zk::err::operation_timeout:
@@ -100,6 +107,26 @@ json acl_of(std::string_view body) {
     list.push_back(
         {{"scheme", one.who.scheme}, {"id", one.who.name}, {"permissions", zk::permissions_text(one.perms)}});
   return list;
+}
+
+/// The inverse of acl_of. Nothing: the text has another form.
+std::optional<zk::acl_list> parse_acl(const std::string& text) {
+  const auto list = json::parse(text, nullptr, false);
+  if (!list.is_array()) return std::nullopt;
+  zk::acl_list acl;
+  acl.reserve(list.size());
+  for (const auto& entry : list) {
+    const auto has_text = [&](const char* key) { return entry.contains(key) && entry.at(key).is_string(); };
+    if (!has_text("scheme") || !has_text("id") || !has_text("permissions")) return std::nullopt;
+    std::int32_t permissions = 0;
+    for (const char letter : entry.at("permissions").get_ref<const std::string&>()) {
+      const auto bit = zk::parse_permission(letter);
+      if (!bit) return std::nullopt;
+      permissions |= *bit;
+    }
+    acl.push_back({permissions, {entry.at("scheme").get<std::string>(), entry.at("id").get<std::string>()}});
+  }
+  return acl;
 }
 
 const char* words_for(feed::change::kind what) {
@@ -142,12 +169,9 @@ std::string parent_path(const std::string& path) { return path.substr(0, std::ma
 console_answer listed(own_client& client, const std::string& path, const std::string& prefix, const std::string& after,
                       std::int64_t limit) {
   const json question = {{"path", path}, {"prefix", prefix}, {"after", after}, {"limit", limit}, {"withStat", true}};
-  const std::string call = "/zookeeper/call/troupe.list";
-  const auto body = create_body(call, question.dump(), 0);
-  const auto reply = client.request(zk::op::create, body);
+  auto reply = call_request_type(client, "troupe.list", question.dump());
   if (reply.error != zk::err::ok) return refusal(reply.error, path);
-  const auto made = jute::reader(reply.body).ustring();
-  return {200, std::string(made.substr(std::min(made.size(), call.size() + 1)))};
+  return {200, std::move(reply.body)};
 }
 
 /// The same answer, of names with this text anywhere in them.
@@ -193,6 +217,10 @@ std::optional<console_answer> console_api::read(const console_request& request, 
   if (request.what == "children") return children(request);
   if (request.what == "znode") return znode(request);
   if (request.what == "changes") return changes(request, context);
+  if (request.what == "history") return answer_with(context.history.to_json(request.parameter("range")));
+  if (request.what == "backups") return answer_with(backups_json(context.node.stats));
+  if (request.what == "export") return export_lines(request);
+  if (request.what == "subtrees") return subtrees(request);
   return std::nullopt;
 }
 
@@ -257,18 +285,25 @@ console_answer console_api::znode(const console_request& request) {
 }
 
 /// To those who may read the znode. Who made and deleted one that is gone is told to those who may read its parent, as its own changes
-/// would tell them.
+/// would tell them. Earlier data is shown only if it was written under the ACL that has just admitted the caller.
 console_answer console_api::changes(const console_request& request, const console_context& context) {
   const auto path = request.parameter("path");
   own_client::reply reply{};
   bool gone = false;
+  zxid_t read_at = 0;
   sessions_->with(request.who, [&](own_client& client) {
     reply = client.request(zk::op::get_data, path_body(path));
     gone = reply.error == zk::err::no_node && path.starts_with('/');
     if (gone) reply = client.request(zk::op::get_data, path_body(parent_path(path)));
+    read_at = client.session().last_zxid;
   });
   if (reply.error != zk::err::ok) return refusal(reply.error, path);
-  const auto found = changes_of(path, context.log_writer, context.node.stats);
+  jute::reader fields(reply.body);
+  fields.buffer();
+  const auto stat = zk::read_stat(fields);
+  const auto found = changes_of(path, read_at, context.log_writer, context.node.stats);
+  // An incomplete scan may have missed a change of the ACL.
+  bool same_acl = !gone && (stat.aversion == 0 || found.until >= read_at);
   json list = json::array();
   for (const auto& transaction : found.list) {
     for (const auto& change : transaction.changes) {
@@ -281,9 +316,42 @@ console_answer console_api::changes(const console_request& request, const consol
                       {"what", words_for(change.what)},
                       {"path", change.path},
                       {"version", change.version}});
+      if (change.path != path) continue;
+      const bool has_data =
+          change.what == feed::change::kind::created || change.what == feed::change::kind::data_changed;
+      const bool was_current = stat.czxid <= transaction.zxid && transaction.zxid <= stat.mzxid;
+      if (has_data && same_acl && was_current && change.data.size() <= max_past_data_bytes)
+        list.back()["value"] = to_base64(change.data);
+      if (change.what != feed::change::kind::data_changed) same_acl = false;
     }
   }
   return answer_with({{"changes", std::move(list)}, {"since", to_hex(found.since)}});
+}
+
+console_answer console_api::export_lines(const console_request& request) {
+  const auto path = request.parameter("path");
+  const auto found = export_subtree(*sessions_, request.who, path);
+  if (found.error != zk::err::ok) return refusal(found.error, found.failed_path);
+  if (found.too_large) {
+    return failure(413, fmt::format("{} is too large for the console, which exports up to {} znodes and {} MiB: use "
+                                    "troupe export",
+                                    path, max_exported_znodes, max_exported_bytes >> 20));
+  }
+  return answer_with({{"lines", found.lines}, {"znodes", found.znodes}, {"ephemerals", found.ephemerals}});
+}
+
+console_answer console_api::subtrees(const console_request& request) {
+  const auto path = request.parameter("path");
+  subtree_sizes found;
+  sessions_->with(request.who, [&](own_client& client) { found = largest_subtrees(client, path); });
+  if (found.error != zk::err::ok) return refusal(found.error, path);
+  json list = json::array();
+  for (const auto& one : found.largest) list.push_back({{"path", one.path}, {"znodes", one.znodes}});
+  return answer_with({{"znodes", found.znodes},
+                      {"children", found.children},
+                      {"examined", found.examined},
+                      {"unreadable", found.unreadable},
+                      {"subtrees", std::move(list)}});
 }
 
 console_answer console_api::top(const identity& who, const console_context& context) {
@@ -337,6 +405,15 @@ std::optional<console_answer> console_api::change(const console_request& request
   if (request.what == "set") {
     w.ustring(path), w.buffer(request.body), w.i32(version);
     return write(request, zk::op::set_data, body);
+  }
+  if (request.what == "set-acl") {
+    const auto acl = parse_acl(request.body);
+    if (!acl)
+      return failure(400, R"(the body must be a list such as [{"scheme":"world","id":"anyone","permissions":"r"}])");
+    w.ustring(path);
+    zk::write(w, *acl);
+    w.i32(version);
+    return write(request, zk::op::set_acl, body);
   }
   if (request.what == "delete") {
     w.ustring(path), w.i32(version);

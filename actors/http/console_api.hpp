@@ -42,6 +42,8 @@ class console_api {
   console_answer znode(const console_request&);
   console_answer changes(const console_request&, const console_context&);
   console_answer watchers(const console_request&, const console_context&);
+  console_answer export_lines(const console_request&);
+  console_answer subtrees(const console_request&);
   console_answer write(const console_request&, zk::op, const std::string& body);
 
   const std::unique_ptr<signed_in>& sessions_;

@@ -10,6 +10,7 @@
 #include "actors/http/node_query.hpp"
 #include "actors/http/own_client.hpp"
 #include "base/hex.hpp"
+#include "cluster/status/ensemble_status.hpp"
 
 namespace troupe::http {
 
@@ -68,6 +69,8 @@ json metrics_json(const admin::node_view& node) {
 
 json overview_of(const console_context& c) {
   const auto& stats = c.node.stats;
+  const auto ensemble = stats.status.get();
+  const auto* own = ensemble ? ensemble->view.report_of(c.config.id) : nullptr;
   json node = {{"id", c.config.id},
                {"ensemble", c.config.ensemble},
                {"version", admin::version_text()},
@@ -77,6 +80,8 @@ json overview_of(const console_context& c) {
                {"zxid", to_hex(stats.zxid)},
                {"clients_at", stats.members.own_addresses().clients.text()},
                {"data_dir", c.config.data_dir.string()}};
+  if (own != nullptr && !own->deployed.config_file.empty())
+    node["config_option"] = (own->deployed.is_zoo_cfg ? "--zoo-cfg=" : "--config-file=") + own->deployed.config_file;
   json members = json::array();
   const auto others = stats.others.get();
   for (const auto& who : stats.members.get().members) members.push_back(member_of(who, c, others));
@@ -91,6 +96,7 @@ json clients_of(const console_context& c) {
     for (const auto& conn : query_node(gateway, admin::query::connections).connections) {
       auto& entry = connections.emplace_back(admin::connection_json(conn));
       if (conn.session != 0) entry["session_id"] = to_hex(conn.session);
+      entry["throttled"] = conn.throttled;
     }
   }
   return {{"connections", std::move(connections)}};

@@ -11,6 +11,8 @@
 
 namespace troupe::http {
 
+class history_recorder;
+
 struct console_context {
   const node_config& config;
   admin::node_view node;
@@ -18,6 +20,7 @@ struct console_context {
   caf::actor actor_gateway;  ///< null if the node has no actor port
   caf::actor commit;
   caf::actor log_writer;
+  const history_recorder& history;
 };
 
 nlohmann::ordered_json overview_of(const console_context&);

@@ -2,6 +2,7 @@
 
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <caf/send.hpp>
 #include <cerrno>
 #include <system_error>
@@ -40,6 +41,20 @@ std::unique_ptr<own_client> open_own_client(const caf::actor& gateway, const io:
   } catch (const zkclient::session_ended& e) {
     throw no_answer(e.what());
   }
+}
+
+own_client::reply call_request_type(own_client& client, const std::string& type, const std::string& question) {
+  const auto call = "/zookeeper/call/" + type;
+  std::string body;
+  jute::writer out(body);
+  out.ustring(call);
+  out.buffer(question);
+  zk::write(out, {{zk::perm::all, {"world", "anyone"}}});
+  out.i32(0);  // flags
+  const auto reply = client.request(zk::op::create, body);
+  if (reply.error != zk::err::ok) return {reply.error, {}};
+  const auto made = jute::reader(reply.body).ustring();
+  return {zk::err::ok, std::string(made.substr(std::min(made.size(), call.size() + 1)))};
 }
 
 }  // namespace troupe::http

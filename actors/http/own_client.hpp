@@ -22,4 +22,7 @@ using no_answer = zkclient::connection_lost;
 std::unique_ptr<own_client> open_own_client(const caf::actor& gateway, const io::peer_name& who,
                                             const std::string& certificate, std::int32_t timeout_ms);
 
+/// Calls a request type (docs/request-types.md) with JSON. The body of the reply is the JSON of its answer.
+own_client::reply call_request_type(own_client&, const std::string& type, const std::string& question);
+
 }  // namespace troupe::http

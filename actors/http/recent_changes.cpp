@@ -38,10 +38,10 @@ bool concerns(const feed::change& change, const std::string& path) {
 
 }  // namespace
 
-recent_changes changes_of(const std::string& path, const caf::actor& log_writer, const node_stats& stats) {
+recent_changes changes_of(const std::string& path, zxid_t seen, const caf::actor& log_writer, const node_stats& stats) {
   recent_changes out;
   std::deque<feed::transaction> found;
-  const zxid_t upto = stats.zxid;
+  const zxid_t upto = std::max<zxid_t>(stats.zxid, seen);
   out.since = beginning(stats);
   io::scoped_actor self(log_writer.home_system());
   for (auto after = out.since; after < upto;) {
@@ -57,6 +57,7 @@ recent_changes changes_of(const std::string& path, const caf::actor& log_writer,
     if (!came) throw no_answer("the node did not read its log in time: its disk may be slow");
     if (answer.too_old) {  // it was trimmed meanwhile
       after = out.since = answer.base;
+      found.clear();  // a change of the ACL may lie in the part that was skipped
       continue;
     }
     if (answer.records.empty()) break;
@@ -65,12 +66,13 @@ recent_changes changes_of(const std::string& path, const caf::actor& log_writer,
       std::erase_if(transaction.changes, [&](auto& change) { return !concerns(change, path); });
       if (transaction.changes.empty()) continue;
       for (auto& change : std::exchange(transaction.changes, {})) {
-        change.data = {};
+        change.data = change.path == path ? change.data.substr(0, max_past_data_bytes + 1) : std::string();
         found.emplace_back(transaction).changes.push_back(std::move(change));
         if (found.size() > most_told) found.pop_front();
       }
     }
     after = answer.records.back().zxid;
+    out.until = after;
   }
   out.list.assign(std::make_move_iterator(found.rbegin()), std::make_move_iterator(found.rend()));
   return out;

@@ -15,9 +15,11 @@
 
 #include "actors/admin/admin_commands.hpp"
 #include "actors/admin/prometheus.hpp"
+#include "actors/admin/status_json.hpp"
 #include "actors/http/browser_guard.hpp"
 #include "actors/http/console_api.hpp"
 #include "actors/http/console_files.hpp"
+#include "actors/http/history_recorder.hpp"
 #include "actors/http/node_query.hpp"
 #include "actors/http/own_client.hpp"
 #include "actors/http/port.hpp"
@@ -105,10 +107,7 @@ struct server::impl {
       const auto deadline = std::chrono::steady_clock::now() + health_timeout;
       return route{&probes, [this, deadline](const request&) { return health(deadline); }};
     }
-    if (asked.path == "/readyz") {
-      return fixed(has_leader() ? response{200, text_type, "ok\n"}
-                                : response{503, text_type, "it has no leader: it serves nobody\n"});
-    }
+    if (asked.path == "/readyz") return fixed(readiness(asked.parameters.contains("verbose")));
     if (asked.path != "/metrics") return std::nullopt;
     return route{&statistics, [this](const request&) {
                    return response{200, admin::prometheus_content_type, admin::prometheus_text(view())};
@@ -127,6 +126,8 @@ struct server::impl {
     if (const auto why_not = guard.refusal(origin_of(asked), wish); !why_not.empty())
       return fixed(error_response(403, why_not));
     if (asked.path == "/why" && only_reads(asked)) return {&statistics, [this](const request& r) { return why(r); }};
+    if (asked.path == "/status" && only_reads(asked))
+      return {&statistics, [this](const request& r) { return ensemble_status(r); }};
     if (asked.path == "/top" && only_reads(asked)) return {&console, [this](const request& r) { return top(r); }};
     if (asked.path == "/" || asked.path.starts_with("/console")) return console_route(asked);
     return fixed(unknown_path());
@@ -162,7 +163,7 @@ struct server::impl {
   }
 
   response unknown_path() const {
-    return not_found("/metrics, /healthz, /readyz, " + config.http_commands_path + ", or / for the console");
+    return not_found("/metrics, /healthz, /readyz, /status, " + config.http_commands_path + ", or / for the console");
   }
 
   // ---- running a handler
@@ -187,9 +188,7 @@ struct server::impl {
     } catch (const wrong_credentials& e) {
       return error_response(403, e.what());
     } catch (const no_answer& e) {
-      return error_response(503, has_leader()
-                                     ? e.what()
-                                     : "this node has no leader: it serves nobody until a majority of the voters run");
+      return error_response(503, has_leader() ? e.what() : reason_for_no_leader());
     } catch (const std::exception& e) {
       return error_response(500, e.what());
     }
@@ -198,6 +197,30 @@ struct server::impl {
   // ---- handlers
 
   bool has_leader() const { return of_node.stats->role != node_stats::role_is::looking; }
+
+  std::string reason_for_no_leader() const {
+    const auto now = of_node.stats->status.get();
+    const bool is_known = now && !now->view.is_serving() && now->has_warnings();
+    return "this node has no leader" + (is_known ? "; " + now->findings.front().summary : std::string());
+  }
+
+  /// It lists no remedies: they contain paths, and this route answers to anybody.
+  response readiness(bool verbose) const {
+    const bool ready = has_leader();
+    std::string text = ready ? "ok\n" : "this node has no leader, and does not serve\n";
+    if (const auto now = of_node.stats->status.get(); now && (verbose || !ready)) {
+      for (const auto& found : now->findings)
+        text += fmt::format("{} [{}]: {}\n", status::name_of(found.level), found.id, printable(found.summary));
+    }
+    return {ready ? 200 : 503, text_type, std::move(text)};
+  }
+
+  response ensemble_status(const request& asked) const {
+    const auto now = of_node.stats->status.get();
+    if (!now) return error_response(503, "the node is starting: try again");
+    if (!asked.parameters.contains("encoded")) return {200, json_type, admin::status_json(*now)};
+    return {200, json_type, nlohmann::ordered_json{{"encoded", admin::encoded_status(*now)}}.dump()};
+  }
 
   admin::node_view view() const {
     return {of_node.settings, *of_node.stats, io::io_thread::clock_us() / 1000, open_descriptors()};
@@ -211,7 +234,7 @@ struct server::impl {
   }
 
   console_context context() const {
-    return {config, view(), of_node.gateway, of_node.actor_gateway, of_node.commit, of_node.log_writer};
+    return {config, view(), of_node.gateway, of_node.actor_gateway, of_node.commit, of_node.log_writer, history};
   }
 
   /// The node is healthy if each thread that serves clients completes a turn.
@@ -273,7 +296,10 @@ struct server::impl {
       how.certificates = of_node.certificates;
       how.allows_plain = !config.http_tls_required;
       how.max_body_bytes = config.has_console() ? config.max_request_bytes : 0;  // only the console takes a body
-      how.each_second = [this] { sessions->tidy(); };
+      how.each_second = [this] {
+        sessions->tidy();
+        if (config.has_console()) history.record(of_node.stats->status.get());
+      };
       ports.push_back(std::make_unique<port>(system, std::move(http_listener), std::move(how)));
     }
     if (metrics_listener.fd) {
@@ -287,6 +313,7 @@ struct server::impl {
   server::node of_node{};
   std::unique_ptr<signed_in> sessions;
   console_api api{sessions};
+  history_recorder history;
   io::listener http_listener;
   io::listener metrics_listener;
   std::vector<std::unique_ptr<port>> ports;

@@ -8,6 +8,7 @@
 #include "actors/config/memory_limit.hpp"
 #include "actors/node/decode.hpp"
 #include "actors/node/election_actor.hpp"
+#include "actors/node/status_actor.hpp"
 
 namespace troupe::actors {
 
@@ -40,33 +41,16 @@ void tell_operator(node_stats& stats, const std::string& line) {
   constexpr std::string_view role_ended = "looking: ";
   spdlog::info(line);
   if (line.starts_with(role_ended))
-    stats.events.add(recent_event::kind::node, 0, "gave up its role: " + line.substr(role_ended.size()));
+    stats.events.add(recent_event::kind::node, 0, "restarts the leader election: " + line.substr(role_ended.size()));
 }
 
 }  // namespace
-
-void warn_of_stale_members(const node_config& config, const zab::membership& now) {
-  const auto listed = config.membership();
-  const auto is_listed = [&](const zab::member& one) {
-    const auto* found = listed.find(one.id);
-    // Host names may differ from node to node, but after a change of members the ports are the ensemble's.
-    if (found && now.version != 0 && found->address.port != one.address.port) return false;
-    return found && found->observer == one.observer && found->weight == one.weight && found->group == one.group;
-  };
-  if (listed.members.size() == now.members.size() && std::ranges::all_of(now.members, is_listed)) return;
-  spdlog::warn(fmt::format(
-      "`members` in the configuration file (nodes {}) differs from the ensemble's membership (nodes {}) in nodes, "
-      "roles or ports. The ensemble's membership is the "
-      "one that counts. Change the membership with `troupe member`, and keep the file up to date: a node that has lost "
-      "its data depends on it",
-      zab::ids_text(listed), zab::ids_text(now)));
-}
 
 broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx, zab::log_state log,
                                  zxid_t applied)
     : io::pinned_actor(cfg, host),
       ctx_(std::move(ctx)),
-      peer_(zab_settings_of(ctx_->config, ctx_->monotonic_ms()), log, applied),
+      peer_(settings(), log, applied),
       commit_point_(log.committed),
       meter_(ctx_->stats.dashboard, *ctx_->around, log.last) {
   ctx_->stats.commit_point = peer_.commit_point();
@@ -77,6 +61,12 @@ caf::behavior broadcast_actor::make_behavior() {
   measure_resources();
   // The log may say more of the members than the configuration.
   announce_members(peer_.members());
+  return ctx_->starts_as_mirror ? stand_by() : begin_zab();
+}
+
+zab::zab_settings broadcast_actor::settings() const { return zab_settings_of(ctx_->config, ctx_->monotonic_ms()); }
+
+caf::behavior broadcast_actor::begin_zab() {
   if (!peer_.mending()) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch(), {}}));
   return {
       [this](boxed<msg::proposals>& m) {
@@ -124,6 +114,7 @@ caf::behavior broadcast_actor::make_behavior() {
       [this](boxed<msg::link_state>& m) {
         ctx_->stats.others.set_linked(m->peer, m->up);
         peer_.on_link(m->peer, m->up, ctx_->monotonic_ms(), effects_);
+        report_due_ms_ = 0;
         dispatch();
       },
       [this](boxed<msg::receiving>& m) {
@@ -169,6 +160,7 @@ caf::behavior broadcast_actor::make_behavior() {
         dispatch();
         record_commit_point();
         update_stats();
+        if (ctx_->monotonic_ms() >= report_due_ms_) report_status();
       },
   };
 }
@@ -231,6 +223,7 @@ void broadcast_actor::dispatch() {
   }
   if (!e.local.empty()) {
     if (ctx_->config.read_only_mode) record_commit_point();
+    if (!tail_answers_.empty()) tail_answers_.insert_into(e.local);
     for (auto& op : e.local)
       if (auto* r = std::get_if<zab::role_change>(&op)) announce(*r);
     send(ctx_->commit, box(msg::local{std::move(e.local)}));
@@ -244,6 +237,7 @@ void broadcast_actor::dispatch() {
   if (e.rest) send(ctx_->election, box(msg::rest{}));
   if (e.look) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch(), e.heir}));
   e.clear();
+  if (report_due_ms_ == 0) report_status();
 }
 
 /// With read-only-mode, the commit point must be in the page cache before any client sees the transaction, so this actor
@@ -261,22 +255,21 @@ void broadcast_actor::record_commit_point() {
 void broadcast_actor::announce_members(const zab::membership& now) {
   for (auto* to : {&ctx_->election, &ctx_->links, &ctx_->commit, &ctx_->supervisor}) send(*to, box(msg::members{now}));
   if (ctx_->port_mover) send(ctx_->port_mover, box(msg::members{now}));
+  report_due_ms_ = 0;
   if (!now.former.empty()) return;
-  if (now.identity.id != 0) {
-    if (std::exchange(ensemble_id_, now.identity.id) != now.identity.id)
-      spdlog::info(fmt::format("the ensemble id is {}", now.identity.text()));
-    if (std::exchange(compared_version_, now.version) != now.version) warn_of_stale_members(ctx_->config, now);
-  }
+  if (now.identity.id != 0 && std::exchange(ensemble_id_, now.identity.id) != now.identity.id)
+    spdlog::info(fmt::format("the ensemble id is {}", now.identity.text()));
   if (const bool belongs = now.find(ctx_->config.id); std::exchange(belongs_, belongs) && !belongs)
     spdlog::warn(
-        "this node is no member of the ensemble: it learns and serves clients, but has no vote; "
-        "`troupe member add` makes it one, and one that was removed can be stopped");
+        "this node is not a member of the ensemble: it replicates the data and serves clients, but has no vote. "
+        "Add it with `troupe member add`, or stop it if it was removed");
 }
 
 void broadcast_actor::announce(const zab::role_change& r) {
   serving_ = r.role == commit::role::looking ? 0 : r.epoch;
   gathered_.clear();
   update_stats();
+  report_due_ms_ = 0;
   if (r.role == commit::role::looking) ctx_->stats.others.set_positions({}, 0);
   send(ctx_->tracker, box(msg::role{r}));
   send(ctx_->gateway, box(msg::role{r}));
@@ -299,6 +292,16 @@ void broadcast_actor::count_proposals(const std::vector<zab::persist_op>& ops) {
     }
     s.proposal_count += a->records.size();
   }
+}
+
+void broadcast_actor::report_status() {
+  const auto now_ms = ctx_->monotonic_ms();
+  report_due_ms_ = now_ms + replication_state::period_ms;
+  if (!ctx_->status) return;
+  const auto others = ctx_->stats.others.get();
+  replication_state now{status::report_replication(ctx_->config.id, peer_, now_ms), peer_.members(), others.linked};
+  status::add_learners(now.report, others.positions, others.logged, others.linked);
+  send(ctx_->status, box(std::move(now)));
 }
 
 void broadcast_actor::update_stats() {

@@ -88,6 +88,7 @@ commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   if (c.memory_bytes != 0) s.max_queued_write_bytes = std::min(s.max_queued_write_bytes, c.memory_bytes / 4);
   fit_to_memory(s, c.memory_bytes);
   s.alone = c.alone();
+  s.takes_mirror_orders = c.mirrors();
   if (!c.link_secret.empty()) s.operator_token = peer::operator_token(link_secret_of(c), c.ensemble);
   return s;
 }
@@ -185,6 +186,10 @@ caf::behavior commit_actor::make_behavior() {
         processor_.on_kerberos_result(std::move(*step), effects_);
         dispatch();
       },
+      [this](boxed<commit::mirror_order>& answer) {
+        processor_.on_mirror_answer(*answer, effects_);
+        dispatch();
+      },
       [this](boxed<commit::settings>& fresh) { processor_.replace_accounts(*fresh); },
       [this](boxed<msg::outcome>& m) {
         begin_step();
@@ -212,9 +217,9 @@ caf::behavior commit_actor::make_behavior() {
           send(ctx_->tracker, box(msg::touched{processor_.take_touched(), false}));  // its tick, too
           processor_.on_tick(ctx_->wall_ms(), effects_);
           admin::publish_traffic(ctx_->stats.dashboard, processor_.traffic());
-          publish_tenant_report();
           update_stats();
         });
+        publish_tenant_report();
       },
   };
 }
@@ -315,7 +320,7 @@ bool commit_actor::apply(zab::local_op& op) {
     processor_.on_space(limits->space_low);
     processor_.on_tree_limit(limits->tree_limit_bytes, limits->tree_limit_node);
   } else if (auto* r = std::get_if<zab::role_change>(&op)) {
-    role_ = r->role;
+    role_ = r->mirrors() ? commit::role::looking : r->role;  // Backups begin when the history is the ensemble's own.
     epoch_ = r->epoch;
     processor_.on_role(r->role, effects_, r->epoch);
     raise_level();
@@ -426,6 +431,7 @@ void commit_actor::dispatch() {
       processor_.on_outcome(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node may be asked", e);
   if (!e.questions.empty()) send(ctx_->node_actors, box(msg::questions{std::move(e.questions)}));
   for (auto& step : e.kerberos) send(ctx_->kerberos, box(std::move(step)));
+  for (auto& order : e.mirror_orders) send(ctx_->mirror, box(std::move(order)));
   if (e.limits) announce_limits(std::move(*e.limits));
   if (!e.throttled.empty()) announce_throttled(std::move(e.throttled));
   if (!e.stream.items.empty()) send(ctx_->notifier, box(std::move(e.stream)));
@@ -484,7 +490,7 @@ void commit_actor::update_stats() {
   s.sessions = db.session_count();
   s.local_sessions = processor_.local_sessions();
   if (processor_.read_only() && !s.read_only)
-    spdlog::warn("no leader can be found: clients that are content to read are served (read-only-mode)");
+    spdlog::warn("no leader can be found: serving only read-only clients (read-only-mode)");
   s.read_only = processor_.read_only();
   for (auto& warning : db.take_quota_warnings()) spdlog::warn(warning);
 }

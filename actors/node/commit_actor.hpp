@@ -7,6 +7,7 @@
 ///         changes, in order; msg::expired (session tracker); msg::replaced (broadcast: SNAP); msg::checkpointed;
 ///         msg::space (log writer);
 ///         commit::kerberos_step (Kerberos actor), which we sent there; commit::settings (reloader): new accounts;
+///         commit::mirror_order (mirror), which we sent there;
 ///         msg::peer_release (links): which level the ensemble may have;
 ///         msg::states_wanted (notifier), answered in the stream;
 ///         msg::read_past_records (notifier), passed to the log writer, whose msg::past_records go back with their ACLs;

@@ -26,12 +26,15 @@ struct node_context {
 
   node_config config;
   std::unique_ptr<const surroundings> around;
-  bool marked_new = false;  ///< The operator says that this node has never belonged to an ensemble.
+  bool marked_new = false;        ///< The operator says that this node has never belonged to an ensemble.
+  bool starts_as_mirror = false;  ///< ZAB rests until the mirror actor sends msg::take_over.
   node_stats stats;
   std::unique_ptr<audit::trail> audit;  ///< null: the configuration wants none
   caf::actor actor_gateway;             ///< null: no actor port
   caf::actor feed, node_actors;         ///< null: the configuration names no actors
   caf::actor backup;                    ///< null: it names no backups
+  caf::actor status;                    ///< null: in the simulator and in tests
+  caf::actor mirror;                    ///< null: the configuration has no key `mirror`
   caf::actor port_mover;                ///< null: no peer port. Not supervised: a name lookup may block it
   caf::actor kerberos;                  ///< null: no keytab
   caf::actor log_reader;                ///< null: the log writer reads by itself
@@ -57,7 +60,7 @@ struct node_context {
   std::vector<caf::actor*> others() {
     std::vector<caf::actor*> all{&gateway, &links,    &election,   &broadcast,   &commit,
                                  &tracker, &notifier, &log_writer, &checkpointer};
-    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup, &log_reader, &kerberos})
+    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup, &status, &mirror, &log_reader, &kerberos})
       if (*a) all.push_back(a);
     for (auto* list : {&more_gateways, &more_actor_gateways})
       for (auto& a : *list) all.push_back(&a);
@@ -78,17 +81,19 @@ using context_ptr = std::shared_ptr<node_context>;
 inline void stop_node_on_exception(caf::event_based_actor* self, const context_ptr& ctx, const char* name) {
   self->set_exception_handler([self, ctx, name](std::exception_ptr& p) -> caf::error {
     std::string why = "unknown exception";
+    std::string corruption;
     auto damage = persistence::damage::none;
     try {
       std::rethrow_exception(p);
     } catch (const persistence::data_damage& e) {
       why = e.what();
+      corruption = e.found();
       damage = persistence::damage::suspected;
     } catch (const std::exception& e) {
       why = e.what();
     } catch (...) {
     }
-    self->send(ctx->supervisor, box(msg::fatal{std::string(name) + ": " + why, damage}));
+    self->send(ctx->supervisor, box(msg::fatal{std::string(name) + ": " + why, damage, corruption}));
     return caf::sec::runtime_error;
   });
 }

@@ -117,7 +117,7 @@ void log_writer::flush() {
   auto us = static_cast<std::uint64_t>(ctx_->around->monotonic_us() - before);
   s.log_writes.add(us);
   if (us >= slow_write_us)
-    s.events.add(recent_event::kind::node, 0, fmt::format("took {} ms to write to its log", us / 1000));
+    s.events.add(recent_event::kind::node, 0, fmt::format("took {} ms to write its transaction log", us / 1000));
   std::uint64_t appended = 0;
   for (auto& op : waiting_) {
     if (auto* a = std::get_if<zab::append_records>(&op)) {

@@ -22,6 +22,7 @@
 #include "actors/http/server.hpp"
 #include "actors/io/io_threads.hpp"
 #include "actors/io/resolver.hpp"
+#include "actors/mirror/mirror_actor.hpp"
 #include "actors/node/broadcast_actor.hpp"
 #include "actors/node/checkpointer.hpp"
 #include "actors/node/commit_actor.hpp"
@@ -36,6 +37,7 @@
 #include "actors/node/session_tracker_actor.hpp"
 #include "actors/node/signals.hpp"
 #include "actors/node/startup.hpp"
+#include "actors/node/status_actor.hpp"
 #include "actors/node/supervisor.hpp"
 #include "actors/node/watch_notifier_actor.hpp"
 #include "actors/peer/peer_links.hpp"
@@ -71,6 +73,7 @@ gateway::options gateway_of(const node_config& c) {
   o.admin.hides_paths = !c.enforced_schemes.empty();
   o.admin.clickhouse_keeper = c.clickhouse_keeper;
   o.admin.conf = conf_report_of(c);
+  if (c.mirrors()) o.max_first_frame += mirror::max_piece_bytes;
   fit_to_memory(o, c.memory_bytes, c.serves_actors() ? 2 : 1);
   return o;
 }
@@ -134,10 +137,11 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   const auto load_time = std::chrono::steady_clock::now() - opening;
   if (!storage.warning.empty()) spdlog::warn(storage.warning);
   if (const auto remark = persistence::warn_of_network(config.data_dir); !remark.empty()) spdlog::warn(remark);
-  if (!storage.healing.empty()) spdlog::error(storage.healing);
+  if (!storage.healing.empty()) spdlog::warn(storage.healing);
   if (storage.copied && !storage_of(config).decides_alone) spdlog::warn(persistence::advice_on_copy(config.data_dir));
   auto log_state = persistence::state_of(storage);
   auto applied = storage.database->zxid();
+  auto mirror_start = mirror_start_of(config, storage);
   auto links = links_of(given, config, storage);
   spdlog::info(fmt::format("data of {}: checkpoint at {:#x} with {} znodes, log from {:#x} to {:#x}, epoch {}",
                            config.data_dir.string(), applied, storage.database->node_count(), log_state.base,
@@ -149,11 +153,13 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   caf::actor_system system(caf_config);
   io::io_thread loop(system);
   io::io_threads more_threads(system, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once);
+  io::io_threads mirror_thread(system, mirror_start ? 1 : 0, end_at_once);
   auto loops = more_threads.loops();
   loops.insert(loops.begin(), &loop);
   caf::execution_unit* host = config.host_actors_on_io_thread ? &loop : nullptr;
   auto ctx = std::make_shared<node_context>(config, std::make_unique<real_surroundings>(config.data_dir));
   ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
+  ctx->starts_as_mirror = mirror_start && !mirror_start->note.taken_over;
   ctx->stats.of_clients.resize(loops.size());
   for (auto* each : loops)
     each->observe_turns([ctx](std::int64_t now_ms, std::uint64_t duration_us, std::uint64_t work) {
@@ -190,6 +196,9 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     ctx->tracker = system.spawn<session_tracker_actor, caf::lazy_init>(host, ctx);
     ctx->broadcast = system.spawn<broadcast_actor, caf::lazy_init>(host, ctx, log_state, applied);
     ctx->election = system.spawn<election_actor, caf::lazy_init>(host, ctx);
+    if (mirror_start) ctx->mirror = spawn_mirror(system, *mirror_thread.loops().front(), ctx, std::move(*mirror_start));
+    ctx->status = system.spawn<status_actor, caf::lazy_init>(
+        host, ctx, detect_deployment(config, source.file, source.is_zoo_cfg), given.membership());
     node_tls tls(*ctx);
     if (!config.audit_file.empty()) ctx->audit = std::make_unique<audit::trail>(config.audit_file, config.audit_form);
     links.boot = static_cast<std::uint64_t>(std::random_device{}()) << 32 | std::random_device{}();
@@ -244,6 +253,9 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
                 "x509-super-user"});
     reload.add("the limits on clients", limits_hook(*ctx),
                {"limits", "max-client-connections", "max-outstanding", "slow-request"});
+    reload.add("the list of members", [ctx](const node_config& fresh) {
+      caf::anon_send(ctx->status, box(listed_members{fresh.membership()}));
+    });
     const auto shut_down = [&](const char* name) {
       manager.stopping();
       caf::anon_send(ctx->supervisor, box(msg::shut_down{name}));
@@ -251,7 +263,9 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     on_signal.deliver_to(loop, shut_down, [&] { reload.request(); });
 
     ctx->stats.started_ms = ctx->monotonic_ms(), ctx->stats.started_wall_ms = ctx->wall_ms();
-    caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit, ctx->backup});
+    caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit, ctx->backup,
+                                           ctx->mirror, ctx->status});
+    if (ctx->mirror) caf::anon_send(ctx->mirror, box(msg::tick{ctx->monotonic_ms()}));  // its first message: it begins
     gateway::start_gateways(client_port, ctx->commit);
     if (!actor_port.empty()) gateway::start_gateways(actor_port, ctx->commit);
     if (ctx->node_actors) caf::anon_send(ctx->node_actors, box(msg::questions{}));  // its first message: it begins

@@ -18,6 +18,8 @@ namespace troupe {
 struct reload_source {
   node_config at_start;                        ///< as `load` returned it
   std::function<configuration_result()> load;  ///< reads the same files and flags again
+  std::filesystem::path file{};
+  bool is_zoo_cfg = false;
 };
 
 class reloader {

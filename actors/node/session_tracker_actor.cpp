@@ -2,6 +2,7 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/admin/report_sources.hpp"
@@ -37,8 +38,10 @@ caf::behavior session_tracker_actor::make_behavior() {
       },
       [this](boxed<msg::role>& m) {
         role_ = m->what.role;
-        role_ == commit::role::leading ? tracker_.start_leading(ctx_->monotonic_ms()) : tracker_.stop_leading();
+        if (role_ != commit::role::leading) return tracker_.stop_leading();
+        tracker_.start_leading(std::max(ctx_->monotonic_ms(), grace_until_ms_));
       },
+      [this](boxed<msg::session_grace>& m) { grace_until_ms_ = m->until_ms; },
   };
 }
 
@@ -50,13 +53,13 @@ void session_tracker_actor::on_tick(std::int64_t now_ms) {
   waits_ = stood_still;
   if (stood_still)
     ctx_->stats.events.add(recent_event::kind::node, 0,
-                           fmt::format("stood still for {} ms: paused, swapped out, or too busy", now_ms - before));
+                           fmt::format("was stalled for {} ms: paused, swapped out, or too busy", now_ms - before));
   if (role_ == commit::role::leading) {
     if (stood_still) return;
     if (auto e = tracker_.expired(now_ms); !e.empty()) {
       for (const auto session : e)
         ctx_->stats.events.add(recent_event::kind::mishap, session,
-                               "expired: the leader had heard nothing of its client for the whole timeout");
+                               "expired: the leader had received nothing from its client for the session timeout");
       ctx_->stats.sessions_expired += e.size();
       send(ctx_->commit, box(msg::expired{std::move(e)}));
     }

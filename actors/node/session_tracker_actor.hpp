@@ -27,7 +27,8 @@ class session_tracker_actor : public io::pinned_actor {
   session::session_tracker tracker_;
   commit::role role_ = commit::role::looking;
   std::int64_t ticked_ms_ = 0;
-  bool waits_ = false;  ///< the last tick came late, and nobody expired by it
+  bool waits_ = false;               ///< the last tick came late, and nobody expired by it
+  std::int64_t grace_until_ms_ = 0;  ///< msg::session_grace, from the mirror
 };
 
 }  // namespace troupe::actors

@@ -1,6 +1,5 @@
 #include "actors/node/startup.hpp"
 
-#include "actors/node/broadcast_actor.hpp"
 #include "cluster/zab/member_history.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/known_members.hpp"
@@ -8,10 +7,7 @@
 namespace troupe::actors {
 
 node_config with_known_members(node_config config, persistence::medium& on) {
-  if (const auto known = persistence::read_known_members(config.data_dir, on)) {
-    warn_of_stale_members(config, *known);
-    config.take_members(*known);
-  }
+  if (const auto known = persistence::read_known_members(config.data_dir, on)) config.take_members(*known);
   return config;
 }
 

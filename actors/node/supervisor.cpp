@@ -16,8 +16,18 @@ constexpr std::chrono::seconds most_handing_over{2};
 
 std::string text_of(const zab::role_change& now) {
   if (now.role == commit::role::leading) return fmt::format("leads epoch {}", now.epoch);
+  if (now.mirrors()) return fmt::format("mirrors ZooKeeper in epoch {}", now.epoch);
   if (now.role == commit::role::following) return fmt::format("follows node {} in epoch {}", now.leader, now.epoch);
   return "is looking for a leader";
+}
+
+void log_reason_for_stop(const msg::fatal& reason, bool repairs) {
+  if (!repairs)
+    spdlog::critical(fmt::format("stopping: {}", reason.why));
+  else if (reason.corruption.empty())
+    spdlog::error(fmt::format("{}. The node restarts, and copies the data from its peers", reason.why));
+  else
+    spdlog::warn(fmt::format("{}. The node restarts, and repairs this from its peers", reason.corruption));
 }
 
 }  // namespace
@@ -45,12 +55,12 @@ caf::behavior supervisor::make_behavior() {
   });
   return {
       [this](boxed<msg::fatal>& m) {
-        if (!stopping_) spdlog::critical(fmt::format("stopping: {}", m->why));
+        const bool repairs = m->damage != persistence::damage::none &&
+                             !decides_alone_.value_or(ctx_->config.membership().quorum({ctx_->config.id}));
+        if (!stopping_) log_reason_for_stop(*m, repairs);
         stop(1);
         // The end of the actor that threw may have been heard of before.
-        if (m->damage == persistence::damage::none ||
-            decides_alone_.value_or(ctx_->config.membership().quorum({ctx_->config.id})))
-          return;
+        if (!repairs) return;
         ctx_->around->note_damage(m->damage);
         if (code_ == 1) code_ = starts_again;
       },

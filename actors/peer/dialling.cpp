@@ -34,6 +34,18 @@ bool peer_links::may_log() {
   return true;
 }
 
+/// A peer that is down fails every second. Each reason is logged once, and then rarely.
+bool peer_links::is_new_problem(node_id peer, const std::string& why) {
+  constexpr std::int64_t repeat_ms = 600'000;
+  constexpr std::size_t max_problems = 1'000;
+  const auto now_ms = loop_.now_ms();
+  const auto known = logged_problems_.find({peer, why});
+  if ((known != logged_problems_.end() && now_ms < known->second) || !may_log()) return false;
+  if (logged_problems_.size() >= max_problems) logged_problems_.clear();
+  logged_problems_[{peer, why}] = now_ms + repeat_ms;
+  return true;
+}
+
 void peer_links::on_ready(int, std::uint32_t) {
   sockaddr_storage from{};
   auto fd = listener_.accept(from);
@@ -52,7 +64,7 @@ void peer_links::on_ready(int, std::uint32_t) {
   auto silent = [](auto& l) { return is_stranger(l->state); };
   auto pending = std::count_if(links_.begin(), links_.end(), silent);
   if (static_cast<std::size_t>(pending) > options_.max_handshakes)
-    drop(**std::find_if(links_.begin(), links_.end(), silent), "too many others have not said who they are");
+    drop(**std::find_if(links_.begin(), links_.end(), silent), "too many connections are waiting for their handshake");
 }
 
 /// The port has moved. Established links stay.
@@ -114,8 +126,9 @@ void peer_links::connect_to(peer_state& p, const io::resolved& r) {
   if (!r.addresses.empty()) target.addresses = r.addresses;
   if (p.up || p.dialling) return;
   auto failed = [&](const std::string& why) {
-    p.trouble = why;
-    if (may_log()) spdlog::info(fmt::format("link to node {} ({}:{}): {}", to.id, to.host, to.port, why));
+    stats_.others.set_problem(to.id, why);
+    if (is_new_problem(to.id, why))
+      spdlog::info(fmt::format("cannot connect to node {} ({}:{}): {}", to.id, to.host, to.port, why));
     dial_later(p, p.dial_backoff_ms);
   };
   if (target.addresses.empty()) return failed(r.error);
@@ -138,20 +151,30 @@ void peer_links::dial_later(peer_state& p, std::int64_t& backoff_ms) {
 void peer_links::establish(link& l, node_id from) {
   auto& p = *find(from);
   if (p.up)
-    drop(*p.up, fmt::format("a newer one, from {}, takes its place; if that goes on, two nodes have the id {}",
-                            l.address, from));
+    drop(*p.up, fmt::format("a new connection from {} replaces it; if this recurs, two nodes have the id {}", l.address,
+                            from));
   if (p.dialling == &l) p.dialling = nullptr;
   p.up = &l;
   p.dial_backoff_ms = 0;
   p.target().dials = 0;
   l.peer = from, l.state = link::phase::up;
   ++stats_.links_up;
-  spdlog::info(fmt::format("link with node {} ({}) is up{}", from, l.address, l.secured ? ", with TLS" : ""));
-  stats_.events.add(recent_event::kind::node, 0, fmt::format("has a link with node {}", from));
+  spdlog::info(
+      fmt::format("peer connection with node {} ({}) is up{}", from, l.address, l.secured ? ", with TLS" : ""));
+  stats_.events.add(recent_event::kind::node, 0, fmt::format("is connected to node {}", from));
+  std::erase_if(logged_problems_, [&](const auto& problem) { return problem.first.first == from; });
   report(from, true);
 }
 
-void peer_links::drop(link& l, std::string why) {
+/// Both ends close a connection whenever a role ends. If the peer stays away, the finding `node-down` follows.
+void peer_links::log_lost_connection(const link& l, const std::string& why, bool expected) {
+  if (why.empty()) return;
+  spdlog::log(expected ? spdlog::level::info : spdlog::level::warn,
+              fmt::format("peer connection with node {} ({}) is down: {}", l.peer, l.address, why));
+  stats_.events.add(recent_event::kind::node, 0, fmt::format("lost its connection to node {}: {}", l.peer, why));
+}
+
+void peer_links::drop(link& l, const std::string& why, bool expected) {
   auto was = l.state;
   if (was == link::phase::gone) return;
   l.state = link::phase::gone;
@@ -162,12 +185,11 @@ void peer_links::drop(link& l, std::string why) {
   l.fd.reset();
   if (auto* p = find(l.peer)) {
     if (p->dialling == &l) p->dialling = nullptr;
-    p->trouble = why;
+    stats_.others.set_problem(l.peer, why);
     if (was == link::phase::up && p->up == &l) {
       p->up = nullptr;
       --stats_.links_up;
-      spdlog::warn(fmt::format("link with node {} ({}) is down: {}", l.peer, l.address, why));
-      stats_.events.add(recent_event::kind::node, 0, fmt::format("lost its link with node {}: {}", l.peer, why));
+      log_lost_connection(l, why, expected);
       report(l.peer, false);
     }
     if (!p->stranger || in_file(l.peer) != nullptr) {
@@ -182,8 +204,11 @@ void peer_links::drop(link& l, std::string why) {
   if (was != link::phase::up) {
     if (is_stranger(was)) ++stats_.links_refused;
     const auto level = why.starts_with("ensemble id mismatch") ? spdlog::level::warn : spdlog::level::info;
-    if (may_log())
-      spdlog::log(level, fmt::format("{} {}: {}", is_stranger(was) ? "peer port: closed" : "link to", l.address, why));
+    if (is_new_problem(l.peer, why)) {
+      const auto what = is_stranger(was) ? "peer port: closed " + l.address
+                                         : fmt::format("cannot connect to node {} ({})", l.peer, l.address);
+      spdlog::log(level, fmt::format("{}: {}", what, why));
+    }
   }
   auto it = std::find_if(links_.begin(), links_.end(), [&](auto& o) { return o.get() == &l; });
   gone_.push_back(std::move(*it));

@@ -16,7 +16,16 @@ namespace troupe::peer {
 
 static_assert(std::endian::native == std::endian::little, "headers are written as they stand in memory");
 
-enum class kind : std::uint16_t { hello = 1, heartbeat = 2, election = 3, zab = 4, proof = 5, backup = 6 };
+enum class kind : std::uint16_t {
+  hello = 1,
+  heartbeat = 2,
+  election = 3,
+  zab = 4,
+  proof = 5,
+  backup = 6,
+  status = 7,
+  mirror = 8
+};
 
 struct header {
   std::uint32_t size = 0;

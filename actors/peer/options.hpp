@@ -49,7 +49,6 @@ struct options {
   std::int64_t heartbeat_ms = 500;            ///< a link with nothing to say says so
   std::int64_t timeout_ms = 3'000;            ///< silence after which a link is closed; more than 2 heartbeats
   std::int64_t handshake_timeout_ms = 3'000;  ///< from accept or dial until both Hellos
-  std::int64_t report_ms = 30'000;            ///< without a leader, the log says so often who is missing
   std::int64_t call_all_after_ms = 1'000;     ///< a member that should have called and has not is dialled then
   std::int64_t min_backoff_ms = 20, max_backoff_ms = 1'000;  ///< between dials: doubles, less up to half at random
 

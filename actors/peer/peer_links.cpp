@@ -38,7 +38,7 @@ caf::behavior peer_links::make_behavior() {
       [this](boxed<msg::drop_link>& d) {
         auto* p = find(d->peer);
         if (p && p->up) flush(*p->up);  // the last word may say who leads next
-        if (p && p->up) drop(*p->up, "we were asked to");
+        if (p && p->up) drop(*p->up, {});
       },
       [this](boxed<msg::ensemble_level>& m) { on_level(m->level); },
       [this](boxed<msg::members>& m) { on_members(m->now); },
@@ -64,13 +64,15 @@ void peer_links::on_exit() {
   links_.clear(), gone_.clear(), dirty_.clear(), peers_.clear();
   stats_.links_up = 0;
   if (resolver_) send_exit(resolver_, caf::exit_reason::user_shutdown);
-  resolver_ = election_ = broadcast_ = commit_ = backup_ = nullptr;
+  resolver_ = election_ = broadcast_ = commit_ = backup_ = mirror_ = status_ = nullptr;
   self_ = nullptr;  // whoever resumes us holds a reference of its own
 }
 
 void peer_links::begin(const start& s) {
   election_ = s.election, broadcast_ = s.broadcast, commit_ = s.commit;
   backup_ = s.backup;
+  mirror_ = s.mirror;
+  status_ = s.status;
   if (std::exchange(started_, true)) return;
   resolver_ = s.resolver;
   if (options_.certificates)
@@ -84,11 +86,13 @@ void peer_links::begin(const start& s) {
 
 void peer_links::send_frames(const msg::peer_send& m) {
   constexpr auto accepts_backup_frames = level_since("Hello.version: accepts the frames of backup.capnp");
+  constexpr auto accepts_status_frames = level_since("Hello.version: accepts the frames of status.capnp");
   for (auto& f : m.frames) {
-    if (f.what == msg::channel::backup) {
+    if (f.what == msg::channel::backup || f.what == msg::channel::status || f.what == msg::channel::mirror) {
+      const auto needed = f.what == msg::channel::status ? accepts_status_frames : accepts_backup_frames;
       std::vector<node_id> receivers;  // sending may drop a link, and its peer with it
       for (const auto& p : peers_)
-        if (p.up && p.up->level >= accepts_backup_frames) receivers.push_back(p.who.id);
+        if (p.up && p.up->level >= needed) receivers.push_back(p.who.id);
       for (const auto to : receivers) send_frame(to, f.what, f.body);
     } else {
       send_frame(f.to, f.what, f.body);
@@ -102,7 +106,8 @@ void peer_links::send_frame(node_id to, msg::channel what, const shared_bytes& b
   p->up->out.push(static_cast<kind>(what), body);
   touch(*p->up);
   if (p->up->out.waiting() > options_.max_output) flush(*p->up);
-  if (p->up && p->up->out.waiting() > options_.max_output) drop(*p->up, "it takes less than we have to say");
+  if (p->up && p->up->out.waiting() > options_.max_output)
+    drop(*p->up, "the peer reads too slowly, and the send queue is full");
 }
 
 void peer_links::touch(link& l) {
@@ -121,7 +126,7 @@ void peer_links::before_wait() {
 
 void peer_links::flush(link& l) {
   auto n = l.flush();
-  if (n < 0) return drop(l, l.secured ? l.why() : "it is broken");
+  if (n < 0) return drop(l, l.secured ? l.why() : "a write to the socket failed");
   if (n > 0) l.sent_ms = loop_.now_ms(), stats_.link_bytes_sent += static_cast<std::uint64_t>(n);
   std::uint32_t events = l.out.empty() ? +EPOLLIN : EPOLLIN | EPOLLOUT;
   if (events != l.events) loop_.modify(l.fd.get(), l.events = events);
@@ -132,11 +137,11 @@ void peer_links::on_tick(std::int64_t now_ms) {
     auto& l = *links_[i];
     if (l.state == link::phase::up) {
       if (now_ms - l.heard_ms > options_.timeout_ms)
-        drop(l, fmt::format("it was silent for {} ms", now_ms - l.heard_ms));
+        drop(l, fmt::format("nothing was received for {} ms (link-timeout)", now_ms - l.heard_ms));
       else if (now_ms - l.sent_ms >= options_.heartbeat_ms && l.out.empty())
         l.out.push(kind::heartbeat, {}), touch(l);
     } else if (now_ms - l.since_ms > options_.handshake_timeout_ms) {
-      drop(l, "no Hello in time");
+      drop(l, "the connection or its handshake timed out");
     }
     if (l.state != link::phase::gone) ++i;  // drop takes it out of links_
   }
@@ -146,7 +151,6 @@ void peer_links::on_tick(std::int64_t now_ms) {
   stats_.resources.peer_output_bytes = longest_queue_bytes;
   if (!started_) return;
   if (led_ms_ == 0 || stats_.role != node_stats::role_is::looking) led_ms_ = now_ms;
-  tell_who_is_missing(now_ms);
   if (std::exchange(accept_later_, false)) loop_.modify(listener_.fd.get(), EPOLLIN);
   for (auto& p : peers_) {
     if (p.up || p.linked_ms == 0) p.linked_ms = now_ms;
@@ -187,26 +191,6 @@ void peer_links::on_members(const zab::membership& now) {
   for (auto& p : peers_) p.stranger = !now.find(p.who.id);
   std::erase_if(peers_,
                 [&](auto& p) { return p.stranger && !in_file(p.who.id) && !p.up && !p.dialling && !p.resolving; });
-}
-
-void peer_links::tell_who_is_missing(std::int64_t now_ms) {
-  if (stats_.role != node_stats::role_is::looking || peers_.empty() || leaderless_since_ms_ == 0)
-    leaderless_since_ms_ = now_ms;
-  if (now_ms - leaderless_since_ms_ < options_.report_ms) return;
-  leaderless_since_ms_ = now_ms;
-  std::string missing;
-  for (auto& p : peers_) {
-    if (p.up || p.stranger) continue;
-    const char* unheard =
-        p.who.id < options_.self ? "is not reached yet" : "has not called yet, and is to call this node";
-    missing += fmt::format("{}node {} ({}:{}): {}", missing.empty() ? "" : "; ", p.who.id, p.who.host, p.who.port,
-                           p.trouble.empty() ? unheard : p.trouble);
-  }
-  const auto text =
-      "no leader can be found. " +
-      (missing.empty() ? "All nodes are linked: their logs say what they wait for" : "Missing: " + missing);
-  spdlog::warn(text);
-  stats_.events.add(recent_event::kind::node, 0, text);
 }
 
 void peer_links::tell_release(node_id peer, bool up, const hello_result& said) {

@@ -8,13 +8,14 @@
 ///         msg::ensemble_level (commit): who knows less is refused from now on; msg::members (broadcast): whom we dial, and where;
 ///         msg::tick (the I/O thread): heartbeats, silence, dials; io::resolved (the resolver);
 ///         io::listener, which replaces its own, and msg::client_address (port mover)
-/// Sends   msg::peer_frames -> election, broadcast or backup, by channel; msg::link_state -> both; msg::receiving -> broadcast;
+/// Sends   msg::peer_frames -> election, broadcast, backup or status, by channel; msg::link_state -> both; msg::receiving -> broadcast;
 ///         msg::peer_release -> commit
 /// Dies    with the node, closing every link.
 /// Invariants: what arrives from a peer is between its `up` and its `down`, in the order in which the peer sent it; a
 /// frame for a peer without a link is dropped (ZAB and the election hear of the link's state and start anew).
 
 #include <caf/actor.hpp>
+#include <map>
 #include <memory>
 #include <random>
 #include <string>
@@ -39,6 +40,8 @@ struct start {
   caf::actor resolver{};  ///< none: the links spawn one when a name needs it. It ends with them
   caf::actor commit{};    ///< hears of the peers' releases; none: nobody does
   caf::actor backup{};    ///< none: frames of that channel are dropped
+  caf::actor mirror{};    ///< the same
+  caf::actor status{};    ///< likewise
 };
 
 class peer_links final : public io::pinned_actor, public io::turn_hook, public io::fd_handler, public link_owner {
@@ -70,7 +73,6 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
     dial_target listed{};              ///< its address in the membership
     dial_target configured{};          ///< its address in the configuration file
     bool dials_configured = false;     ///< the present or the last dial goes there
-    std::string trouble{};             ///< why there is no link, as far as we know
     bool stranger = false;             ///< it is not a member: it calls us, unless the file lists it
     bool dial_open = false;            ///< the next time: it does not speak TLS yet
 
@@ -82,7 +84,6 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   void send_frames(const msg::peer_send&);
   void send_frame(node_id to, msg::channel, const shared_bytes& body);
   void on_tick(std::int64_t now_ms);
-  void tell_who_is_missing(std::int64_t now_ms);
   void before_wait() override;
   void flush(link&);
   void touch(link&);
@@ -105,7 +106,10 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   link& adopt(io::descriptor, node_id expected, link::phase);
   bool watch(link&, std::uint32_t events);  ///< false: the kernel has no room for it, and it is dropped
   void establish(link&, node_id from);
-  void drop(link&, std::string why);
+  /// An expected end is routine, and is not logged as a warning. Without `why` this node has closed it on purpose.
+  void drop(link&, const std::string& why, bool expected = false);
+  void log_lost_connection(const link&, const std::string& why, bool expected);
+  bool is_new_problem(node_id, const std::string& why);
   peer_state* find(node_id);
   bool may_log();
 
@@ -135,7 +139,7 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   io::listener listener_;
   options options_;  ///< constant but for what a node without data learns of its ensemble
   node_stats& stats_;
-  caf::actor election_, broadcast_, resolver_, commit_, backup_;
+  caf::actor election_, broadcast_, resolver_, commit_, backup_, mirror_, status_;
   caf::strong_actor_ptr self_;  ///< the loop points at us: we live until on_exit
 
   level_t level_;                                ///< of the ensemble
@@ -149,9 +153,10 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   std::vector<msg::peer_frame> for_election_, for_broadcast_;
   std::minstd_rand random_;  ///< of the back-off only
   std::int64_t log_again_ms_ = 0;
-  std::int64_t leaderless_since_ms_ = 0;  ///< or when the log last said who is missing
-  bool is_stranger_ = false;              ///< we are no member: nobody calls us
-  std::int64_t led_ms_ = 0;               ///< when there was a leader last
+  /// When each problem may be logged again, by peer and reason. Peer 0 stands for callers that have not identified themselves.
+  std::map<std::pair<node_id, std::string>, std::int64_t> logged_problems_;
+  bool is_stranger_ = false;  ///< we are no member: nobody calls us
+  std::int64_t led_ms_ = 0;   ///< when there was a leader last
 };
 
 /// Spawns it hosted by `loop`. It listens and dials once it got `start`.

@@ -62,7 +62,7 @@ void peer_links::receive_some(link& l) {
   auto n = l.receive(data, size);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
   if (n < 0) return drop(l, l.why());
-  if (n == 0) return drop(l, "the other end closed it");
+  if (n == 0) return drop(l, "the peer closed the connection", true);
   l.in.add(static_cast<std::size_t>(n));
   l.heard_ms = loop_.now_ms();
   stats_.link_bytes_received += static_cast<std::uint64_t>(n);
@@ -77,7 +77,7 @@ void peer_links::receive_some(link& l) {
     const bool of_handshake = what == kind::hello || what == kind::proof;
     const bool expected = up ? !of_handshake : what == (l.state == link::phase::proving ? kind::proof : kind::hello);
     if (r == frame_reader::result::malformed || !expected || (what == kind::heartbeat && !body.empty())) {
-      wrong = "sent what is no frame of ours";
+      wrong = "the peer sent a malformed frame";
       break;
     }
     if (!up) {
@@ -90,6 +90,12 @@ void peer_links::receive_some(link& l) {
       // A copy, because the backup actor may be slow to release the receive buffer.
       std::vector<msg::peer_frame> heartbeat{{l.peer, msg::channel::backup, shared_bytes::copy_of(body.view())}};
       hand_on(heartbeat, backup_);
+    } else if (what == kind::mirror && mirror_) {
+      std::vector<msg::peer_frame> seal{{l.peer, msg::channel::mirror, shared_bytes::copy_of(body.view())}};
+      hand_on(seal, mirror_);
+    } else if (what == kind::status && status_) {
+      std::vector<msg::peer_frame> report{{l.peer, msg::channel::status, std::move(body)}};
+      hand_on(report, status_);
     }
   }
   hand_on(for_election_, election_);
@@ -184,9 +190,10 @@ void peer_links::welcome(link& l, const hello_result& said) {
     auto& newcomer = peers_.emplace_back();
     newcomer.who.id = said.from;
     newcomer.stranger = true;
-    spdlog::warn(fmt::format("node {} ({}) is no member of the ensemble: it learns, and has no vote until it is one",
+    spdlog::warn(fmt::format("node {} ({}) is not a member of the ensemble: it replicates the data, but has no vote",
                              said.from, l.address));
   }
+  stats_.others.set_handshake(said.from, said.says.known, said.clients);
   establish(l, said.from);
   tell_release(said.from, true, said);
 }

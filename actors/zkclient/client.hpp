@@ -82,6 +82,12 @@ class client {
   client(const client&) = delete;
   client& operator=(const client&) = delete;
 
+  /// Sends a four-letter word, or other bytes that need no session, to the one server in `options.servers`. Returns all that
+  /// the server sends before it closes the connection.
+  static std::string ask_once(client_options options, std::string_view bytes);
+  /// True if something accepts a TCP connection at "host:port". Nothing is sent.
+  static bool is_listening(const std::string& server);
+
   using answer = std::function<void(zk::err, jute::reader& body)>;
   /// Answers come in the order of the requests, during later calls of this and of `wait`; they must not send.
   void send(zk::op, const std::function<void(jute::writer&)>& body, answer);
@@ -110,6 +116,9 @@ class client {
 
  private:
   using clock = std::chrono::steady_clock;
+
+  struct without_session {};
+  client(client_options, without_session);
 
   void connect(const std::string& server);
   void start_tls(const std::string& host);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "cluster/backup/catalog.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::backup {
@@ -38,6 +39,8 @@ struct archive_state {
   std::uint64_t failures = 0;
   std::uint32_t consecutive_failures = 0;
   std::string problem{};  ///< the last failure; empty once an attempt has succeeded
+
+  backup::catalog catalog{};
 
   /// Every transaction from `restorable_from` to `archived` can be restored.
   bool restorable() const { return archived != 0 && !unavailable && !damaged; }

@@ -115,7 +115,11 @@ work_order coordinator::order() const {
 status coordinator::current_status(std::int64_t now_ms) const {
   status now;
   now.archive = record_.state;
-  now.worker = worker_is_alive(now_ms) ? assigned_.worker : node_id{0};
+  // Two nodes without a vote have no connection to each other. The leader hears every node, and replaces a dead worker.
+  const bool hears_leader = std::any_of(candidates_.begin(), candidates_.end(), [&](const auto& entry) {
+    return entry.first != settings_.self && entry.second.leading && is_available(entry.second, now_ms);
+  });
+  now.worker = worker_is_alive(now_ms) || hears_leader ? assigned_.worker : node_id{0};
   now.active = job().has_value() && !node_.legacy_worker;
   now.lag_ms = lag_.lag_ms();
   now.late = lag_.late();
@@ -230,8 +234,9 @@ void coordinator::measure_lag(std::int64_t now_ms, effects& fx) {
   const auto news = lag_.look(now_ms, node_.committed, record_.state.archived);
   if (news == archive_lag::news::caught_up) fx.log.push_back({severity::info, "the repository has caught up"});
   if (news != archive_lag::news::late) return;
-  const auto where = worker_is_alive(now_ms) ? "see the server log of node " + std::to_string(assigned_.worker)
-                                             : std::string("no node takes backups");
+  const auto worker = current_status(now_ms).worker;
+  const auto where =
+      worker != 0 ? "see the server log of node " + std::to_string(worker) : std::string("no node takes backups");
   fx.log.push_back({severity::warning, "the transactions of the last " + std::to_string(lag_.lag_ms() / 1000) +
                                            " s are not in the repository; " + where});
 }

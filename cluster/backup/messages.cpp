@@ -1,7 +1,9 @@
 #include "cluster/backup/messages.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 
+#include "cluster/backup/archive_codec.hpp"
 #include "schema/backup.capnp.h"
 #include "schema/flat_message.hpp"
 
@@ -15,12 +17,64 @@ std::string shortened(std::string_view text) {
   return std::string(text.substr(0, longest_text));
 }
 
+std::string shortened_name(std::string_view name) {
+  constexpr std::size_t longest_name = 100;
+  return std::string(name.substr(0, longest_name));
+}
+
+void write_catalog(wire::ArchiveState::Builder to, const catalog& from) {
+  auto bases = to.initBases(static_cast<unsigned>(from.bases.size()));
+  for (unsigned i = 0; i < bases.size(); ++i) {
+    bases[i].setTakenMs(from.bases[i].taken_ms);
+    bases[i].setLast(from.bases[i].last);
+    bases[i].setBytes(from.bases[i].bytes);
+  }
+  auto ranges = to.initRanges(static_cast<unsigned>(from.ranges.size()));
+  for (unsigned i = 0; i < ranges.size(); ++i) {
+    ranges[i].setFirst(from.ranges[i].first);
+    ranges[i].setLast(from.ranges[i].last);
+    ranges[i].setFirstMs(from.ranges[i].first_ms);
+    ranges[i].setLastMs(from.ranges[i].last_ms);
+    ranges[i].setFollowedBy(static_cast<wire::ArchiveState::Ending>(from.ranges[i].followed_by));
+  }
+  auto tests = to.initTests(static_cast<unsigned>(from.tests.size()));
+  for (unsigned i = 0; i < tests.size(); ++i) {
+    tests[i].setAtMs(from.tests[i].at_ms);
+    tests[i].setResult(static_cast<wire::ArchiveState::Outcome>(from.tests[i].result));
+  }
+}
+
+/// A value that only a later release knows becomes the last one that this release knows.
+template <class Enum, class WireEnum>
+Enum at_most(Enum last, WireEnum value) {
+  return static_cast<Enum>(std::min(static_cast<unsigned>(value), static_cast<unsigned>(last)));
+}
+
+catalog read_catalog(wire::ArchiveState::Reader from) {
+  const auto bases = from.getBases();
+  const auto ranges = from.getRanges();
+  const auto tests = from.getTests();
+  if (bases.size() > catalog::max_bases || ranges.size() > catalog::max_ranges || tests.size() > catalog::max_tests)
+    throw std::runtime_error("the catalog of backups is too long");
+  catalog to;
+  to.bases.reserve(bases.size());
+  for (const auto one : bases) to.bases.push_back({one.getTakenMs(), one.getLast(), one.getBytes()});
+  to.ranges.reserve(ranges.size());
+  for (const auto one : ranges) {
+    to.ranges.push_back({one.getFirst(), one.getLast(), one.getFirstMs(), one.getLastMs(),
+                         at_most(catalog::ending::new_timeline, one.getFollowedBy())});
+  }
+  to.tests.reserve(tests.size());
+  for (const auto one : tests) to.tests.push_back({one.getAtMs(), at_most(catalog::outcome::skipped, one.getResult())});
+  return to;
+}
+
 void write(wire::ArchiveState::Builder to, const archive_state& from) {
   to.setRepositoryId(from.repository_id);
   to.setLocation(from.location);
   to.setUnavailable(from.unavailable);
   to.setCheckedMs(from.checked_ms);
-  to.setBaseName(shortened(from.base_name).c_str());
+  to.setBaseName(shortened_name(from.base_name).c_str());
   to.setBaseMs(from.base_ms);
   to.setRestorableFrom(from.restorable_from);
   to.setArchived(from.archived);
@@ -37,6 +91,7 @@ void write(wire::ArchiveState::Builder to, const archive_state& from) {
   to.setFailures(from.failures);
   to.setConsecutiveFailures(from.consecutive_failures);
   to.setProblem(shortened(from.problem).c_str());
+  write_catalog(to, from.catalog);
 }
 
 archive_state read(wire::ArchiveState::Reader from) {
@@ -45,7 +100,7 @@ archive_state read(wire::ArchiveState::Reader from) {
   to.location = from.getLocation();
   to.unavailable = from.getUnavailable();
   to.checked_ms = from.getCheckedMs();
-  to.base_name = shortened(wire::view(from.getBaseName()));
+  to.base_name = shortened_name(wire::view(from.getBaseName()));
   to.base_ms = from.getBaseMs();
   to.restorable_from = from.getRestorableFrom();
   to.archived = from.getArchived();
@@ -62,6 +117,7 @@ archive_state read(wire::ArchiveState::Reader from) {
   to.failures = from.getFailures();
   to.consecutive_failures = from.getConsecutiveFailures();
   to.problem = shortened(wire::view(from.getProblem()));
+  to.catalog = read_catalog(from);
   return to;
 }
 
@@ -98,6 +154,10 @@ shared_bytes encode(const heartbeat& from) {
   to.setLagMs(from.lag_ms);
   return wire::flatten(message);
 }
+
+void write_archive_state(wire::ArchiveState::Builder to, const archive_state& from) { write(to, from); }
+
+archive_state read_archive_state(wire::ArchiveState::Reader from) { return read(from); }
 
 heartbeat decode_heartbeat(const shared_bytes& bytes) {
   wire::flat_message message(bytes);

@@ -34,6 +34,7 @@ void effects::clear() {
   forward.clear();
   questions.clear();
   kerberos.clear();
+  mirror_orders.clear();
   sessions.clear();
   tree_sums.clear();
   level_missing = 0;
@@ -269,6 +270,11 @@ void commit_processor::on_kerberos_result(kerberos_step step, effects& fx) {
   impl_->reads.begin_step();
   impl_->authentication.on_kerberos_result(std::move(step), fx);
   if (auto* client = impl_->connections.find(conn)) impl_->router.resume(*client, fx);
+}
+
+void commit_processor::on_mirror_answer(const mirror_order& answer, effects& fx) {
+  if (auto* client = impl_->connections.find(answer.conn))
+    impl_->connections.send(*client, after_reply::close, fx, [&](jute::writer& out) { out.out() += answer.frame; });
 }
 
 void commit_processor::replace_accounts(const settings& fresh) {

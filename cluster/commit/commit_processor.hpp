@@ -79,6 +79,7 @@ struct settings {
   tenant_limits limits{};                     ///< of the configuration
   std::size_t write_window_bytes = std::size_t{256} << 10;  ///< the narrow window of pipeline/write_scheduler.hpp
   std::size_t max_queued_write_bytes = std::size_t{1} << 30;
+  bool takes_mirror_orders = false;  ///< somebody answers effects.mirror_orders
 };
 
 /// A tenant's rate has begun or ceased to hold the requests of a connection.
@@ -89,11 +90,12 @@ struct throttle_change {
 
 /// What one step wants done. Reused by the caller: `clear` keeps the capacity.
 struct effects {
-  stream_batch stream;                     ///< -> watch notifier
-  std::vector<prepared> proposals;         ///< leading -> broadcast
-  std::vector<forwarded_request> forward;  ///< following -> leader
-  std::vector<question> questions;         ///< -> actors of one's own in this node; each is answered by on_outcome
-  std::vector<kerberos_step> kerberos;     ///< -> Kerberos acceptor; each comes back by on_kerberos_result
+  stream_batch stream;                      ///< -> watch notifier
+  std::vector<prepared> proposals;          ///< leading -> broadcast
+  std::vector<forwarded_request> forward;   ///< following -> leader
+  std::vector<question> questions;          ///< -> actors of one's own in this node; each is answered by on_outcome
+  std::vector<kerberos_step> kerberos;      ///< -> Kerberos acceptor; each comes back by on_kerberos_result
+  std::vector<mirror_order> mirror_orders;  ///< -> mirror; each comes back by on_mirror_answer
   struct session_change {
     session_id session;
     std::int32_t timeout_ms;
@@ -163,6 +165,7 @@ class commit_processor {
   /// The answer to a question, or its error, whose body is a text.
   void on_outcome(std::uint64_t id, zk::err, std::string_view body, effects&);
   void on_kerberos_result(kerberos_step, effects&);
+  void on_mirror_answer(const mirror_order&, effects&);
   /// Takes the SASL users and the superusers from `fresh`, for logins from now on.
   void replace_accounts(const settings& fresh);
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The

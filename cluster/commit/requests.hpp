@@ -44,6 +44,13 @@ struct question {
   std::string actor, message;
 };
 
+/// An order of `troupe migrate` on its way to the mirror, or the answer on its way back.
+struct mirror_order {
+  conn_id conn = 0;
+  bool from_superuser = false;
+  std::string frame;
+};
+
 /// What the leader's preparation hands to broadcast, in order.
 struct prepared {
   shared_bytes txn;    ///< empty: no transaction, `reply` tells

@@ -133,14 +133,15 @@ std::optional<digest_md5_outcome> check_digest_md5(std::string_view response, st
 }
 
 std::optional<digest_md5_response> respond_by_digest_md5(std::string_view challenge, std::string_view user,
-                                                         std::string_view password, std::string_view own_nonce) {
+                                                         std::string_view password, std::string_view own_nonce,
+                                                         std::string_view uri) {
   const auto offered = parse_fields(challenge);
   if (!offered || !offered->contains("nonce")) return {};
   fields said{{"username", std::string(user)},
-              {"realm", std::string(realm)},
+              {"realm", std::string(uri.substr(uri.find('/') + 1))},
               {"nonce", offered->at("nonce")},
               {"cnonce", std::string(own_nonce)},
-              {"digest-uri", "zookeeper/" + std::string(realm)}};
+              {"digest-uri", std::string(uri)}};
   std::string token;
   for (const auto& [key, value] : said) token += key + "=" + in_quotes(value) + ",";
   said["nc"] = first_use;

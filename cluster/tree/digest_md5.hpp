@@ -31,9 +31,10 @@ struct digest_md5_response {
   std::string proof;  ///< what a node that knows the password answers to it
 };
 
-/// The client's side. Nothing if the challenge is ill-formed. `own_nonce`: never used before.
+/// The client's side. Nothing if the challenge is ill-formed. `own_nonce`: never used before. `uri`: "service/realm".
 std::optional<digest_md5_response> respond_by_digest_md5(std::string_view challenge, std::string_view user,
-                                                         std::string_view password, std::string_view own_nonce);
+                                                         std::string_view password, std::string_view own_nonce,
+                                                         std::string_view uri = "zookeeper/zk-sasl-md5");
 
 /// A nonce: nobody who does not know `secret` can tell the one of another `number`.
 std::string nonce_of(std::string_view secret, std::uint64_t number);

@@ -10,8 +10,8 @@ namespace troupe::tree {
 std::uint64_t sum_of(const znode& z, std::uint64_t parent_serial, session_id owner, std::string_view acl) {
   const auto change = z.change();
   const std::array<std::uint64_t, 9> parts{
-      z.serial,
-      parent_serial,
+      z.serial < first_local_serial ? z.serial : 0,
+      parent_serial < first_local_serial ? parent_serial : 0,
       path_index::hash(z.name()),
       path_index::hash(z.data()) + (z.has(znode::null_data) ? 1 : 0),
       path_index::hash(acl),

@@ -22,6 +22,10 @@ inline constexpr std::uint8_t tree_sum_form = 1;
 /// Each node has a sum for every zxid whose counter is a multiple: busy nodes are compared there.
 inline constexpr std::uint32_t tree_sum_every = 1024;
 
+/// Nodes that mirror ZooKeeper each take a snapshot of their own, so their serials differ for the same znode. They number their
+/// znodes from here on, and the sum leaves such serials out.
+inline constexpr std::uint64_t first_local_serial = std::uint64_t{1} << 48;
+
 /// One znode's part: of all that is replicated of it, but for what its children's own parts tell. The tree's is the sum of them.
 std::uint64_t sum_of(const znode&, std::uint64_t parent_serial, session_id owner, std::string_view acl);
 

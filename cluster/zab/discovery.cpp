@@ -55,15 +55,14 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
     case discovery_verdict::needs_every_voter:
       fx.warnings.push_back("waiting for every voter (the members are " + ids_text(facts.members) +
                             "): the voters present may have forgotten what they acknowledged (" +
-                            forgetful_voters_text(facts) +
-                            "). Start the missing voters, or see the server log for why they do not connect. " +
+                            forgetful_voters_text(facts) + "). Start the missing voters. " +
                             (facts.log_is_empty ? "For a new ensemble, a majority is enough with --new"
-                                                : "Only if they are gone for good, see `troupe recover`"));
+                                                : "`troupe status` lists the other remedies"));
       break;
     case discovery_verdict::writes_may_be_lost:
       fx.warnings.push_back("no majority of the voters has intact data (" + forgetful_voters_text(facts) +
                             "), so acknowledged writes may be missing and no node serves. Start these nodes with "
-                            "their original data, or accept the possible loss with `troupe recover`");
+                            "their original data. `troupe status` lists the other remedies");
       break;
     case discovery_verdict::ensemble_exists:
       fx.warnings.emplace_back(
@@ -186,6 +185,11 @@ discovery_quorum leader::discovery_facts(std::int64_t now_ms) const {
   facts.callers_awaited = now_ms >= self_.settings.callers_expected_until_ms;
   facts.auto_bootstrap = self_.settings.auto_bootstrap;
   return facts;
+}
+
+std::optional<discovery_quorum> leader::pending_discovery(std::int64_t now_ms) const {
+  if (phase_ != phase::collecting_ack_epochs) return std::nullopt;
+  return discovery_facts(now_ms);
 }
 
 /// The end of discovery: ACK-E of a quorum, as discovery_quorum.hpp defines it.

@@ -77,7 +77,9 @@ struct log_state {
 struct role_change {
   commit::role role = commit::role::looking;
   epoch_t epoch = 0;
-  node_id leader = 0;  ///< 0 while looking
+  node_id leader = 0;  ///< 0 while looking, and while the node follows the leader of ZooKeeper
+
+  bool mirrors() const { return role == commit::role::following && leader == 0; }
 };
 
 /// Deliver these to the commit processor, in the order in which they stand in `effects::local`.

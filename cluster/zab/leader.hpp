@@ -43,6 +43,7 @@ class leader {
   std::size_t synced_observers() const { return synced(false); }
   std::size_t lagging_learners() const;
   std::size_t pending() const;
+  std::optional<discovery_quorum> pending_discovery(std::int64_t now_ms) const;
 
  private:
   friend class invariants;

@@ -24,7 +24,7 @@ void learner::on_link_up(std::int64_t now_ms, effects& fx) {
 }
 
 void learner::on_link_down() {
-  if (at_ != stage::waiting_for_link) self_.end("the link to the leader is down");
+  if (at_ != stage::waiting_for_link) self_.end("the connection to the leader is down");
 }
 
 // ---- what comes from the leader

@@ -39,8 +39,9 @@ void mending::on_found(node_id from, records_found found, std::int64_t now_ms, e
   told.whole = found.whole;
   told.missing = {found.missing.begin(), found.missing.end()};
   if (!ours.empty()) {
-    fx.log.push_back("node " + std::to_string(from) + " had " + std::to_string(ours.size()) +
-                     " damaged records of our log; still wanted: " + std::to_string(wanted_.size()));
+    fx.log.push_back(
+        "node " + std::to_string(from) + " had " + std::to_string(ours.size()) +
+        " of the corrupt records of the transaction log; still missing: " + std::to_string(wanted_.size()));
     written_ = self_.log.persist(mend_records{std::move(ours)}, now_ms, fx);
     if (!wanted_.empty()) ask(from, fx);
   }
@@ -67,7 +68,7 @@ void mending::consider(std::int64_t now_ms, effects& fx) {
   if (nowhere.empty()) return;
   if (others_serve || others_are_whole) {
     fx.fatal =
-        "records " + text_of(nowhere) + " of the log are damaged, and the others, who are whole, have them no more";
+        "records " + text_of(nowhere) + " of the transaction log are corrupt, and the intact peers have trimmed them";
     fx.set_aside = true;
     return;
   }
@@ -87,7 +88,7 @@ void mending::on_durable(effects& fx) {
   if (written_ == 0 || !self_.durable(written_)) return;
   written_ = 0;
   if (!wanted_.empty()) return;
-  fx.log.push_back("the log is whole again: this node votes");
+  fx.log.push_back("the transaction log is repaired: this node votes again");
   fx.look = true;
 }
 

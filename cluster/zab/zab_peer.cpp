@@ -106,6 +106,7 @@ zab_peer::zab_peer(zab_settings settings, log_state found, zxid_t applied)
                              " is after its accepted epoch " + std::to_string(found.accepted_epoch));
 }
 zab_peer::~zab_peer() = default;
+zab_peer& zab_peer::operator=(zab_peer&&) noexcept = default;
 
 // ---- what the election decided
 
@@ -291,6 +292,10 @@ void zab_peer::tick(std::int64_t now_ms, effects& fx) {
 
 bool zab_peer::mending() const { return impl_->mends.under_way(); }
 bool zab_peer::lost() const { return impl_->self.lost(); }
+voter_data zab_peer::data() const { return impl_->self.data(); }
+std::optional<discovery_quorum> zab_peer::pending_discovery(std::int64_t now_ms) const {
+  return impl_->leading ? impl_->leading->pending_discovery(now_ms) : std::nullopt;
+}
 zxid_t zab_peer::last_logged() const { return impl_->self.log.last(); }
 zxid_t zab_peer::committed() const { return impl_->self.log.committed(); }
 zxid_t zab_peer::delivered() const { return impl_->self.log.delivered(); }

@@ -10,10 +10,12 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "cluster/members/membership.hpp"
 #include "cluster/tree/tree_sum.hpp"
+#include "cluster/zab/discovery_quorum.hpp"
 #include "cluster/zab/effects.hpp"
 
 namespace troupe::zab {
@@ -46,6 +48,7 @@ class zab_peer {
   /// `applied`: zxid of the checkpoint that the commit processor starts from.
   zab_peer(zab_settings, log_state, zxid_t applied);
   ~zab_peer();
+  zab_peer& operator=(zab_peer&&) noexcept;
 
   // ---- what the election decided
   void lead(std::int64_t now_ms, effects&);
@@ -96,6 +99,9 @@ class zab_peer {
   bool mending() const;
   /// What we had acknowledged was lost with our data: we count for nothing before we have all of it again.
   bool lost() const;
+  voter_data data() const;
+  /// Elected, but still in discovery: the answers so far, whose verdict says what is missing.
+  std::optional<discovery_quorum> pending_discovery(std::int64_t now_ms) const;
   zxid_t last_logged() const;
   zxid_t committed() const;
   zxid_t delivered() const;

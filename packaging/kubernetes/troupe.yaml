@@ -67,7 +67,8 @@ spec:
     metadata:
       labels: {app: troupe}
     spec:
-      terminationGracePeriodSeconds: 60
+      # The longest time for which the preStop hook can hold a pod.
+      terminationGracePeriodSeconds: 600
       # As the strictest of the Pod Security Standards wants it.
       securityContext:
         runAsNonRoot: true
@@ -103,6 +104,18 @@ spec:
           resources:
             requests: {cpu: 500m, memory: 512Mi}
             limits: {memory: 1Gi}
+          # An update does not wait for a pod that is down, and ignores the disruption budget. So a node keeps running while the
+          # ensemble serves and needs it for its quorum.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - /bin/sh
+                  - -c
+                  - >-
+                    while troupe status --server=127.0.0.1:2181 >/dev/null &&
+                    ! troupe status --server=127.0.0.1:2181 --safe-to-stop=$((${HOSTNAME##*-} + 1));
+                    do sleep 2; done
           # Alive is who answers at all, ready is who serves: a node without a quorum is not restarted for it.
           livenessProbe:
             exec: {command: [bash, -c, "exec 3<>/dev/tcp/127.0.0.1/2181 && printf ruok >&3 && grep -q imok <&3"]}

@@ -267,6 +267,7 @@ void keeper::prove() {
   now_.damaged = false;
   state_.verify_skipped = !found;
   if (!found) {
+    state_.catalog.add_test(callbacks_.now_ms(), catalog::outcome::skipped);
     now_.prove_after_ms = callbacks_.now_ms() + settings_.when.prove_every_ms;
     callbacks_.log({severity::warning, "restore test skipped: " + memory_shortage_ + ". The checksums of the backup " +
                                            newest.name +
@@ -277,6 +278,7 @@ void keeper::prove() {
   if (!found->problem.empty()) callbacks_.log({severity::warning, found->problem});
   now_.prove_after_ms = 0;
   now_.proven_ms = callbacks_.now_ms();
+  state_.catalog.add_test(now_.proven_ms, catalog::outcome::passed);
   store_.keep_proof({now_.proven_ms, newest.name, found->last});
   callbacks_.log({severity::info,
                   "the backup " + newest.name + " has passed its restore test: " + std::to_string(found->znodes) +
@@ -297,6 +299,7 @@ void keeper::note_failed_test(bool damaged) {
   ++now_.failed_trials;
   now_.failed_ms = callbacks_.now_ms();
   now_.damaged = damaged;
+  state_.catalog.add_test(now_.failed_ms, catalog::outcome::failed);
 }
 
 }  // namespace troupe::backup

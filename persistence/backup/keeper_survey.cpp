@@ -36,6 +36,31 @@ std::optional<gap> open_gap_in(const contents& all) {
   return gaps.empty() ? std::nullopt : std::optional(gaps.back());
 }
 
+/// The name of a log file has no time, so the end of a range is dated only if the earlier state knew that transaction.
+std::int64_t end_time_of(const restorable_range& range, const archive_state& earlier) {
+  if (range.last_ms != 0) return range.last_ms;
+  if (range.last == earlier.archived) return earlier.archived_ms;
+  const auto& known = earlier.catalog.ranges;
+  const auto same = std::find_if(known.begin(), known.end(), [&](const auto& one) { return one.last == range.last; });
+  return same != known.end() ? same->last_ms : 0;
+}
+
+catalog catalog_of(const contents& all, const coverage& covered, const archive_state& earlier) {
+  catalog result;
+  result.bases.reserve(all.bases.size());
+  for (const auto& base : all.bases) result.bases.push_back({base.taken_ms, base.last, base.bytes});
+  result.ranges.reserve(covered.ranges.size());
+  for (const auto& range : covered.ranges) {
+    auto ending = catalog::ending::none;
+    if (const auto* next = covered.gap_after(range.last))
+      ending = next->new_timeline ? catalog::ending::new_timeline : catalog::ending::gap;
+    result.ranges.push_back({range.first, range.last, range.first_ms, end_time_of(range, earlier), ending});
+  }
+  result.tests = earlier.catalog.tests;
+  result.trim();
+  return result;
+}
+
 }  // namespace
 
 /// False: the node has not yet caught up with the repository.
@@ -204,6 +229,7 @@ void keeper::read_proof() {
   };
   if (std::none_of(listing_.bases.begin(), listing_.bases.end(), is_tested)) return;
   now_.proven_ms = found->proven_ms;
+  state_.catalog.add_test(found->proven_ms, catalog::outcome::passed);
   if (found->name != newest->name || found->proven_ms <= now_.failed_ms) return;
   now_.failed_trials = 0;
   now_.damaged = false;
@@ -233,7 +259,9 @@ bool keeper::listing_is_unchanged() {
 /// The reported state is always derived from a listing, never from what the keeper meant to write.
 void keeper::set_listing(contents all) {
   listing_ = std::move(all);
-  const auto gaps = coverage_of(listing_).gaps;
+  const auto covered = coverage_of(listing_);
+  state_.catalog = catalog_of(listing_, covered, state_);
+  const auto& gaps = covered.gaps;
   state_.gaps = static_cast<std::uint32_t>(
       std::count_if(gaps.begin(), gaps.end(), [](const gap& one) { return !one.new_timeline; }));
   const manifest none;

@@ -33,9 +33,10 @@ void mark_original(const std::filesystem::path& directory, medium& on) {
 
 std::string advice_on_copy(const std::filesystem::path& directory) {
   return directory.string() +
-         ": these files are a copy, and an older one has forgotten what this node acknowledged: it serves once every "
-         "other voter is there. If one cannot come, and this node has never run on later data, delete " +
-         original_of(directory).string() + " and start it again";
+         ": these files are a copy, which may lack writes that this node has acknowledged, so the node serves only "
+         "once "
+         "every other voter is present. If a voter cannot come back, and this node never ran on later data, delete " +
+         original_of(directory).string() + " and restart the node";
 }
 
 std::vector<zab::reach> read_reached(const std::filesystem::path& directory, medium& on) {

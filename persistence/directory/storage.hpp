@@ -7,6 +7,7 @@
 ///   DIR/not-alone   there if the node was one of several voters: no start without the others' consent (origin.hpp)
 ///   DIR/members     the ensemble's id and members (known_members.hpp)
 ///   DIR/client-address   whether a reconfiguration has moved the client port (client_address.hpp)
+///   DIR/mirror      the data is a mirror of ZooKeeper, or was one (persistence/mirror/note.hpp)
 ///   DIR/new         the node has never belonged to one (data_directory.hpp)
 ///   DIR/log/        LMDB: records by zxid, epochs; journal  (journaled_log.hpp)
 ///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)

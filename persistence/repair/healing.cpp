@@ -79,7 +79,7 @@ void set_aside(const std::filesystem::path& directory, const std::string& why, b
 
 std::string words_for(const storage_settings& s, const std::string& why) {
   return why + ": this node has set its log and checkpoint aside, in " + (s.directory / "damaged").string() +
-         ", and takes those of the others; it has no vote until it has them";
+         ", and copies the data from its peers. It does not vote until then; no action is needed";
 }
 
 /// Only files that end a reader too are to blame: a bug that ends all nodes must not cost them their data.
@@ -100,16 +100,16 @@ void look_for_damage(const storage_settings& s, bool everywhere, medium& on, sto
   if (damaged.front() <= checkpoint) {
     out.log->trim(checkpoint);
     out.log->write({});
-    out.healing = place + "damaged records from " + zxid_text(damaged.front()) +
-                  " on, which the checkpoint has, are trimmed away";
+    out.healing = place + "trimmed corrupt records from " + zxid_text(damaged.front()) +
+                  " on; the checkpoint covers them, so nothing is lost";
   }
   std::erase_if(damaged, [&](zxid_t zxid) { return zxid <= checkpoint; });
   if (damaged.empty()) return;
   auto what =
-      place + std::to_string(damaged.size()) + " records are damaged, the first is " + zxid_text(damaged.front());
+      place + std::to_string(damaged.size()) + " records are corrupt, the first is " + zxid_text(damaged.front());
   if (std::max(out.database->level(), marked_level(s.directory, on)) < level_since("Zab.recordsWanted"))
     throw data_damage(what);
-  out.healing = what + ": this node asks the others for them, and has no vote until they are back";
+  out.healing = what + ": this node fetches them from its peers, and does not vote until then";
   out.damaged = std::move(damaged);
 }
 
@@ -148,7 +148,7 @@ void open_stores_or_heal(const storage_settings& s, medium& on, storage& out) {
   };
   const auto suspicion = peek(suspicion_of(s.directory), static_cast<char>(damage::suspected), on);
   if (suspicion == static_cast<char>(damage::beyond_mending)) {
-    begin_anew(s.directory.string() + ": damaged when it was used last");
+    begin_anew(s.directory.string() + ": corruption was detected before the restart");
   } else {
     try {
       open_stores_warily(s, on, out);

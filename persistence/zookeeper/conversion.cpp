@@ -56,9 +56,9 @@ std::string row_of(const znode_image& node, std::string_view name, std::uint64_t
   return flat_row(message);
 }
 
-void add_meta(const std::vector<listed>& nodes, tree::state_delta& to) {
+void add_meta(const std::vector<listed>& nodes, std::uint64_t serial_offset, tree::state_delta& to) {
   capnp::MallocMessageBuilder meta(16);
-  meta.initRoot<wire::StateMeta>().setNextSerial(nodes.size() + 1);
+  meta.initRoot<wire::StateMeta>().setNextSerial(serial_offset + nodes.size() + 1);
   to.entries.push_back({tree::table::meta, tree::next_serial_key, flat_row(meta)});
   // A release that does not know what goes by itself must not get it.
   const auto goes_by_itself = [](const listed& node) { return expires(node.second->stat.owner); };
@@ -87,20 +87,20 @@ std::vector<std::uint32_t> add_acls(const image& from, const std::vector<listed>
 
 }  // namespace
 
-conversion to_checkpoint(const image& from, const persistence::progress& told) {
+conversion to_checkpoint(const image& from, const persistence::progress& told, std::uint64_t serial_offset) {
   conversion out;
   const auto nodes = in_order(from);
   auto& to = out.checkpoint;
   to.zxid = from.zxid;
   to.entries.reserve(nodes.size() + from.sessions.size() + 64);
-  add_meta(nodes, to);
+  add_meta(nodes, serial_offset, to);
   const auto acls = add_acls(from, nodes, to);
   std::unordered_map<std::string_view, std::uint64_t> serials;
   serials.reserve(nodes.size());
   for (const auto& [path, node] : nodes) {
-    const std::uint64_t serial = serials.size() + 1;
+    const std::uint64_t serial = serials.size() + 1 + (serials.size() < built_in.size() ? 0 : serial_offset);
     serials.emplace(path, serial);
-    told(serial, nodes.size());
+    told(serials.size(), nodes.size());
     const auto kind = from.kind_of(node->stat.owner);
     out.ephemerals += kind == owner_kind::session;
     out.containers += kind == owner_kind::container;

@@ -14,7 +14,8 @@ struct conversion {
 };
 
 /// The same image gives the same checkpoint, on every node. /zookeeper/config stays as in a new database: it would send
-/// clients to the old servers.
-conversion to_checkpoint(const image&, const persistence::progress& = persistence::no_progress);
+/// clients to the old servers. `serial_offset` is added to the serials of all znodes but the built-in ones.
+conversion to_checkpoint(const image&, const persistence::progress& = persistence::no_progress,
+                         std::uint64_t serial_offset = 0);
 
 }  // namespace troupe::zookeeper

@@ -7,14 +7,9 @@
 
 #include "base/progress.hpp"
 #include "persistence/zookeeper/image.hpp"
+#include "persistence/zookeeper/layout.hpp"
 
 namespace troupe::zookeeper {
-
-struct server_files {
-  std::filesystem::path data;  ///< dataDir, or the folder version-2 in it
-  std::filesystem::path log;   ///< dataLogDir; empty: the same
-  bool without_log = false;    ///< a snapshot alone will do
-};
 
 struct server_state {
   image tree;

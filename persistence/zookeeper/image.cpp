@@ -55,6 +55,8 @@ void image::create(const logged_change& c, const logged_transaction& t) {
     }
   }
   if (const auto old = nodes.find(c.path); old != nodes.end()) {
+    // The snapshot's table of ACLs was written before this create, so the table may lack the znode's ACL.
+    if (old->second.stat.czxid == t.zxid && old->second.stat.aversion == 0) old->second.acl = intern(c.acl);
     if (old->second.stat.czxid >= t.zxid) return;
     erase(old);
   }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <string>
@@ -55,6 +56,7 @@ struct logged_change {
   std::int64_t owner = 0;     ///< of a created znode; a session
   std::int32_t number = 0;    ///< version, or the session's timeout in ms
   std::int32_t creates = -1;  ///< of the parent, a created znode included; -1: one more than before (ZooKeeper 3.3)
+  zk::op op = zk::op::error;
 };
 
 struct logged_transaction {
@@ -62,6 +64,11 @@ struct logged_transaction {
   zxid_t zxid = 0;
   std::int64_t time_ms = 0;
   std::vector<logged_change> changes;  ///< none: a request that failed
+  std::int32_t cxid = 0;
+  zk::op op = zk::op::error;
+  zk::err error = zk::err::ok;            ///< of a request that failed
+  std::size_t failed_part = 0;            ///< of a multi that failed
+  std::optional<std::uint64_t> digest{};  ///< of the tree after the transaction (from 3.6 on)
 };
 
 class image {

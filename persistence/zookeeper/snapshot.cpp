@@ -15,6 +15,7 @@ constexpr std::int32_t snapshot_magic = 0x5a4b534e;  // "ZKSN"
 constexpr std::int32_t snapshot_version = 2;
 constexpr std::int64_t snapshot_database = -1;
 constexpr std::size_t piece_bytes = std::size_t{1} << 20;
+constexpr std::size_t zxid_trailer_bytes = 8 + 8 + 4 + 1;  // A zxid, a checksum and the string "/".
 
 /// Of a snapshot: each seal is the checksum of all that stands before it.
 class sealed_reader {
@@ -43,25 +44,6 @@ class sealed_reader {
   jute::reader in;
 };
 
-znode_image read_znode(jute::reader& in, const std::unordered_map<std::int64_t, std::uint32_t>& acls) {
-  znode_image node;
-  node.data = in.buffer(&node.null_data);
-  const auto acl = in.i64();
-  auto& s = node.stat;
-  s.czxid = in.i64();
-  s.mzxid = in.i64();
-  s.ctime = in.i64();
-  s.mtime = in.i64();
-  s.version = in.i32();
-  s.creates = in.i32();
-  s.aversion = in.i32();
-  s.owner = in.i64();
-  s.pzxid = in.i64();
-  // -1 is open to all. What is not in the table was set after the table had been written: the log has it.
-  if (const auto at = acls.find(acl); at != acls.end()) node.acl = at->second;
-  return node;
-}
-
 class sealed_writer {
  public:
   explicit sealed_writer(const std::function<void(std::string_view)>& piece) : piece_(piece) {}
@@ -89,6 +71,25 @@ class sealed_writer {
 };
 
 }  // namespace
+
+znode_image read_znode(jute::reader& in, const std::unordered_map<std::int64_t, std::uint32_t>& acls) {
+  znode_image node;
+  node.data = in.buffer(&node.null_data);
+  const auto acl = in.i64();
+  auto& s = node.stat;
+  s.czxid = in.i64();
+  s.mzxid = in.i64();
+  s.ctime = in.i64();
+  s.mtime = in.i64();
+  s.version = in.i32();
+  s.creates = in.i32();
+  s.aversion = in.i32();
+  s.owner = in.i64();
+  s.pzxid = in.i64();
+  // -1 is open to all. What is not in the table was set after the table had been written: the log has it.
+  if (const auto at = acls.find(acl); at != acls.end()) node.acl = at->second;
+  return node;
+}
 
 image read_snapshot(std::string_view bytes, const persistence::progress& told) {
   sealed_reader file(bytes);
@@ -119,11 +120,13 @@ image read_snapshot(std::string_view bytes, const persistence::progress& told) {
     told(bytes.size() - in.left(), bytes.size());
   }
   file.check_seal();
-  if (in.at_end()) return out;
-  in.i64();  // since 3.6: zxid, version and value of a digest of the tree
-  in.i32();
-  in.i64();
-  file.check_seal();
+  // ZooKeeper writes each of the two trailers by a switch of its own, and only their lengths tell them apart.
+  if (!in.at_end() && in.left() != zxid_trailer_bytes) {
+    in.i64();  // since 3.6: zxid, version and value of a digest of the tree
+    in.i32();
+    in.i64();
+    file.check_seal();
+  }
   if (in.at_end()) return out;
   in.i64();  // since 3.9: the last zxid when the snapshot was begun
   file.check_seal();

@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 
 #include "base/progress.hpp"
 #include "cluster/tree/database.hpp"
@@ -14,6 +15,9 @@ namespace troupe::zookeeper {
 
 /// A snapshot of 3.4 to 3.9, checksums verified. Its zxid stands in the file's name only. Throws `damaged`.
 image read_snapshot(std::string_view bytes, const persistence::progress& = persistence::no_progress);
+
+/// One znode of a snapshot, after its path. `acls`: the index in the image of each key of the snapshot's table.
+znode_image read_znode(jute::reader&, const std::unordered_map<std::int64_t, std::uint32_t>& acls);
 
 /// The same form as ZooKeeper 3.4 writes, which later ones read too. Hands over pieces of about a megabyte.
 void write_snapshot(const tree::database&, const std::function<void(std::string_view)>& piece,

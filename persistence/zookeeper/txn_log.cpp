@@ -3,6 +3,7 @@
 #include <zlib.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/hex.hpp"
 #include "schema/expiring.hpp"
@@ -19,9 +20,10 @@ constexpr std::size_t log_header_bytes = 16;
 constexpr std::size_t entry_header_bytes = 12;
 constexpr char end_of_entry = 'B';
 
-/// The record of one type. Since 3.6 a digest of the tree stands behind it, which is passed over. `session`: on whose behalf.
+/// The record of one type. `session`: on whose behalf.
 logged_change read_change(jute::reader& in, std::int32_t type, session_id session) {
   logged_change c;
+  c.op = static_cast<zk::op>(type);
   const auto created = [&] {
     c.what = logged_change::kind::create;
     c.path = in.ustring();
@@ -72,16 +74,35 @@ logged_change read_change(jute::reader& in, std::int32_t type, session_id sessio
       c.what = logged_change::kind::close_session;
       break;
     case zk::op::check:
-      in.ustring();
+      c.path = in.ustring();
       in.i32();
       break;
     case zk::op::error:
-      in.i32();
+      c.number = in.i32();
       break;
     default:
       throw damaged("has a transaction of type " + std::to_string(type) + ", which no ZooKeeper up to 3.9 writes");
   }
   return c;
+}
+
+/// `rest`: what follows the record. Of closeSession, that may begin with the paths of the ephemerals.
+std::optional<std::uint64_t> read_digest(std::string_view rest, zk::op op) {
+  constexpr std::size_t digest_bytes = 12;
+  constexpr std::int32_t digest_version = 2;
+  jute::reader in(rest);
+  if (op == zk::op::close_session && in.left() != digest_bytes)
+    for (auto paths = in.count(4); paths != 0 && in.ok(); --paths) in.ustring();
+  if (in.left() != digest_bytes || in.i32() != digest_version) return {};
+  return static_cast<std::uint64_t>(in.i64());
+}
+
+/// ZooKeeper pads a log with up to 64 MiB of zeros, and writes are paused while a cut-over looks through them.
+std::size_t find_nonzero(std::string_view bytes, std::size_t at) {
+  static constexpr std::array<char, 4096> zeros{};
+  const std::string_view block(zeros.data(), zeros.size());
+  while (bytes.substr(at, block.size()) == block) at += block.size();
+  return bytes.find_first_not_of('\0', at);
 }
 
 /// Header and record of the transaction that stands at `at`; nothing if it is not whole.
@@ -103,11 +124,12 @@ logged_transaction read_transaction(std::string_view bytes) {
   jute::reader in(bytes);
   logged_transaction out;
   out.session = in.i64();
-  in.i32();
+  out.cxid = in.i32();
   out.zxid = in.i64();
   out.time_ms = in.i64();
   const auto type = in.i32();
   if (!in.ok()) throw damaged("a transaction is too short for its header");
+  out.op = static_cast<zk::op>(type);
   if (type == static_cast<std::int32_t>(zk::op::multi)) {
     for (auto n = in.count(8); n != 0 && in.ok(); --n) {
       const auto part_type = in.i32();
@@ -116,6 +138,8 @@ logged_transaction read_transaction(std::string_view bytes) {
       if (!part.ok()) in.fail();
       // One part that failed means that none was done.
       if (part_type == static_cast<std::int32_t>(zk::op::error)) {
+        out.error = static_cast<zk::err>(out.changes.back().number);
+        out.failed_part = out.changes.size() - 1;
         out.changes.clear();
         return out;
       }
@@ -124,6 +148,8 @@ logged_transaction read_transaction(std::string_view bytes) {
     out.changes.push_back(read_change(in, type, out.session));
   }
   if (!in.ok()) throw damaged("the transaction " + to_hex(out.zxid) + " is too short for its type");
+  if (out.op == zk::op::error) out.error = static_cast<zk::err>(out.changes.back().number);
+  out.digest = read_digest(in.rest(), out.op);
   return out;
 }
 
@@ -131,7 +157,7 @@ txn_log::txn_log(std::string_view bytes) : bytes_(bytes) {
   jute::reader in(bytes);
   const auto magic = in.i32();
   const auto version = in.i32();
-  if (bytes.find_first_not_of('\0') == std::string_view::npos) {
+  if (find_nonzero(bytes, 0) == std::string_view::npos) {
     at_ = bytes.size();
     return;
   }
@@ -143,7 +169,7 @@ txn_log::txn_log(std::string_view bytes) : bytes_(bytes) {
 
 bool txn_log::whole_one_behind() const {
   for (auto at = at_ + 1; at < bytes_.size(); ++at) {
-    const auto written = bytes_.find_first_not_of('\0', at);
+    const auto written = find_nonzero(bytes_, at);
     if (written == std::string_view::npos) return false;
     if (written - at >= entry_header_bytes) at = written - entry_header_bytes + 1;
     if (entry_at(bytes_, at)) return true;
@@ -151,20 +177,25 @@ bool txn_log::whole_one_behind() const {
   return false;
 }
 
-std::optional<logged_transaction> txn_log::half(const char* why) {
+std::optional<std::string_view> txn_log::half(const char* why) {
   if (whole_one_behind()) throw damaged("the transaction at byte " + std::to_string(at_) + " " + why);
-  torn_ = bytes_.find_first_not_of('\0', at_) != std::string_view::npos;
+  torn_ = find_nonzero(bytes_, at_) != std::string_view::npos;
   at_ = bytes_.size();
   return {};
 }
 
 std::optional<logged_transaction> txn_log::next() {
+  const auto payload = next_bytes();
+  if (!payload) return {};
+  return read_transaction(*payload);
+}
+
+std::optional<std::string_view> txn_log::next_bytes() {
   if (at_ == bytes_.size()) return {};
   const auto payload = entry_at(bytes_, at_);
   if (!payload) return half("is damaged: its length, checksum or end is wrong");
-  auto out = read_transaction(*payload);
   at_ += entry_header_bytes + payload->size() + 1;
-  return out;
+  return payload;
 }
 
 }  // namespace troupe::zookeeper

@@ -21,12 +21,14 @@ class txn_log {
   /// The next one; nothing at the end. Throws `damaged` for one that rotted: whole ones stand behind it. One that was
   /// being written when its server died ends the log: nobody was told of it.
   std::optional<logged_transaction> next();
+  /// The same, as the bytes of its header and record.
+  std::optional<std::string_view> next_bytes();
   /// True if the log ended with such a half transaction.
   bool torn() const { return torn_; }
   std::size_t bytes_read() const { return at_; }
 
  private:
-  std::optional<logged_transaction> half(const char* why);
+  std::optional<std::string_view> half(const char* why);
   bool whole_one_behind() const;
 
   std::string_view bytes_;

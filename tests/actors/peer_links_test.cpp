@@ -266,20 +266,12 @@ TEST_CASE("a node that starts later is dialled again until it answers") {
   CHECK(one.stats.links_up == 1);
 }
 
-TEST_CASE("a node without a leader tells again and again who is missing, and why") {
+TEST_CASE("a node records why it cannot connect to a peer") {
   loop_fixture f;
   const auto port = any_port().port;  // nobody listens there any more
-  auto o = options_of(2, {{1, "127.0.0.1", port}, {3, "zoo3", 2888}});
-  o.report_ms = 5;
-  node_end alone(f, o, any_port());
-  const auto tells = [&](const std::string& what) {
-    const auto said = alone.stats.events.of_node();
-    return std::any_of(said.begin(), said.end(), [&](auto& one) { return one.text.find(what) != one.text.npos; });
-  };
-  const auto refused = fmt::format("node 1 (127.0.0.1:{}): Connection refused", port);
-  while (!tells(refused)) std::this_thread::yield();
-  CHECK(tells("node 3 (zoo3:2888): has not called yet"));
-  alone.stats.role = node_stats::role_is::following;
+  node_end alone(f, options_of(2, {{1, "127.0.0.1", port}}), any_port());
+  while (alone.stats.others.contacts().empty()) std::this_thread::yield();
+  CHECK(alone.stats.others.contacts()[1].problem == "Connection refused");
 }
 
 TEST_CASE("a node that finds a wrong id at a member's address says so, and names both addresses if it is its own") {
@@ -295,13 +287,9 @@ TEST_CASE("a node that finds a wrong id at a member's address says so, and names
     why = fmt::format("127.0.0.1:{} and 127.0.0.1:{} both say that they are node 2", theirs.port, ours.port);
   }
   auto o = options_of(2, members);
-  o.report_ms = 5;
   node_end other(f, options_of(their_id, {{2, "127.0.0.1", ours.port}}), std::move(theirs));
   node_end we(f, o, std::move(ours));
-  const auto tells = [&] {
-    const auto said = we.stats.events.of_node();
-    return std::any_of(said.begin(), said.end(), [&](auto& one) { return one.text.find(why) != one.text.npos; });
-  };
+  const auto tells = [&] { return we.stats.others.contacts()[1].problem.find(why) != std::string::npos; };
   constexpr std::uint64_t attempts = 200;
   while (!tells() && other.stats.links_refused < attempts) std::this_thread::yield();
   CHECK(tells());

@@ -9,6 +9,7 @@ import time
 
 import backup_points
 import catch_up_points
+import migration_points
 import servers
 import tls_points
 
@@ -229,6 +230,7 @@ GROUPS = {
     "tls": {"tls-reads": tls_points.reads, "tls-return": tls_points.come_back},
     "backups": {"backup": backup_points.backup},
     "log-reads": {"subscriber": catch_up_points.subscriber, "learner": catch_up_points.learner},
+    "migration": {"migration": migration_points.migration},
     "growth": {"grow-znodes": grow_znodes, "grow-directory": grow_directory, "grow-sessions": grow_sessions,
                "grow-watches": grow_watches, "grow-ephemerals": grow_ephemerals, "grow-log": grow_log,
                "grow-subscribers": grow_subscribers},

@@ -84,6 +84,7 @@ class ZooKeeper(Servers, harness.External):
         self._children = {}
         base = harness.free_ports(size)
         super().__init__(",".join("127.0.0.1:%d" % (base + i) for i in range(size)))
+        self.quorum_ports = ",".join("127.0.0.1:%d" % (base + 500 + i) for i in self.nodes)
         peers = "".join("server.%d=127.0.0.1:%d:%d\n" % (i, base + 500 + i, base + 1000 + i) for i in self.nodes)
         try:
             for i in self.nodes:

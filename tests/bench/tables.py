@@ -6,7 +6,7 @@ NOISE = 0.15
 BUSY = 0.2  # of the machine; the kernel's work for its network is a tenth or more
 MEASURES = ["p50 us", "p99 us", "server CPU s / 100 k", "resident MB"]
 SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": ["during", "without"], "growth": ["whole", "a tenth"],
-         "tls": ["with TLS", "without"], "log-reads": ["during", "without"]}
+         "tls": ["with TLS", "without"], "log-reads": ["during", "without"], "migration": ["figure"]}
 
 
 class Unreadable(Exception):
@@ -73,7 +73,7 @@ class Row:
 def header(group):
     sides = SIDES[group]
     ratio = ["ratio"] if len(sides) > 1 else []
-    measures = {"tls": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1]}.get(group, MEASURES)
+    measures = {"tls": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1]}.get(group, MEASURES)
     return ["point", "unit", *sides, *ratio, *measures]
 
 

@@ -18,7 +18,7 @@ FAILED_DISK = re.compile(r"Input/output error|No space left|MDB_PANIC|cannot be 
 PARTING = re.compile(r"critical stopping: |^troupe: (?!ended by an exception|SIG)")
 # The executable's documented exit codes, but for 0.
 ORDERLY = (1, 2)
-ADVICE = "move the data directory away"
+ADVICE = "logs any corruption"
 
 
 def parting_words(rig, node):

@@ -12,7 +12,7 @@ if(TARGET troupe)
   troupe_python_test(ensemble request_types.py ${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_BINARY_DIR}/examples/request_type)
   troupe_test_needs(ensemble/request_types bank plugin_faulty plugin_older plugin_wrong_abi plugin_no_plugin plugin_refused)
 
-  foreach(program operations watches sessions access disclosure fairness tenant_limits bad_input link_secret link_tls four_letter_words http_port prometheus console zkcli shell curator
+  foreach(program operations watches sessions access disclosure fairness tenant_limits bad_input link_secret link_tls four_letter_words http_port prometheus console console_pages zkcli shell curator
           synchronization crashes failover members growing moving_ports stale_files small_disk healing change_feed
           zookeeper_data read_only_restart lagging_follower replayed_watches
           protocol_corners clickhouse dashboard)
@@ -23,6 +23,8 @@ if(TARGET troupe)
     troupe_python_test(ensemble memory_limit.py)
     troupe_python_test(ensemble bad_disks.py $<TARGET_FILE:chaos_fault_shim>)
     troupe_test_needs(ensemble/bad_disks chaos_fault_shim)
+    troupe_python_test(ensemble findings.py $<TARGET_FILE:chaos_fault_shim>)
+    troupe_test_needs(ensemble/findings chaos_fault_shim)
     add_dependencies(ensemble_tests chaos_fault_shim)
   endif()
   set_tests_properties(ensemble/crashes PROPERTIES COST 100)  # it waits for two minutes: first, beside all others

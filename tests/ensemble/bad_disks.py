@@ -140,6 +140,8 @@ class Disks(unittest.TestCase):
             self.disks[node].arm(disk.LOW_SPACE, 0)
         wait_until(is_refused, "writes are refused")
         self.assertEqual(self.times_logged("nearly full disks of nodes %d %d;" % tuple(self.followers)), 1)
+        said = self.ensemble.tool("limit", "set", "/n", "--requests=1", "--dir=" + self.ensemble.directory, check=False)
+        self.assertIn("the disks of a quorum are nearly full", said)
         self.disks[self.followers[0]].disarm()
         wait_until(lambda: not is_refused(), "writes are accepted beside one nearly full follower")
         self.assertEqual(self.ensemble.leader(), self.leader)

@@ -12,6 +12,7 @@ import urllib.request
 import harness
 
 installed = shutil.which("chromium") and shutil.which("chromedriver")
+TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"
 
 
 class Browser:
@@ -36,7 +37,7 @@ class Browser:
             options = {"binary": shutil.which("chromium"), "args": flags}
             if width < 500:
                 options["mobileEmulation"] = {"deviceMetrics": {"width": width, "height": height, "pixelRatio": 2.0}}
-            asked = {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}}
+            asked = {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "SEVERE"}}}}
             self.session = "/session/" + self._call("POST", "/session", asked)["sessionId"]
         except BaseException:
             self.close()
@@ -72,9 +73,32 @@ class Browser:
 
     def click(self, name, within="body"):
         """A button or a link by its text."""
-        found = """return [...document.querySelector(arguments[1]).querySelectorAll("button, a")].find((e) => e.textContent === arguments[0])"""
-        harness.wait_until(lambda: self.run(found + " !== undefined", name, within), "there is '%s'" % name)
-        self.run(found + ".click()", name, within)
+        script = """const all = document.querySelector(arguments[1])?.querySelectorAll("button, a") ?? [];
+                    const found = [...all].find((e) => e.textContent === arguments[0] && !e.disabled && !e.hidden);
+                    found?.click();
+                    return found !== undefined"""
+        harness.wait_until(lambda: self.run(script, name, within), "there is '%s'" % name)
+
+    def press(self, keys):
+        """Types into the element that has the focus. TAB, ENTER and ESCAPE stand for these keys."""
+        actions = [{"type": what, "value": key} for key in keys for what in ("keyDown", "keyUp")]
+        self._call("POST", self.session + "/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": actions}]})
+
+    def hover(self, x, y):
+        move = {"type": "pointerMove", "x": round(x), "y": round(y)}
+        self._call("POST", self.session + "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [move]}]})
+
+    def emulate(self, width, height, dark=False):
+        """Another window size and color scheme, without a new browser."""
+        metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 500}
+        scheme = {"features": [{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}]}
+        for command, parameters in (("setDeviceMetricsOverride", metrics), ("setEmulatedMedia", scheme)):
+            self._call("POST", self.session + "/goog/cdp/execute", {"cmd": "Emulation." + command, "params": parameters})
+
+    def errors(self):
+        """Uncaught exceptions and violations of the content security policy since the last call. Failed requests do not count."""
+        entries = self._call("POST", self.session + "/se/log", {"type": "browser"})
+        return [entry["message"] for entry in entries if entry.get("source") != "network"]
 
     def screenshot(self, file):
         with open(file, "wb") as f:

@@ -1,4 +1,4 @@
-"""The console, used in a browser as a person would."""
+"""The console's tree, used in a browser as a person would. console_pages.py has the other pages."""
 
 import gzip
 import unittest
@@ -8,13 +8,15 @@ import browser
 import harness
 
 
-@unittest.skipUnless(browser.installed, "Chromium and ChromeDriver are not here")
-@harness.needs_processes
-class Console(harness.EnsembleTest):
+class ConsoleTest(harness.EnsembleTest):
+    """Each test starts at a follower, and fails if the page has thrown an exception or violated its content security policy."""
+
     processes = True
 
     @classmethod
     def setUpClass(cls):
+        if not browser.installed:
+            raise unittest.SkipTest("Chromium and ChromeDriver are not here")
         super().setUpClass()
         cls.page = browser.Browser()
 
@@ -23,11 +25,31 @@ class Console(harness.EnsembleTest):
         cls.page.close()
         super().tearDownClass()
 
-    def go(self, where, node=1):
-        self.page.open("http://127.0.0.1:%s/#/%s" % (self.ensemble.setting(node, "http-port"), where))
+    def setUp(self):
+        self.node = self.ensemble.followers()[0]
+        self.page.open("about:blank")
+
+    def tearDown(self):
+        self.assertEqual(self.page.errors(), [])
+
+    def go(self, where, node=None):
+        self.page.open("http://127.0.0.1:%s/#/%s" % (self.ensemble.setting(node or self.node, "http-port"), where))
 
     def see(self, text, where="main"):
-        self.page.wait_for("return document.querySelector('%s')?.innerText.includes(%r)" % (where, text), "the page says " + text)
+        self.page.wait_for("return document.querySelector(%r)?.innerText.includes(%r)" % (where, text), "the page says " + text)
+
+    def rows(self, table):
+        return self.page.run("""const rows = document.querySelectorAll(arguments[0] + " tbody tr");
+                                return [...rows].map((row) => [...row.cells].map((cell) => cell.textContent))""", table)
+
+
+class Tree(ConsoleTest):
+    def write(self, text):
+        self.page.wait_for("return document.querySelector('dialog .CodeMirror')", "the editor is open")
+        self.page.run("document.querySelector('dialog .CodeMirror').CodeMirror.setValue(arguments[0])", text)
+
+    def diff(self):
+        return self.page.run("return [...document.querySelectorAll('.diff :is(.added, .removed)')].map((l) => [l.className, l.lastChild.textContent])")
 
     def search(self, text, entered=False):
         self.page.run("""const search = document.querySelector(".search");
@@ -36,7 +58,7 @@ class Console(harness.EnsembleTest):
                          if (arguments[1]) search.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter" }))""", text, entered)
 
     def test_a_znode_among_a_hundred_thousand_is_found_and_its_owner_seen(self):
-        client = self.client(1)
+        client = self.client(self.node)
         home = self.place(client)
         client.create(home + "/lock-of-anna-0000050000", ephemeral=True)
         made = []
@@ -48,83 +70,167 @@ class Console(harness.EnsembleTest):
         for some in made:
             self.assertIsInstance(some.get(timeout=harness.PATIENCE_S)[0], str)
         self.go("tree" + home)
-        self.see("100 of 100000: show more")
+        self.see("Show more (100 of 100,000)")
         self.search("50000")
         self.page.click("lock-of-anna-0000050000", ".tree")
         self.see("0x%x" % client.client_id[0], "#znode")
         self.assertEqual(self.page.run("return [...document.querySelectorAll('.tree li li li a')].map((a) => a.textContent)"),
                          ["job-0000050000", "lock-of-anna-0000050000"])
         self.search("nobody")
-        self.see("None has this in its name", ".tree")
+        self.see("No name contains this", ".tree")
         self.search("")
-        self.see("show more", ".tree")
+        self.see("Show more", ".tree")
         self.search(home + "/job-0000099999", entered=True)
         self.see("job-0000099999", "#znode")
         self.page.wait_for("""const chosen = document.querySelector(".tree [aria-current]")?.getBoundingClientRect();
                               const box = document.querySelector(".tree").getBoundingClientRect();
                               return chosen && chosen.top >= box.top && chosen.bottom <= box.bottom""", "the chosen znode is in sight")
+        self.go("tree" + home)
+        self.page.click("Export", "#znode:has(.path a:nth-child(2):last-child)")
+        self.see("too large for the console", "#znode")
         client.create(home + "/one-more")
         self.search("50000")
-        self.see("There are too many to look for it within their names", ".tree")
+        self.see("There are too many children to search within their names", ".tree")
         self.search("one")
         self.page.click("one-more", ".tree")
 
     def test_what_a_znode_holds_stays_text(self):
-        client = self.client(1)
+        client = self.client(self.node)
         home = self.place(client)
         tags = "<img src=x onerror=alert(1)><script>document.title='caught'</script>"
         client.create(home + "/" + tags.replace("/", "|"), tags.encode())
         self.go("tree" + home)
         self.page.click(tags.replace("/", "|"), ".tree")
         self.see(tags, "#znode")
-        self.assertEqual(self.page.run("return document.querySelectorAll('main img, main script').length"), 0)
+        self.page.click("Edit")
+        self.write(tags + tags)
+        self.page.click("Review changes")
+        self.see(tags + tags, ".diff")
+        self.assertEqual(self.page.run("return document.querySelectorAll(':is(main, dialog) :is(img, script)').length"), 0)
 
     def test_a_change_does_not_overwrite_somebody_elses(self):
-        client = self.client(1)
+        client = self.client(self.node)
         home = self.place(client)
         client.set(home, b"one")
         self.go("tree" + home)
         self.see("one", "#znode .data")
-        self.page.click("Change")
+        self.page.click("Edit")
         client.set(home, b"two")
-        self.page.run("document.querySelector('dialog textarea').value = 'three'")
-        self.page.click("Change", "dialog")
-        self.see("changed by somebody else", "#znode")
-        self.page.click("Look again")
-        self.see("two", "#znode .data")
-        self.page.click("Change")
-        self.page.run("document.querySelector('dialog textarea').value = 'three'")
-        self.page.click("Change", "dialog")
+        self.write("three")
+        self.page.click("Review changes")
+        self.see("one", ".diff")
+        self.page.click("Save")
+        self.see("another client has changed the znode", "dialog")
+        self.assertEqual(self.diff(), [["removed", "two"], ["added", "three"]])
+        self.assertEqual(client.get(home)[0], b"two")
+        self.page.click("Save")
         self.see("three", "#znode .data")
-        self.page.click("Who changed it")
-        self.see("0x%x" % client.client_id[0], "#znode")
         self.assertEqual(client.get(home)[0], b"three")
+
+    def test_broken_json_is_saved_only_as_text(self):
+        client = self.client(self.node)
+        home = self.place(client)
+        client.set(home, b'{\n"a": 1,\n"b": 2\n}')
+        self.go("tree" + home)
+        self.page.click("Edit")
+        self.see("Valid JSON", "dialog")
+        broken = '{\n"a": 1\n"b": 2\n}'
+        self.write(broken)
+        self.see("Invalid JSON at line 3", "dialog")
+        self.page.click("Review changes")
+        self.see("Nothing was saved", "dialog")
+        self.assertEqual(client.exists(home).version, 1)
+        self.page.run("const format = document.querySelector('dialog select'); format.value = 'Text'; format.dispatchEvent(new Event('change'))")
+        self.page.click("Review changes")
+        self.assertEqual(self.diff(), [["removed", '"a": 1,'], ["added", '"a": 1']])
+        self.page.click("Save")
+        self.see("Saved.", "#znode")
+        self.assertEqual(client.get(home)[0], broken.encode())
+
+    def test_a_znode_is_created_with_the_keyboard_and_escape_discards_nothing(self):
+        client = self.client(self.node)
+        home = self.place(client)
+        self.go("tree" + home)
+        self.page.click("New child")
+        self.page.press("child" + browser.TAB * 2 + "text" + browser.ESCAPE * 2)
+        self.see("There are unsaved changes", "dialog")
+        self.page.press(browser.TAB * 2 + browser.ENTER)
+        self.see("Created %s/child." % home, "#znode")
+        self.assertEqual(client.get(home + "/child")[0], b"text")
+
+    def test_an_earlier_version_is_compared_and_brought_back(self):
+        client = self.client(self.node)
+        home = self.place(client)
+        for text in (b"one", b"two", b"three"):
+            client.set(home, text)
+        self.go("tree" + home)
+        self.page.click("History")
+        self.see("0x%x" % client.client_id[0], "#history")
+        self.page.click("Diff", "#history tbody tr:nth-child(2)")
+        self.assertEqual(self.diff(), [["removed", "one"], ["added", "two"]])
+        self.page.click("Revert to this version")
+        self.page.click("Review changes")
+        self.page.click("Save")
+        self.see("Saved.", "#znode")
+        self.assertEqual(client.get(home)[0], b"two")
+
+    def test_an_acl_is_edited(self):
+        client = self.client(self.node)
+        home = self.place(client)
+        self.go("tree" + home)
+        self.page.click("Edit ACL")
+        self.page.run("document.querySelector('.acl-entry [value=w]').click()")
+        self.page.click("Add entry")
+        self.page.press("i" + browser.TAB + "no address")
+        self.page.click("Save")
+        self.see("ACL is not valid", "dialog")
+        self.page.run("document.querySelector('.acl-entry:last-child > input').select()")
+        self.page.press("10.0.0.0/8")
+        self.assertEqual(self.diff(), [["removed", "world:anyone:cdrwa"], ["added", "world:anyone:cdra"], ["added", "ip:10.0.0.0/8:r"]])
+        self.page.click("Save")
+        self.see("10.0.0.0/8", "#acl")
+        self.assertEqual([(one.perms, *one.id) for one in client.get_acls(home)[0]], [(29, "world", "anyone"), (1, "ip", "10.0.0.0/8")])
+
+    def test_an_export_is_what_the_command_prints(self):
+        from kazoo.security import make_acl
+        client = self.client(self.node)
+        home = self.place(client)
+        client.create(home + "/a/binary", b"\xff\0", makepath=True)
+        client.create(home + "/a-b", "grüße\n".encode(), acl=[make_acl("world", "anyone", read=True)])
+        client.create(home + "/ephemeral", ephemeral=True)
+        client.delete(client.create(home + "/a/job-", sequence=True))
+        self.go("tree" + home)
+        self.page.run("""URL.createObjectURL = (blob) => blob.text().then((text) => (window.exported = text)) && "#";
+                         HTMLAnchorElement.prototype.click = () => {}""")
+        self.page.click("Export")
+        self.see("Exported 4 znodes, without 1 ephemeral", "#znode")
+        printed = harness.run("export", "--server=" + self.ensemble.host(self.node), "--path=" + home)[1]
+        self.assertEqual(self.page.wait_for("return window.exported", "the file is made"), printed)
 
     def shown(self):
         return self.page.run("return document.querySelector('#znode .data')?.textContent")
 
     def test_who_holds_a_lock_is_seen_at_the_lock(self):
-        holder, waiter = self.client(2), self.client(1)
+        holder, waiter = self.client(self.ensemble.leader()), self.client(self.node)
         home = self.place(holder)
         held = holder.create(home + "/zzz-lock-", b"anna", ephemeral=True, sequence=True)  # recipes begin with something random
         waiter.create(home + "/aaa-lock-", b"bert", ephemeral=True, sequence=True)
         waiter.sync(home)
         waiter.exists(held, watch=lambda event: None)
         self.go("tree" + home)
-        self.see("2 in line", "#znode")
-        rows = self.page.run("return [...document.querySelectorAll('#line tbody tr')].map((r) => [...r.cells].map((c) => c.textContent))")
-        self.assertEqual([row[:3] for row in rows],
-                         [["first", "0x%x" % holder.client_id[0], "anna"], ["2", "0x%x" % waiter.client_id[0], "bert"]])
-        self.page.click("zzz-lock-0000000000", "#line")
-        self.see("0x%x its data, once" % waiter.client_id[0], "#znode")
+        self.see("Queue of 2", "#znode")
+        self.assertEqual([row[:3] for row in self.rows("#queue")],
+                         [["First", "0x%x" % holder.client_id[0], "anna"], ["2", "0x%x" % waiter.client_id[0], "bert"]])
+        self.page.click("zzz-lock-0000000000", "#queue")
+        self.see("0x%x data, once" % waiter.client_id[0], "#znode")
         self.page.click("0x%x" % holder.client_id[0], "#znode")
-        self.see("It is not connected to this node")
+        self.see("The session is not connected to this node")
         self.see(held)
-        self.page.click("Sessions")
+        self.page.click("Clients")
         self.see(held)
 
     def test_data_are_shown_as_they_are_and_unpacked_within_bounds(self):
-        client = self.client(1)
+        client = self.client(self.node)
         home = self.place(client)
         text = b'{"2":9007199254740993,"1":[1.10,"a,\\"{",{}]}'
         for name, data in {"plain": text, "gzip": gzip.compress(text), "zlib": zlib.compress(text)}.items():
@@ -132,30 +238,29 @@ class Console(harness.EnsembleTest):
             self.see("/" + name, "#znode")
             self.assertEqual(self.shown(), '{\n  "2": 9007199254740993,\n  "1": [\n    1.10,\n    "a,\\"{",\n    {}\n  ]\n}')
         self.go("tree" + client.create(home + "/zeros", gzip.compress(bytes(50_000_000))))
-        self.see("the first 2.0 MiB of more", "#znode")
+        self.see("the first 2 MiB of more", "#znode")
 
     def test_a_change_keeps_line_ends_and_the_mark_of_the_byte_order(self):
-        client = self.client(1)
+        client = self.client(self.node)
         home = self.place(client)
         client.set(home, b"\xef\xbb\xbfa=1\r\nb=2\r\n")
         self.go("tree" + home)
         self.see("a=1", "#znode")
-        self.page.click("Change")
-        self.page.run("const field = document.querySelector('dialog textarea'); field.value = field.value.replace('1', '3')")
-        self.page.click("Change", "dialog")
+        self.page.click("Edit")
+        self.page.run("const code = document.querySelector('.CodeMirror').CodeMirror; code.setValue(code.getValue().replace('1', '3'))")
+        self.page.click("Review changes")
+        self.page.click("Save")
         self.see("a=3", "#znode")
         self.assertEqual(client.get(home)[0], b"\xef\xbb\xbfa=3\r\nb=2\r\n")
 
     def test_who_signs_in_sees_what_was_hidden_and_who_deleted_a_znode(self):
         from kazoo.security import make_digest_acl
-        client = self.client(1)
+        client = self.client(self.node)
         home = self.place(client)
         client.create(home + "/child")
         client.set_acls(home, [make_digest_acl("ann", "apple", all=True)])
-        self.page.open("about:blank")
-        self.addCleanup(self.page.open, "about:blank")  # signs out
         self.go("tree" + home)
-        self.see("You may not read its data", "#znode")
+        self.see("You may not read the data", "#znode")
         self.page.click("Sign in")
         self.page.run("document.getElementById('user').value = 'ann'; document.getElementById('password').value = 'apple'")
         self.page.click("Sign in", "dialog")
@@ -166,40 +271,8 @@ class Console(harness.EnsembleTest):
         self.page.wait_for("return !location.hash.endsWith('/child')", "the parent is shown")
         self.see("Deleted %s/child." % home, "#znode")
         self.go("tree" + home + "/child")
-        self.see("there is no znode", "#znode")
+        self.see("There is no znode", "#znode")
         self.see("deleted", "#znode table")
-
-    def test_the_death_of_a_follower_is_seen_at_each_node_and_its_own(self):
-        leader = self.ensemble.wait_for_all()
-        dying, other = self.ensemble.followers()
-        self.go("overview", dying)
-        self.see("follows node %d" % leader, "header")
-        self.ensemble.kill(dying)
-        try:
-            self.see("No answer", "header")
-            for node in (other, leader):
-                self.go("overview", node)
-                self.see("it does not reach node %d" % dying, "header")
-                self.see("down, or cut off", "#members")
-        finally:
-            self.ensemble.restart(dying)
-        self.ensemble.wait_for_all()
-        client = self.client(leader)
-        zxid = "0x%x" % client.exists(self.place(client)).czxid
-        self.page.wait_for("""const all = [...document.querySelectorAll("#members tbody tr")].map((row) => row.cells[2].textContent);
-                              return all.length === 3 && all.every((has) => has && BigInt(has) >= BigInt("%s"))""" % zxid,
-                           "the leader tells that all have the last write")
-
-    def test_the_death_of_the_leader_is_seen_as_it_happens(self):
-        leader = self.ensemble.wait_for_all()
-        node = self.ensemble.followers()[0]
-        self.go("overview", node)
-        self.see("follows node %d" % leader, "header")
-        self.ensemble.kill(leader)
-        self.page.wait_for("return !document.querySelector('header').innerText.includes('follows node %d')" % leader,
-                           "another leader is told, or none")
-        self.ensemble.restart(leader)
-        self.ensemble.wait_for_all()
 
 
 if __name__ == "__main__":

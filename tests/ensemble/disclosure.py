@@ -108,7 +108,7 @@ REQUEST_TYPES = {
 
 WORDS = {
     **dict.fromkeys("dump wchc wchp".split(), PATHS),
-    **dict.fromkeys("apiv conf cons crst dirs envi ftfl gtmk hash isro lgif mntr ruok srst srvr stat stmk wchs".split(), NOTHING),
+    **dict.fromkeys("apiv conf cons crst diag dirs envi ftfl gtmk hash isro lgif mntr ruok srst srvr stat stmk wchs".split(), NOTHING),
 }
 
 COMMANDS = {
@@ -120,10 +120,11 @@ COMMANDS = {
 
 # Below /console/api/.
 CONSOLE_READS = {"overview": NOTHING, "connections": NOTHING, "watchers": NOTHING, "ephemerals": PATHS, "children": BY_ACL,
-                 "znode": BY_ACL, "changes": BY_ACL, "top": NOTHING}
-CONSOLE_WRITES = {"create": NOTHING, "set": NOTHING, "delete": NOTHING}
+                 "znode": BY_ACL, "changes": BY_ACL, "top": NOTHING, "history": NOTHING, "backups": NOTHING, "export": BY_ACL,
+                 "subtrees": BY_ACL}
+CONSOLE_WRITES = {"create": NOTHING, "set": NOTHING, "set-acl": NOTHING, "delete": NOTHING}
 
-ROUTES = dict.fromkeys("/ /metrics /healthz /readyz /commands /commands/ /why /top".split(), NOTHING)
+ROUTES = dict.fromkeys("/ /metrics /healthz /readyz /commands /commands/ /status /why /top".split(), NOTHING)
 ROUTE_PREFIXES = {"/console", "/console/api/"}  # the tables above, and the console's static files
 
 
@@ -403,6 +404,8 @@ class Disclosure(harness.EnsembleTest):
             def probe(user):
                 answers = ""
                 body = b"" if name in CONSOLE_WRITES else None
+                if name == "set-acl":
+                    body = b'[{"scheme": "world", "id": "anyone", "permissions": "r"}]'
                 for path, more in itertools.product(tree.known_paths, ({}, {"containing": "A"})):
                     status, text = self.http("/console/api/" + name, user, body, path=path, version=999, **more)
                     self.assertIn(status, (200, 403, 409), text)

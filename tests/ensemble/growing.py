@@ -91,7 +91,7 @@ class WithTls(ChangingTest):
         self.create(1, "/before")
         e.add(2)
         self.check_one_tree((1, 2), "/before")
-        self.assertRegex(e.log(1), r"link with node 2 .* is up, with TLS")
+        self.assertRegex(e.log(1), r"connection with node 2 .* is up, with TLS")
 
 
 if __name__ == "__main__":

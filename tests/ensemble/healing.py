@@ -188,7 +188,7 @@ class Healing(harness.EnsembleTest):
         node = self.ensemble.followers()[0]
         pid = self.ensemble.pid(node)
         self.assertGreater(flip(self.database(node), self.values["hit"]), 0)
-        wait_until(lambda: "the log is whole again" in self.log_of(node), "node %d has mended its log" % node)
+        wait_until(lambda: "the transaction log is repaired" in self.log_of(node), "node %d has mended its log" % node)
         self.ensemble.wait_for_all()
         self.assertEqual(self.ensemble.pid(node), pid)
         self.check_values(node)
@@ -204,7 +204,7 @@ class Healing(harness.EnsembleTest):
             self.ensemble.restart(node)
         self.ensemble.wait_for_all()
         for node in self.ensemble.nodes:
-            wait_until(lambda n=node: "the log is whole again" in self.log_of(n)[logged[n]:], "node %d has mended its log" % node)
+            wait_until(lambda n=node: "the transaction log is repaired" in self.log_of(n)[logged[n]:], "node %d has mended its log" % node)
             self.check_values(node)
 
     def test_what_is_left_of_two_damaged_nodes_begins_a_new_ensemble(self):

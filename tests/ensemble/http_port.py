@@ -259,6 +259,53 @@ class HttpPort(harness.EnsembleTest):
         self.json(CONSOLE + "changes", path=home, status=403)
         self.assertEqual(self.json(CONSOLE + "changes", path=home, user="ann:apple")["changes"][0]["what"], "ACL changed")
 
+    def test_the_history_has_no_data_that_another_acl_protected(self):
+        from kazoo.security import OPEN_ACL_UNSAFE, make_digest_acl
+        client = self.client(1, auth_data=[("digest", "ann:apple")])
+        path = self.place(client) + "/a"
+        locked = [make_digest_acl("ann", "apple", all=True)]
+
+        def values():
+            return [base64.b64decode(one["value"]) for one in self.json(CONSOLE + "changes", path=path)["changes"] if "value" in one]
+
+        client.create(path, b"secret", acl=locked)
+        client.delete(path)
+        self.assertEqual(values(), [])
+        client.create(path, b"one")
+        client.set(path, bytes(64 * 1024 + 1))
+        client.set(path, bytes(64 * 1024))
+        self.assertEqual(values(), [bytes(64 * 1024), b"one"])
+        client.set_acls(path, locked)
+        client.set(path, b"secret")
+        client.set(path, b"cleared")
+        client.set_acls(path, OPEN_ACL_UNSAFE)
+        client.set(path, b"two")
+        self.assertEqual(values(), [b"two"])
+
+    def test_an_acl_is_set_only_if_it_is_well_formed_and_the_version_matches(self):
+        client = self.client(1)
+        home = self.place(client)
+        acl = b'[{"scheme": "world", "id": "anyone", "permissions": "ra"}]'
+        for body in (b"", b"{}", b"[]", b"[1]", acl.replace(b'"ra"', b"3"), acl.replace(b'"ra"', b'"x"'), b"[" * 100_000):
+            self.json(CONSOLE + "set-acl", path=home, body=body, status=400)
+        self.json(CONSOLE + "set-acl", path=home, body=acl, version=1, status=409)
+        self.json(CONSOLE + "set-acl", path=home, body=acl, headers={"Origin": "http://elsewhere.example"}, status=403)
+        self.json(CONSOLE + "set-acl", path=home, body=acl, version=0)
+        self.assertEqual([one.perms for one in client.get_acls(home)[0]], [17])
+
+    def test_an_export_is_complete_or_refused(self):
+        from kazoo.security import make_digest_acl
+        client = self.client(1)
+        home = self.place(client)
+        client.create(home + "/safe", acl=[make_digest_acl("ann", "apple", all=True)])
+        self.assertIn(home + "/safe", self.json(CONSOLE + "export", path=home, status=403)["error"])
+        self.assertEqual(self.json(CONSOLE + "export", path=home, user="ann:apple")["znodes"], 2)
+        self.json(CONSOLE + "export", path=home + "/none", status=404)
+        for i in range(17):
+            client.create("%s/large/%d" % (home, i), b"x" * 1_000_000, makepath=True)
+        self.assertIn("troupe export", self.json(CONSOLE + "export", path=home + "/large", status=413)["error"])
+        client.delete(home + "/large", recursive=True)
+
     def test_watches_of_a_znode_are_told_with_those_that_stand_above_it(self):
         client = self.client(1)
         home = self.place(client)
@@ -320,9 +367,9 @@ class HttpPort(harness.EnsembleTest):
             self.assertTrue(silent.is_closed())
             said = self.why("0x%x" % (session & 0xffffffffffffffff))
         self.assertRegex(said, r"node 1: began from 127\.0\.0\.1:\d+, timeout 1000 ms")
-        self.assertRegex(said, r"node %d: expired: the leader had heard nothing" % self.ensemble.leader())
+        self.assertRegex(said, r"node %d: expired: the leader had received nothing" % self.ensemble.leader())
         self.assertRegex(said, r"node 1: lost its connection from 127\.0\.0\.1:\d+: the node ended it")
-        self.assertIn("Nobody knows of this session", self.why("0x77"))
+        self.assertIn("No node has events of this session", self.why("0x77"))
 
     def test_a_client_that_does_not_read_is_followed_from_the_alarm_to_its_session(self):
         leader = self.ensemble.wait_for_all()
@@ -342,10 +389,10 @@ class HttpPort(harness.EnsembleTest):
 
     def test_why_tells_of_a_node_that_died(self):
         follower = self.ensemble.followers()[0]
-        before = self.why().count("lost its link with node %d" % follower)
+        before = self.why().count("lost its connection to node %d" % follower)
         self.ensemble.kill(follower)
         try:
-            harness.wait_until(lambda: self.why().count("lost its link with node %d" % follower) > before, "the others tell of it")
+            harness.wait_until(lambda: self.why().count("lost its connection to node %d" % follower) > before, "the others tell of it")
             self.assertIn("does not answer: the node is down", self.why())
         finally:
             self.ensemble.restart(follower)

@@ -58,10 +58,9 @@ class Operations(harness.EnsembleTest):
                 served = c.request(PROTOCOL[name], body, raw_client.PING_XID if name == "ping" else None)[0] != UNIMPLEMENTED
         return served
 
-    def test_the_page_for_clients_names_what_is_served_and_what_is_not(self):
-        served, missing = operations_in("What is served"), operations_in("What is not served")
-        self.assertEqual(served | missing, set(PROTOCOL))
-        self.assertEqual({name for name in PROTOCOL if self.is_served(name)}, served)
+    def test_every_operation_is_served_and_named_on_the_page_for_clients(self):
+        self.assertEqual(operations_in("What is served"), set(PROTOCOL))
+        self.assertEqual({name for name in PROTOCOL if self.is_served(name)}, set(PROTOCOL))
 
     # ---- create
 

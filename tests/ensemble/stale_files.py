@@ -198,7 +198,7 @@ class TwoEnsemblesOfOneName(ChangingTest):
 
         def links_with_node_3():
             lines = [line for node in logged for line in e.log(node)[logged[node]:].splitlines()]
-            return [line for line in lines if "link with node 3" in line and " is up" in line]
+            return [line for line in lines if "connection with node 3" in line and " is up" in line]
 
         e.start(3)
         never(lambda: e.modes(3) or links_with_node_3(), "the foreign node takes part")

@@ -67,8 +67,8 @@ class TenantLimits(harness.EnsembleTest):
 
     def test_only_a_superuser_sees_and_changes_limits(self):
         self.set_limit("digest:ann", "--requests=100", "--bytes=1MiB")
-        self.assertEqual(self.limit("set", "digest:ann", "--watches=7")[1], "digest:ann: 100 requests/s, 1MiB/s, 7 watches\n")
-        self.assertIn("digest:ann: 100 requests/s, 1MiB/s, 7 watches\n", self.limit("list")[1])
+        self.assertEqual(self.limit("set", "digest:ann", "--watches=017")[1], "digest:ann: 100 requests/s, 1MiB/s, 17 watches\n")
+        self.assertIn("digest:ann: 100 requests/s, 1MiB/s, 17 watches\n", self.limit("list")[1])
         for words in (["list"], ["set", "digest:ann", "--requests=0"], ["remove", "digest:ann"]):
             code, _, errors = self.limit(*words, login="ann:apple")
             self.assertEqual(code, 1)

@@ -14,8 +14,8 @@
 #include "actors/peer/hello.hpp"
 #include "cluster/commit/transaction_builder.hpp"
 #include "cluster/zab/messages.hpp"
-#include "persistence/checkpoint_record.hpp"
-#include "persistence/state_chunk.hpp"
+#include "persistence/checkpoint/checkpoint_record.hpp"
+#include "persistence/store/state_chunk.hpp"
 #include "persistence/zookeeper/snapshot.hpp"
 #include "schema/client.capnp.h"
 

@@ -97,6 +97,21 @@ class Containers(unittest.TestCase):
         ensemble.kill(1)
         self.assertEqual([succeeds(command) for command in (alive, ready, healthy)], [False, False, False])
 
+    def test_a_pod_is_held_while_the_quorum_needs_it(self):
+        ensemble = harness.Ensemble(3)
+        self.addCleanup(ensemble.close)
+        ensemble.wait_for_all()
+        ensemble.kill(1)
+        ensemble.wait_for_all([2, 3])
+        port = str(ensemble.address(3)[1])
+        command = [word.replace("2181", port) for word in self.container["lifecycle"]["preStop"]["exec"]["command"]]
+        environment = dict(os.environ, HOSTNAME="troupe-2", PATH="%s:%s" % (pathlib.Path(TROUPE).parent, os.environ["PATH"]))
+        hook = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True)
+        self.addCleanup(hook.kill)
+        self.assertIn("node 3 is not safe to stop", hook.stdout.readline())
+        ensemble.restart(1)
+        self.assertIn("node 3 is safe to stop", hook.communicate(timeout=harness.PATIENCE_S)[0])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -121,7 +121,7 @@ TEST_CASE("damaged records that the checkpoint covers are trimmed away, once som
   CHECK(open_storage(s).log->state().base == 0);  // nobody looks there at a start
   note_damage(s.directory, damage::suspected);
   auto st = open_storage(s);
-  CHECK(has(st.healing, "trimmed away"));
+  CHECK(has(st.healing, "trimmed corrupt records"));
   CHECK(!st.lost);
   CHECK(st.log->state().base == make_zxid(1, 5));
   CHECK(!fs::exists(s.directory / "suspect"));

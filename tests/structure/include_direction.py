@@ -22,6 +22,7 @@ ALLOWED = {
     "cluster/commit": "cluster cluster/tree cluster/session cluster/members cluster/extension",
     "cluster/watch": "cluster cluster/tree cluster/commit",
     "cluster/zab": "cluster cluster/tree cluster/members cluster/health cluster/commit",
+    "cluster/status": "cluster/members cluster/health cluster/backup cluster/zab",
 
     "persistence/store": "cluster cluster/tree cluster/zab",
     "persistence/lmdb": "persistence/store",
@@ -34,6 +35,7 @@ ALLOWED = {
     "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "
                           "persistence/directory cluster/backup",
     "persistence/zookeeper": "cluster/tree persistence/store",
+    "persistence/mirror": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/zookeeper",
 
     "actors/io": "",
     "actors/tls": "actors/io",
@@ -51,15 +53,17 @@ ALLOWED = {
     "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
     "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
     "actors/backup": "cluster/* persistence/* actors actors/io actors/admin actors/config",
+    "actors/mirror": "cluster/* persistence/* actors actors/io actors/tls actors/admin actors/config",
     "actors/node": "cluster/* persistence/* actors actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
-                   "actors/config actors/extension actors/http actors/backup actors/kerberos",
+                   "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror",
 
     "simulator/history": "",
     "simulator/disk": "persistence/*",
     "simulator": "cluster/* persistence/* actors/* simulator/disk simulator/history",
 
     "tools/shell": "actors/zkclient",
-    "tools/commands": "cluster/* persistence/* actors/* simulator/* tools/shell",
+    "tools/migration": "cluster/* persistence/store persistence/zookeeper persistence/mirror actors/io actors/zkclient actors/config",
+    "tools/commands": "cluster/* persistence/* actors/* simulator/* tools/shell tools/migration",
     "tools": "tools/commands",
 
     "include/troupe": "cluster/extension actors/client actors/recipes actors/extension",
@@ -74,6 +78,7 @@ CYCLES = {
     # Their actors run in a node, and find the other actors in its context.
     "actors/extension": "actors/node/context.hpp",
     "actors/backup": "actors/node/context.hpp",
+    "actors/mirror": "actors/node/context.hpp",
 }
 
 # What nothing in cluster/ and schema/ may touch: threads, clocks, random sources, sockets, files, CAF, LMDB.

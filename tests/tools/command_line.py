@@ -29,7 +29,7 @@ class CommandLine(harness.CommandTest):
         self.assert_refused(harness.run("up", f"--dir={self.dir}/e", "--nodez=3"), "--nodez=3")
 
     def test_a_missing_option_is_named(self):
-        for name in ("up", "down", "status"):
+        for name in ("up", "down"):
             self.assert_refused(harness.run(name), "--dir is required")
         self.assert_refused(harness.run("node"), "--config-file=FILE is missing")
 

@@ -27,9 +27,10 @@ class CrashMessage(CommandTest):
         last = log.read_text().splitlines()[-1]
         self.assertIn(signal.Signals(number).name, last)
         self.assertIn(str(self.dir / "data"), last)
-        self.assertIn("move the data directory away", last)
+        self.assertIn("Start it again", last)
+        self.assertNotRegex(last, "disk|move", "nothing shows that the disk is to blame")
 
-    def test_a_node_that_dies_of_a_memory_fault_says_that_its_files_may_be_damaged(self):
+    def test_a_node_that_dies_of_a_memory_fault_says_so_without_blaming_the_disk(self):
         self.dies_of(signal.SIGSEGV)
         os.remove(self.dir / "log")
         self.dies_of(signal.SIGBUS)

@@ -54,7 +54,7 @@ class EnsembleCommands(harness.CommandTest):
     def status(self):
         """{node: [address, pid, role, epoch, zxid, sessions]} and the exit code."""
         code, out, _ = harness.run("status", f"--dir={self.ensemble}")
-        rows = [line.split() for line in out.splitlines()[1:]]
+        rows = [line.split() for line in out.splitlines() if line.startswith("node-")]
         return {int(r[0].split("-")[1]): r[1:] for r in rows}, code
 
     def wait_until_serves(self, port):

@@ -76,7 +76,7 @@ class Surroundings(NodeTest):
             self.wait_for_line(node, "listening for peers at ")
             if n == 1:
                 self.log.rename(self.dir / "first-log")
-        self.wait_for_line(node, "link with node 1", "is up, with TLS")
+        self.wait_for_line(node, "connection with node 1", "is up, with TLS")
 
     def test_a_node_waits_for_its_own_name_to_be_known(self):
         base = harness.free_ports(1)
@@ -107,9 +107,9 @@ ballast = false
 client-port = {base}
 members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "127.0.0.1:{base + 501}"}}]
 ''', env=dict(os.environ, LD_PRELOAD=FULL_KERNEL, NO_WATCHES=str(no_watches), NO_MEMORY=str(no_memory)))
-        self.wait_for_line(node, f"link to 127.0.0.1:{base + 500}")
+        self.wait_for_line(node, f"cannot connect to node 1 (127.0.0.1:{base + 500})")
         no_watches.touch()
-        self.wait_for_line(node, "link to", "the kernel cannot watch one more")
+        self.wait_for_line(node, "cannot connect to", "the kernel cannot watch one more")
         with socket.create_connection(("127.0.0.1", base + 501), timeout=60) as refused:
             self.assertEqual(refused.recv(1), b"")
         no_memory.touch()
@@ -162,7 +162,7 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
         with open(f"/proc/{node.pid}/status") as status:
             most = int(re.search(r"VmHWM:\s*(\d+) kB", status.read())[1]) << 10
         self.assertLess(most, memory)
-        self.wait_for_line(node, "more replies were asked for at once")
+        self.wait_for_line(node, "does not read its replies")
 
     def test_a_limit_of_file_sizes_is_named(self):
         def small_files():

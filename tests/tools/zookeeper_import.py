@@ -3,13 +3,16 @@ has real ZooKeeper data; here small ones are written by hand."""
 import os
 import pty
 import select
+import shutil
 import signal
+import socket
 import struct
 import subprocess
 import unittest
 import zlib
 
 import harness
+from zookeeper_node import ZooCfgTest
 
 OPEN_ACL = struct.pack(">ii", 1, 31) + struct.pack(">i", 5) + b"world" + struct.pack(">i", 6) + b"anyone"
 
@@ -18,14 +21,17 @@ def text(value):
     return struct.pack(">i", len(value)) + value
 
 
-def snapshot(*names):
+def sealed(bytes_):
+    return bytes_ + struct.pack(">q", zlib.adler32(bytes_)) + text(b"/")
+
+
+def snapshot(*names, data=b"data"):
     """Of a server with a znode for each name, of zxid 1 and so on."""
     bytes_ = b"ZKSN" + struct.pack(">iqii", 2, -1, 0, 0)
     for number, path in enumerate((b"", b"/zookeeper", b"/zookeeper/quota", *names)):
         zxid = max(0, number - 2)
-        bytes_ += text(path) + text(b"data") + struct.pack(">qqqqqiiiqq", -1, zxid, zxid, 0, 0, 0, 0, 0, 0, zxid)
-    bytes_ += text(b"/")
-    return bytes_ + struct.pack(">q", zlib.adler32(bytes_)) + text(b"/")
+        bytes_ += text(path) + text(data) + struct.pack(">qqqqqiiiqq", -1, zxid, zxid, 0, 0, 0, 0, 0, 0, zxid)
+    return sealed(bytes_ + text(b"/"))
 
 
 def log(*transactions):
@@ -80,6 +86,35 @@ class ZooKeeperImport(harness.CommandTest):
         self.assertIn("snapshot.2: it ends, or is damaged, within its znodes", err)
         self.assertIn("2 transactions", out)
         self.assertIn("as of 0x3", out)
+
+    def test_a_snapshot_may_have_a_digest_or_a_last_zxid_or_both(self):
+        digest, last_zxid = struct.pack(">qiq", 2, 2, 77), struct.pack(">q", 2)
+        for trailers in ([digest], [last_zxid], [digest, last_zxid]):
+            whole = snapshot(b"/a", b"/b")
+            for trailer in trailers:
+                whole = sealed(whole + trailer)
+            self.put("snapshot.2", whole)
+            code, _, err = self.run_import("--without-log", "--dry-run")
+            self.assertEqual((code, err), (0, ""))
+            self.put("snapshot.2", whole[:-14] + b"\xff" + whole[-13:])
+            self.assert_failed(self.run_import("--without-log", "--dry-run"), "checksum is wrong")
+
+    def test_a_log_that_is_being_written_is_refused_unless_it_is_a_rehearsal(self):
+        self.put("snapshot.1", snapshot(b"/a"))
+        self.put("log.1", log((1, b"/a"), (2, b"/b"))[:-110])
+        with open(self.source / "version-2" / "log.1", "ab"):
+            self.assert_refused(self.run_import(), "ZooKeeper still runs", "log.1", "--rehearsal")
+            self.assertFalse(self.target.exists())
+            code, _, err = self.run_import("--rehearsal")
+        self.assertEqual(code, 0, err)
+        self.assertIn("or the file was copied while the server ran", err)
+
+    def test_a_copy_is_refused_while_a_member_listens_at_its_election_port(self):
+        with socket.create_server(("127.0.0.1", harness.free_ports(1))) as listener:
+            port = listener.getsockname()[1]
+            self.put("snapshot.1", snapshot(b"/zookeeper/config", data=b"server.1=127.0.0.1:%d:%d" % (port + 500, port)))
+            self.assert_refused(self.run_import("--without-log"), "ZooKeeper still runs", f"127.0.0.1:{port}")
+        self.assertEqual(self.run_import("--without-log")[0], 0)
 
     def test_a_log_that_is_missing_between_others_is_refused(self):
         self.put("snapshot.1", snapshot(b"/a"))
@@ -141,6 +176,65 @@ class ZooKeeperImport(harness.CommandTest):
     def test_export_refuses_what_is_no_stopped_node(self):
         self.assert_failed(harness.run("export", f"--data={self.dir}", f"--zookeeper={self.target}"), "holds no data of a node")
         self.assertFalse(self.target.exists())
+
+
+class SeveralServers(ZooCfgTest):
+    def server(self, number, epoch, *transactions, accepted=0):
+        """The option that names its dataDir."""
+        folder = self.dir / f"data-{number}" / "version-2"
+        folder.mkdir(parents=True)
+        (folder.parent / "myid").write_text(f"{number}\n")
+        (folder / "currentEpoch").write_text(str(epoch))
+        (folder / "acceptedEpoch").write_text(str(accepted or epoch))
+        (folder / "snapshot.0").write_bytes(snapshot())
+        (folder / "log.100000001").write_bytes(log(*(((1 << 32) + i, path) for i, path in enumerate(transactions, 1))))
+        return f"--zookeeper={folder.parent}"
+
+    def test_the_newest_history_has_the_highest_current_epoch_and_then_the_highest_zxid(self):
+        deposed = self.server(1, 1, b"/a", b"/b", b"/never-committed")
+        lagging, newest = self.server(2, 2, b"/a"), self.server(3, 2, b"/a", b"/b")
+        code, out, err = harness.run("import", deposed, lagging, newest, "--dry-run")
+        self.assertEqual((code, err), (0, ""))
+        self.assertIn("data-3: epoch 2, last zxid 0x100000002 (the newest history)", out)
+        self.assertIn("as of 0x100000002", out)
+
+    def test_one_server_of_an_ensemble_gets_a_warning_and_does_not_count_twice(self):
+        one = self.server(1, 1, b"/a")
+        code, _, err = harness.run("import", one, "--dry-run")
+        self.assertEqual(code, 0)
+        self.assertIn("not the files of a majority", err)
+        self.assertIn("name each server once", harness.run("import", one, one + "/version-2", "--dry-run")[2])
+        self.assert_refused(harness.run("import", one, self.server(2, 1, b"/a"), f"--zookeeper-log={self.dir}", "--dry-run"),
+                            "one for each server")
+
+    def test_corrupt_files_give_way_only_to_the_same_history(self):
+        corrupt, same, older = self.server(1, 1, b"/a", b"/b"), self.server(2, 1, b"/a", b"/b"), self.server(3, 1, b"/a")
+        (self.dir / "data-1/version-2/snapshot.0").write_bytes(snapshot()[:-20])
+        self.assertEqual(harness.run("import", corrupt, older, "--dry-run")[0], 1)
+        code, out, err = harness.run("import", corrupt, older, same, "--dry-run")
+        self.assertEqual(code, 0, err)
+        self.assertIn("data-2: epoch 1, last zxid 0x100000002 (the newest history)", out)
+
+    def test_members_with_zoo_cfg_wait_for_the_one_that_has_the_import(self):
+        lines = self.server_lines(1, 2, 3)
+        servers = self.server(1, 1, b"/a"), self.server(2, 1, b"/a", b"/b"), self.server(3, 1, b"/a", accepted=7)
+        for _ in range(2):  # The second start finds the folder that the first one has made.
+            nodes = [self.start_node(server, port, lines) for server, port in self.ports.items()]
+            harness.wait_until(lambda: any("no voter has data" in node.log.read_text() for node in nodes), "the nodes wait")
+            for node in nodes:
+                node.kill()
+                node.wait()
+        shutil.rmtree(self.dir / "data-1/troupe")
+        self.assertEqual(harness.run("import", *servers, f"--into={self.dir}/data-1/troupe")[0], 0)
+        self.ensemble(lines)
+        client = self.client(self.ports[3])
+        self.assertEqual(sorted(client.get_children("/")), ["a", "b", "zookeeper"])
+        self.assertGreater(client.set("/a", b"").mzxid >> 32, 7)
+
+    def test_the_advice_of_a_node_names_the_log_directory(self):
+        self.server(1, 1, b"/a")
+        file = self.write(f"dataDir={self.dir}/data-1\ndataLogDir={self.dir}/fast\nclientPort={harness.free_ports(1)}\n", "zoo.cfg")
+        self.assert_refused(harness.run("node", f"--zoo-cfg={file}", "--print-config"), f" --zookeeper-log={self.dir}/fast ")
 
 
 unittest.main()

@@ -37,7 +37,7 @@ class Securing(harness.EnsembleTest):
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)
         with open(self.ensemble.path(3, "log"), errors="replace") as log:
-            links = [line for line in log.read().splitlines() if "link with node" in line and " is up" in line][-2:]
+            links = [line for line in log.read().splitlines() if " with node " in line and " is up" in line][-2:]
         self.assertTrue(all(line.endswith(", with TLS") for line in links), links)
 
 

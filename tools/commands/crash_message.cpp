@@ -10,7 +10,6 @@
 #include <string_view>
 
 #include "persistence/repair/healing.hpp"
-#include "persistence/store/file_io.hpp"
 #include "tools/commands/patient_write.hpp"
 
 namespace troupe::tools {
@@ -23,7 +22,7 @@ const std::string* crash_note = nullptr;
 std::string_view name_of(int signal) {
   switch (signal) {
     case SIGBUS:
-      return "troupe: SIGBUS: ";
+      return "troupe: SIGBUS (a mapped file is unreadable or truncated): ";
     case SIGSEGV:
       return "troupe: SIGSEGV: ";
     default:
@@ -61,9 +60,8 @@ void on_signal(int signal) {
 void explain_crashes(const std::filesystem::path& data_directory) {
   crash_note = new std::string(persistence::crash_note_of(data_directory).string());
   words =
-      new std::string("the process ends. Start it again: if the disk has damaged a file of " + data_directory.string() +
-                      ", it heals. If it ends so again, " + std::string(persistence::resynchronise_advice) +
-                      "; if that does not help, it is a bug of Troupe's\n");
+      new std::string("the node has crashed. Start it again: it then checks the files in " + data_directory.string() +
+                      " and logs any corruption. If it finds none, this is a bug in Troupe; please report it\n");
   std::set_terminate(on_terminate);
   struct sigaction action = {};
   action.sa_handler = on_signal;

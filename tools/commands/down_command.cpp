@@ -48,8 +48,10 @@ void tell(const ensemble& nodes, int what) {
   }
 }
 
-int down_command(const std::filesystem::path& directory) {
-  const ensemble nodes = read_ensemble(directory);
+int down_command(const std::filesystem::path& directory, int only_node) {
+  ensemble nodes = read_ensemble(directory);
+  if (only_node != 0) std::erase_if(nodes, [&](const ensemble_node& n) { return n.config.id != only_node; });
+  if (nodes.empty()) throw usage_error(directory.string() + " has no node " + std::to_string(only_node));
   const directory_lock lock(directory);
   tell(nodes, SIGTERM);
   if (!wait_until_gone(nodes, graceful_patience)) {
@@ -69,7 +71,11 @@ run_command add_down(CLI::App& app) {
   auto directory = std::make_shared<std::filesystem::path>();
   auto* command = app.add_subcommand("down", "Stops the nodes of a directory, gracefully.");
   add_ensemble_directory_option(*command, *directory);
-  return [directory] { return down_command(std::filesystem::absolute(*directory).lexically_normal()); };
+  auto node = std::make_shared<int>(0);
+  command->add_option("--node", *node, "stops only this node")
+      ->type_name("ID")
+      ->check(CLI::Range(1, 255).description(""));
+  return [directory, node] { return down_command(std::filesystem::absolute(*directory).lexically_normal(), *node); };
 }
 
 }  // namespace troupe::tools

@@ -76,10 +76,8 @@ void say_left_out(std::size_t ephemerals) {
   if (ephemerals != 0) complain(counted(ephemerals, "ephemeral znode") + " left out: they belong to their sessions");
 }
 
-/// A counter is left out if an import reaches it by creating the children.
 void print_znode(znode_line line, std::size_t exported_children) {
-  if (line.sequence < 0 || static_cast<std::size_t>(line.sequence) <= exported_children) line.sequence = 0;
-  std::cout << json_of(line) << "\n";
+  std::cout << zkclient::exported_json(std::move(line), exported_children) << "\n";
 }
 
 int export_lines(const export_options& o) {

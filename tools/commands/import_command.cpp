@@ -15,13 +15,17 @@
 #include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/progress_bar.hpp"
 #include "tools/commands/subtree.hpp"
+#include "tools/commands/zookeeper_directories.hpp"
+#include "tools/migration/running_server.hpp"
+#include "tools/migration/stopped_servers.hpp"
 
 namespace troupe::tools {
 
 namespace {
 
 struct import_options {
-  zookeeper::server_files from;
+  zookeeper_directories from;
+  bool rehearsal = false;
   std::vector<std::filesystem::path> into;
   server_options server;
   std::string path = "/", file;
@@ -39,12 +43,57 @@ void tell(const zookeeper::server_state& read, const zookeeper::conversion& made
               << " with a TTL go by themselves, as before\n";
 }
 
-zookeeper::server_state read_files(const zookeeper::server_files& from) {
-  progress_bar bar("reading " + from.data.string());
-  return zookeeper::read_server(from, [&](const std::filesystem::path& file) {
-    bar.turn_to("reading " + file.filename().string());
-    return std::ref(bar);
-  });
+migration::member_list members_in(const zookeeper::image& tree) {
+  const auto found = tree.nodes.find("/zookeeper/config");
+  return found == tree.nodes.end() ? migration::member_list{} : migration::parse_member_list(found->second.data);
+}
+
+/// The import goes on, because the other servers' disks may be lost.
+void warn_of_minority(const std::vector<zookeeper::server_history>& servers, zookeeper::server_state& read) {
+  const auto members = members_in(read.tree);
+  const bool is_alone_of_several = servers.size() == 1 && servers.front().epochs.current != 0;
+  if (members.servers.empty() ? !is_alone_of_several : migration::covers_every_quorum(servers, members)) return;
+  read.warnings.emplace_back(
+      "these are not the files of a majority of ZooKeeper's voters, so acknowledged writes may be missing, even from "
+      "the "
+      "leader's files. Repeat --zookeeper for a copy of each other server's dataDir");
+}
+
+zookeeper::server_state read_newest_files(const std::vector<zookeeper::server_files>& servers) {
+  std::vector<zookeeper::server_history> ranked;
+  zookeeper::server_state read;
+  {
+    progress_bar bar("reading " + servers.front().data.string());
+    const auto show_file = [&](const std::filesystem::path& file) {
+      bar.turn_to("reading " + file.filename().string());
+      return std::ref(bar);
+    };
+    if (servers.size() == 1) {
+      read = zookeeper::read_server(servers.front(), show_file);
+      const auto folder = zookeeper::list_files(servers.front()).folder;
+      ranked.push_back(
+          {servers.front(), zookeeper::read_server_id(folder), zookeeper::read_epochs(folder), read.tree.zxid});
+    } else {
+      ranked = zookeeper::rank_histories(servers);
+      read = zookeeper::read_newest(ranked, show_file);
+    }
+  }
+  if (ranked.size() > 1) std::cout << migration::describe_histories(ranked);
+  warn_of_minority(ranked, read);
+  return read;
+}
+
+zookeeper::server_state read_files(const import_options& o) try {
+  const auto servers = o.from.servers();
+  if (o.rehearsal || o.dry_run) return read_newest_files(servers);
+  const migration::stopped_servers stopped(servers);
+  auto read = read_newest_files(servers);
+  stopped.confirm(migration::election_ports(members_in(read.tree)));
+  return read;
+} catch (const migration::still_running& e) {
+  throw usage_error(std::string("ZooKeeper still runs: ") + e.what() +
+                    ". Its later writes would be lost. Stop all its servers, and take copies only then; or add "
+                    "--rehearsal if the nodes are only a test; or see `troupe migrate --help`");
 }
 
 /// A part at a time: one transaction of LMDB for all would keep each page in memory, and could not be interrupted.
@@ -67,7 +116,7 @@ int import_zookeeper(const import_options& o) {
   if (o.into.empty() && !o.dry_run)
     throw usage_error("import: --into=DATA-DIR is missing: the data directory of a node that has none yet");
   for (const auto& directory : o.into) persistence::require_foundable(directory);
-  const auto read = read_files(o.from);
+  const auto read = read_files(o);
   const auto made =
       with_progress("converting", [&](const auto& told) { return zookeeper::to_checkpoint(read.tree, told); });
   tell(read, made);
@@ -134,8 +183,8 @@ run_command add_import(CLI::App& app) {
                          "Makes the data of a ZooKeeper server the beginning of nodes that have none yet:\n"
                          "znodes with all that is known of them, ACLs and living sessions. Or writes znodes\n"
                          "that `troupe export` gave as lines of JSON to a running ensemble.");
-  command->add_option("--zookeeper", options->from.data, "its dataDir; the server is stopped")->type_name("DIR");
-  command->add_option("--zookeeper-log", options->from.log, "its dataLogDir, if it has one")->type_name("DIR");
+  add_zookeeper_directories(*command, options->from, "--zookeeper");
+  command->add_flag("--rehearsal", options->rehearsal, "ZooKeeper still runs, and the nodes are only a test");
   command->add_flag("--without-log", options->from.without_log, "there is only a snapshot");
   command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of an ensemble")
       ->type_name("DATA-DIR")

@@ -33,6 +33,10 @@ struct stored_limits {
     throw std::runtime_error(
         "only a superuser may see or change limits: use --config-file or --dir of an ensemble with a link-secret, or "
         "--auth with the user of super-digest");
+  if (error == zk::err::system_error)
+    throw std::runtime_error(
+        "the ensemble refuses writes, because the disks of a quorum are nearly full: free space first, or put the "
+        "limit into the key `limits` of each node's configuration and send the node SIGHUP");
   throw std::runtime_error("cannot access " + std::string(commit::limits_path) + ": " + text_of(error));
 }
 
@@ -95,8 +99,15 @@ void apply_options(const limit_options& options, commit::tenant_limit& limit) {
   limit.connections = options.connections.value_or(limit.connections);
   if (!options.bytes) return;
   const auto bytes = *options.bytes == "0" ? std::optional<std::size_t>(0) : parse_size(*options.bytes);
-  if (!bytes) throw usage_error("--bytes=" + *options.bytes + " is not a size such as 512KiB or 10MiB");
+  if (!bytes)
+    throw usage_error("--bytes=" + *options.bytes + " is not a size with a unit, such as 1000B, 512KiB or 10MiB");
   limit.bytes = *bytes;
+}
+
+/// CLI11 would read a number with a leading zero as octal.
+std::string as_decimal(std::string number) {
+  while (number.size() > 1 && number.front() == '0') number.erase(0, 1);
+  return number;
 }
 
 int set_limit(const limit_options& options) {
@@ -152,10 +163,12 @@ run_command add_limit(CLI::App& app) {
         ->type_name("TENANT")
         ->required();
   }
-  setting->add_option("--requests", options->requests, "per second")->type_name("N");
+  setting->add_option("--requests", options->requests, "per second")->type_name("N")->transform(as_decimal);
   setting->add_option("--bytes", options->bytes, "per second, such as 10MiB")->type_name("SIZE");
-  setting->add_option("--watches", options->watches, "at a time")->type_name("N");
-  setting->add_option("--connections", options->connections, "at a time; not for a subtree")->type_name("N");
+  setting->add_option("--watches", options->watches, "at a time")->type_name("N")->transform(as_decimal);
+  setting->add_option("--connections", options->connections, "at a time; not for a subtree")
+      ->type_name("N")
+      ->transform(as_decimal);
   for (auto* one : {listing, setting, removing}) add_place(*one, options->where);
   return [=] {
     if (*listing) return list_limits(*options);

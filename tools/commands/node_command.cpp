@@ -164,7 +164,7 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
     write_patiently(STDERR_FILENO, complaint(e.what()));
     return 2;
   }
-  if (code == starts_again) spdlog::warn("starting again, to heal");
+  if (code == starts_again) spdlog::info("restarting to repair the data");
   spdlog::shutdown();
   if (code != starts_again) return code;
   start_again();
@@ -207,7 +207,8 @@ int node_command(const node_options& options) {
     persistence::make_directory(directory);
     persistence::mark_new(directory);
   }
-  const reload_source source{loaded.config, [&options] { return load_again(options); }};
+  const reload_source source{loaded.config, [&options] { return load_again(options); }, options.source.file(),
+                             !options.source.zoo_cfg.empty()};
   return run(loaded.config, caf, source);
 }
 

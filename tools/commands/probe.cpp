@@ -12,7 +12,10 @@
 #include <sstream>
 #include <system_error>
 
+#include "actors/io/descriptor.hpp"
+#include "actors/io/tls_client.hpp"
 #include "base/socket_address.hpp"
+#include "cluster/members/member_lines.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -25,22 +28,42 @@ bool ready(int fd, short events, steady::time_point deadline) {
   return left > 0 && ::poll(&p, 1, static_cast<int>(left)) == 1;
 }
 
-std::optional<std::string> converse(int fd, const socket_address& to, const std::string& word,
-                                    steady::time_point deadline) {
-  if (::connect(fd, to.get(), to.size) != 0) {
-    if (errno != EINPROGRESS || !ready(fd, POLLOUT, deadline)) return std::nullopt;
-    int failed = 0;
-    socklen_t size = sizeof failed;
-    if (::getsockopt(fd, SOL_SOCKET, SO_ERROR, &failed, &size) != 0 || failed != 0) return std::nullopt;
+bool connect_in_time(int fd, const socket_address& to, steady::time_point deadline) {
+  if (::connect(fd, to.get(), to.size) == 0) return true;
+  if (errno != EINPROGRESS || !ready(fd, POLLOUT, deadline)) return false;
+  int failed = 0;
+  socklen_t size = sizeof failed;
+  return ::getsockopt(fd, SOL_SOCKET, SO_ERROR, &failed, &size) == 0 && failed == 0;
+}
+
+bool handshake_in_time(io::tls_stream& stream, int fd, const std::string& host, steady::time_point deadline) {
+  using progress = io::tls_stream::progress;
+  for (auto now = stream.shake_hands(); now != progress::done; now = stream.shake_hands())
+    if (now == progress::failed || !ready(fd, now == progress::wants_read ? POLLIN : POLLOUT, deadline)) return false;
+  return stream.is_for(host);
+}
+
+std::optional<std::string> converse(int fd, const word_port& port, std::string word, steady::time_point deadline) {
+  constexpr std::size_t max_word_answer_bytes = 1 << 20;
+  std::shared_ptr<SSL_CTX> context;
+  std::unique_ptr<io::tls_stream> secured;
+  if (!port.tls.authorities.empty()) {
+    context = io::tls_client_context(port.tls.authorities, port.tls.certificate, {});
+    secured = std::make_unique<io::tls_stream>(*context, fd, io::tls_stream::side::dials);
+    if (!handshake_in_time(*secured, fd, port.where.host, deadline)) return std::nullopt;
   }
-  if (::send(fd, word.data(), word.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(word.size())) return std::nullopt;
+  const iovec part{word.data(), word.size()};
+  const auto sent = secured ? secured->write(&part, 1) : ::send(fd, word.data(), word.size(), MSG_NOSIGNAL);
+  if (sent != static_cast<ssize_t>(word.size())) return std::nullopt;
   std::string answer;
-  while (answer.size() < 65536 && ready(fd, POLLIN, deadline)) {
-    char buffer[4096];
-    const ssize_t n = ::recv(fd, buffer, sizeof buffer, 0);
-    if (n == 0) return answer;  // the node closes when it has said everything
-    if (n < 0) return std::nullopt;
-    answer.append(buffer, static_cast<std::size_t>(n));
+  std::vector<char> buffer(64 << 10);
+  while (answer.size() < max_word_answer_bytes && ((secured && secured->has_more()) || ready(fd, POLLIN, deadline))) {
+    const auto n = secured ? secured->read(buffer.data(), buffer.size()) : ::recv(fd, buffer.data(), buffer.size(), 0);
+    if (n == 0) return answer;  // the node closes the connection after its answer
+    if (n > 0)
+      answer.append(buffer.data(), static_cast<std::size_t>(n));
+    else if (errno != EAGAIN && errno != EINTR)
+      return std::nullopt;
   }
   return std::nullopt;
 }
@@ -56,7 +79,7 @@ std::string value_of(const std::string& answer, const std::string& key) {
 
 /// Another node may have taken the port. One that is not allowed to answer conf is taken at its word.
 bool is_itself(const node_config& c, int timeout_ms) {
-  const auto answer = ask(c, "conf", timeout_ms);
+  const auto answer = ask(port_of(c), "conf", timeout_ms);
   if (!answer) return false;
   const std::string directory = value_of(*answer, "dataDir=");
   std::error_code failed;
@@ -65,48 +88,68 @@ bool is_itself(const node_config& c, int timeout_ms) {
 
 }  // namespace
 
-std::optional<std::string> ask(const node_config& c, const std::string& word, int timeout_ms) {
+bool is_wildcard(const endpoint& address) { return address.host == "0.0.0.0" || address.host == "::"; }
+
+endpoint on_this_machine(endpoint address) {
+  if (is_wildcard(address)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
+  return address;
+}
+
+word_port port_of(const node_config& c) { return {on_this_machine(c.clients())}; }
+
+std::optional<std::string> ask(const word_port& port, const std::string& word, int timeout_ms) {
   const auto deadline = steady::now() + std::chrono::milliseconds(timeout_ms);
-  // A node that listens on all addresses is asked on loopback, where this program runs.
-  const std::string host = c.client_address == "0.0.0.0" ? "127.0.0.1"
-                           : c.client_address == "::"    ? "::1"
-                                                         : c.client_address;
-  for (const auto& address : resolve_host(host, c.client_port).addresses) {
-    const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0) continue;
-    auto answer = converse(fd, address, word, deadline);
-    ::close(fd);
-    if (answer) return answer;
+  for (const auto& address : resolve_host(port.where.host, port.where.port).addresses) {
+    const io::descriptor socket(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (!socket || !connect_in_time(socket.get(), address, deadline)) continue;
+    if (auto answer = converse(socket.get(), port, word, deadline)) return answer;
   }
   return std::nullopt;
 }
 
-std::optional<node_report> probe(const node_config& c, int timeout_ms) {
-  const auto answer = ask(c, "srvr", timeout_ms);
+std::optional<node_report> probe(const word_port& port, int timeout_ms) {
+  const auto answer = ask(port, "srvr", timeout_ms);
   if (!answer) return std::nullopt;
   node_report report;
   report.mode = value_of(*answer, "Mode: ");
-  if (report.mode.empty() || !is_itself(c, timeout_ms)) return std::nullopt;
+  if (report.mode.empty()) return std::nullopt;
   report.zxid = static_cast<std::int64_t>(std::strtoull(value_of(*answer, "Zxid: ").c_str(), nullptr, 16));
   return report;
 }
 
-void add_sessions(const node_config& c, int timeout_ms, node_report& report) {
-  const auto answer = ask(c, "mntr", timeout_ms);
-  if (!answer) return;
-  const std::string number = value_of(*answer, "zk_global_sessions\t");
-  if (!number.empty()) report.sessions = std::strtoull(number.c_str(), nullptr, 10);
-  const std::string level = value_of(*answer, "zk_ensemble_level\t"), known = value_of(*answer, "zk_known_level\t");
-  if (!level.empty()) report.level = level == known ? level : level + " (knows " + known + ")";
-  const std::string age = value_of(*answer, "zk_backup_age\t");
-  const std::string proven = value_of(*answer, "zk_backup_proven_age\t");
-  if (!age.empty()) report.backup_age_ms = std::strtoll(age.c_str(), nullptr, 10);
-  if (!proven.empty()) report.backup_proven_age_ms = std::strtoll(proven.c_str(), nullptr, 10);
-  report.backups_failing = value_of(*answer, "zk_backup_repository_available\t") == "0" ||
-                           value_of(*answer, "zk_backup_verify_failed\t") == "1";
-  if (value_of(*answer, "zk_backup_late\t") == "1")
-    report.backup_late_ms = std::strtoll(value_of(*answer, "zk_backup_lag\t").c_str(), nullptr, 10);
-  report.epoch = static_cast<epoch_t>(std::strtoul(value_of(*answer, "zk_current_epoch\t").c_str(), nullptr, 10));
+std::optional<node_report> probe(const node_config& c, int timeout_ms) {
+  auto report = probe(port_of(c), timeout_ms);
+  if (report && !is_itself(c, timeout_ms)) report.reset();
+  return report;
+}
+
+void add_metrics(const word_port& port, int timeout_ms, node_report& report) {
+  const auto answer = ask(port, "mntr", timeout_ms).value_or("");
+  const auto metric = [&](const char* name) -> std::optional<std::int64_t> {
+    const auto text = value_of(answer, std::string("zk_") + name + "\t");
+    if (text.empty()) return std::nullopt;
+    return std::strtoll(text.c_str(), nullptr, 10);
+  };
+  const auto sessions = metric("global_sessions");
+  if (!sessions) return;
+  report.sessions = static_cast<std::uint64_t>(*sessions);
+  report.epoch = static_cast<epoch_t>(metric("current_epoch").value_or(0));
+  // The first release has no metrics of feature levels.
+  report.ensemble_level = static_cast<level_t>(metric("ensemble_level").value_or(first_level));
+  report.known_level = static_cast<level_t>(metric("known_level").value_or(first_level));
+  report.backup_age_ms = metric("backup_age");
+  report.backup_proven_age_ms = metric("backup_proven_age");
+  if (metric("backup_late") == 1) report.backup_late_ms = metric("backup_lag");
+}
+
+std::optional<node_identity> identify(const word_port& port, int timeout_ms) {
+  const auto answer = ask(port, "conf", timeout_ms);
+  if (!answer || answer->empty()) return std::nullopt;
+  node_identity found;
+  found.id = static_cast<node_id>(std::strtoul(value_of(*answer, "serverId=").c_str(), nullptr, 10));
+  if (const auto list = answer->find("\nserver."); list != std::string::npos)
+    found.members = members::parse_lines(std::string_view(*answer).substr(list + 1)).members;
+  return found;
 }
 
 }  // namespace troupe::tools

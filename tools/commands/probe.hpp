@@ -1,32 +1,53 @@
 #pragma once
-/// What a node says of itself at its client port, asked by four-letter words.
+/// What a node reports about itself at its client port, asked by four-letter words.
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "actors/config/configuration.hpp"
+#include "actors/zkclient/client.hpp"
 
 namespace troupe::tools {
 
-/// The answer to a four-letter word, bounded to 64 KiB; nothing if the node does not answer within `timeout_ms`.
-std::optional<std::string> ask(const node_config&, const std::string& word, int timeout_ms);
+struct word_port {
+  endpoint where;
+  zkclient::client_options::tls_files tls{};
+};
+
+bool is_wildcard(const endpoint&);
+/// A port that listens on all addresses is reached on loopback.
+endpoint on_this_machine(endpoint);
+word_port port_of(const node_config&);
+
+/// The answer to a four-letter word, limited to 1 MiB; nothing if the node does not answer within `timeout_ms`.
+std::optional<std::string> ask(const word_port&, const std::string& word, int timeout_ms);
 
 struct node_report {
   std::string mode;  ///< leader, follower, observer, standalone; never empty
   std::int64_t zxid = 0;
   epoch_t epoch = 0;                      ///< of the leader that it leads or follows
   std::optional<std::uint64_t> sessions;  ///< of the ensemble, as this node knows them
-  std::string level = "-";                ///< of the ensemble, and what this node's release knows if it is more
-  /// Of the newest backup, and since one was last proven to restore; -1: there is none. Nothing: none are taken.
+  level_t ensemble_level = 0;
+  level_t known_level = 0;  ///< 0: unknown
+  /// Of the newest backup, and of the last restore test; -1: there is none. Nothing: no backups are taken.
   std::optional<std::int64_t> backup_age_ms, backup_proven_age_ms;
-  std::optional<std::int64_t> backup_late_ms;  ///< the lag of the store, if it is late
-  bool backups_failing = false;                ///< the repository is unavailable, or a restore test has failed
+  std::optional<std::int64_t> backup_late_ms;  ///< the lag of the repository, if it is late
 };
 
-/// Nothing unless the node serves: srvr with a Mode line, and conf with its data directory, not that of another node.
+/// Nothing unless the node serves: `srvr` has a Mode line.
+std::optional<node_report> probe(const word_port&, int timeout_ms);
+/// Also checks that `conf` has the node's data directory, because another node may have taken the port.
 std::optional<node_report> probe(const node_config&, int timeout_ms);
-/// Adds what srvr does not tell.
-void add_sessions(const node_config&, int timeout_ms, node_report&);
+/// Adds what `mntr` has.
+void add_metrics(const word_port&, int timeout_ms, node_report&);
+
+struct node_identity {
+  node_id id = 0;                    ///< 0: the node does not allow `conf`
+  std::vector<zab::member> members;  ///< empty: likewise, or it is standalone
+};
+/// Nothing if the port does not answer.
+std::optional<node_identity> identify(const word_port&, int timeout_ms);
 
 }  // namespace troupe::tools

@@ -73,12 +73,6 @@ std::map<std::string, std::int32_t> missing_steps(zkclient::client& from,
 
 }  // namespace
 
-std::int32_t next_sequence_of(const zk::stat& stat) {
-  // cversion counts the creates and the deletes of children, and may have wrapped around.
-  return static_cast<std::int32_t>(
-      (static_cast<std::uint32_t>(stat.cversion) + static_cast<std::uint32_t>(stat.num_children)) / 2);
-}
-
 std::int32_t sequence_after(std::string_view path) {
   constexpr std::size_t digits = 10;
   if (path.size() <= digits) return 0;

@@ -7,11 +7,11 @@
 #include <string_view>
 
 #include "actors/zkclient/client.hpp"
+#include "actors/zkclient/znode_line.hpp"
 
 namespace troupe::tools {
 
-/// The number that the next sequential child of this znode gets.
-std::int32_t next_sequence_of(const zk::stat&);
+using zkclient::next_sequence_of;
 
 /// The smallest counter at which new sequential siblings sort after this znode; 0 if its name has no sequence number.
 std::int32_t sequence_after(std::string_view path);

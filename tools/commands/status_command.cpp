@@ -1,83 +1,131 @@
-/// `troupe status`: one line for each node of an ensemble directory.
+/// `troupe status`: the state of every node of an ensemble, and what is wrong with it.
+
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
-#include <cinttypes>
-#include <cstdio>
+#include <chrono>
+#include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
-#include "base/hex.hpp"
+#include "actors/admin/status_json.hpp"
+#include "base/clock.hpp"
+#include "cluster/status/findings.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/common_options.hpp"
-#include "tools/commands/ensemble_directory.hpp"
-#include "tools/commands/probe.hpp"
+#include "tools/commands/status_survey.hpp"
+#include "tools/commands/status_text.hpp"
 
 namespace troupe::tools {
 
 namespace {
 
-std::string age_text(std::int64_t ms) {
-  const auto minutes = ms / 60'000;
-  if (minutes < 120) return std::to_string(minutes) + " min ago";
-  if (minutes < 2 * 24 * 60) return std::to_string(minutes / 60) + " h ago";
-  return std::to_string(minutes / (24 * 60)) + " days ago";
-}
+struct status_options {
+  status_source source;
+  bool json = false;
+  bool watch = false;
+  bool strict = false;
+  std::optional<int> node_to_stop;
+};
 
-void print_backups(const node_report& from) {
-  const auto taken = *from.backup_age_ms < 0 ? "none yet" : "the newest " + age_text(*from.backup_age_ms);
-  const auto proven_ms = from.backup_proven_age_ms.value_or(-1);
-  const auto proven = proven_ms < 0 ? "none proven to restore yet" : "proven to restore " + age_text(proven_ms);
-  std::printf("backups: %s, %s\n", taken.c_str(), proven.c_str());
-  if (from.backups_failing)
-    std::printf("backups need attention: the repository is unavailable, or a restore test has failed\n");
-  if (from.backup_late_ms)
-    std::printf("backups are late: the transactions of the last %" PRId64 " s are not in the repository\n",
-                *from.backup_late_ms / 1000);
-}
+constexpr auto watch_interval = std::chrono::seconds(2);
 
-int status_command(const std::filesystem::path& directory) {
-  constexpr int timeout_ms = 1000;
-  const ensemble nodes = read_ensemble(directory);
+/// A leader that has just lost its followers still reports that it leads.
+bool quorum_serves(const status::ensemble_view& view) {
   std::vector<node_id> serving;
-  bool led = false;
-  std::optional<node_report> knows_backups;
-  std::printf("%-9s %-21s %8s %-12s %6s %12s %9s  %s\n", "node", "client address", "pid", "role", "epoch", "zxid",
-              "sessions", "level");
-  for (const auto& n : nodes) {
-    const auto address = endpoint{n.config.client_address, n.config.client_port}.text();
-    const bool runs = n.state() == process_state::running;
-    const auto pid = runs ? std::to_string(n.pid()) : "-";
-    auto report = runs ? probe(n.config, timeout_ms) : std::nullopt;
-    if (!report) {
-      std::printf("%-9s %-21s %8s %-12s %6s %12s %9s  %s\n", n.name().c_str(), address.c_str(), pid.c_str(),
-                  runs ? "not-serving" : "down", "-", "-", "-", "-");
-      continue;
+  for (const auto& node : view.nodes)
+    if (!view.is_down(node.id) && view.role_of(node.id) != status::node_role::looking) serving.push_back(node.id);
+  return (view.is_serving() || view.is_mirroring()) && view.members.quorum(serving);
+}
+
+std::string status_output(const surveyed_ensemble& surveyed, const status_options& options) {
+  return options.json ? admin::status_json(surveyed.now) + "\n" : status_text(surveyed);
+}
+
+int print_status(const status_options& options) {
+  const auto surveyed = survey_ensemble(options.source);
+  std::cout << status_output(surveyed, options) << std::flush;
+  if (!surveyed.remark.empty()) complain(surveyed.remark);
+  const bool passes = quorum_serves(surveyed.now.view) && !(options.strict && surveyed.now.has_warnings());
+  return std::cout && passes ? 0 : 1;
+}
+
+int check_safe_to_stop(const status_options& options, int id) {
+  const auto view = survey_ensemble(options.source).now.view;
+  if (view.find(static_cast<node_id>(id)) == nullptr)
+    throw usage_error("--safe-to-stop: the ensemble has no node " + std::to_string(id) + "; its members are " +
+                      zab::ids_text(view.members));
+  const auto verdict = status::safe_to_stop(view, static_cast<node_id>(id));
+  std::cout << "node " << id << (verdict.safe ? " is" : " is not") << " safe to stop: " << verdict.reason << std::endl;
+  return std::cout && verdict.safe ? 0 : 1;
+}
+
+/// Runs until a signal ends it, or until its output is closed.
+int watch_status(const status_options& options) {
+  const bool redraws = !options.json && ::isatty(STDOUT_FILENO) != 0;
+  std::vector<status::finding> earlier;
+  while (std::cout) {
+    std::string text;
+    try {
+      auto surveyed = survey_ensemble(options.source);
+      // While no node answers, only this process knows since when.
+      if (surveyed.now.view.self == 0) surveyed.now.findings = status::diagnose(surveyed.now.view, earlier);
+      earlier = surveyed.now.findings;
+      text = status_output(surveyed, options);
+    } catch (const usage_error&) {
+      throw;
+    } catch (const std::runtime_error& e) {
+      if (options.json)
+        complain(e.what());
+      else
+        text = complaint(e.what());
     }
-    add_sessions(n.config, timeout_ms, *report);
-    // Of release 0.2, only the node that takes the backups knows that they are late.
-    const bool known_to_be_late = knows_backups && knows_backups->backup_late_ms;
-    if (report->backup_age_ms && !known_to_be_late) knows_backups = report;
-    serving.push_back(n.config.id);
-    led = led || report->mode == "leader" || report->mode == "standalone";
-    std::printf("%-9s %-21s %8s %-12s %6" PRIu32 " %12s %9s  %s\n", n.name().c_str(), address.c_str(), pid.c_str(),
-                report->mode.c_str(), report->epoch, to_hex(report->zxid).c_str(),
-                report->sessions ? std::to_string(*report->sessions).c_str() : "-", report->level.c_str());
+    if (!options.json) std::cout << (redraws ? "\x1b[H\x1b[2J" : "\n") << utc_text(system_clock_ms()) << "\n";
+    std::cout << text << std::flush;
+    std::this_thread::sleep_for(watch_interval);
   }
-  if (knows_backups) print_backups(*knows_backups);
-  return std::fflush(stdout) == 0 && led && nodes.front().config.membership().quorum(serving) ? 0 : 1;
+  return 1;
 }
 
 }  // namespace
 
 run_command add_status(CLI::App& app) {
-  auto directory = std::make_shared<std::filesystem::path>();
-  auto* command = app.add_subcommand("status",
-                                     "Prints each node's role, epoch, zxid and sessions; exit code 1 unless\n"
-                                     "a quorum serves.");
-  add_ensemble_directory_option(*command, *directory);
-  return [directory] { return status_command(std::filesystem::absolute(*directory).lexically_normal()); };
+  auto options = std::make_shared<status_options>();
+  auto& source = options->source;
+  auto* command =
+      app.add_subcommand("status",
+                         "Prints the state of every node, what is wrong, and the commands that fix it; exit\n"
+                         "code 1 unless a quorum serves. Without options it asks the node of this machine.");
+  auto* directory =
+      command->add_option("--dir", source.directory, "the ensemble of this directory of `troupe up`")->type_name("DIR");
+  add_node_source_options(*command, source.node, "the ensemble of the node with this configuration");
+  command->add_option("--server", source.servers, "the ensemble with these client ports; one is enough")
+      ->type_name("HOST:PORT,...")
+      ->excludes(directory);
+  command
+      ->add_option("--tls-ca,--tls-authorities", source.tls.authorities, "uses TLS, and trusts these CA certificates")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_AUTHORITIES");
+  command->add_option("--tls-certificate", source.tls.certificate, "the client certificate, with its key")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_CERTIFICATE");
+  auto* json = command->add_flag("--json", options->json, "prints one line of JSON");
+  auto* watch = command->add_flag("--watch", options->watch, "prints the status again every 2 seconds");
+  auto* strict = command->add_flag("--strict", options->strict, "exit code 1 also for a warning")->excludes(watch);
+  command
+      ->add_option("--safe-to-stop", options->node_to_stop,
+                   "exit code 0 only if a quorum stays in sync without this node")
+      ->type_name("ID")
+      ->check(CLI::Range(1, 255).description(""))
+      ->excludes(json)
+      ->excludes(watch)
+      ->excludes(strict);
+  return [options] {
+    if (options->node_to_stop) return check_safe_to_stop(*options, *options->node_to_stop);
+    return options->watch ? watch_status(*options) : print_status(*options);
+  };
 }
 
 }  // namespace troupe::tools

@@ -1,4 +1,4 @@
-/// `troupe why`: what nodes remember of themselves, of a session, or of requests that were slow, in one list by time.
+/// `troupe why`: the recent events of nodes, of a session or of slow requests, in one list by time.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -12,6 +12,7 @@
 #include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/http_nodes.hpp"
+#include "tools/commands/status_text.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -60,26 +61,41 @@ bool is_session(const std::string& text) {
 
 std::string question_of(const why_options& options) {
   if (options.session.empty()) return options.slow ? "slow" : "lately";
-  if (options.slow) throw usage_error("say a session or --slow, not both: a session's slow requests are told with it");
+  if (options.slow)
+    throw usage_error("give a session or --slow, not both; the events of a session include its slow requests");
   if (!is_session(options.session))
     throw usage_error("'" + options.session +
-                      "' is no session: write it as clients and logs print it, such as 0x1000a2b3c4d0001");
+                      "' is not a session id: write it as clients and logs print it, such as 0x1000a2b3c4d0001");
   return "session=" + options.session;
 }
 
 const char* nothing_known(const why_options& options) {
   if (options.slow) return "No request was slow";
-  return options.session.empty() ? "Nothing happened" : "Nobody knows of this session";
+  return options.session.empty() ? "There were no events" : "No node has events of this session";
+}
+
+/// The current findings, as the best informed of the nodes sees them.
+void print_current_findings(const std::vector<asked_node>& nodes) {
+  std::optional<status::ensemble_status> best;
+  for (const auto& node : nodes) {
+    auto fetched = fetch_status(node);
+    if (fetched && (!best || knows_more(fetched->view, best->view))) best = std::move(fetched);
+  }
+  if (best) std::cout << findings_text(best->findings, best->view.now_ms);
 }
 
 /// Exit code 1: nothing is known, or a node did not answer.
 int why_command(const why_options& options) {
   const auto question = question_of(options);
   std::vector<told_event> events;
+  std::vector<asked_node> answering;
   bool all_answered = true;
   for (const auto& where : nodes_of(options.nodes)) {
     const auto wrong = ask_why(where, question, events);
-    if (wrong.empty()) continue;
+    if (wrong.empty()) {
+      answering.push_back(where);
+      continue;
+    }
     complain(wrong);
     all_answered = false;
   }
@@ -92,6 +108,7 @@ int why_command(const why_options& options) {
     std::cout << printable(one.text) << "\n";
   }
   if (events.empty() && all_answered) std::cout << nothing_known(options) << " in the last 15 minutes.\n";
+  if (question == "lately") print_current_findings(answering);
   return std::cout.flush() && all_answered && !events.empty() ? 0 : 1;
 }
 
@@ -99,11 +116,10 @@ int why_command(const why_options& options) {
 
 run_command add_why(CLI::App& app) {
   auto options = std::make_shared<why_options>();
-  auto* command =
-      app.add_subcommand("why",
-                         "Tells what happened to a session, or to requests that were slow, in the last 15\n"
-                         "minutes, as far as the nodes that are asked know it. Without either: what happened\n"
-                         "to the nodes, and which sessions expired or were cut off.");
+  auto* command = app.add_subcommand("why",
+                                     "Prints the events of the last 15 minutes for a session, or for slow requests.\n"
+                                     "Without either: the events of the nodes, the sessions that expired or were\n"
+                                     "disconnected, and the current findings.");
   command->add_option("session", options->session, "as clients and logs print it, such as 0x1000a2b3c4d0001")
       ->type_name("SESSION");
   command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");

@@ -6,7 +6,6 @@
 #include "base/base64.hpp"
 #include "base/printable.hpp"
 #include "cluster/tree/path.hpp"
-#include "persistence/store/log_store.hpp"
 #include "schema/expiring.hpp"
 #include "schema/zookeeper_records.hpp"
 
@@ -22,17 +21,6 @@ std::string decoded_data(const std::string& text) {
   auto data = from_base64(text);
   if (!data) throw std::runtime_error("the value of \"base64\" is not valid base64");
   return std::move(*data);
-}
-
-std::string dumped(const json& line) { return printable_json(line.dump(-1, ' ', false)); }
-
-bool is_text(const std::string& data) {
-  try {
-    dumped(data);
-    return true;
-  } catch (const json::type_error&) {
-    return false;
-  }
 }
 
 std::int32_t permissions_of(const std::string& text) {
@@ -66,41 +54,6 @@ std::int32_t sequence_of(const json& line) {
 }
 
 }  // namespace
-
-zk::acl_list without_open_acl(zk::acl_list list) {
-  if (list == zk::acl_list{{zk::perm::all, {"world", "anyone"}}}) list.clear();
-  return list;
-}
-
-std::string json_of(const znode_line& line, const zk::stat* stat) {
-  json out;
-  out["path"] = line.path;
-  if (!line.data)
-    out["data"] = nullptr;
-  else if (is_text(*line.data))
-    out["data"] = *line.data;
-  else
-    out["base64"] = to_base64(*line.data);
-  for (const auto& entry : line.acl)
-    out["acl"].push_back(
-        {{"scheme", entry.who.scheme}, {"id", entry.who.name}, {"perms", zk::permissions_text(entry.perms)}});
-  if (line.expiry == container_owner) out["container"] = true;
-  if (is_ttl_owner(line.expiry)) out["ttl"] = ttl_of(line.expiry);
-  if (line.sequence != 0) out["sequence"] = line.sequence;
-  if (stat != nullptr) {
-    out["czxid"] = persistence::zxid_text(stat->czxid);
-    out["mzxid"] = persistence::zxid_text(stat->mzxid);
-    out["pzxid"] = persistence::zxid_text(stat->pzxid);
-    out["ctime"] = stat->ctime;
-    out["mtime"] = stat->mtime;
-    out["version"] = stat->version;
-    out["cversion"] = stat->cversion;
-    out["aversion"] = stat->aversion;
-    if (stat->ephemeral_owner != 0) out["owner"] = persistence::zxid_text(stat->ephemeral_owner);
-    out["children"] = stat->num_children;
-  }
-  return dumped(out);
-}
 
 znode_line parse_znode(std::string_view text) {
   try {
@@ -148,11 +101,12 @@ std::string expiry_text(session_id expiry) {
 std::string preview(const std::optional<std::string>& data) {
   if (!data) return "null";
   const auto size = std::to_string(data->size()) + " bytes";
-  if (!is_text(*data)) return size;
-  if (data->size() <= longest_preview) return dumped(*data);
+  auto text = zkclient::quoted_text(*data);
+  if (!text) return size;
+  if (data->size() <= longest_preview) return std::move(*text);
   auto cut = longest_preview;
   while (cut > 0 && (static_cast<unsigned char>((*data)[cut]) & 0xc0) == 0x80) --cut;  // not within a character
-  return dumped(data->substr(0, cut)) + "... (" + size + ")";
+  return zkclient::quoted_text(data->substr(0, cut)).value_or("") + "... (" + size + ")";
 }
 
 }  // namespace troupe::tools

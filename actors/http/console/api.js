@@ -1,6 +1,9 @@
-// What the node is asked. The identity stays in this page's memory: it is gone when the page is.
+// Requests to the node. The identity is kept only in this page's memory.
 
 let authorization = "";
+
+// The last answers of the node: /status, and the console's overview. Null before the first.
+export const latest = { status: null, overview: null };
 
 export class Refused extends Error {
   constructor(status, text) {
@@ -13,23 +16,48 @@ export function signIn(identity) {
   authorization = identity ? "Basic " + btoa(String.fromCharCode(...new TextEncoder().encode(identity))) : "";
 }
 
-// A node that hangs keeps the connection open. It gives up on a question of its own after ten seconds.
-async function call(method, path, parameters, body, patience_ms = 25000) {
+// A node that hangs keeps the connection open. The node's own timeout for a request is ten seconds.
+async function call(method, path, parameters, body, timeout_ms = 25000) {
   const query = new URLSearchParams(parameters).toString();
+  const headers = authorization ? { Authorization: authorization } : {};
   let response;
+  let text;
   try {
-    response = await fetch(path + (query ? "?" + query : ""), { method, body, headers: authorization ? { Authorization: authorization } : {},
-      signal: AbortSignal.timeout(patience_ms) });
+    response = await fetch(path + (query ? "?" + query : ""), { method, body, headers, signal: AbortSignal.timeout(timeout_ms) });
+    text = await response.text();
   } catch {
-    const doubt = method === "POST" ? " Whether the change took effect is not known: look again." : "";
+    const doubt = method === "POST" ? " The change may or may not have taken effect: refresh to see." : "";
     throw new Refused(0, "The node does not answer. It may be down, or restarting." + doubt);
   }
-  const answer = await response.json().catch(() => ({ error: `The node answered with ${response.status}.` }));
+  let answer;
+  try {
+    answer = JSON.parse(text);
+  } catch {
+    throw new Refused(response.status, `The node answered with status ${response.status}, and without JSON.`);
+  }
+  // The banner above the page has the reason.
+  if (response.status === 503 && latest.overview?.node.state === "looking") throw new Refused(503, "Unavailable while this node has no leader.");
   if (!response.ok) throw new Refused(response.status, answer.error);
   return answer;
 }
 
-export const read = (what, parameters = {}) => call("GET", "/console/api/" + what, parameters);
-export const overview = () => call("GET", "/console/api/overview", {}, undefined, 4000);
+export const read = (what, parameters = {}, timeout_ms) => call("GET", "/console/api/" + what, parameters, undefined, timeout_ms);
 export const change = (what, parameters, body = "") => call("POST", "/console/api/" + what, parameters, body);
 export const why = (parameters) => call("GET", "/why", parameters);
+
+export async function refreshLatest() {
+  const timeout_ms = 4000;
+  const [status, overview] = await Promise.all([call("GET", "/status", {}, undefined, timeout_ms), read("overview", {}, timeout_ms)]);
+  Object.assign(latest, { status, overview });
+}
+
+// The address of another node's console, or null if this browser is unlikely to reach it, as through a tunnel.
+export function consoleOf(node) {
+  const own = latest.status.nodes.find(({ id }) => id === latest.status.node);
+  const isLoopback = (host) => /^(127\.|localhost|\[::1\])/.test(host);
+  const hostOf = (address) => address?.replace(/:\d+$/, "");
+  if (node === own || !node.http_address || !own?.http_address?.endsWith(":" + location.port)) return null;
+  const host = /^(0\.0\.0\.0|\[::\]):/.test(node.http_address) ? hostOf(node.peer_address) : hostOf(node.http_address);
+  if (!host || (isLoopback(host) && !isLoopback(node.peer_address ?? ""))) return null;
+  return `${node.http_tls ? "https" : "http"}://${host}:${node.http_address.split(":").at(-1)}/`;
+}

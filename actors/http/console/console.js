@@ -1,90 +1,117 @@
-// The frame of the page: which part is shown, who leads, who is signed in.
-import { ask, make } from "./dom.js";
-import { overview, signIn } from "./api.js";
-import { showOverview, takeNumbers, takeSilence } from "./overview.js";
+// The frame around the pages: navigation, the state of the ensemble, signing in.
+import { ask, badge, field, make, update } from "./dom.js";
+import { latest, refreshLatest, signIn } from "./api.js";
+import { showOverview } from "./overview.js";
 import { showTree } from "./tree.js";
-import { showSessions } from "./sessions.js";
-import { showWhy } from "./why.js";
+import { showClients } from "./clients.js";
+import { showBackups } from "./backups.js";
+import { showEvents } from "./events.js";
 
-const pages = { overview: showOverview, tree: showTree, sessions: showSessions, why: showWhy };
-const period_ms = 2000;
+// A page fills `main`. It may return {tick, leave}: `tick` runs after each poll of the node.
+const pages = { overview: showOverview, tree: showTree, clients: showClients, backups: showBackups, events: showEvents };
+const earlierNames = { sessions: "clients", why: "events" };
+const poll_ms = 2000;
 const main = document.getElementById("main");
 const trouble = document.getElementById("trouble");
 const identity = document.getElementById("identity");
 const state = document.getElementById("state");
+const health = document.getElementById("health");
 let user = "";
-let certificate = "";
+let page = "";
+let shown = null;
 
 function decoded(text) {
   try {
     return decodeURIComponent(text);
   } catch {
-    return text; // typed by hand, with a % of its own
+    return text; // typed by hand, with a literal %
   }
 }
 
 function show() {
-  const [, name = "overview", rest = ""] = /^#\/(\w+)\/?(.*)$/s.exec(location.hash) ?? [];
-  const page = Object.hasOwn(pages, name) ? name : "overview";
-  for (const link of document.querySelectorAll("nav a")) {
+  const [, given = "", rest = ""] = /^#\/(\w+)\/?(.*)$/s.exec(location.hash) ?? [];
+  const name = Object.hasOwn(earlierNames, given) ? earlierNames[given] : given;
+  page = Object.hasOwn(pages, name) ? name : "overview";
+  for (const link of document.querySelectorAll("header nav a")) {
     if (link.hash.startsWith("#/" + page)) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
   }
-  pages[page](main, decoded(rest));
+  shown?.leave?.();
+  shown = pages[page](main, decoded(rest));
+  if (!latest.status || main.classList.contains("stale")) return;
+  showTrouble();
+  shown?.tick?.();
 }
 
-const roles = { looking: "has no leader: it serves nobody", "read-only": "has no leader: it only reads", leader: "leads", standalone: "runs alone" };
-
-function tellState({ node, members }) {
-  const missed = members.filter((m) => m.state === "unreached").map((m) => m.id);
-  const role = roles[node.state] ?? `follows node ${node.leader}`;
-  document.getElementById("ensemble").textContent = node.ensemble;
-  state.textContent = `Node ${node.id} ${role}` + (missed.length ? `; it does not reach node ${missed.join(", ")}` : "");
-  state.className = "state " + (!node.leader || missed.length ? "down" : "good");
-  document.title = `${node.ensemble}: node ${node.id}`;
+function roleText({ status, overview }) {
+  const role = status.nodes.find((node) => node.id === status.node)?.role;
+  if (role === "mirror") return "mirror of ZooKeeper";
+  const texts = { looking: "no leader", "read-only": "read-only, no leader", leader: "leader", standalone: "standalone" };
+  return texts[overview.node.state] ?? `${overview.node.state} of node ${overview.node.leader}`;
 }
 
-function tellIdentity() {
-  identity.textContent = [certificate, user].filter(Boolean).join(", ") || "Sign in";
+const healthBadges = { healthy: ["Healthy", "good"], degraded: ["Degraded", "warning"], down: ["Not serving", "critical"] };
+
+// The overview has the findings themselves.
+function showTrouble() {
+  const finding = latest.status.findings.find(({ severity }) => severity === "critical");
+  trouble.hidden = !finding || page === "overview";
+  if (finding) update(trouble, finding.summary, " ", make("a", { href: "#/overview" }, "Show findings"));
 }
 
-async function look() {
+function showIdentity() {
+  identity.textContent = [latest.overview?.certificate, user].filter(Boolean).join(", ") || "Sign in";
+}
+
+function showFrame() {
+  const { status } = latest;
+  document.getElementById("ensemble").textContent = status.ensemble;
+  document.getElementById("release").textContent = "Troupe " + (status.nodes.find((node) => node.id === status.node)?.release ?? "");
+  document.title = `${status.ensemble}: node ${status.node}`;
+  update(state, `Node ${status.node}: ${roleText(latest)}`);
+  update(health, badge(...healthBadges[status.state]));
+  showIdentity();
+  showTrouble();
+}
+
+async function poll() {
   try {
-    const now = await overview();
-    certificate = now.certificate;
-    tellIdentity();
-    tellState(now);
-    takeNumbers(now);
-    trouble.hidden = true;
+    await refreshLatest();
   } catch (error) {
-    trouble.textContent = error.message;
+    update(trouble, error.message + (latest.status ? " The page shows its last answer." : ""));
     trouble.hidden = false;
-    state.textContent = "No answer";
-    state.className = "state down";
-    takeSilence();
+    update(state, latest.status ? `Node ${latest.status.node}` : "");
+    update(health, badge("No answer", "critical"));
+    main.classList.add("stale");
+    return;
+  } finally {
+    setTimeout(poll, poll_ms);
   }
-  setTimeout(look, period_ms);
+  main.classList.remove("stale");
+  showFrame();
+  shown?.tick?.();
 }
 
 identity.addEventListener("click", async () => {
   const name = make("input", { type: "text", id: "user", autocomplete: "username", spellcheck: "false", autocapitalize: "none" });
   const password = make("input", { type: "password", id: "password", autocomplete: "current-password" });
+  const certificate = latest.overview?.certificate;
   const yes = await ask({
     title: "Sign in",
     text: (certificate ? `Your certificate signs you in as ${certificate}. ` : "") +
-      "As with addauth digest in zkCli, a wrong password is not refused: it just gives no rights. " +
-      "It is kept until this page is closed. Leave the user empty to sign out.",
-    fields: [make("label", { for: "user" }, "User"), name, make("label", { for: "password" }, "Password"), password],
+      "As with addauth digest in zkCli, a wrong password is not refused, but gives no permissions. " +
+      "The password is kept until you close this page. Leave the user empty to sign out.",
+    fields: [field("User", name), field("Password", password)],
     button: "Sign in",
   });
   if (!yes) return;
   user = name.value;
   signIn(user && `${user}:${password.value}`);
-  tellIdentity();
-  main.replaceChildren(); // what was refused may be allowed now, and the other way round
+  showIdentity();
+  main.replaceChildren(); // the permissions have changed
   show();
 });
 
 addEventListener("hashchange", show);
 show();
-look();
+poll();

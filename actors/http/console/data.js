@@ -1,5 +1,7 @@
 // A znode's bytes as JSON, text or hex, unpacked where they are packed.
-import { make, remark, size } from "./dom.js";
+import { choice, empty, make, remark } from "./dom.js";
+import { size } from "./format.js";
+import { formatOf, highlight } from "./syntax.js";
 
 const hex_bytes = 64 * 1024; // shown at once
 const most_unpacked = 2 * 1024 * 1024; // a megabyte may unpack to a thousand
@@ -51,7 +53,7 @@ export function textOf(bytes, cut = false) {
 }
 
 // Null: it is no object or list of JSON. Only white space changes: as values, long numbers would be rounded and keys reordered.
-function indented(text) {
+export function indented(text) {
   try {
     if (!(JSON.parse(text) instanceof Object)) return null;
   } catch {
@@ -85,7 +87,7 @@ function hexOf(bytes) {
 }
 
 export async function dataView(bytes) {
-  if (!bytes.length) return remark("It has no data.");
+  if (!bytes.length) return empty("The znode has no data.");
   const plain = await unpacked(bytes);
   const text = textOf(plain?.bytes ?? bytes, plain?.cut);
   const json = text && indented(text);
@@ -94,13 +96,14 @@ export async function dataView(bytes) {
   if (text !== null) views.push(["Text", () => text]);
   views.push(["Hex", () => hexOf(plain?.bytes ?? bytes)]);
   if (plain) views.push(["Hex as stored", () => hexOf(bytes)]);
-  const shown = make("pre", { class: "data", tabindex: "0" });
-  const tabs = views.map(([name, content]) => make("button", { type: "button", role: "tab", click: () => choose(name, content) }, name));
-  const choose = (name, content) => {
-    shown.textContent = content();
-    shown.classList.toggle("hex", name.startsWith("Hex"));
-    for (const tab of tabs) tab.setAttribute("aria-selected", String(tab.textContent === name));
+  const shown = make("pre", { class: "data cm-s-default", tabindex: "0" });
+  const choose = (name) => {
+    const content = new Map(views).get(name)();
+    const isHex = name.startsWith("Hex");
+    highlight(shown, content, isHex ? "Text" : formatOf(content));
+    shown.classList.toggle("hex", isHex);
   };
-  choose(...views[0]);
-  return make("div", {}, make("div", { class: "tabs", role: "tablist" }, ...tabs), plain && remark(plain.remark), shown);
+  const [[first]] = views;
+  choose(first);
+  return make("div", { class: "data-view" }, choice("Show the data as", views.map(([name]) => [name, name]), first, choose), shown, plain && remark(plain.remark));
 }

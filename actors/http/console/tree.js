@@ -1,13 +1,11 @@
 // The tree, loaded as far as it is opened, a page at a time: a znode may have a million children.
 import { make } from "./dom.js";
-import { read } from "./api.js";
+import { below, count, parentOf, treeLink } from "./format.js";
+import { latest, read } from "./api.js";
 import { showZnode } from "./znode.js";
 
 const page_size = 100;
-const pause_ms = 250; // of whoever types
-export const link = (path) => "#/tree/" + path.slice(1).split("/").map(encodeURIComponent).join("/");
-export const below = (path, name) => (path === "/" ? "/" : path + "/") + name;
-export const parentOf = (path) => path.slice(0, path.lastIndexOf("/")) || "/";
+const pause_ms = 250; // in typing, before a search starts
 
 let branches = new Map(); // path -> what is shown of it
 let tree = null;
@@ -28,28 +26,26 @@ class Branch {
     this.path = path;
     this.text = "";
     this.list = make("ul", { hidden: true });
-    this.name = make("a", { class: "name mono", href: link(path) }, label);
+    this.name = make("a", { class: "name mono", href: treeLink(path) }, label);
     const children = Number(item.children ?? 0);
     this.hasChildren = children > 0;
     const owner = item.ephemeralOwner && item.ephemeralOwner !== "0";
-    this.toggle = make("button", { type: "button", class: "plain open", "aria-expanded": "false", "aria-label": "Children of " + path,
-      click: () => (this.list.hidden ? this.open() : this.close()) }, "▸");
+    this.toggle = make("button", { type: "button", class: "open", "aria-expanded": "false", "aria-label": "Children of " + path,
+      click: () => (this.list.hidden ? this.open() : this.close()) });
     if (!children) this.toggle.style.visibility = "hidden";
-    const count = make("span", { class: "count" }, owner ? "ephemeral" : children && path !== "/" ? String(children) : "");
-    this.element = make("li", {}, make("div", { class: "row" }, this.toggle, this.name, count), this.list);
+    const note = make("span", { class: "count" }, owner ? "ephemeral" : children && path !== "/" ? count(children) : "");
+    this.element = make("li", {}, make("div", { class: "row" }, this.toggle, this.name, note), this.list);
     branches.set(path, this);
   }
 
   close() {
     this.list.hidden = true;
-    this.toggle.textContent = "▸";
     this.toggle.setAttribute("aria-expanded", "false");
   }
 
   // `text`: of the children, those that have it in their names.
   async open(text = this.text) {
     this.list.hidden = false;
-    this.toggle.textContent = "▾";
     this.toggle.style.visibility = "";
     this.toggle.setAttribute("aria-expanded", "true");
     this.text = text;
@@ -76,7 +72,7 @@ class Branch {
 
   nothing({ beginning }) {
     if (!this.text) return "No children.";
-    return beginning ? "None begins so. There are too many to look for it within their names." : "None has this in its name.";
+    return beginning ? "No name begins with this. There are too many children to search within their names." : "No name contains this.";
   }
 
   async more(after) {
@@ -89,16 +85,16 @@ class Branch {
       wait.replaceWith(...items.map((item) => this.branch(item).element));
       const shown = this.list.children.length;
       if (page.more) {
-        const button = make("button", { type: "button", class: "quiet", click: () => {
+        const button = make("button", { type: "button", class: "small", click: () => {
           button.parentElement.remove();
           this.more(items.at(-1).name);
-        } }, `${shown} of ${page.total}: show more`);
+        } }, `Show more (${count(shown)} of ${count(Number(page.total))})`);
         this.list.append(make("li", { class: "more" }, button));
       }
       if (!shown) this.list.append(make("li", { class: "more faint" }, this.nothing(page)));
       mark();
     } catch (error) {
-      wait.replaceWith(make("li", { class: "more said bad" }, error.message));
+      wait.replaceWith(make("li", { class: "more graded critical" }, error.message));
     }
   }
 }
@@ -118,7 +114,7 @@ async function reveal(path) {
 }
 
 // After a change: the parent's children as they are now.
-export function refresh(path) {
+function refresh(path) {
   branches.get(path)?.open();
 }
 
@@ -126,7 +122,7 @@ export function refresh(path) {
 const searched = () => (branches.get(chosen)?.hasChildren ? chosen : parentOf(chosen));
 
 function offerSearch() {
-  search.placeholder = `Find in ${searched()}, or type a whole path`;
+  search.placeholder = `Search in ${searched()}, or enter a path`;
   search.value = branches.get(searched())?.text ?? "";
 }
 
@@ -139,7 +135,7 @@ function find(entered) {
     if (branch && branch.text !== text) branch.open(text);
   };
   if (!text.startsWith("/")) typed = setTimeout(() => revealed.then(look), entered ? 0 : pause_ms);
-  else if (entered) location.hash = link(text);
+  else if (entered) location.hash = treeLink(text);
 }
 
 // In its own box only: the page stays where it is.
@@ -149,24 +145,39 @@ function scrollTo(path) {
   if (row && (row.top < box.top || row.bottom > box.bottom)) tree.scrollTop += row.top - box.top - box.height / 2;
 }
 
-export async function showTree(main, rest) {
-  chosen = "/" + rest.replace(/\/+$/, "");
+// Resolves to false if the node does not serve.
+async function showChosen(main) {
   if (!tree || !main.contains(tree)) {
     branches = new Map();
     const root = new Branch("/", "/", { children: 1 });
     search = make("input", { class: "search", type: "search", "aria-label": "Find a znode", spellcheck: "false",
       input: () => find(false), keydown: ({ key }) => key === "Enter" && find(true) });
-    tree = make("nav", { class: "sheet tree", "aria-label": "Tree" }, search, make("ul", {}, root.element));
-    main.replaceChildren(make("div", { class: "tree-page" }, tree, make("section", { class: "sheet", id: "znode" })));
+    tree = make("nav", { class: "card tree", "aria-label": "Tree" }, search, make("ul", {}, root.element));
+    main.replaceChildren(make("div", { class: "tree-page" }, tree, make("section", { class: "card", id: "znode" })));
   }
   mark();
-  const shown = showZnode(document.getElementById("znode"), chosen);
+  const shown = showZnode(document.getElementById("znode"), chosen, refresh);
   const path = chosen;
   revealed = revealed.then(() => reveal(path));
   await revealed;
-  if (path !== chosen) return; // somebody has gone on
+  if (path !== chosen) return true; // the user has moved on
   mark();
   offerSearch();
   scrollTo(path);
-  await shown;
+  return shown;
+}
+
+export function showTree(main, rest) {
+  chosen = "/" + rest.replace(/\/+$/, "");
+  let failed = false;
+  const load = async () => (failed = !await showChosen(main));
+  load();
+  // The tree appears by itself when the node serves again.
+  const tick = () => {
+    if (!failed || latest.overview.node.state === "looking") return;
+    failed = false;
+    tree = null;
+    load();
+  };
+  return { tick };
 }

@@ -1,10 +1,10 @@
-// Who waits at a znode: sessions in the line of a lock or an election, and watches.
-import { make, remark, sessionLink, table } from "./dom.js";
+// Who waits at a znode: sessions in the queue of a lock or an election, and watches.
+import { badge, make, remark, sessionLink, table } from "./dom.js";
 import { read } from "./api.js";
 import { bytesOf, textOf } from "./data.js";
-import { below, link } from "./tree.js";
+import { below, treeLink } from "./format.js";
 
-const longest_line = 1000; // children that one page has
+const longest_queue = 1000; // children that one page has
 const most_shown = 10;
 const numberOf = ({ name }) => /\d{10}$/.exec(name)?.[0];
 
@@ -15,25 +15,25 @@ async function wordsOf(path) {
 }
 
 // Recipes put a random part in front of the number, so the order of names says nothing of who is first.
-export async function lineAt(path, children) {
-  if (!children || children > longest_line) return [];
-  const { items = [] } = await read("children", { path, limit: longest_line });
+export async function queueAt(path, children) {
+  if (!children || children > longest_queue) return [];
+  const { items = [] } = await read("children", { path, limit: longest_queue });
   const line = items.filter((item) => numberOf(item) && item.ephemeralOwner && item.ephemeralOwner !== "0");
   if (!line.length) return [];
   line.sort((a, b) => numberOf(a) - numberOf(b));
   const rows = [];
   for (const item of line.slice(0, most_shown)) {
     const child = below(path, item.name);
-    rows.push([rows.length ? String(rows.length + 1) : make("b", {}, "first"),
+    rows.push([rows.length ? String(rows.length + 1) : badge("First", "good"),
       sessionLink("0x" + BigInt.asUintN(64, BigInt(item.ephemeralOwner)).toString(16)), await wordsOf(child),
-      make("a", { class: "mono", href: link(child), title: item.name }, item.name.length > 22 ? "…" + item.name.slice(-21) : item.name)]);
+      make("a", { class: "mono", href: treeLink(child), title: item.name }, item.name.length > 22 ? "…" + item.name.slice(-21) : item.name)]);
   }
-  return [make("h3", {}, `${line.length} in line`), table(["Place", "Session", "Data", "Znode"], rows, { id: "line", class: "wide" }),
-    remark("Its ephemeral children by their numbers. Of a lock or an election, the first has it; readers share it up to the first writer.")];
+  return [make("h3", {}, `Queue of ${line.length}`), table(["Position", "Session", "Data", "Znode"], rows, { id: "queue", class: "wide" }),
+    remark("The ephemeral children in sequence order. The first one holds the lock or leads the election; readers share a lock up to the first writer.")];
 }
 
-const kinds = { data: "its data, once", children: "its children, once", persistent: "its data and children",
-  recursive: "all at and below", subscription: "a subscription to" };
+const kinds = { data: "data, once", children: "children, once", persistent: "persistent",
+  recursive: "recursive, set on", subscription: "subscription to" };
 
 export async function watchesAt(path) {
   const { count, watchers } = await read("watchers", { path });

@@ -1,127 +1,136 @@
-// One znode: what is in it, who may do what, who owns it; and changes, each after a question.
-import { ask, complaint, facts, later, make, moment, remark, sessionLink, table } from "./dom.js";
+// One znode: its data, Stat, ACL and history, and the actions on it.
+import { ask, badge, button, choice, code, complaint, facts, heading, later, make, notice, remark, sessionLink, update } from "./dom.js";
+import { count, counted, moment, parentOf, size, treeLink } from "./format.js";
 import { change, read } from "./api.js";
+import { aclTable, editAcl } from "./acl.js";
 import { bytesOf, dataView, textOf } from "./data.js";
-import { below, link, parentOf, refresh } from "./tree.js";
-import { lineAt, watchesAt } from "./waiting.js";
+import { createChild, editData, isEditable } from "./editor.js";
+import { historyOf, undeleteHelp } from "./history.js";
+import { queueAt, watchesAt } from "./waiting.js";
 
-let news = ""; // of a change, for the znode that is shown after it
+const export_timeout_ms = 180000;
+let news = ""; // about a change, for the znode that is shown after it
 
 function crumbs(path) {
   const names = path.split("/").slice(1).filter(Boolean);
-  const parts = names.flatMap((name, i) => [i ? "/" : "", make("a", { href: link("/" + names.slice(0, i + 1).join("/")) }, name)]);
-  return make("h2", { class: "path" }, make("a", { href: link("/") }, "/"), ...parts);
+  const parts = names.flatMap((name, i) => [i ? "/" : "", make("a", { href: treeLink("/" + names.slice(0, i + 1).join("/")) }, name)]);
+  return make("h2", { class: "path" }, make("a", { href: treeLink("/") }, "/"), ...parts);
 }
 
-const aclText = (acl) => acl.map((a) => `${a.scheme}:${a.id} may ${a.permissions || "nothing"}`).join("\n");
-
-function factsOf({ path, stat, acl }) {
-  const owner = stat.ephemeral_owner;
+function statOf(path, stat) {
+  const when = (ms, zxid) => make("span", {}, ms ? moment(ms) + " " : "", make("small", {}, code(zxid)));
   return facts([
-    ["Version", `${stat.version}, of its children ${stat.cversion}, of its ACL ${stat.aversion}`],
-    ["Size", `${stat.data_length} bytes, ${stat.num_children} children`],
-    ["Changed", `${moment(stat.mtime_ms)} (${stat.mzxid})`],
-    ["Created", `${moment(stat.ctime_ms)} (${stat.czxid})`],
-    ["Owner", owner ? make("span", {}, "session ", sessionLink(owner), ": it goes with it") : "no session"],
-    ["ACL", make("pre", { class: "mono" }, acl ? aclText(acl) : "not shown to you")],
+    ["Modified", when(stat.mtime_ms, stat.mzxid)],
+    ["Created", when(stat.ctime_ms, stat.czxid)],
+    ["Versions", `data ${stat.version}, children ${stat.cversion}, ACL ${stat.aversion}`],
+    ["Size", `${size(stat.data_length)}, ${counted(stat.num_children, "child", "children")}`],
+    ["Ephemeral owner", stat.ephemeral_owner ? sessionLink(stat.ephemeral_owner) : "none"],
     ["Watches", later(() => watchesAt(path))],
   ]);
 }
 
-async function changesOf(path) {
-  const { changes, since } = await read("changes", { path });
-  const rows = changes.map((c) => [moment(c.at_ms), c.what + (c.path === path ? "" : " " + c.path.slice(path.length).replace(/^\//, "")),
-    c.session ? sessionLink(c.session) : "the ensemble", make("code", {}, c.zxid)]);
-  return make("div", {}, make("h3", {}, "Changes of it and of its children, newest first"),
-    rows.length ? table(["When", "What", "By session", "zxid"], rows) : remark("None of late."),
-    remark(since === "0x0" ? "At most the last 50." : `At most the last 50, as far back as ${since}; older ones: troupe log.`));
+async function download(path) {
+  const { lines, znodes, ephemerals } = await read("export", { path }, export_timeout_ms);
+  const href = URL.createObjectURL(new Blob([lines], { type: "application/x-ndjson" }));
+  make("a", { href, download: (path.slice(1).replaceAll("/", "-") || "root") + ".jsonl" }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60000);
+  return `Exported ${counted(znodes, "znode")}${ephemerals ? `, without ${count(ephemerals)} ephemeral` : ""}. troupe import reads the file.`;
 }
 
-// ---- changes
+class ZnodeView {
+  // `refreshBranch` reloads the children of a path in the tree.
+  constructor(place, path, refreshBranch) {
+    Object.assign(this, { place, path, refreshBranch });
+    this.message = make("div", { role: "status" }, news && notice("good", news));
+    this.tab = "details";
+    news = "";
+  }
 
-async function create(path, said) {
-  const name = make("input", { type: "text", id: "name", required: true, spellcheck: "false", autocomplete: "off" });
-  const data = make("textarea", { id: "data", spellcheck: "false" });
-  const sequential = make("input", { type: "checkbox", id: "sequential" });
-  const yes = await ask({ title: "New child of " + path, button: "Create", fields: [make("label", { for: "name" }, "Name"), name,
-    make("label", { for: "data" }, "Data"), data, make("label", { for: "sequential" }, sequential, " A number is put behind the name")] });
-  if (!yes) return;
-  await said(async () => {
-    const done = await change("create", { path: below(path, name.value), sequential: sequential.checked }, data.value);
-    refresh(path);
-    location.hash = link(done.path);
-    return (news = `Created ${done.path}.`);
-  });
-}
-
-// A text field makes each line end with \n. What has one kind of line ends gets them back; a mixture would not.
-const hasLineEndsOfWindows = (text) => text.includes("\r\n");
-const isEditable = (text) => text !== null && !(hasLineEndsOfWindows(text) ? /\r(?!\n)|(?<!\r)\n/ : /\r/).test(text);
-
-async function edit(path, text, version, said, again) {
-  const data = make("textarea", { id: "data", spellcheck: "false" });
-  data.value = text;
-  const yes = await ask({ title: "Change " + path, text: `Takes effect only if nobody has changed it since you looked (version ${version}).`,
-    fields: [make("label", { for: "data" }, "Data"), data], button: "Change" });
-  if (!yes) return;
-  await said(async () => {
+  // Runs an action, and shows the text that it returns, or its error.
+  async run(action) {
+    update(this.message);
     try {
-      await change("set", { path, version }, hasLineEndsOfWindows(text) ? data.value.replaceAll("\n", "\r\n") : data.value);
+      const text = await action();
+      update(this.message, text && notice("good", text));
     } catch (error) {
-      error.message = `${error.message.replace(/\.$/, "")}. What you wrote:\n${data.value}`;
-      throw error;
+      update(this.message, complaint(error.message));
     }
-    await again();
-    return "Changed.";
-  });
-}
+  }
 
-async function remove(path, version, said) {
-  if (!(await ask({ title: `Delete ${path}?`, text: "It cannot be brought back from here.", button: "Delete", bad: true }))) return;
-  await said(async () => {
-    await change("delete", { path, version });
-    refresh(parentOf(path));
-    location.hash = link(parentOf(path));
-    return (news = `Deleted ${path}.`);
-  });
-}
+  action(label, action, attributes) {
+    return button(label, () => this.run(action), attributes);
+  }
 
-export async function showZnode(place, path) {
-  place.dataset.path = path;
-  const message = make("p", { class: "said", role: "status" }, news);
-  news = "";
-  const said = async (what) => {
-    message.className = "said";
-    try {
-      message.textContent = await what();
-    } catch (error) {
-      message.className = "said bad";
-      message.textContent = error.message;
-    }
-  };
-  const draw = async () => {
-    const znode = await read("znode", { path });
-    const bytes = znode.hidden ? null : bytesOf(znode.data);
+  async saved(dialog, text) {
+    if (!await dialog) return "";
+    await this.draw();
+    return text;
+  }
+
+  goTo(path, text) {
+    news = text;
+    this.refreshBranch(path === parentOf(this.path) ? path : this.path);
+    location.hash = treeLink(path);
+  }
+
+  async create() {
+    const created = await createChild(this.path);
+    if (created) this.goTo(created, `Created ${created}.`);
+  }
+
+  async remove(version) {
+    const text = "Only troupe undelete can bring the znode back, and only if the ensemble takes backups.";
+    if (!await ask({ title: `Delete ${this.path}?`, text, button: "Delete", danger: true })) return;
+    await change("delete", { path: this.path, version });
+    this.goTo(parentOf(this.path), `Deleted ${this.path}.`);
+  }
+
+  async refresh() {
+    this.refreshBranch(this.path);
+    await this.draw();
+  }
+
+  async draw() {
+    const { path, place } = this;
+    const { hidden, data, stat, acl } = await read("znode", { path });
+    const bytes = hidden ? null : bytesOf(data);
     const text = bytes && textOf(bytes);
-    const version = znode.stat?.version;
-    const history = make("div");
+    const edit = isEditable(text) && ((draft) => this.saved(editData(path, { text, version: stat.version }, draft), "Saved."));
     const actions = make("div", { class: "actions" },
-      make("button", { type: "button", disabled: !isEditable(text),
-        title: !isEditable(text) && "Only plain text can be changed here: set -f FILE in troupe cli takes anything",
-        click: () => edit(path, text, version, said, draw) }, "Change"),
-      make("button", { type: "button", class: "quiet", click: () => create(path, said) }, "New child"),
-      make("button", { type: "button", class: "quiet", click: () => said(async () => (refresh(path), await draw(), "")) }, "Look again"),
-      make("button", { type: "button", class: "quiet", click: () => said(async () => (history.replaceChildren(await changesOf(path)), "")) }, "Who changed it"),
-      make("button", { type: "button", class: "bad", disabled: path === "/", click: () => remove(path, version, said) }, "Delete"));
-    const data = bytes ? await dataView(bytes) : complaint("You may not read its data: sign in as somebody whom its ACL allows it.");
-    const line = await lineAt(path, znode.stat?.num_children).catch(() => []);
-    if (place.dataset.path !== path) return; // somebody has gone on
-    place.replaceChildren(crumbs(path), data, ...line, actions, message, znode.stat ? factsOf(znode) : "", history);
-  };
+      this.action("Edit", () => edit(), { class: "primary", disabled: !edit, title: !edit && "Only plain text can be edited here. Use set -f FILE in troupe cli." }),
+      this.action("New child", () => this.create(), { disabled: Boolean(stat?.ephemeral_owner) }),
+      this.action("Export", () => download(path), { title: "Download this znode and its subtree" }),
+      this.action("Refresh", () => this.refresh()),
+      this.action("Delete", () => this.remove(stat?.version), { class: "danger", disabled: path === "/" }));
+    const aclEditor = acl && stat && this.action("Edit ACL", () => this.saved(editAcl(path, acl, stat.aversion), "Saved the ACL."), { class: "small" });
+    const tabs = {
+      details: () => [stat && statOf(path, stat), heading("ACL", aclEditor), acl ? aclTable(acl) : remark("You may not read the ACL.")],
+      history: () => [later(() => historyOf(path, edit && ((draft) => this.run(() => edit(draft)))))],
+    };
+    const lower = make("div", {}, ...tabs[this.tab]());
+    const picker = choice("View", [["details", "Details"], ["history", "History"]], this.tab, (tab) => {
+      this.tab = tab;
+      update(lower, ...tabs[tab]());
+    });
+    picker.classList.add("tabs");
+    const content = bytes ? await dataView(bytes) : notice("warning", "You may not read the data. Sign in with an identity that the ACL allows.");
+    const queue = await queueAt(path, stat?.num_children).catch(() => []);
+    if (place.dataset.path !== path) return; // the user has moved on
+    const focused = place.contains(document.activeElement) && document.activeElement.textContent;
+    place.replaceChildren(make("div", { class: "heading" }, crumbs(path), stat?.ephemeral_owner && badge("Ephemeral", "info")), actions, this.message,
+      content, ...queue, picker, lower);
+    [...place.querySelectorAll("button")].find((one) => one.textContent === focused)?.focus();
+  }
+}
+
+// Resolves to false if the node does not serve.
+export async function showZnode(place, path, refreshBranch) {
+  place.dataset.path = path;
   try {
-    await draw();
+    await new ZnodeView(place, path, refreshBranch).draw();
+    return true;
   } catch (error) {
-    const past = error.status === 404 ? await changesOf(path).catch(() => "") : ""; // who deleted it
-    if (place.dataset.path === path) place.replaceChildren(crumbs(path), complaint(error.message), past);
+    if (place.dataset.path === path) place.replaceChildren(crumbs(path), complaint(error.message), error.status === 404 ? later(() => undeleteHelp(path)) : "");
+    return error.status !== 503 && error.status !== 0;
   }
 }

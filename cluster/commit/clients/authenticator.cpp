@@ -7,6 +7,7 @@
 
 #include "base/hex.hpp"
 #include "cluster/tree/digest_md5.hpp"
+#include "schema/mirror_order.hpp"
 
 namespace troupe::commit {
 
@@ -36,6 +37,19 @@ void authenticator::on_auth(connection& client, std::int32_t xid, std::string_vi
   // ZooKeeper's replies to auth carry zxid 0.
   if (succeeded) return connections_.send_status(client, xid, 0, zk::err::ok, after_reply::keep_open, fx);
   connections_.send_status(client, xid, 0, zk::err::auth_failed, after_reply::close, fx);
+}
+
+bool authenticator::take_mirror_order(connection& client, std::string_view frame, effects& fx) {
+  if (!settings_.takes_mirror_orders || !frame.starts_with(mirror_order_magic) || on_actor_port(client.id))
+    return false;
+  jute::reader in(frame.substr(mirror_order_magic.size()));
+  const auto scheme = in.ustring();
+  const auto secret = in.buffer();
+  if (in.ok() && !scheme.empty()) audit_.record_login(client, scheme, authenticate(client, scheme, secret, fx), fx);
+  const bool is_superuser = std::ranges::find(*client.creds, zk::id{"super", ""}) != client.creds->end();
+  client.phase = connection::state::closing;
+  fx.mirror_orders.push_back({client.id, is_superuser, std::string(frame)});
+  return true;
 }
 
 bool authenticator::authenticate(connection& client, std::string_view scheme, std::string_view secret,

@@ -22,6 +22,8 @@ class authenticator {
   void on_kerberos_result(kerberos_step, effects&);
   void exempt_from_acls(conn_id, effects&);
   void on_certificate(connection&, std::string_view subject, effects&);
+  /// If the connection's first frame is an order of `troupe migrate`: checks its credentials, passes it on, and returns true.
+  bool take_mirror_order(connection&, std::string_view frame, effects&);
 
   /// Whether the connection has an identity of one of the enforced schemes. True if none is enforced.
   bool is_authenticated(const connection& client) const {

@@ -39,7 +39,8 @@ void failover::on_tick(effects& fx) {
 }
 
 bool failover::admits(conn_id id) const {
-  return service_.current_role != role::looking || service_.read_only || (service_.awaits_leader && !on_actor_port(id));
+  if (service_.current_role != role::looking || service_.read_only) return true;
+  return (service_.awaits_leader || settings_.takes_mirror_orders) && !on_actor_port(id);
 }
 
 void failover::disconnect_all(effects& fx) {

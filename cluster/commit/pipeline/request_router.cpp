@@ -34,6 +34,8 @@ void request_router::on_frame(connection& client, std::string_view frame, effect
   const bool overtakes = !client.deferred_frames.empty();
   if (client.phase == connection::state::closing) return;
   if (!overtakes && !budget_.is_spent() && !is_blocked(client)) return route(client, frame, fx);
+  if (client.phase == connection::state::fresh && !overtakes && to_.authentication.take_mirror_order(client, frame, fx))
+    return;  // it does not wait for a leader
   if (client.phase != connection::state::open) return defer(client, frame, fx);
   sessions_.touch(client);
   // The credentials that a ping needs may be among the deferred frames.
@@ -45,7 +47,10 @@ void request_router::on_frame(connection& client, std::string_view frame, effect
 void request_router::route(connection& client, std::string_view frame, effects& fx) {
   count_work(1);
   if (client.phase == connection::state::closing) return;
-  if (client.phase == connection::state::fresh) return to_.opener.on_connect_request(client, frame, fx);
+  if (client.phase == connection::state::fresh) {
+    if (!to_.authentication.take_mirror_order(client, frame, fx)) to_.opener.on_connect_request(client, frame, fx);
+    return;
+  }
   sessions_.touch(client);
   jute::reader in(frame);
   const auto xid = in.i32();

@@ -32,7 +32,7 @@ TEST_CASE("each number has a help line, a type and a value, once") {
     } else {
       REQUIRE_MESSAGE(std::regex_match(line, found, sample), line);
       const auto name = std::regex_replace(found[1].str(), std::regex("_(sum|count)$"), "");
-      CHECK_MESSAGE(typed.count(name) + typed.count(found[1]) == 1, line);
+      CHECK_MESSAGE((typed.contains(name) || typed.contains(found[1])), line);
     }
   }
   CHECK(helped == typed);

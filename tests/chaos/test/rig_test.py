@@ -115,14 +115,14 @@ class Ends(unittest.TestCase):
     def test_a_refusal_names_the_file_and_is_in_order(self):
         refusals = [(True, "echo 'troupe: %s: block 3 is damaged'; exit 2" % self.file),
                     (True, self.stopping(self.file + ": lost its last writes")),
-                    (True, "echo 'troupe: SIGSEGV: a file of %s, move the data directory away'; kill -SEGV $$"
+                    (True, "echo 'troupe: SIGSEGV: a file of %s, logs any corruption'; kill -SEGV $$"
                      % self.rig.data(1)),
                     (False, "echo 'troupe: something is wrong'; exit 2"),
                     (False, "echo 'info node 1 looks into %s'; exit 2" % self.file),
                     (False, "echo 'troupe: %s: is damaged'; exit 66" % self.file),
-                    (False, "echo 'troupe: SIGSEGV: move the data directory away'; kill -SEGV $$"),
-                    (False, "echo 'troupe: ended by an exception: %s'; echo 'troupe: SIGABRT: a file of %s, move the data "
-                            "directory away'; kill -ABRT $$" % (self.file, self.rig.data(1)))]
+                    (False, "echo 'troupe: SIGSEGV: logs any corruption'; kill -SEGV $$"),
+                    (False, "echo 'troupe: ended by an exception: %s'; echo 'troupe: SIGABRT: a file of %s, logs any "
+                            "corruption'; kill -ABRT $$" % (self.file, self.rig.data(1)))]
         self.rig.spoiled.add(1)
         for good, script in refusals:
             self.rig.ends_with(script)

@@ -15,6 +15,7 @@ struct three_nodes {
   std::map<node_id, coordinator> nodes;
   std::map<node_id, saved_record> saved;
   std::set<node_id> looking;
+  std::set<node_id> observers;  ///< have no connections to each other
   node_id leader = 3;
   zxid_t committed = 10;
   std::uint64_t starts = 0;
@@ -39,7 +40,8 @@ struct three_nodes {
         if (fx.save) saved[id] = decode_saved_record(encode(*fx.save));
         if (!fx.broadcast) continue;
         for (auto& [other, peer] : nodes)
-          if (other != id) peer.on_heartbeat(id, decode_heartbeat(encode(*fx.broadcast)), now_ms);
+          if (other != id && !(observers.contains(id) && observers.contains(other)))
+            peer.on_heartbeat(id, decode_heartbeat(encode(*fx.broadcast)), now_ms);
       }
     }
   }
@@ -73,6 +75,17 @@ TEST_CASE_FIXTURE(three_nodes, "a follower gets the work, and backups are unheal
     CHECK(status_of(id).healthy);
     CHECK(status_of(id).archive.archived == committed);
   }
+}
+
+TEST_CASE_FIXTURE(three_nodes, "an observer learns from the leader that another observer takes the backups") {
+  observers = {1, 2};
+  pass(2000);
+  report(complete());
+  CHECK(status_of(2).worker == 1);
+  CHECK(status_of(2).healthy);
+  nodes.erase(3);
+  pass(3000);
+  CHECK_FALSE(status_of(2).healthy);
 }
 
 TEST_CASE_FIXTURE(three_nodes, "a dead worker is replaced within three seconds, and the lag grows meanwhile") {

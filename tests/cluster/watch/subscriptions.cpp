@@ -521,13 +521,14 @@ TEST_CASE("one read of the log is looked at in many turns, by all who wait for i
   SUBCASE("it stays") {
     r.settle();
     CHECK(at_once + first.told().size() == 101);
+    CHECK(r.reads == 1);
   }
   SUBCASE("it goes") {
     first.send(op::close_session, "");
     r.settle();
+    CHECK(r.reads == 2);  // the end of the session is a transaction after the first read
   }
   CHECK(second.told().size() == 101);
-  CHECK(r.reads == 1);
 }
 
 TEST_CASE(

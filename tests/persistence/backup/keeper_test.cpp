@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <climits>
 #include <fstream>
 #include <set>
 
@@ -198,6 +199,48 @@ TEST_CASE_FIXTURE(kept_node,
   told.clear();
   keeper(kept, data.path, settings, around).work(last());
   CHECK(std::set(told.begin(), told.end()) == std::set{last()});
+}
+
+TEST_CASE_FIXTURE(kept_node,
+                  "the catalog lists base backups, restore tests, and a gap with the time at which it began") {
+  keeper k(kept, data.path, settings, around);
+  const auto work = [&] {
+    now_ms += settings.when.log_every_ms;
+    for (int step = 0; step < 4; ++step) k.work(last());
+  };
+  work();
+  create();
+  const auto end = last();
+  const auto end_ms = now_ms;
+  work();
+  lose_log();
+  work();
+  const auto listed = k.state().catalog;
+  REQUIRE(listed.bases.size() == 2);
+  CHECK(listed.bases.back().last == last());
+  REQUIRE(listed.ranges.size() == 2);
+  CHECK(listed.ranges[0].last == end);
+  CHECK(listed.ranges[0].last_ms == end_ms);
+  CHECK(listed.ranges[0].followed_by == catalog::ending::gap);
+  CHECK(listed.ranges[1].followed_by == catalog::ending::none);
+  REQUIRE_FALSE(listed.tests.empty());
+  CHECK(listed.tests.back() == catalog::restore_test{k.state().verified_ms, catalog::outcome::passed});
+}
+
+TEST_CASE("an archive state with a full catalog and the longest texts fits into one write to a pipe") {
+  archive_state state;
+  state.base_name = std::string(5'000, 'n');
+  state.problem = std::string(5'000, 'p');
+  for (std::int64_t i = 1; i <= 100; ++i) {
+    state.catalog.bases.push_back({i, i + 1, 7});
+    state.catalog.ranges.push_back({i, i + 1, i + 2, i + 3, catalog::ending::gap});
+    state.catalog.add_test(i, catalog::outcome::failed);
+  }
+  CHECK(state.catalog.bases.size() == catalog::max_bases);
+  CHECK(state.catalog.tests.back().at_ms == 100);
+  const auto message = encode(work_order{1, false, 1, state});
+  CHECK(message.size() + 4 <= PIPE_BUF);
+  CHECK(decode_work_order(message).known.catalog == state.catalog);
 }
 
 TEST_CASE_FIXTURE(kept_node, "the log is kept while a command puts or gets a base backup") {

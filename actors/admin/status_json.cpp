@@ -1,0 +1,133 @@
+#include "actors/admin/status_json.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "base/base64.hpp"
+#include "base/hex.hpp"
+#include "base/printable.hpp"
+#include "cluster/status/codec.hpp"
+#include "cluster/status/findings.hpp"
+
+namespace troupe::admin {
+
+namespace {
+
+using status_value = nlohmann::ordered_json;
+
+status_value null_unless(bool known, status_value value) { return known ? std::move(value) : status_value(); }
+
+status_value null_if_zero(std::int64_t number) { return null_unless(number != 0, number); }
+
+status_value null_if_empty(const std::string& text) { return null_unless(!text.empty(), text); }
+
+status_value address_value(const endpoint& address) { return null_unless(address.port != 0, address.text()); }
+
+const char* health_name(health::state state) {
+  if (state == health::state::critical) return "critical";
+  return state == health::state::warning ? "warning" : "ok";
+}
+
+void add_reported_values(status_value& to, const status::node_entry& node) {
+  const auto report = node.report.value_or(status::node_report{});
+  const auto add = [&](const char* key, status_value value) {
+    to[key] = null_unless(report.is_complete(), std::move(value));
+  };
+  to["epoch"] = null_unless(node.report.has_value(), report.epoch);
+  to["sessions"] = null_unless(node.report && report.known_level != 0, report.sessions);
+  to["feature_level"] = null_unless(node.report && report.known_level != 0, report.ensemble_level);
+  add("release", report.release);
+  add("report_age_ms", node.report_age_ms);
+  add("http_address", address_value(report.http_address));
+  add("http_tls", report.http_tls);
+  add("uptime_ms", report.uptime_ms);
+  add("connections", report.connections);
+  add("znodes", report.znodes);
+  add("watches", report.watches);
+  add("outstanding", report.outstanding);
+  add("requests_per_s", report.rates.requests_per_s);
+  add("latency_us", report.rates.latency_us);
+  add("fsync_us", report.rates.fsync_us);
+  add("disk_free_bytes", null_unless(knows_disk_space(report), report.health.disk_free_bytes));
+  add("disk_space", health_name(report.health.disk_space));
+  add("disk_speed", health_name(report.health.disk_speed));
+  add("memory", health_name(report.health.memory));
+  add("memory_used_bytes", report.health.memory_used_bytes);
+  add("memory_limit_bytes", report.health.memory_limit_bytes);
+  add("certificate_expires_ms", null_if_zero(report.certificate_expires_s * 1000));
+}
+
+status_value node_value(const status::ensemble_view& view, const status::node_entry& node) {
+  const auto* member = view.members.find(node.id);
+  const auto sync = view.sync_of(node.id);
+  const auto zxid = view.zxid_of(node.id);
+  const auto lag = view.lag_of(node.id);
+  status_value to;
+  to["id"] = node.id;
+  to["member"] = member == nullptr ? "none" : member->observer ? "observer" : "voter";
+  to["peer_address"] = address_value(member != nullptr ? member->address : endpoint{});
+  to["client_address"] = address_value(node.client_address);
+  to["connected"] = node.connected;
+  to["connection_problem"] = null_if_empty(node.connection_problem);
+  to["changed_ms"] = null_if_zero(node.changed_ms);
+  to["reports"] = node.report && node.report->is_complete();
+  to["role"] = !node.report && view.is_down(node.id) ? "down" : status::name_of(view.role_of(node.id));
+  to["sync"] = null_unless(sync != status::sync_state::unknown, status::name_of(sync));
+  to["zxid"] = null_unless(zxid.has_value(), to_hex(zxid.value_or(0)));
+  to["lag"] = null_unless(lag.has_value(), lag.value_or(0));
+  to["known_level"] = null_if_zero(node.known_level);
+  add_reported_values(to, node);
+  to["safe_to_stop"] = status::safe_to_stop(view, node.id).safe;
+  return to;
+}
+
+status_value backups_value(const backup::status& state) {
+  const auto& archive = state.archive;
+  status_value to;
+  to["healthy"] = state.healthy;
+  to["worker"] = null_if_zero(state.worker);
+  to["recovery_point"] = null_unless(archive.restorable(), to_hex(archive.archived));
+  to["recovery_point_ms"] = null_unless(archive.restorable(), archive.archived_ms);
+  to["lag_ms"] = state.lag_ms;
+  to["base_backup_ms"] = null_if_zero(archive.base_ms);
+  to["verified_ms"] = null_if_zero(archive.verified_ms);
+  to["gaps"] = archive.gaps;
+  return to;
+}
+
+status_value finding_value(const status::finding& found) {
+  status_value to;
+  to["id"] = found.id;
+  to["severity"] = status::name_of(found.level);
+  to["node"] = null_if_zero(found.node);
+  to["summary"] = found.summary;
+  to["since_ms"] = found.since_ms;
+  auto& remedies = to["remedies"] = status_value::array();
+  for (const auto& one : found.remedies)
+    remedies.push_back({{"text", one.text}, {"command", null_if_empty(one.command)}, {"loses_data", one.loses_data}});
+  return to;
+}
+
+}  // namespace
+
+std::string status_json(const status::ensemble_status& now) {
+  const auto& view = now.view;
+  const bool serving = view.is_serving() || view.is_mirroring();
+  status_value to;
+  to["ensemble"] = null_if_empty(view.name);
+  to["node"] = null_if_zero(view.self);
+  to["now_ms"] = view.now_ms;
+  to["state"] = !serving ? "down" : now.has_warnings() ? "degraded" : "healthy";
+  to["serving"] = serving;
+  to["leader"] = null_if_zero(view.leader());
+  to["nodes"] = status_value::array();
+  for (const auto& node : view.nodes) to["nodes"].push_back(node_value(view, node));
+  const auto* backups = view.backups();
+  to["backups"] = backups != nullptr ? backups_value(*backups) : status_value();
+  to["findings"] = status_value::array();
+  for (const auto& found : now.findings) to["findings"].push_back(finding_value(found));
+  return printable_json(to.dump(-1, ' ', false, status_value::error_handler_t::replace));
+}
+
+std::string encoded_status(const status::ensemble_status& now) { return to_base64(status::encode(now).view()); }
+
+}  // namespace troupe::admin

@@ -1,0 +1,55 @@
+// The recent changes of a znode and of its children, and how to bring back a deleted one.
+import { badge, button, code, command, empty, make, openDialog, remark, sessionLink, table } from "./dom.js";
+import { exactMoment, parentOf, shellWord } from "./format.js";
+import { latest, read } from "./api.js";
+import { configOption } from "./backups.js";
+import { bytesOf, textOf } from "./data.js";
+import { diffView } from "./diff.js";
+import { isEditable } from "./editor.js";
+
+const textIn = (change) => (change?.value === undefined ? null : textOf(bytesOf(change.value)));
+const colors = { created: "good", deleted: "critical", changed: "info", "ACL changed": "warning" };
+
+// `before` is null if the previous version is not known. `revert` opens the editor with this version.
+function showVersion(change, before, revert) {
+  const text = textIn(change);
+  const use = () => {
+    dialog.close();
+    revert(text);
+  };
+  const dialog = openDialog(`Version ${change.version} of ${change.path}`, { class: "large" },
+    remark(`Written at ${exactMoment(change.at_ms)}.`, before === null && " The previous version is not available."),
+    before === null ? make("pre", { class: "data", tabindex: 0 }, text) : diffView(before, text),
+    make("div", { class: "actions" }, button("Close", () => dialog.close(), { class: "primary" }), revert && isEditable(text) && button("Revert to this version", use)));
+}
+
+export async function historyOf(path, revert) {
+  const { changes, since } = await read("changes", { path });
+  const versions = changes.filter((change) => change.path === path && (change.what === "created" || change.what === "changed"));
+  const rows = changes.map((change) => {
+    const before = () => (change.what === "created" ? "" : textIn(versions[versions.indexOf(change) + 1]));
+    const subject = change.path !== path ? code(change.path.slice(path.length).replace(/^\//, "")) : versions.includes(change) && `version ${change.version}`;
+    return [exactMoment(change.at_ms), make("span", {}, badge(change.what, colors[change.what]), " ", subject),
+      change.session ? sessionLink(change.session) : "the ensemble", code(change.zxid),
+      textIn(change) !== null && button("Diff", () => showVersion(change, before(), revert), { class: "small" })];
+  });
+  return [rows.length ? table(["Time", "Change", "Session", "Zxid", "#"], rows, { class: "wide", id: "history" }) : empty("No recent changes."),
+    remark("The last 50 changes of the znode and its list of children", since !== "0x0" && ` after ${since}`, ". ", code("troupe log"), " shows older ones.")];
+}
+
+async function isMissing(path) {
+  return read("znode", { path }).then(() => false, (error) => error.status === 404);
+}
+
+// If ancestors are missing too, the topmost one is what was deleted.
+export async function undeleteHelp(path) {
+  let top = path;
+  while (parentOf(top) !== "/" && await isMissing(parentOf(top))) top = parentOf(top);
+  const [history, { configured }, { node }] = await Promise.all([historyOf(top).catch(() => []), read("backups"), latest.overview ?? read("overview")]);
+  const server = node.clients_at.replace(/^(0\.0\.0\.0|\[::\]):/, "127.0.0.1:");
+  const help = configured
+    ? [remark("If ", code(top), ` was deleted, this command on the machine of node ${node.id} restores it with its subtree:`),
+      command(`troupe undelete ${shellWord(top)} ${configOption()} ${shellWord("--server=" + server)}`)]
+    : [remark(code("troupe undelete"), " restores a deleted znode from the backups, but this ensemble has none configured.")];
+  return [make("h3", {}, "Undelete"), ...help, history.length > 0 && make("h3", {}, top === path ? "History" : "History of " + top), ...history];
+}

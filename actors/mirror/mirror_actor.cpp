@@ -1,0 +1,224 @@
+#include "actors/mirror/mirror_actor.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "actors/config/memory_limit.hpp"
+#include "actors/config/mirror_config.hpp"
+#include "actors/io/pinned_actor.hpp"
+#include "actors/mirror/zookeeper_socket.hpp"
+#include "persistence/mirror/machine.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr std::int64_t mirror_tick_ms = 50;
+
+mirror::settings mirror_settings_of(const node_context& ctx) {
+  const auto& config = ctx.config;
+  mirror::settings s;
+  s.self = config.id;
+  for (const auto& member : config.membership().members)
+    if (!member.observer) s.voters.push_back(member.id);
+  for (const auto& server : parse_mirror_servers(config.mirror_servers)) s.servers.push_back(server.text());
+  s.id_base = config.mirror_id_base;
+  s.sasl_user = config.mirror_sasl_user;
+  s.sasl_password = mirror_password_of(config);
+  s.seed = ctx.around->random_number();
+  s.init_timeout_ms = config.init_timeout_ms;
+  s.sync_timeout_ms = config.sync_timeout_ms;
+  s.chunk_bytes = config.chunk_bytes;
+  s.max_backlog_bytes = max_unsynced_bytes(config.memory_bytes);
+  return s;
+}
+
+class mirror_actor final : public io::pinned_actor, public zookeeper_socket::owner {
+ public:
+  mirror_actor(caf::actor_config& cfg, io::io_thread* loop, context_ptr ctx, mirror_start start)
+      : io::pinned_actor(cfg, loop),
+        loop_(*loop),
+        ctx_(std::move(ctx)),
+        servers_(parse_mirror_servers(ctx_->config.mirror_servers)),
+        machine_(mirror_settings_of(*ctx_), start.note, start.log, std::move(start.checkpoint)),
+        socket_(loop_, *this, ctx_->config.mirror_verifies_names),
+        owns_log_(!start.note.taken_over) {
+    if (!ctx_->config.mirror_tls.certificate.empty())
+      tls_ = tls::load(ctx_->config.mirror_tls, tls::other_end::node).context;
+    ctx_->stats.mirror.configured = true;
+    publish_status();
+  }
+
+  const char* name() const override { return "mirror"; }
+
+  caf::behavior make_behavior() override {
+    stop_node_on_exception(this, ctx_, "mirror");
+    self_ = caf::actor_cast<caf::strong_actor_ptr>(this);
+    loop_.subscribe_tick(caf::actor_cast<caf::actor>(this), mirror_tick_ms);
+    return {
+        [this](boxed<msg::forwards>& m) {
+          machine_.forward(m->epoch, std::move(m->list), now_ms(), effects_);
+          dispatch();
+        },
+        [this](boxed<msg::durable>& m) {
+          machine_.on_durable(m->token, now_ms(), effects_);
+          dispatch();
+        },
+        [this](boxed<msg::log_read_done>& m) {
+          machine_.on_log_read(m->result, now_ms(), effects_);
+          dispatch();
+        },
+        [this](boxed<msg::installed>& m) {
+          if (m->last) send(ctx_->commit, box(msg::replaced{m->zxid, std::move(m->database)}));
+          machine_.on_installed(m->last, now_ms(), effects_);
+          dispatch();
+        },
+        [this](boxed<msg::tree_sums>& m) { machine_.on_applied(m->list.back().zxid); },
+        [this](boxed<msg::touched>& m) { machine_.touch(m->list); },
+        [this](boxed<msg::ensemble_exists>& m) {
+          machine_.on_ensemble_exists(m->zxid, now_ms(), effects_);
+          dispatch();
+        },
+        [this](boxed<msg::peer_frames>& m) {
+          for (const auto& frame : m->list)
+            machine_.on_peer_sealed(jute::reader(frame.body.view()).i64(), now_ms(), effects_);
+          dispatch();
+        },
+        [this](boxed<commit::mirror_order>& m) { on_order(*m); },
+        [this](boxed<msg::tick>&) {
+          machine_.tick(now_ms(), effects_);
+          dispatch();
+          record_commit_point();
+          publish_status();
+        },
+    };
+  }
+
+  void on_exit() override {
+    socket_.close();
+    loop_.unsubscribe_tick(address());
+    self_ = nullptr;  // the caller holds a reference of its own
+  }
+
+ private:
+  std::int64_t now_ms() const { return ctx_->monotonic_ms(); }
+
+  void on_connected() override {
+    machine_.on_connected(now_ms(), effects_);
+    dispatch();
+  }
+  void on_bytes(std::string_view bytes) override {
+    machine_.on_bytes(bytes, now_ms(), effects_);
+    dispatch();
+  }
+  void on_disconnected(const std::string& why) override {
+    machine_.on_disconnected(why, now_ms(), effects_);
+    dispatch();
+  }
+
+  void on_order(const commit::mirror_order& received) {
+    const auto order = mirror::decode_order(received.frame);
+    const auto answer = order ? machine_.on_order(*order, received.from_superuser, now_ms(), effects_)
+                              : mirror::answer{"the order is malformed, or of a later release", machine_.status()};
+    dispatch();
+    send(ctx_->commit, box(commit::mirror_order{received.conn, false, mirror::encode(answer)}));
+  }
+
+  void dispatch() {
+    auto fx = std::exchange(effects_, {});
+    if (fx.note) mirror::write_note(ctx_->config.data_dir, *fx.note, persistence::system_medium());
+    for (const auto& line : fx.log) spdlog::info(line);
+    for (const auto& line : fx.warnings) spdlog::warn(line);
+    for (const auto& line : fx.alarms) spdlog::error(line);
+    if (!fx.send.empty()) socket_.send(fx.send);
+    if (fx.disconnect) socket_.close();
+    // The log writer must have the records before a checkpoint of them.
+    if (!fx.persist.empty()) send(ctx_->log_writer, box(msg::persist{fx.persist_token, std::move(fx.persist)}));
+    if (fx.log_read) send(ctx_->log_writer, box(msg::log_read{*fx.log_read}));
+    if (fx.install) send(ctx_->checkpointer, box(msg::install{{std::move(*fx.install)}}));
+    if (!fx.local.empty()) deliver(std::move(fx.local));
+    if (fx.announce_seal != 0) announce_seal(fx.announce_seal);
+    if (fx.take_over) take_over(std::move(*fx.take_over));
+    if (!fx.connect) return;
+    if (const auto error = socket_.connect(servers_[*fx.connect], tls_); !error.empty()) on_disconnected(error);
+  }
+
+  void deliver(std::vector<zab::local_op> ops) {
+    for (const auto& op : ops) {
+      const auto* role = std::get_if<zab::role_change>(&op);
+      if (role == nullptr) continue;
+      for (const auto* to : {&ctx_->tracker, &ctx_->gateway, &ctx_->supervisor, &ctx_->checkpointer})
+        send(*to, box(msg::role{*role}));
+    }
+    send(ctx_->commit, box(msg::local{std::move(ops)}));
+  }
+
+  void announce_seal(zxid_t seal) {
+    std::string body;
+    jute::writer(body).i64(seal);
+    send(ctx_->links,
+         box(msg::peer_send{{{msg::peer_send::everyone, msg::channel::mirror, shared_bytes::copy_of(body)}}}));
+  }
+
+  void take_over(mirror::effects::handed_log from) {
+    record_commit_point();
+    owns_log_ = false;
+    // A server of ZooKeeper that is cut off from its leader may still answer the pings of a lock's holder for so long.
+    send(ctx_->tracker, box(msg::session_grace{now_ms() + ctx_->config.mirror_session_grace_ms}));
+    send(ctx_->broadcast, box(std::move(from.answers)));
+    send(ctx_->broadcast, box(msg::take_over{std::move(from.log), from.applied}));
+  }
+
+  void record_commit_point() {
+    const auto point = machine_.commit_point();
+    if (!owns_log_ || point <= ctx_->stats.commit_point) return;
+    ctx_->stats.commit_point.raise(point);
+    send(ctx_->log_writer, box(msg::commit_point{point}));
+  }
+
+  void publish_status() {
+    const auto now = machine_.status();
+    if (owns_log_) ctx_->stats.last_logged = now.last_zxid;
+    auto& stats = ctx_->stats.mirror;
+    stats.active = owns_log_;
+    ctx_->stats.status.mirroring = owns_log_;
+    stats.in_sync = now.lag_ms >= 0;
+    stats.lag_ms = std::max<std::int64_t>(now.lag_ms, 0);
+    stats.in_doubt = now.phase == mirror::phase::in_doubt;
+    stats.digest_differs = owns_log_ && now.digest == mirror::digest_check::differs;
+    stats.zookeeper_is_back = now.zookeeper_is_back;
+  }
+
+  io::io_thread& loop_;
+  context_ptr ctx_;
+  const std::vector<endpoint> servers_;
+  std::shared_ptr<SSL_CTX> tls_;
+  mirror::machine machine_;
+  mirror::effects effects_;
+  zookeeper_socket socket_;
+  bool owns_log_;
+  caf::strong_actor_ptr self_;  ///< the loop points at the socket, so the actor lives until on_exit
+};
+
+}  // namespace
+
+std::optional<mirror_start> mirror_start_of(const node_config& config, persistence::storage& storage) {
+  auto log = persistence::state_of(storage);
+  const auto found = mirror::read_note(config.data_dir, persistence::system_medium());
+  const auto note = mirror::note_at_start(config.data_dir, found, log, config.mirrors());
+  if (!note) return {};
+  if (note->taken_over) return mirror_start{*note, std::move(log), nullptr};
+  if (!log.damaged.empty())
+    throw persistence::storage_error(
+        config.data_dir.string() +
+        ": the transaction log of this mirror is corrupt; start the node with an empty data "
+        "directory, and it copies the data again");
+  return mirror_start{*note, std::move(log), storage.state->load()};
+}
+
+caf::actor spawn_mirror(caf::actor_system& system, io::io_thread& loop, context_ptr ctx, mirror_start start) {
+  return system.spawn<mirror_actor, caf::lazy_init>(&loop, std::move(ctx), std::move(start));
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,208 @@
+#include "actors/node/status_actor.hpp"
+
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <utility>
+
+#include "cluster/status/codec.hpp"
+#include "cluster/status/findings.hpp"
+#include "cluster/status/wording.hpp"
+#include "schema/version.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr std::int64_t malformed_report_warning_ms = 60'000;
+
+bool file_exists(const std::filesystem::path& file) {
+  std::error_code ignored;
+  return std::filesystem::exists(file, ignored);
+}
+
+/// Empty if the control group is not that of a service.
+std::string systemd_unit() {
+  std::ifstream groups("/proc/self/cgroup");
+  for (std::string line; std::getline(groups, line);)
+    if (line.ends_with(".service")) return std::filesystem::path(line).stem().string();
+  return {};
+}
+
+/// `troupe certs` makes a new CA in a directory that has none, so it renews only what lies beside the key of its CA.
+std::vector<std::string> issued_certificates(const node_config& config) {
+  std::vector<std::string> files;
+  for (const auto* identity : {&config.tls, &config.link_tls, &config.http_identity}) {
+    const auto& file = identity->certificate;
+    if (file.empty()) continue;
+    const bool holds_key = identity->key.empty() || identity->key == file;
+    if (file.extension() != ".pem" || !holds_key || !file_exists(file.parent_path() / "ca.key")) return {};
+    if (std::ranges::count(files, file.string()) == 0) files.push_back(file.string());
+  }
+  return files;
+}
+
+}  // namespace
+
+status::deployment detect_deployment(const node_config& config, const std::filesystem::path& config_file,
+                                     bool is_zoo_cfg) {
+  using kind = status::deployment::kind;
+  const auto file = config_file.empty() ? config_file : std::filesystem::absolute(config_file).lexically_normal();
+  status::deployment found;
+  found.config_file = file.string();
+  found.is_zoo_cfg = is_zoo_cfg;
+  found.data_dir = config.data_dir.string();
+  found.pid = static_cast<std::uint32_t>(::getpid());
+  found.issued_certificates = issued_certificates(config);
+  const auto ensemble_directory = file.parent_path().parent_path();
+  const char* pod = std::getenv("HOSTNAME");
+  if (file == ensemble_directory / fmt::format("node-{}/node.conf", config.id) &&
+      file_exists(ensemble_directory / "lock")) {
+    found.started_by = kind::troupe_up;
+    found.name = ensemble_directory.string();
+  } else if (std::getenv("KUBERNETES_SERVICE_HOST") != nullptr && pod != nullptr) {
+    found.started_by = kind::kubernetes;
+    found.name = pod;
+  } else if (std::getenv("NOTIFY_SOCKET") != nullptr) {
+    found.started_by = kind::systemd;
+    found.name = systemd_unit();
+  }
+  return found;
+}
+
+status_actor::status_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx,
+                           status::deployment deployed, zab::membership listed)
+    : io::pinned_actor(cfg, host),
+      ctx_(std::move(ctx)),
+      deployed_(std::move(deployed)),
+      listed_(std::move(listed)),
+      tracker_(ctx_->config.ensemble) {}
+
+caf::behavior status_actor::make_behavior() {
+  stop_node_on_exception(this, ctx_, "status");
+  return {
+      [this](boxed<replication_state>& now) { on_replication_state(*now); },
+      [this](boxed<msg::peer_frames>& frames) {
+        for (const auto& frame : frames->list) on_report(frame);
+      },
+      [this](boxed<listed_members>& file) { listed_ = std::move(file->members); },
+  };
+}
+
+void status_actor::on_replication_state(replication_state& now) {
+  status::local_state local{std::move(now.report), std::move(now.members), {}};
+  add_identity(local.own);
+  add_statistics(local.own);
+  const bool is_recorded = local.members.identity.id != 0 || local.members.version != 0;
+  local.own.members_file_differs =
+      is_recorded && local.members.former.empty() && status::differs_from(listed_, local.members);
+  for (const auto& [id, contact] : ctx_->stats.others.contacts()) {
+    local.contacts.push_back({.id = id,
+                              .connected = now.connected.test(id),
+                              .connection_problem = contact.problem,
+                              .known_level = contact.known_level,
+                              .client_address = contact.clients});
+  }
+  if (now.connected.any()) {
+    msg::peer_send out;
+    out.frames.push_back({msg::peer_send::everyone, msg::channel::status, status::encode(local.own)});
+    send(ctx_->links, box(std::move(out)));
+  }
+  local_ = std::move(local);
+  publish();
+}
+
+void status_actor::on_report(const msg::peer_frame& frame) {
+  const auto now_ms = ctx_->monotonic_ms();
+  status::node_report report;
+  try {
+    report = status::decode_report(frame.body);
+  } catch (const std::exception& e) {
+    if (now_ms < warn_again_ms_) return;
+    warn_again_ms_ = now_ms + malformed_report_warning_ms;
+    spdlog::warn(fmt::format("ignoring a malformed status report from node {}: {}", frame.from, e.what()));
+    return;
+  }
+  const auto shown = ctx_->stats.status.get();
+  const auto* before = shown ? shown->view.report_of(frame.from) : nullptr;
+  const bool has_new_role = before == nullptr || before->role != report.role;
+  tracker_.on_report(frame.from, std::move(report), now_ms);
+  if (has_new_role) publish();
+}
+
+void status_actor::add_identity(status::node_report& report) const {
+  const auto& config = ctx_->config;
+  const auto& stats = ctx_->stats;
+  report.release = TROUPE_VERSION_TEXT;
+  report.known_level = config.known_level;
+  report.max_level = config.max_level;
+  report.ensemble_level = static_cast<level_t>(stats.ensemble_level.load());
+  report.deployed = deployed_;
+  report.client_address = stats.members.own_addresses().clients;
+  report.http_address = {config.http_address, config.http_port};
+  report.http_tls = config.http_tls;
+  report.uptime_ms = ctx_->monotonic_ms() - stats.started_ms;
+  if (!report.has_leader() && stats.read_only) report.role = status::node_role::read_only;
+  if (!stats.status.mirroring) return;
+  // The ZAB machine, from which the report was made, rests until the cut-over.
+  report.role = status::node_role::mirror;
+  report.zxid = stats.zxid;
+  report.last_logged = report.zxid;
+}
+
+void status_actor::add_statistics(status::node_report& report) {
+  const auto& stats = ctx_->stats;
+  report.connections = stats.connections;
+  report.sessions = stats.sessions;
+  report.znodes = stats.node_count;
+  report.watches = stats.watch_count;
+  report.data_bytes = stats.data_size;
+  report.throttled_connections = stats.tenants.get()->throttled_connections;
+  for (const auto& thread : stats.of_clients) {
+    report.outstanding += thread.outstanding;
+    report.totals.reads += thread.reads.count();
+    report.totals.read_us += thread.reads.sum_us();
+    report.totals.writes += thread.updates.count();
+    report.totals.write_us += thread.updates.sum_us();
+  }
+  report.totals.fsyncs = stats.log_writes.count();
+  report.totals.fsync_us = stats.log_writes.sum_us();
+  report.rates = rates_.update(report.totals, ctx_->monotonic_ms());
+  report.certificate_expires_s = stats.certificate_ends_s;
+  if (!stats.backups.wanted) return;
+  auto backups = stats.backups.get();
+  backups.archive.problem.clear();  // it may quote the operator's commands, and the status needs no login
+  backups.archive.catalog = {};
+  report.backups = std::move(backups);
+}
+
+void status_actor::publish() {
+  if (!local_) return;
+  const auto wall_ms = ctx_->wall_ms();
+  auto effects = tracker_.update(*local_, ctx_->monotonic_ms(), wall_ms);
+  for (const auto& notice : effects.log) log_notice(notice, wall_ms);
+  ctx_->stats.status.set(std::make_shared<const status::ensemble_status>(std::move(effects.status)));
+}
+
+void status_actor::log_notice(const status::tracker::notice& notice, std::int64_t wall_ms) {
+  using kind = status::tracker::notice::kind;
+  const auto& found = notice.about;
+  const bool is_info = found.level == status::severity::info;
+  if (notice.what == kind::resolved) {
+    spdlog::info(fmt::format("resolved [{}]: {}", found.id, found.summary));
+    if (!is_info) ctx_->stats.events.add(recent_event::kind::node, 0, "no longer reports: " + found.summary);
+    return;
+  }
+  const auto level = found.level == status::severity::critical ? spdlog::level::err
+                     : is_info                                 ? spdlog::level::info
+                                                               : spdlog::level::warn;
+  spdlog::log(level, fmt::format("finding [{}] for {}: {}", found.id, status::duration_text(wall_ms - found.since_ms),
+                                 status::log_line(found)));
+  if (!is_info && notice.what == kind::raised)
+    ctx_->stats.events.add(recent_event::kind::node, 0, "reports: " + found.summary);
+}
+
+}  // namespace troupe::actors

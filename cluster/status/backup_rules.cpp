@@ -1,0 +1,105 @@
+/// Findings about the scheduled backups.
+
+#include <algorithm>
+
+#include "cluster/status/commands.hpp"
+#include "cluster/status/rules.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::status {
+
+namespace {
+
+finding no_backups(const ensemble_view& view) {
+  const node_commands node(view, command_node(view));
+  finding found{"backup-not-configured", severity::info, 0, "no backups are configured"};
+  found.remedies.push_back(
+      {"Add `backup = {to = \"DIRECTORY\"}` to the configuration of every node, and restart one node at a time.",
+       node.restart()});
+  return found;
+}
+
+/// The node that takes the backups, or else one that has the key `backup`.
+node_id backup_node(const ensemble_view& view, const backup::status& state) {
+  if (view.report_of(state.worker) != nullptr) return state.worker;
+  const auto found =
+      std::ranges::find_if(view.nodes, [](const auto& node) { return node.report && node.report->backups; });
+  return found != view.nodes.end() ? found->id : node_id{0};
+}
+
+remedy check_repository(node_id id, const node_commands& node) {
+  return {"Check the mount, the free space and the credentials of the repository on " + node_text(id) +
+              ". Its server log has the error.",
+          node.for_node("backup list")};
+}
+
+/// Nothing while the backups are current, and also before the first one is due.
+std::optional<finding> backup_failure(const backup::status& state, node_id id, const node_commands& node) {
+  const auto& archive = state.archive;
+  const std::string attention = "backups need attention: ";
+  finding found{"backup-failing", severity::warning};
+  if (archive.unavailable) {
+    found.level = severity::critical;
+    found.summary = attention + "the repository is missing, unreadable, or belongs to another ensemble";
+    found.remedies.push_back(check_repository(id, node));
+    found.remedies.push_back({"If the repository is lost for good, start a new one.", node.for_node("backup init")});
+  } else if (archive.damaged || archive.failed_verifications != 0) {
+    found.summary = attention + "the newest backup has failed its restore test";
+    found.remedies.push_back(
+        {"A new base backup follows by itself. Find out what changes files in the repository, and "
+         "test the new backup.",
+         node.for_node("backup verify")});
+  } else if (archive.consecutive_failures != 0) {
+    found.summary = attention + "the last " + std::to_string(archive.consecutive_failures) + " attempts have failed";
+    found.remedies.push_back(check_repository(id, node));
+  } else {
+    return std::nullopt;
+  }
+  return found;
+}
+
+finding late_backups(const backup::status& state, node_id id, const node_commands& node) {
+  const auto lag = duration_text(state.lag_ms);
+  const bool is_first = state.archive.base_name.empty();
+  finding found{is_first ? "backup-absent" : "backup-late", severity::warning};
+  found.summary = is_first ? "backups are late: there is none yet, " + lag + " after the first transaction"
+                           : "backups are late: the transactions of the last " + lag + " are not in the repository";
+  if (state.worker == 0) found.summary += ", and no node takes backups";
+  if (is_first && state.archive.busy) found.summary += "; the first base backup is in progress";
+  found.remedies.push_back(check_repository(id, node));
+  return found;
+}
+
+finding archive_gap(const backup::status& state, const node_commands& node) {
+  // No step brings back the transactions of a gap that a later base backup has closed, so it is no cause for an alert.
+  finding found{"backup-gap", state.healthy ? severity::info : severity::warning};
+  found.summary = "the log archive has " +
+                  (state.archive.gaps == 1 ? "a gap" : std::to_string(state.archive.gaps) + " gaps") +
+                  ", so some points in time cannot be restored";
+  found.remedies.push_back(
+      {"List the gaps. If files were deleted, put them back. If the repository was too slow, raise "
+       "log-retain-bytes.",
+       node.for_node("backup list")});
+  found.remedies.push_back({"A gap disappears with the backups before it. This removes all but the newest backup now.",
+                            node.for_node("backup prune --keep=1"), true});
+  return found;
+}
+
+}  // namespace
+
+void diagnose_backups(const ensemble_view& view, std::vector<finding>& out) {
+  const auto* state = view.backups();
+  if (state == nullptr) {
+    // A node that is down, or that runs an earlier release, may be the one that has the key.
+    const auto has_reported = [](const auto& node) { return node.report && node.report->is_complete(); };
+    if (view.is_serving() && std::ranges::all_of(view.nodes, has_reported)) out.push_back(no_backups(view));
+    return;
+  }
+  const auto id = backup_node(view, *state);
+  const node_commands node(view, id);
+  if (auto found = backup_failure(*state, id, node)) out.push_back(std::move(*found));
+  if (state->late) out.push_back(late_backups(*state, id, node));
+  if (state->archive.gaps != 0) out.push_back(archive_gap(*state, node));
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,320 @@
+#include "cluster/status/codec.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+#include "cluster/backup/archive_codec.hpp"
+#include "schema/flat_message.hpp"
+#include "schema/status.capnp.h"
+
+namespace troupe::status {
+
+namespace {
+
+constexpr std::size_t max_text_bytes = 4096;
+constexpr unsigned max_list_size = 255;
+constexpr unsigned max_findings = 4096;
+
+std::string read_text(capnp::Text::Reader text) { return std::string(wire::view(text).substr(0, max_text_bytes)); }
+
+std::string address_text(const endpoint& address) { return address.port == 0 ? std::string() : address.text(); }
+
+endpoint read_address(capnp::Text::Reader text) { return parse_endpoint(read_text(text)).value_or(endpoint{}); }
+
+/// Zxids and times are subtracted from each other, which must not overflow.
+std::int64_t read_amount(std::int64_t value) { return std::max<std::int64_t>(value, 0); }
+
+template <class Enum>
+std::uint8_t number_of(Enum value) {
+  return static_cast<std::uint8_t>(value);
+}
+
+template <class Enum>
+Enum read_enum(std::uint8_t number, Enum last) {
+  return number <= number_of(last) ? static_cast<Enum>(number) : Enum{};
+}
+
+template <class List>
+List limited(List list, unsigned limit = max_list_size) {
+  if (list.size() > limit) throw std::runtime_error("a list has " + std::to_string(list.size()) + " entries");
+  return list;
+}
+
+template <class T>
+unsigned size_of(const std::vector<T>& list) {
+  return static_cast<unsigned>(list.size());
+}
+
+void write(wire::Deployment::Builder to, const deployment& from) {
+  to.setStartedBy(number_of(from.started_by));
+  to.setName(from.name.c_str());
+  to.setConfigFile(from.config_file.c_str());
+  to.setIsZooCfg(from.is_zoo_cfg);
+  to.setDataDir(from.data_dir.c_str());
+  to.setPid(from.pid);
+  auto files = to.initIssuedCertificates(size_of(from.issued_certificates));
+  for (unsigned i = 0; i < files.size(); ++i) files.set(i, from.issued_certificates[i].c_str());
+}
+
+deployment read(wire::Deployment::Reader from) {
+  deployment to;
+  to.started_by = read_enum(from.getStartedBy(), deployment::kind::kubernetes);
+  to.name = read_text(from.getName());
+  to.config_file = read_text(from.getConfigFile());
+  to.is_zoo_cfg = from.getIsZooCfg();
+  to.data_dir = read_text(from.getDataDir());
+  to.pid = from.getPid();
+  for (const auto file : limited(from.getIssuedCertificates())) to.issued_certificates.push_back(read_text(file));
+  return to;
+}
+
+void write(wire::DiscoveryWait::Builder to, const discovery_wait& from) {
+  to.setVerdict(number_of(from.verdict));
+  auto voters = to.initForgetful(size_of(from.forgetful));
+  for (unsigned i = 0; i < voters.size(); ++i) {
+    voters[i].setId(from.forgetful[i].id);
+    voters[i].setData(number_of(from.forgetful[i].data));
+  }
+}
+
+discovery_wait read(wire::DiscoveryWait::Reader from) {
+  discovery_wait to;
+  to.verdict = read_enum(from.getVerdict(), zab::discovery_verdict::bootstrap_not_allowed);
+  for (const auto voter : limited(from.getForgetful()))
+    to.forgetful.push_back({voter.getId(), read_enum(voter.getData(), zab::voter_data::lost)});
+  return to;
+}
+
+void write(wire::BackupStatus::Builder to, const backup::status& from) {
+  backup::write_archive_state(to.initArchive(), from.archive);
+  to.setWorker(from.worker);
+  to.setActive(from.active);
+  to.setLagMs(from.lag_ms);
+  to.setLate(from.late);
+  to.setHealthy(from.healthy);
+}
+
+backup::status read(wire::BackupStatus::Reader from) {
+  backup::status to;
+  to.archive = backup::read_archive_state(from.getArchive());
+  to.worker = from.getWorker();
+  to.active = from.getActive();
+  to.lag_ms = read_amount(from.getLagMs());
+  to.late = from.getLate();
+  to.healthy = from.getHealthy();
+  return to;
+}
+
+void write_replication(wire::NodeReport::Builder to, const node_report& from) {
+  to.setRole(number_of(from.role));
+  to.setLeader(from.leader);
+  to.setEpoch(from.epoch);
+  to.setZxid(from.zxid);
+  to.setLastLogged(from.last_logged);
+  to.setData(number_of(from.data));
+  to.setRepairing(from.repairing);
+  if (from.waiting) write(to.initWaiting(), *from.waiting);
+  auto learners = to.initLearners(size_of(from.learners));
+  for (unsigned i = 0; i < learners.size(); ++i) {
+    learners[i].setId(from.learners[i].id);
+    learners[i].setSync(number_of(from.learners[i].sync));
+    learners[i].setLogged(from.learners[i].logged);
+  }
+  to.setLearnersComparedTo(from.learners_compared_to);
+  to.setMembersFileDiffers(from.members_file_differs);
+}
+
+void read_replication(wire::NodeReport::Reader from, node_report& to) {
+  to.role = read_enum(from.getRole(), node_role::mirror);
+  to.leader = from.getLeader();
+  to.epoch = from.getEpoch();
+  to.zxid = read_amount(from.getZxid());
+  to.last_logged = read_amount(from.getLastLogged());
+  to.data = read_enum(from.getData(), zab::voter_data::lost);
+  to.repairing = from.getRepairing();
+  if (from.hasWaiting()) to.waiting = read(from.getWaiting());
+  for (const auto one : limited(from.getLearners()))
+    to.learners.push_back({one.getId(), read_enum(one.getSync(), sync_state::lagging), read_amount(one.getLogged())});
+  to.learners_compared_to = read_amount(from.getLearnersComparedTo());
+  to.members_file_differs = from.getMembersFileDiffers();
+}
+
+void write_load(wire::NodeReport::Builder to, const node_report& from) {
+  to.setConnections(from.connections);
+  to.setSessions(from.sessions);
+  to.setZnodes(from.znodes);
+  to.setWatches(from.watches);
+  to.setOutstanding(from.outstanding);
+  to.setDataBytes(from.data_bytes);
+  to.setThrottledConnections(from.throttled_connections);
+  to.setReads(from.totals.reads);
+  to.setReadUs(from.totals.read_us);
+  to.setWrites(from.totals.writes);
+  to.setWriteUs(from.totals.write_us);
+  to.setFsyncs(from.totals.fsyncs);
+  to.setFsyncUs(from.totals.fsync_us);
+  to.setRequestsPerS(from.rates.requests_per_s);
+  to.setAverageLatencyUs(from.rates.latency_us);
+  to.setAverageFsyncUs(from.rates.fsync_us);
+  to.setDiskSpeed(number_of(from.health.disk_speed));
+  to.setDiskSpace(number_of(from.health.disk_space));
+  to.setMemory(number_of(from.health.memory));
+  to.setDiskFreeBytes(from.health.disk_free_bytes);
+  to.setMemoryUsedBytes(from.health.memory_used_bytes);
+  to.setMemoryLimitBytes(from.health.memory_limit_bytes);
+}
+
+void read_load(wire::NodeReport::Reader from, node_report& to) {
+  to.connections = from.getConnections();
+  to.sessions = from.getSessions();
+  to.znodes = from.getZnodes();
+  to.watches = from.getWatches();
+  to.outstanding = from.getOutstanding();
+  to.data_bytes = from.getDataBytes();
+  to.throttled_connections = from.getThrottledConnections();
+  to.totals = {from.getReads(),   from.getReadUs(), from.getWrites(),
+               from.getWriteUs(), from.getFsyncs(), from.getFsyncUs()};
+  to.rates = {from.getRequestsPerS(), from.getAverageLatencyUs(), from.getAverageFsyncUs()};
+  to.health.disk_speed = read_enum(from.getDiskSpeed(), health::state::critical);
+  to.health.disk_space = read_enum(from.getDiskSpace(), health::state::critical);
+  to.health.memory = read_enum(from.getMemory(), health::state::critical);
+  to.health.disk_free_bytes = from.getDiskFreeBytes();
+  to.health.memory_used_bytes = from.getMemoryUsedBytes();
+  to.health.memory_limit_bytes = from.getMemoryLimitBytes();
+}
+
+void write(wire::NodeReport::Builder to, const node_report& from) {
+  to.setId(from.id);
+  to.setRelease(from.release.c_str());
+  to.setKnownLevel(from.known_level);
+  to.setMaxLevel(from.max_level);
+  to.setEnsembleLevel(from.ensemble_level);
+  write(to.initDeployed(), from.deployed);
+  to.setClientAddress(address_text(from.client_address).c_str());
+  to.setHttpAddress(address_text(from.http_address).c_str());
+  to.setHttpTls(from.http_tls);
+  to.setUptimeMs(from.uptime_ms);
+  write_replication(to, from);
+  write_load(to, from);
+  to.setCertificateExpiresS(from.certificate_expires_s);
+  if (from.backups) write(to.initBackups(), *from.backups);
+}
+
+node_report read(wire::NodeReport::Reader from) {
+  constexpr std::int64_t year_10000_s = 253'402'300'800;
+  node_report to;
+  to.id = from.getId();
+  to.release = read_text(from.getRelease());
+  to.known_level = from.getKnownLevel();
+  to.max_level = from.getMaxLevel();
+  to.ensemble_level = from.getEnsembleLevel();
+  to.deployed = read(from.getDeployed());
+  to.client_address = read_address(from.getClientAddress());
+  to.http_address = read_address(from.getHttpAddress());
+  to.http_tls = from.getHttpTls();
+  to.uptime_ms = read_amount(from.getUptimeMs());
+  read_replication(from, to);
+  read_load(from, to);
+  to.certificate_expires_s = std::min(read_amount(from.getCertificateExpiresS()), year_10000_s);
+  if (from.hasBackups()) to.backups = read(from.getBackups());
+  return to;
+}
+
+void write(capnp::List<wire::StatusMember>::Builder to, const std::vector<zab::member>& from) {
+  for (unsigned i = 0; i < to.size(); ++i) {
+    to[i].setId(from[i].id);
+    to[i].setObserver(from[i].observer);
+    to[i].setWeight(from[i].weight);
+    to[i].setVotingGroup(from[i].group);
+    to[i].setAddress(address_text(from[i].address).c_str());
+    to[i].setClients(address_text(from[i].clients).c_str());
+    to[i].setLeaving(from[i].leaving);
+  }
+}
+
+std::vector<zab::member> read(capnp::List<wire::StatusMember>::Reader from) {
+  std::vector<zab::member> to;
+  to.reserve(limited(from).size());
+  for (const auto one : from) {
+    to.push_back({one.getId(), one.getObserver(), one.getWeight(), one.getVotingGroup(), read_address(one.getAddress()),
+                  read_address(one.getClients()), one.getLeaving()});
+  }
+  return to;
+}
+
+void write(wire::NodeEntry::Builder to, const node_entry& from) {
+  to.setId(from.id);
+  to.setConnected(from.connected);
+  to.setConnectionProblem(from.connection_problem.c_str());
+  to.setChangedMs(from.changed_ms);
+  to.setKnownLevel(from.known_level);
+  to.setClientAddress(address_text(from.client_address).c_str());
+  if (from.report) write(to.initReport(), *from.report);
+  to.setReportAgeMs(from.report_age_ms);
+  if (from.deployed) write(to.initDeployed(), *from.deployed);
+}
+
+node_entry read(wire::NodeEntry::Reader from) {
+  node_entry to;
+  to.id = from.getId();
+  to.connected = from.getConnected();
+  to.connection_problem = read_text(from.getConnectionProblem());
+  to.changed_ms = read_amount(from.getChangedMs());
+  to.known_level = from.getKnownLevel();
+  to.client_address = read_address(from.getClientAddress());
+  if (from.hasReport()) to.report = read(from.getReport());
+  to.report_age_ms = read_amount(from.getReportAgeMs());
+  if (from.hasDeployed()) to.deployed = read(from.getDeployed());
+  return to;
+}
+
+}  // namespace
+
+shared_bytes encode(const node_report& report) {
+  capnp::MallocMessageBuilder message;
+  write(message.initRoot<wire::NodeReport>(), report);
+  return wire::flatten(message);
+}
+
+node_report decode_report(const shared_bytes& bytes) {
+  wire::flat_message message(bytes);
+  return read(message.get<wire::NodeReport>());
+}
+
+shared_bytes encode(const ensemble_status& from) {
+  const auto& view = from.view;
+  capnp::MallocMessageBuilder message;
+  auto to = message.initRoot<wire::EnsembleStatus>();
+  to.setName(view.name.c_str());
+  to.setViewer(view.self);
+  to.setNowMs(view.now_ms);
+  write(to.initMembers(size_of(view.members.members)), view.members.members);
+  write(to.initFormer(size_of(view.members.former)), view.members.former);
+  auto nodes = to.initNodes(size_of(view.nodes));
+  for (unsigned i = 0; i < nodes.size(); ++i) write(nodes[i], view.nodes[i]);
+  auto findings = to.initFindings(size_of(from.findings));
+  for (unsigned i = 0; i < findings.size(); ++i) {
+    findings[i].setId(from.findings[i].id.c_str());
+    findings[i].setNode(from.findings[i].node);
+    findings[i].setSinceMs(from.findings[i].since_ms);
+  }
+  return wire::flatten(message);
+}
+
+ensemble_status decode_status(const shared_bytes& bytes) {
+  wire::flat_message message(bytes);
+  const auto from = message.get<wire::EnsembleStatus>();
+  ensemble_status to;
+  to.view.name = read_text(from.getName());
+  to.view.self = from.getViewer();
+  to.view.now_ms = read_amount(from.getNowMs());
+  to.view.members.members = read(from.getMembers());
+  to.view.members.former = read(from.getFormer());
+  for (const auto node : limited(from.getNodes())) to.view.nodes.push_back(read(node));
+  for (const auto one : limited(from.getFindings(), max_findings))
+    to.findings.push_back(
+        {.id = read_text(one.getId()), .node = one.getNode(), .since_ms = read_amount(one.getSinceMs())});
+  return to;
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,129 @@
+#include "cluster/status/commands.hpp"
+
+#include <algorithm>
+
+namespace troupe::status {
+
+namespace {
+
+using started_by = deployment::kind;
+
+/// What another node's deployment suggests about that of node `id`.
+deployment deployed_like(const deployment& other, node_id id) {
+  deployment guess;
+  guess.started_by = other.started_by;
+  guess.is_zoo_cfg = other.is_zoo_cfg;
+  if (other.started_by == started_by::troupe_up) {
+    const auto directory = other.name + "/node-" + std::to_string(id);
+    guess.name = other.name;
+    guess.config_file = directory + "/node.conf";
+    guess.data_dir = directory + "/data";
+  } else if (other.started_by == started_by::systemd) {
+    guess.name = other.name;
+    guess.config_file = other.config_file;
+  } else if (other.started_by == started_by::kubernetes) {
+    guess.config_file = other.config_file;
+  }
+  return guess;
+}
+
+std::string word_or(const std::string& known, const char* placeholder) {
+  return known.empty() ? placeholder : shell_word(known);
+}
+
+}  // namespace
+
+std::string shell_word(const std::string& word) {
+  const auto is_plain = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           std::string_view("_-./:@+,").find(c) != std::string_view::npos;
+  };
+  if (!word.empty() && std::ranges::all_of(word, is_plain)) return word;
+  std::string quoted = "'";
+  for (const char c : word) {
+    if (c == '\'')
+      quoted += "'\\''";
+    else
+      quoted += c;
+  }
+  return quoted + "'";
+}
+
+node_commands::node_commands(const ensemble_view& view, node_id id) : id_(id) {
+  const auto* node = view.find(id);
+  if (node != nullptr && node->deployed) {
+    deployed_ = *node->deployed;
+  } else {
+    const auto other = std::ranges::find_if(view.nodes, [](const auto& one) { return one.deployed.has_value(); });
+    if (other != view.nodes.end()) deployed_ = deployed_like(other->deployed.value_or(deployment{}), id);
+  }
+  const auto* report = view.report_of(id);
+  if (report == nullptr || report->http_address.port == 0) return;
+  auto address = report->http_address;
+  if (address.host == "0.0.0.0" || address.host == "::") address.host = "localhost";
+  http_url_ = (report->http_tls ? "https://" : "") + address.text();
+}
+
+std::string node_commands::start() const {
+  switch (deployed_.started_by) {
+    case started_by::troupe_up:
+      return "troupe up --dir=" + shell_word(deployed_.name);
+    case started_by::systemd:
+      return "systemctl start " + word_or(deployed_.name, "troupe");
+    case started_by::kubernetes:
+      return "kubectl describe pod " + word_or(deployed_.name, "POD");  // Kubernetes is trying already
+    case started_by::foreground:
+      break;
+  }
+  return "troupe node " + config_option();
+}
+
+std::string node_commands::restart() const {
+  switch (deployed_.started_by) {
+    case started_by::troupe_up:
+      return "troupe down --dir=" + shell_word(deployed_.name) + " --node=" + std::to_string(id_) + " && " + start();
+    case started_by::systemd:
+      return "systemctl restart " + word_or(deployed_.name, "troupe");
+    case started_by::kubernetes:
+      return "kubectl delete pod " + word_or(deployed_.name, "POD");
+    case started_by::foreground:
+      break;
+  }
+  return "kill " + pid() + " && tail --pid=" + pid() + " -f /dev/null && " + start();
+}
+
+std::string node_commands::reload() const {
+  if (deployed_.started_by == started_by::systemd) return "systemctl reload " + word_or(deployed_.name, "troupe");
+  return on_node("kill -HUP " + pid());
+}
+
+std::string node_commands::on_node(const std::string& command) const {
+  if (deployed_.started_by != started_by::kubernetes) return command;
+  return "kubectl exec " + word_or(deployed_.name, "POD") + " -- sh -c " + shell_word(command);
+}
+
+std::string node_commands::for_ensemble(const std::string& arguments) const {
+  if (shares_machine_with_all()) return "troupe " + arguments + " --dir=" + shell_word(deployed_.name);
+  return for_node(arguments);
+}
+
+std::string node_commands::for_node(const std::string& arguments) const {
+  return on_node("troupe " + arguments + " " + config_option());
+}
+
+std::string node_commands::for_http_port(const std::string& arguments) const {
+  if (http_url_.empty()) return {};
+  return on_node("troupe " + arguments + " --node=" + shell_word(http_url_));
+}
+
+std::string node_commands::data_dir() const { return word_or(deployed_.data_dir, "DATA_DIR"); }
+
+std::string node_commands::config_file() const { return word_or(deployed_.config_file, "FILE"); }
+
+std::string node_commands::config_option() const {
+  return (deployed_.is_zoo_cfg ? "--zoo-cfg=" : "--config-file=") + config_file();
+}
+
+std::string node_commands::pid() const { return deployed_.pid == 0 ? "PID" : std::to_string(deployed_.pid); }
+
+}  // namespace troupe::status

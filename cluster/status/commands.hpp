@@ -1,0 +1,45 @@
+#pragma once
+/// The shell commands that findings name for one node. They depend on how that node was started.
+
+#include <string>
+
+#include "cluster/status/ensemble_status.hpp"
+
+namespace troupe::status {
+
+/// Quoted for a shell, if it needs that.
+std::string shell_word(const std::string&);
+
+class node_commands {
+ public:
+  /// A node that has never reported is assumed to be deployed like the others.
+  node_commands(const ensemble_view&, node_id);
+
+  const deployment& deployed() const { return deployed_; }
+  bool shares_machine_with_all() const { return deployed_.started_by == deployment::kind::troupe_up; }
+
+  std::string start() const;
+  std::string restart() const;
+  std::string reload() const;
+  /// Runs a command where the node's files are.
+  std::string on_node(const std::string& command) const;
+  /// `troupe ARGUMENTS` with the option that names the ensemble.
+  std::string for_ensemble(const std::string& arguments) const;
+  /// `troupe ARGUMENTS` with the option that names the node's configuration file.
+  std::string for_node(const std::string& arguments) const;
+  /// `troupe ARGUMENTS` with the option that names the HTTP port. Empty if there is none.
+  std::string for_http_port(const std::string& arguments) const;
+  /// Both are quoted, and placeholders if unknown.
+  std::string data_dir() const;
+  std::string config_file() const;
+
+ private:
+  std::string config_option() const;
+  std::string pid() const;
+
+  node_id id_;
+  deployment deployed_;
+  std::string http_url_;
+};
+
+}  // namespace troupe::status

@@ -1,0 +1,130 @@
+/// Findings about configuration files and releases that differ between the nodes.
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <tuple>
+
+#include "cluster/members/member_lines.hpp"
+#include "cluster/status/commands.hpp"
+#include "cluster/status/rules.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::status {
+
+namespace {
+
+/// The membership in the syntax of the node's configuration file.
+std::string members_setting(const zab::membership& members, bool is_zoo_cfg) {
+  if (is_zoo_cfg) {
+    auto lines = troupe::members::to_config(members);
+    lines.erase(std::min(lines.rfind("\nversion="), lines.size()));
+    std::ranges::replace(lines, '\n', ' ');
+    return lines;
+  }
+  std::vector<std::string> entries;
+  for (const auto& member : members.members) {
+    if (member.leaving) continue;
+    auto entry = "{id = " + std::to_string(member.id) + ", address = \"" + member.address.text() + "\"";
+    if (member.observer) entry += ", role = \"observer\"";
+    if (member.weight != 1) entry += ", weight = " + std::to_string(member.weight);
+    if (member.group != 0) entry += ", group = " + std::to_string(member.group);
+    entries.push_back(entry + "}");
+  }
+  return "members = [" + joined(entries, ", ") + "]";
+}
+
+finding outdated_members(const ensemble_view& view, node_id id) {
+  const node_commands node(view, id);
+  finding found{"members-differ", severity::warning, id,
+                "`members` in the configuration file of " + node_text(id) +
+                    " differs from the ensemble's membership (nodes " + zab::ids_text(view.members) +
+                    "). The node depends on the file if it loses its data"};
+  found.remedies.push_back({"Write `" + members_setting(view.members, node.deployed().is_zoo_cfg) + "` into " +
+                                node.config_file() + ", and reload the node.",
+                            node.reload()});
+  return found;
+}
+
+finding stranger(const ensemble_view& view, node_id id) {
+  finding found{"not-a-member", severity::info, id, node_text(id) + " replicates the data, but is not a member"};
+  found.remedies.push_back(
+      {"Stop it if it was removed. Otherwise add it.",
+       node_commands(view, command_node(view)).for_ensemble("member add " + std::to_string(id) + " HOST:PORT")});
+  return found;
+}
+
+struct release_key {
+  level_t level = 0;
+  std::vector<unsigned> numbers;
+  std::string name;
+
+  bool operator<(const release_key& other) const {
+    return std::tie(level, numbers, name) < std::tie(other.level, other.numbers, other.name);
+  }
+};
+
+release_key release_of(const node_entry& node) {
+  release_key key{node.known_level, {}, node.report ? node.report->release : ""};
+  const char* end = key.name.data() + key.name.size();
+  for (const char* at = key.name.data(); at != end;) {
+    at = std::from_chars(at, end, key.numbers.emplace_back()).ptr;
+    if (at != end) ++at;
+  }
+  return key;
+}
+
+void diagnose_releases(const ensemble_view& view, std::vector<finding>& out) {
+  constexpr auto reports_since = level_since("Hello.version: accepts the frames of status.capnp");
+  std::map<release_key, std::vector<node_id>> releases;
+  for (const auto& node : view.nodes) {
+    const bool report_is_due = node.known_level >= reports_since && !(node.report && node.report->is_complete());
+    if (node.connected && node.known_level != 0 && !report_is_due) releases[release_of(node)].push_back(node.id);
+  }
+  if (releases.size() < 2) return;
+  std::vector<std::string> parts;
+  parts.reserve(releases.size());
+  for (const auto& [release, ids] : releases) {
+    parts.push_back((release.name.empty() ? "an earlier release" : release.name) + " with feature level " +
+                    std::to_string(release.level) + " on " + nodes_text(ids));
+  }
+  const auto& oldest = releases.begin()->second;
+  const auto next = oldest.front() == view.leader() ? oldest.back() : oldest.front();
+  finding found{"mixed-releases", severity::warning, 0, "the nodes run different releases: " + joined(parts, "; ")};
+  found.remedies.push_back(
+      {"Finish the rolling upgrade, one node at a time: install the release for " + node_text(next) +
+           ", and restart it.",
+       node_commands(view, command_node(view)).for_ensemble("status --safe-to-stop=" + std::to_string(next)) + " && " +
+           node_commands(view, next).restart()});
+  out.push_back(std::move(found));
+}
+
+finding held_level(const ensemble_view& view, const node_report& report) {
+  const node_commands node(view, report.id);
+  finding found{"feature-level-held", severity::info, report.id,
+                "max-level on " + node_text(report.id) + " holds the ensemble at feature level " +
+                    std::to_string(report.max_level) + " of " + std::to_string(report.known_level)};
+  found.remedies.push_back(
+      {"When you no longer need a rollback, remove max-level from " + node.config_file() + ", and restart the node.",
+       node.restart()});
+  return found;
+}
+
+}  // namespace
+
+void diagnose_configuration(const ensemble_view& view, std::vector<finding>& out) {
+  for (const auto& node : view.nodes) {
+    if (view.members.find(node.id) == nullptr) {
+      if (node.connected && view.is_serving()) out.push_back(stranger(view, node.id));
+      continue;
+    }
+    if (!node.report) continue;
+    const auto& report = *node.report;
+    if (report.members_file_differs) out.push_back(outdated_members(view, node.id));
+    if (report.max_level != 0 && report.max_level < report.known_level && report.ensemble_level <= report.max_level)
+      out.push_back(held_level(view, report));
+  }
+  diagnose_releases(view, out);
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,70 @@
+#include "cluster/status/findings.hpp"
+
+#include <algorithm>
+
+#include "cluster/status/rules.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::status {
+
+namespace {
+
+/// Reports come twice a second. A node that has sent none for so long may hang, although its connection is still open.
+constexpr std::int64_t stale_report_ms = 2000;
+
+}  // namespace
+
+node_id command_node(const ensemble_view& view) {
+  if (view.self != 0) return view.self;
+  const auto found = std::ranges::find_if(view.nodes, [](const auto& node) { return node.deployed.has_value(); });
+  return found != view.nodes.end() ? found->id : node_id{0};
+}
+
+std::vector<finding> diagnose(const ensemble_view& view, const std::vector<finding>& earlier) {
+  std::vector<finding> found;
+  diagnose_quorum(view, found);
+  diagnose_resources(view, found);
+  diagnose_configuration(view, found);
+  diagnose_backups(view, found);
+  for (auto& one : found) {
+    const auto same =
+        std::ranges::find_if(earlier, [&](const auto& old) { return old.id == one.id && old.node == one.node; });
+    one.since_ms = same != earlier.end() ? same->since_ms : view.now_ms;
+  }
+  std::stable_sort(found.begin(), found.end(), [](const finding& a, const finding& b) { return a.level > b.level; });
+  return found;
+}
+
+stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
+  if (!view.is_serving()) return {false, "the ensemble has no leader"};
+  if (view.members.voters() == 1 && view.members.votes(id)) return {false, "it is the only voter"};
+  auto others = view.voters_in_sync();
+  std::erase_if(others,
+                [&](node_id other) { return other == id || view.find(other)->report_age_ms > stale_report_ms; });
+  if (view.members.quorum(others)) return {true, "a quorum stays in sync: " + nodes_text(others)};
+  std::vector<node_id> lacking;
+  for (const auto& member : view.members.members) {
+    if (member.id != id && view.members.votes(member.id) && std::ranges::count(others, member.id) == 0)
+      lacking.push_back(member.id);
+  }
+  if (lacking.empty()) return {false, "the other voters are not a quorum"};
+  return {false, "the quorum would be lost, because these voters are down or not in sync: " + nodes_text(lacking)};
+}
+
+bool knows_disk_space(const node_report& report) {
+  return report.health.disk_free_bytes != 0 || report.health.disk_space != health::state::ok;
+}
+
+std::string log_line(const finding& found) {
+  auto line = found.summary;
+  if (found.remedies.empty()) return line;
+  const auto& first = found.remedies.front();
+  if (!first.loses_data) {
+    line += ". " + first.text;
+    if (!first.command.empty()) line += " Command: " + first.command;
+  }
+  if (first.loses_data || found.remedies.size() > 1) line += " (`troupe status` lists all remedies)";
+  return line;
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,28 @@
+#pragma once
+/// What is wrong with an ensemble, and what to do about it. docs/troubleshooting.md lists the findings.
+
+#include <string>
+#include <vector>
+
+#include "cluster/status/ensemble_status.hpp"
+
+namespace troupe::status {
+
+/// The gravest first. `since_ms` is that of the same finding in `earlier`, or else the view's time.
+std::vector<finding> diagnose(const ensemble_view&, const std::vector<finding>& earlier = {});
+
+struct stop_verdict {
+  bool safe = false;
+  std::string reason{};
+};
+
+/// A node is safe to stop if the other voters that are known to be in sync form a quorum.
+stop_verdict safe_to_stop(const ensemble_view&, node_id);
+
+/// False in a node's first second, before it has looked at its disk.
+bool knows_disk_space(const node_report&);
+
+/// The summary and the first remedy in one line, for the server log.
+std::string log_line(const finding&);
+
+}  // namespace troupe::status

@@ -1,0 +1,116 @@
+#pragma once
+/// What a node reports about itself to every peer, twice a second and also without a leader (schema/status.capnp).
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/backup/status.hpp"
+#include "cluster/health/node_health.hpp"
+#include "cluster/members/membership.hpp"
+#include "cluster/zab/discovery_quorum.hpp"
+#include "schema/levels.hpp"
+
+namespace troupe::status {
+
+/// The numbers of the enumerations in this file are those of schema/status.capnp.
+enum class node_role : std::uint8_t { unknown, looking, leader, follower, observer, standalone, read_only, mirror };
+
+/// A learner as its leader sees it.
+enum class sync_state : std::uint8_t { unknown, catching_up, copying, in_sync, lagging };
+
+/// How the node was started, which decides the commands that findings name.
+struct deployment {
+  enum class kind : std::uint8_t { foreground, troupe_up, systemd, kubernetes };
+  kind started_by = kind::foreground;
+  std::string name{};  ///< the directory of `troupe up`, the systemd unit, or the pod
+  std::string config_file{};
+  bool is_zoo_cfg = false;
+  std::string data_dir{};
+  std::uint32_t pid = 0;
+  std::vector<std::string> issued_certificates{};  ///< its certificate files that `troupe certs` can renew in place
+};
+
+/// Totals since the node's start. `srst` resets them, so a later value may be smaller than an earlier one.
+struct traffic_totals {
+  std::uint64_t reads = 0;
+  std::uint64_t read_us = 0;
+  std::uint64_t writes = 0;
+  std::uint64_t write_us = 0;
+  std::uint64_t fsyncs = 0;
+  std::uint64_t fsync_us = 0;
+};
+
+/// Averages over the last few seconds. Without new requests or writes, a latency keeps its last value.
+struct traffic_rates {
+  std::uint64_t requests_per_s = 0;
+  std::uint64_t latency_us = 0;
+  std::uint64_t fsync_us = 0;
+};
+
+struct learner_report {
+  node_id id = 0;
+  sync_state sync = sync_state::unknown;
+  zxid_t logged = 0;
+};
+
+struct forgetful_voter {
+  node_id id = 0;
+  zab::voter_data data = zab::voter_data::blank;
+};
+
+/// Why an elected leader does not enter its epoch.
+struct discovery_wait {
+  zab::discovery_verdict verdict = zab::discovery_verdict::too_few_voters;
+  std::vector<forgetful_voter> forgetful{};  ///< the voters present whose data is not intact
+};
+
+struct node_report {
+  node_id id = 0;
+  std::string
+      release{};  ///< "0.3.0"; empty: the report was made from `srvr` and `mntr`, and has only role, zxid and sessions
+  level_t known_level = first_level;
+  level_t max_level = 0;  ///< the key max-level; 0: not set
+  level_t ensemble_level = first_level;
+  deployment deployed{};
+  endpoint client_address{};
+  endpoint http_address{};  ///< as it listens; port 0: it has no HTTP port
+  bool http_tls = false;
+  std::int64_t uptime_ms = 0;
+
+  // ---- replication
+  node_role role = node_role::unknown;
+  node_id leader = 0;
+  epoch_t epoch = 0;
+  zxid_t zxid = 0;         ///< applied
+  zxid_t last_logged = 0;  ///< the end of the transaction log
+  zab::voter_data data = zab::voter_data::intact;
+  bool repairing = false;  ///< it fetches corrupt records from its peers, and does not vote meanwhile
+  std::optional<discovery_wait> waiting{};
+  std::vector<learner_report> learners{};  ///< of a leader
+  zxid_t learners_compared_to = 0;         ///< the end of the leader's log when `learners` was taken
+  bool members_file_differs = false;       ///< `members` in its configuration file is not the ensemble's membership
+
+  // ---- load and resources
+  std::uint64_t connections = 0;
+  std::uint64_t sessions = 0;  ///< of the whole ensemble
+  std::uint64_t znodes = 0;
+  std::uint64_t watches = 0;
+  std::uint64_t outstanding = 0;
+  std::uint64_t data_bytes = 0;
+  std::uint64_t throttled_connections = 0;
+  traffic_totals totals{};
+  traffic_rates rates{};
+  health::node_health health{};
+  std::int64_t certificate_expires_s = 0;  ///< the earliest of its certificates, since 1970; 0: it has none
+
+  std::optional<backup::status> backups{};  ///< nothing: it lacks the key `backup`
+
+  bool is_complete() const { return !release.empty(); }
+  /// It belongs to a working quorum. Read-only mode and mirroring do not count.
+  bool has_leader() const { return role >= node_role::leader && role <= node_role::standalone; }
+  bool leads() const { return role == node_role::leader || role == node_role::standalone; }
+};
+
+}  // namespace troupe::status

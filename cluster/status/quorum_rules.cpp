@@ -1,0 +1,310 @@
+/// Findings about the quorum: why there is no leader, which nodes are missing or behind, and what the next failure would cost.
+
+#include <algorithm>
+#include <map>
+
+#include "cluster/status/commands.hpp"
+#include "cluster/status/rules.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::status {
+
+namespace {
+
+using zab::discovery_verdict;
+using zab::voter_data;
+
+/// Who takes part in the next election.
+struct electorate {
+  explicit electorate(const ensemble_view& view) {
+    for (const auto& node : view.nodes) {
+      if (!view.members.votes(node.id)) continue;
+      (view.is_down(node.id) ? missing : present).push_back(node.id);
+      if (!node.report || view.is_down(node.id)) continue;
+      if (node.report->data != voter_data::intact) forgetful[node.id] = node.report->data;
+      if (node.report->repairing) repairing.push_back(node.id);
+      if (node.report->last_logged != 0 || node.report->data != voter_data::blank) is_new = false;
+      if (node.report->waiting) waiting = node.report->waiting;
+    }
+    if (present.empty()) is_new = false;
+    if (!waiting) return;
+    // Only the elected leader can tell that a voter runs on older data, and it also knows voters that send no reports.
+    for (const auto& voter : waiting->forgetful) forgetful[voter.id] = voter.data;
+  }
+
+  std::vector<node_id> present;
+  std::vector<node_id> missing;
+  std::vector<node_id> repairing;
+  std::map<node_id, voter_data> forgetful;
+  std::optional<discovery_wait> waiting;
+  bool is_new = true;  ///< no voter present has ever had data
+};
+
+std::string data_text(node_id id, voter_data data) {
+  if (data == voter_data::copied) return node_text(id) + " runs on a copy of its data";
+  if (data == voter_data::outdated) return node_text(id) + " runs on older data than it had";
+  return node_text(id) + (data == voter_data::lost ? " has lost its data" : " has no data");
+}
+
+std::string forgetful_text(const electorate& voters) {
+  std::vector<std::string> parts;
+  parts.reserve(voters.forgetful.size());
+  for (const auto& [id, data] : voters.forgetful) parts.push_back(data_text(id, data));
+  return joined(parts, ", ");
+}
+
+/// "node 3 (zoo3:2681) is unreachable: Connection refused"
+std::string unreachable_text(const ensemble_view& view, node_id id) {
+  auto text = node_text(id);
+  const auto* member = view.members.find(id);
+  if (member != nullptr && member->address.port != 0) text += " (" + member->address.text() + ")";
+  const auto* node = view.find(id);
+  const bool has_reason = node != nullptr && !node->connection_problem.empty();
+  return text + " is unreachable" + (has_reason ? ": " + node->connection_problem : "");
+}
+
+std::string missing_text(const ensemble_view& view, const electorate& voters) {
+  std::vector<std::string> parts;
+  parts.reserve(voters.missing.size());
+  for (const auto id : voters.missing) parts.push_back(unreachable_text(view, id));
+  return joined(parts, "; ");
+}
+
+/// Nodes that one command starts share a remedy.
+void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& ids, std::vector<remedy>& to) {
+  std::map<std::string, std::vector<node_id>> by_command;
+  for (const auto id : ids) by_command[node_commands(view, id).start()].push_back(id);
+  for (const auto& [command, nodes] : by_command) {
+    to.push_back({"Start " + nodes_text(nodes) + (nodes.size() == 1 ? ". If it runs" : ". If they run") +
+                      " already, check the network and the server log.",
+                  command});
+  }
+}
+
+remedy confirm_copy(const ensemble_view& view, node_id id) {
+  const node_commands node(view, id);
+  return {
+      "If " + node_text(id) + " was moved, and never ran again on its old files, declare the copy to be the original.",
+      node.on_node("rm " + node.data_dir() + "/log/original") + " && " + node.restart()};
+}
+
+void add_copy_remedies(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
+  for (const auto& [id, data] : voters.forgetful)
+    if (data == voter_data::copied) to.push_back(confirm_copy(view, id));
+}
+
+void add_recovery(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
+  const node_report* newest = nullptr;
+  std::string all_data;
+  for (const auto id : voters.present) {
+    const auto* report = view.report_of(id);
+    if (report == nullptr || report->last_logged == 0) continue;
+    if (newest == nullptr || report->last_logged > newest->last_logged) newest = report;
+    all_data += " --data=" + node_commands(view, id).data_dir();
+  }
+  if (newest == nullptr) return;
+  const node_commands node(view, newest->id);
+  const std::string condition = "Only if the missing data is gone for good: ";
+  const std::string loss = " Writes that were only in the missing data are lost, and all sessions expire.";
+  if (node.shares_machine_with_all()) {
+    to.push_back({condition + "make a new ensemble from the data that is left." + loss,
+                  node.for_ensemble("down") + " && troupe recover" + all_data + " --in-place && " + node.start(),
+                  true});
+    return;
+  }
+  to.push_back({condition + "stop all nodes, run this for " + node_text(newest->id) +
+                    ", and start the other nodes with empty data directories." + loss,
+                "troupe recover --data=" + node.data_dir() + " --in-place", true});
+}
+
+finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
+  const auto count = std::to_string(voters.present.size()) + " of " + std::to_string(view.members.voters()) + " voters";
+  finding found;
+  found.summary = view.self != 0 ? node_text(view.self) + " is in contact with only " + count : count + " answer";
+  found.summary += "; " + missing_text(view, voters);
+  add_start_remedies(view, voters.missing, found.remedies);
+  add_recovery(view, voters, found.remedies);
+  return found;
+}
+
+finding lack_of_intact_data(const ensemble_view& view, const electorate& voters) {
+  finding found;
+  if (voters.is_new) {
+    found.summary = "the first start of an ensemble needs every voter; " + missing_text(view, voters);
+  } else if (voters.missing.empty()) {
+    found.summary = "every voter runs, but no majority has intact data: " + forgetful_text(voters);
+  } else {
+    found.summary = "a majority of the voters runs, but " + forgetful_text(voters) +
+                    ". Such a voter counts only if every voter is present, and " + missing_text(view, voters);
+  }
+  add_start_remedies(view, voters.missing, found.remedies);
+  add_copy_remedies(view, voters, found.remedies);
+  if (voters.missing.empty()) found.remedies.push_back({"Restart these nodes with their original data directories."});
+  add_recovery(view, voters, found.remedies);
+  return found;
+}
+
+finding failed_bootstrap(const ensemble_view& view, discovery_verdict verdict) {
+  const node_commands node(view, command_node(view));
+  finding found;
+  if (verdict == discovery_verdict::members_differ) {
+    found.summary = "the ensemble cannot bootstrap, because the nodes list different voters in `members`";
+    found.remedies.push_back({"Give every node the same `members`, and restart each changed node."});
+  } else if (verdict == discovery_verdict::bootstrap_not_allowed) {
+    found.summary = "no voter has data, and auto-bootstrap is false";
+    found.remedies.push_back({"If these nodes belong to an existing ensemble, start its other nodes."});
+    found.remedies.push_back(
+        {"To bootstrap a new ensemble, mark every node as new, as this does for " + node_text(command_node(view)) + ".",
+         node.on_node("touch " + node.data_dir() + "/new") + " && " + node.restart()});
+  } else {
+    found.summary = "a peer has data of an existing ensemble that the voters present lack";
+    found.remedies.push_back({"Check that `members` lists all nodes, and start them with their data."});
+    found.remedies.push_back(
+        {"If that peer is left over from before a restore, stop it, and restart the nodes that have no data."});
+  }
+  return found;
+}
+
+finding election_in_progress(const ensemble_view& view, const electorate& voters) {
+  finding found;
+  found.summary = "a majority of the voters runs, and is electing a leader or synchronizing with it";
+  if (!voters.repairing.empty())
+    found.summary += "; until corrupt log records are repaired there is no vote from " + nodes_text(voters.repairing);
+  if (!voters.missing.empty()) found.summary += "; " + missing_text(view, voters);
+  add_start_remedies(view, voters.missing, found.remedies);
+  found.remedies.push_back({"If this lasts longer than a minute, read why each attempt ends.",
+                            node_commands(view, command_node(view)).for_http_port("why")});
+  return found;
+}
+
+finding reason_for_no_leader(const ensemble_view& view, const electorate& voters) {
+  if (!view.members.quorum(voters.present)) return lack_of_voters(view, voters);
+  const auto verdict = voters.waiting ? voters.waiting->verdict : discovery_verdict::too_few_voters;
+  if (verdict == discovery_verdict::members_differ || verdict == discovery_verdict::bootstrap_not_allowed ||
+      verdict == discovery_verdict::ensemble_exists)
+    return failed_bootstrap(view, verdict);
+  if (verdict == discovery_verdict::writes_may_be_lost) return lack_of_intact_data(view, voters);
+  // Judged by the reports and not by the verdict, which is absent between two attempts of a leader.
+  auto intact = voters.present;
+  std::erase_if(intact, [&](node_id id) { return voters.forgetful.contains(id); });
+  if (!voters.missing.empty() && !view.members.quorum(intact)) return lack_of_intact_data(view, voters);
+  return election_in_progress(view, voters);
+}
+
+void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters, std::vector<finding>& out) {
+  if (voters.missing.empty() || voters.is_new) return;
+  for (const auto& [id, data] : voters.forgetful) {
+    finding found{"voter-waiting", severity::warning, id,
+                  data_text(id, data) + ", so it waits for every other voter; missing: " + nodes_text(voters.missing)};
+    add_start_remedies(view, voters.missing, found.remedies);
+    if (data == voter_data::copied) found.remedies.push_back(confirm_copy(view, id));
+    out.push_back(std::move(found));
+  }
+}
+
+finding node_down(const ensemble_view& view, node_id id) {
+  finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
+  add_start_remedies(view, {id}, found.remedies);
+  found.remedies.push_back({"If its process hangs, restart it.", node_commands(view, id).restart()});
+  found.remedies.push_back(
+      {"If its machine is gone for good, start a replacement with an empty data directory, or remove the node.",
+       node_commands(view, command_node(view)).for_ensemble("member remove " + std::to_string(id))});
+  return found;
+}
+
+/// Nothing if the node is in sync, or if nothing is known about it.
+std::optional<finding> node_behind(const ensemble_view& view, node_id id) {
+  const auto sync = view.sync_of(id);
+  const auto role = view.role_of(id);
+  const node_commands node(view, id);
+  const auto lag = view.lag_of(id);
+  const auto lag_text = lag ? " by " + std::to_string(*lag) + " transactions" : std::string();
+  finding found{"node-lagging", severity::warning, id};
+  if (sync == sync_state::lagging) {
+    found.summary = node_text(id) + " is lagging" + lag_text + ", so its clients read stale data";
+    found.remedies.push_back({"Check its disk and its network connection to the leader, " + node_text(view.leader()) +
+                                  ". Its recent events show slow writes.",
+                              node.for_http_port("why")});
+  } else if (sync == sync_state::catching_up || sync == sync_state::copying) {
+    found.summary = node_text(id) +
+                    (sync == sync_state::copying ? " is copying the leader's data" : " is catching up") +
+                    ", and does not serve yet";
+    found.remedies.push_back({"Wait until it is in sync before you stop another node."});
+  } else if (role == node_role::looking || role == node_role::read_only) {
+    found.id = "node-not-serving";
+    const auto* report = view.report_of(id);
+    found.summary = node_text(id) + (report != nullptr && report->repairing
+                                         ? " is fetching corrupt log records from its peers"
+                                         : " runs, but does not follow the leader, " + node_text(view.leader()));
+    found.remedies.push_back(
+        {"If this lasts, check its connection to the leader and its recent events.", node.for_http_port("why")});
+    found.remedies.push_back({"If it hangs, restart it.", node.restart()});
+  } else {
+    return std::nullopt;
+  }
+  return found;
+}
+
+remedy add_voter(const ensemble_view& view) {
+  const node_commands node(view, command_node(view));
+  const auto& members = view.members.members;
+  const auto observer = std::ranges::find_if(members, &zab::member::observer);
+  if (observer != members.end()) {
+    return {"Give the observer, " + node_text(observer->id) + ", a vote.",
+            node.for_ensemble("member promote " + std::to_string(observer->id))};
+  }
+  return {"Start another node, and add it as a voter.", node.for_ensemble("member add ID HOST:PORT")};
+}
+
+void diagnose_fault_tolerance(const ensemble_view& view, const electorate& voters, std::vector<finding>& out) {
+  if (view.members.voters() < 2) return;
+  std::vector<node_id> good;
+  std::vector<node_id> lacking = voters.missing;
+  for (const auto id : voters.present) {
+    // A node of an earlier release under a leader of an earlier release is not known to be out of sync.
+    const bool is_good = view.sync_of(id) == sync_state::in_sync || view.role_of(id) == node_role::unknown;
+    (is_good ? good : lacking).push_back(id);
+  }
+  const auto is_needed = [&](node_id id) {
+    auto rest = good;
+    std::erase(rest, id);
+    return !view.members.quorum(rest);
+  };
+  if (std::ranges::none_of(good, is_needed)) return;
+  finding found{"no-fault-tolerance", severity::warning, 0,
+                "one more failure costs the quorum: " + std::to_string(good.size()) + " of " +
+                    std::to_string(view.members.voters()) + " voters are in sync"};
+  add_start_remedies(view, voters.missing, found.remedies);
+  if (lacking.empty())
+    found.remedies.push_back(add_voter(view));
+  else if (voters.missing.empty())
+    found.remedies.push_back(
+        {"Stop no node until all voters are in sync; still out of sync: " + nodes_text(lacking) + "."});
+  out.push_back(std::move(found));
+}
+
+}  // namespace
+
+void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {
+  const electorate voters(view);
+  if (!view.is_serving() && !view.is_mirroring()) {
+    auto found = reason_for_no_leader(view, voters);
+    found.id = "no-quorum";
+    found.level = severity::critical;
+    found.summary = "no leader can be found: " + found.summary;
+    out.push_back(std::move(found));
+    return diagnose_waiting_voters(view, voters, out);
+  }
+  for (const auto& member : view.members.members) {
+    if (view.is_down(member.id)) {
+      out.push_back(node_down(view, member.id));
+    } else if (view.is_serving() && (voters.missing.empty() || !voters.forgetful.contains(member.id))) {
+      if (auto found = node_behind(view, member.id)) out.push_back(std::move(*found));
+    }
+  }
+  if (!view.is_serving()) return;
+  diagnose_waiting_voters(view, voters, out);
+  diagnose_fault_tolerance(view, voters, out);
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,88 @@
+/// Findings about the disk, the memory and the certificates of each node.
+
+#include "cluster/status/commands.hpp"
+#include "cluster/status/rules.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::status {
+
+namespace {
+
+constexpr std::int64_t certificate_warning_ms = std::int64_t{30} * 24 * 3600 * 1000;
+
+severity severity_of(health::state state) {
+  return state == health::state::critical ? severity::critical : severity::warning;
+}
+
+finding low_disk(const node_report& report, const node_commands& node) {
+  const bool is_full = report.health.disk_space == health::state::critical;
+  finding found{"disk-low", severity_of(report.health.disk_space), report.id,
+                "the disk of " + node_text(report.id) + (is_full ? " is nearly full: " : " is filling up: ") +
+                    size_text(report.health.disk_free_bytes) + " are free"};
+  if (is_full) found.summary += ". Writes are refused when the quorum needs this node";
+  found.remedies.push_back(
+      {"Enlarge the disk, or delete other files on it. In the data directory, only `damaged` and `before-*` may be "
+       "deleted.",
+       node.on_node("df -h " + node.data_dir() + " && du -sh " + node.data_dir() + "/*")});
+  return found;
+}
+
+finding slow_disk(const node_report& report, const node_commands& node) {
+  finding found{"disk-slow", severity::warning, report.id,
+                "the disk of " + node_text(report.id) + " is slow: writes of the transaction log keep taking longer " +
+                    "than `slow-disk`; the last ones took " + std::to_string(report.rates.fsync_us / 1000) + " ms"};
+  found.remedies.push_back({"Stop what else uses this device, or move the data directory to a disk of its own.",
+                            node.on_node("df " + node.data_dir())});
+  return found;
+}
+
+finding low_memory(const node_report& report, const node_commands& node) {
+  finding found{"memory-low", severity_of(report.health.memory), report.id,
+                node_text(report.id) + " uses " + size_text(report.health.memory_used_bytes) + " of its " +
+                    size_text(report.health.memory_limit_bytes) + " of memory"};
+  if (report.health.memory == health::state::critical) found.summary += ", so new znodes or watches are refused";
+  found.remedies.push_back(
+      {"Raise `memory` in " + node.config_file() + ", or the limit of its container, and restart the node.",
+       node.restart()});
+  found.remedies.push_back({"Or find the clients that create the znodes and watches.", node.for_http_port("top")});
+  return found;
+}
+
+/// `troupe certs --dir=DIR NAME` for the file DIR/NAME.pem.
+std::string renewal_command(const std::string& file) {
+  const auto name_at = file.rfind('/') + 1;
+  const auto name = file.substr(name_at, file.rfind(".pem") - name_at);
+  return "troupe certs --dir=" + shell_word(file.substr(0, name_at)) + " " + shell_word(name);
+}
+
+finding expiring_certificate(const node_report& report, const node_commands& node, std::int64_t left_ms) {
+  finding found{
+      "certificate-expiring", left_ms > 0 ? severity::warning : severity::critical, report.id,
+      "a certificate of " + node_text(report.id) +
+          (left_ms > 0 ? " expires in " + duration_text(left_ms) : " expired " + duration_text(-left_ms) + " ago")};
+  std::vector<std::string> commands;
+  commands.reserve(report.deployed.issued_certificates.size());
+  for (const auto& file : report.deployed.issued_certificates) commands.push_back(renewal_command(file));
+  found.remedies.push_back(
+      {"Renew it; the server log names the file. The node loads the new file without a restart.",
+       commands.empty() ? "troupe certs --dir=CA_DIR NAME" : node.on_node(joined(commands, " && "))});
+  return found;
+}
+
+}  // namespace
+
+void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
+  for (const auto& entry : view.nodes) {
+    if (!entry.report) continue;
+    const auto& report = *entry.report;
+    const node_commands node(view, entry.id);
+    if (report.health.disk_space != health::state::ok) out.push_back(low_disk(report, node));
+    if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(report, node));
+    if (report.health.memory != health::state::ok) out.push_back(low_memory(report, node));
+    const auto left_ms = report.certificate_expires_s * 1000 - view.now_ms;
+    if (report.certificate_expires_s != 0 && left_ms < certificate_warning_ms)
+      out.push_back(expiring_certificate(report, node, left_ms));
+  }
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,18 @@
+#pragma once
+/// The parts of `diagnose`. Each appends its findings, without their times.
+
+#include <vector>
+
+#include "cluster/status/ensemble_status.hpp"
+
+namespace troupe::status {
+
+void diagnose_quorum(const ensemble_view&, std::vector<finding>&);
+void diagnose_resources(const ensemble_view&, std::vector<finding>&);
+void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
+void diagnose_backups(const ensemble_view&, std::vector<finding>&);
+
+/// A node on which commands for the whole ensemble can run: the viewing node, or else one that has reported.
+node_id command_node(const ensemble_view&);
+
+}  // namespace troupe::status

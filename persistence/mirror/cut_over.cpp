@@ -1,0 +1,200 @@
+/// How the mirror ends: the operator's orders, the proof of the seal, and the hand-over of the log to ZAB.
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hex.hpp"
+#include "cluster/zab/peer_state.hpp"
+#include "persistence/mirror/machine.hpp"
+#include "persistence/zookeeper/txn_log.hpp"
+
+namespace troupe::mirror {
+
+namespace {
+
+constexpr std::int64_t max_lease_ms = 600'000;
+constexpr std::size_t max_tail_bytes = std::size_t{1} << 30;
+constexpr std::int64_t announcement_interval_ms = 500;
+constexpr std::int64_t alarm_interval_ms = 60'000;
+
+std::int64_t lease_of(const order& given) { return std::clamp<std::int64_t>(given.lease_ms, 0, max_lease_ms); }
+
+/// Throws zookeeper::damaged unless the transactions lead from `after` to `end` without a gap.
+std::vector<zookeeper::logged_transaction> read_tail(std::string_view bytes, zxid_t after, zxid_t end) {
+  std::vector<zookeeper::logged_transaction> tail;
+  for (jute::reader in(bytes); !in.at_end();) {
+    const auto zxid = tail.emplace_back(zookeeper::read_transaction(in.buffer())).zxid;
+    if (!zab::follows(after, zxid)) throw zookeeper::damaged(to_hex(zxid) + " does not follow " + to_hex(after));
+    after = zxid;
+  }
+  if (after != end) throw zookeeper::damaged("it ends at " + to_hex(after) + ", not at " + to_hex(end));
+  return tail;
+}
+
+}  // namespace
+
+// ---- orders
+
+answer machine::on_order(const order& given, bool from_superuser, std::int64_t now_ms, effects& fx) {
+  now_ms_ = now_ms;
+  answer result;
+  if (given.what != order::kind::status && !from_superuser)
+    result.refusal =
+        "only a superuser of this node may order that: give the password of `super-digest`, or `link-secret`";
+  else if (!has_ended())
+    result.refusal = carry_out(given, fx);
+  settle(fx);
+  result.status = status();
+  if (given.what == order::kind::status) result.status.sessions_here = requests_.sessions();
+  return result;
+}
+
+std::string machine::carry_out(const order& given, effects& fx) {
+  switch (given.what) {
+    case order::kind::status:
+      return {};
+    case order::kind::prepare:
+      return prepare(given);
+    case order::kind::hold:
+      hold_until_ms_ = now_ms_ + lease_of(given);
+      return {};
+    case order::kind::tail:
+      return add_to_tail(given);
+    case order::kind::finish:
+      return finish(given, fx);
+  }
+  return {};
+}
+
+std::string machine::check_digest(const order& given) const {
+  if (given.ignores_digest || translator_.digest() != digest_check::differs) return {};
+  return "this node's tree does not match ZooKeeper's digest since " + to_hex(translator_.digest_zxid()) +
+         "; restart the node with an empty data directory";
+}
+
+std::string machine::prepare(const order& given) {
+  // Only a connection tells the release, and 3.4 would count the acknowledgements of any follower.
+  if (!is_in_sync() && !is_switching_) return "this node is not in sync with ZooKeeper; see `troupe migrate status`";
+  if (is_release_3_4_) return "ZooKeeper 3.4 has no reconfig; use the guided cut-over";
+  if (auto refusal = check_digest(given); !refusal.empty()) return refusal;
+  if (std::ranges::find(settings_.voters, settings_.self) != settings_.voters.end())
+    follower_until_ms_ = now_ms_ + lease_of(given);
+  return {};
+}
+
+std::string machine::add_to_tail(const order& given) {
+  if (given.offset > tail_bytes_.size()) return "this node lacks the earlier pieces of the log tail; send them again";
+  if (given.offset + given.piece.size() > max_tail_bytes)
+    return "the log tail is larger than 1 GiB; start ZooKeeper again and let this node catch up";
+  tail_bytes_.resize(given.offset);
+  tail_bytes_ += given.piece;
+  return {};
+}
+
+std::string machine::finish(const order& given, effects& fx) {
+  if (copy_.is_replaying() || copy_.is_installing()) return "this node is still loading its copy; try again";
+  if (!search_.has_found_nobody())
+    return "ZooKeeper may still have a leader at one of the addresses in `mirror`; stop all its servers and try again";
+  if (!translator_.has_tree())
+    return "this node has no usable copy; it joins when a majority of the voters has taken over";
+  if (auto refusal = check_digest(given); !refusal.empty()) return refusal;
+  if (given.after != copy_.last())
+    return "the log tail begins after " + to_hex(given.after) + ", but this node's copy ends at " +
+           to_hex(copy_.last());
+  if (given.offset > tail_bytes_.size()) return "this node lacks pieces of the log tail; send them again";
+  const auto last_epoch = std::max({given.epoch, epoch_of(given.end), copy_.epoch()});
+  if (last_epoch >= zab::max_epoch - epochs_after_zookeeper)
+    return "the epoch " + std::to_string(last_epoch) + " is too high";
+  log_records records;
+  tail_answers answers;
+  try {
+    const auto tail = read_tail(std::string_view(tail_bytes_).substr(0, given.offset), given.after, given.end);
+    // Nothing after a seal can be committed, and the nodes that have its proof end their history before it.
+    for (auto next = tail.begin(); next != tail.end() && !is_seal(*next, settings_); ++next) {
+      auto made = translate(*next);
+      records.push_back(std::move(made.records.stored));
+      if (made.is_ours) answers.add(next->zxid, std::move(made.records.delivered), std::move(made.failure));
+    }
+  } catch (const zookeeper::damaged& e) {
+    return std::string("the log tail is not valid: ") + e.what();
+  } catch (const misfit& e) {
+    return std::string("the log tail does not fit this node's copy: ") + e.what() +
+           ". Restart the node, and check that the files are those of the mirrored ensemble";
+  }
+  if (auto refusal = check_digest(given); !refusal.empty()) {
+    translator_.release();  // It is ahead of the log now.
+    return "with this log tail, " + refusal + ", or check that the files are those of the mirrored ensemble";
+  }
+  fx.log.push_back("guided cut-over: ZooKeeper's history ends at " + to_hex(given.end) + ", after a log tail of " +
+                   std::to_string(records.size()) + " transactions");
+  tail_ = std::move(records);
+  tail_answers_ = std::move(answers);
+  end_history(cut_over::guided, last_epoch + epochs_after_zookeeper, fx);
+  return {};
+}
+
+// ---- the end of ZooKeeper's history
+
+void machine::note_seal(zxid_t seal, effects& fx) {
+  if (std::exchange(note_.seal, seal) == seal) return;
+  fx.note = note_;
+  fx.log.push_back("ZooKeeper proposes the seal " + to_hex(seal));
+}
+
+void machine::on_sealed(zxid_t seal, effects& fx) {
+  fx.log.push_back("the seal " + to_hex(seal) + " is committed: ZooKeeper accepts no more writes");
+  note_.seal = seal;
+  end_history(cut_over::sealed, epoch_of(seal) + epochs_after_zookeeper, fx);
+}
+
+void machine::on_peer_sealed(zxid_t seal, std::int64_t now_ms, effects& fx) {
+  now_ms_ = now_ms;
+  // A node with a later transaction mirrors a ZooKeeper that was revived, and the peer is left over from before.
+  if (has_ended() || seal <= copy_.last() || epoch_of(seal) >= zab::max_epoch - epochs_after_zookeeper) return;
+  on_sealed(seal, fx);
+  settle(fx);
+}
+
+void machine::on_ensemble_exists(zxid_t zxid, std::int64_t now_ms, effects& fx) {
+  now_ms_ = now_ms;
+  if (has_ended() || epoch_of(zxid) <= copy_.epoch()) return;
+  fx.log.emplace_back("the other nodes have taken over from ZooKeeper; this node joins them");
+  end_history(cut_over::joined, copy_.epoch(), fx);
+  settle(fx);
+}
+
+void machine::end_history(cut_over how, epoch_t first_epoch, effects& fx) {
+  note_.how = how;
+  fx.note = note_;
+  first_epoch_ = first_epoch;
+  follower_until_ms_ = 0;
+  tail_bytes_ = std::string();
+  close_link(fx);
+}
+
+void machine::advance_take_over(effects& fx) {
+  if (note_.how == cut_over::sealed && now_ms_ >= announcement_due_ms_) {
+    announcement_due_ms_ = now_ms_ + announcement_interval_ms;
+    fx.announce_seal = note_.seal;
+  }
+  if (note_.taken_over || copy_.is_replaying() || copy_.is_installing()) return;
+  if (!std::exchange(has_entered_epoch_, true)) copy_.enter_epoch(first_epoch_, std::exchange(tail_, {}), fx);
+  if (!copy_.is_settled()) return;
+  note_.taken_over = true;
+  fx.note = note_;
+  // The commit processor keeps its clients during the election, and then resends the writes that the history lacks.
+  stop_serving(fx);
+  requests_.forget_requests();
+  fx.take_over = copy_.hand_over();
+  fx.take_over->answers = std::exchange(tail_answers_, {});
+  fx.log.push_back("taking over from ZooKeeper at " + to_hex(copy_.last()));
+}
+
+void machine::raise_alarm(effects& fx) {
+  const bool is_news = !std::exchange(zookeeper_is_back_, true);
+  if (!is_news && now_ms_ < report_due_ms_) return;
+  report_due_ms_ = now_ms_ + alarm_interval_ms;
+  fx.alarms.push_back(search_.address() + ": " + problem());
+}
+
+}  // namespace troupe::mirror

@@ -1,0 +1,72 @@
+#include "persistence/mirror/note.hpp"
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+#include "base/hex.hpp"
+#include "persistence/store/log_store.hpp"
+
+namespace troupe::mirror {
+
+namespace {
+
+constexpr auto note_file = "mirror";
+constexpr std::size_t max_note_bytes = 128;
+constexpr std::array<std::string_view, 4> cut_over_names{"none", "sealed", "guided", "joined"};
+
+std::string text_of(const note& now) {
+  return "seal " + to_hex(now.seal) + "\ncut-over " +
+         std::string(cut_over_names.at(static_cast<std::size_t>(now.how))) + "\ntaken-over " +
+         (now.taken_over ? "yes" : "no") + "\n";
+}
+
+}  // namespace
+
+std::optional<note> read_note(const std::filesystem::path& directory, persistence::medium& on) {
+  const auto file = on.open(directory / note_file, persistence::medium::mode::read);
+  if (!file) return {};
+  const auto text = file->read_at(max_note_bytes, 0);
+  std::istringstream in(text);
+  std::string key;
+  std::string seal;
+  std::string how;
+  std::string taken_over;
+  in >> key >> seal >> key >> how >> key >> taken_over;
+  const auto index = static_cast<std::size_t>(std::ranges::find(cut_over_names, how) - cut_over_names.begin());
+  const note found{parse_hex(seal).value_or(0), static_cast<cut_over>(index % cut_over_names.size()),
+                   taken_over == "yes"};
+  if (text_of(found) != text)
+    throw persistence::storage_error((directory / note_file).string() +
+                                     ": is corrupt, so this node cannot tell whether it has taken over from ZooKeeper; "
+                                     "start it with an empty data directory");
+  return found;
+}
+
+void write_note(const std::filesystem::path& directory, const note& now, persistence::medium& on) {
+  on.replace(directory / note_file, text_of(now));
+}
+
+std::optional<note> note_at_start(const std::filesystem::path& directory, std::optional<note> found,
+                                  const zab::log_state& log, bool has_key) {
+  if (!found) {
+    if (!has_key) return {};
+    if (log.last == 0 && log.current_epoch == 0) return note{};
+    throw persistence::storage_error(
+        directory.string() +
+        ": holds data that does not come from a mirror of ZooKeeper. Remove the key `mirror` "
+        "to serve this data, or give the mirror an empty data directory");
+  }
+  if (log.current_epoch != 0) found->taken_over = true;
+  // The order `finish` was interrupted before the log took the tail. The operator has to repeat it.
+  if (!found->taken_over && found->how != cut_over::sealed) found->how = cut_over::none;
+  if (has_key) return found;
+  if (found->taken_over) return {};
+  throw persistence::storage_error(
+      directory.string() +
+      ": holds a mirror of ZooKeeper that has not taken over, so ZooKeeper may still accept "
+      "writes. Put the key `mirror` back and run `troupe migrate cutover`, or start with an "
+      "empty data directory");
+}
+
+}  // namespace troupe::mirror

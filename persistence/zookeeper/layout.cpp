@@ -1,0 +1,111 @@
+#include "persistence/zookeeper/layout.hpp"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+
+#include "persistence/store/file_io.hpp"
+
+namespace troupe::zookeeper {
+
+namespace fs = std::filesystem;
+using persistence::storage_error;
+
+namespace {
+
+std::vector<numbered_file> files_of(const fs::path& directory, std::string_view prefix) {
+  std::vector<numbered_file> out;
+  std::error_code ec;
+  for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec))
+    if (const auto zxid = number_of(at->path().filename().string(), prefix)) out.push_back({*zxid, at->path()});
+  if (ec) persistence::fail_file(directory, "read", ec.value());
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+/// Where the files of a version stand: dataDir has them in a folder of its own.
+fs::path folder_of(const fs::path& given) {
+  const auto inner = given / "version-2";
+  std::error_code ignored;
+  return fs::is_directory(inner, ignored) ? inner : given;
+}
+
+std::optional<std::int64_t> number_in(const fs::path& file) {
+  const auto fd = persistence::open_file(file, O_RDONLY, true);
+  if (!fd) return {};
+  const auto text = persistence::read_at(fd, file, 32, 0);
+  std::int64_t number = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc()) return {};
+  return number;
+}
+
+}  // namespace
+
+std::optional<zxid_t> number_of(const std::string& name, std::string_view prefix) {
+  if (!name.starts_with(prefix)) return {};
+  std::uint64_t zxid = 0;
+  const auto* end = name.data() + name.size();
+  const auto [at, error] = std::from_chars(name.data() + prefix.size(), end, zxid, 16);
+  const std::string_view suffix(at, static_cast<std::size_t>(end - at));
+  const bool known = suffix.empty() || (prefix == "snapshot." && (suffix == ".gz" || suffix == ".snappy"));
+  if (error != std::errc() || !known) return {};
+  return static_cast<zxid_t>(zxid);
+}
+
+file_list list_files(const server_files& files) {
+  for (const auto& directory : {files.data, files.log})
+    if (!directory.empty() && !fs::is_directory(directory))
+      throw storage_error(directory.string() + ": is no directory; ZooKeeper's zoo.cfg names it (dataDir, dataLogDir)");
+  file_list out;
+  out.folder = folder_of(files.data);
+  const auto log_folder = files.log.empty() ? out.folder : folder_of(files.log);
+  out.snapshots = files_of(out.folder, "snapshot.");
+  out.logs = files_of(log_folder, "log.");
+  if (out.snapshots.empty() && out.logs.empty())
+    throw storage_error(files.data.string() +
+                        ": holds no snapshot and no log of ZooKeeper; zoo.cfg names the directory (dataDir)");
+  if (out.logs.empty() && !files.without_log)
+    throw storage_error(log_folder.string() +
+                        ": holds no transaction log, without which a snapshot may lack what was written last; name the "
+                        "dataLogDir of zoo.cfg by --zookeeper-log, or say --without-log");
+  return out;
+}
+
+std::vector<numbered_file>::const_iterator log_that_holds(const std::vector<numbered_file>& logs, zxid_t zxid) {
+  const auto later = std::upper_bound(logs.begin(), logs.end(), numbered_file{zxid, {}});
+  return later == logs.begin() ? later : std::prev(later);
+}
+
+stored_epochs read_epochs(const fs::path& folder) {
+  stored_epochs out;
+  out.current = static_cast<epoch_t>(number_in(folder / "currentEpoch").value_or(0));
+  out.accepted = std::max(out.current, static_cast<epoch_t>(number_in(folder / "acceptedEpoch").value_or(0)));
+  return out;
+}
+
+std::optional<std::int64_t> read_server_id(const fs::path& folder) {
+  std::error_code ignored;
+  const auto whole = fs::canonical(folder, ignored);
+  if (whole.filename() != "version-2") return {};
+  return number_in(whole.parent_path() / "myid");
+}
+
+mapped_file::mapped_file(const fs::path& name) {
+  const auto fd = persistence::open_file(name, O_RDONLY);
+  struct stat st {};
+  if (::fstat(fd.get(), &st) != 0) persistence::fail_file(name, "stat", errno);
+  size_ = static_cast<std::size_t>(st.st_size);
+  if (size_ == 0) return;
+  at_ = ::mmap(nullptr, size_, PROT_READ, MAP_PRIVATE | MAP_POPULATE, fd.get(), 0);
+  if (at_ == MAP_FAILED) persistence::fail_file(name, "read", errno);
+}
+
+mapped_file::~mapped_file() {
+  if (size_ != 0) ::munmap(at_, size_);
+}
+
+}  // namespace troupe::zookeeper

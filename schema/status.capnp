@@ -1,0 +1,141 @@
+@0xe6b1d27c94f3a05d;
+# The status of an ensemble (cluster/status/README.md). The fields are those of cluster/status/node_report.hpp and
+# cluster/status/ensemble_status.hpp, and enumerations travel as the numbers that they have there.
+#
+# Every node sends a NodeReport to each peer twice a second, and at once when its role or its connections change. It is frame
+# kind 7 of link.capnp, and goes only to peers whose release knows level 5. A report is complete, so a lost one needs no repair.
+# No node decides anything by a report: it is only shown to operators.
+#
+# `troupe status` fetches an EnsembleStatus, in base64, by the four-letter word `diag` or from /status?encoded.
+#
+# Evolution: fields are only added, with defaults that mean "unknown". A reader takes an unknown number for the default.
+
+using Cxx = import "/capnp/c++.capnp";
+$Cxx.namespace("troupe::wire");
+
+using Backup = import "backup.capnp";
+
+struct Deployment {
+  startedBy @0 :UInt8;
+  name @1 :Text;
+  configFile @2 :Text;
+  isZooCfg @3 :Bool;
+  dataDir @4 :Text;
+  pid @5 :UInt32;
+  issuedCertificates @6 :List(Text);
+}
+
+struct LearnerReport {
+  id @0 :UInt8;
+  sync @1 :UInt8;
+  logged @2 :Int64;
+}
+
+struct ForgetfulVoter {
+  id @0 :UInt8;
+  data @1 :UInt8;
+}
+
+struct DiscoveryWait {
+  verdict @0 :UInt8;
+  forgetful @1 :List(ForgetfulVoter);
+}
+
+struct BackupStatus {
+  archive @0 :Backup.ArchiveState;
+  worker @1 :UInt8;
+  active @2 :Bool;
+  lagMs @3 :Int64;
+  late @4 :Bool;
+  healthy @5 :Bool;
+}
+
+struct NodeReport {
+  id @0 :UInt8;
+  release @1 :Text;
+  knownLevel @2 :UInt16;
+  maxLevel @3 :UInt16;
+  ensembleLevel @4 :UInt16;
+  deployed @5 :Deployment;
+  clientAddress @6 :Text;
+  httpAddress @7 :Text;
+  httpTls @8 :Bool;
+  uptimeMs @9 :Int64;
+
+  role @10 :UInt8;
+  leader @11 :UInt8;
+  epoch @12 :UInt32;
+  zxid @13 :Int64;
+  lastLogged @14 :Int64;
+  data @15 :UInt8;
+  repairing @16 :Bool;
+  waiting @17 :DiscoveryWait;  # absent: it is not an elected leader that waits
+  learners @18 :List(LearnerReport);
+  learnersComparedTo @19 :Int64;
+  membersFileDiffers @20 :Bool;
+
+  connections @21 :UInt64;
+  sessions @22 :UInt64;
+  znodes @23 :UInt64;
+  watches @24 :UInt64;
+  outstanding @25 :UInt64;
+  dataBytes @26 :UInt64;
+  throttledConnections @27 :UInt64;
+  reads @28 :UInt64;
+  readUs @29 :UInt64;
+  writes @30 :UInt64;
+  writeUs @31 :UInt64;
+  fsyncs @32 :UInt64;
+  fsyncUs @33 :UInt64;
+  requestsPerS @34 :UInt64;
+  averageLatencyUs @35 :UInt64;
+  averageFsyncUs @36 :UInt64;
+  diskSpeed @37 :UInt8;
+  diskSpace @38 :UInt8;
+  memory @39 :UInt8;
+  diskFreeBytes @40 :UInt64;
+  memoryUsedBytes @41 :UInt64;
+  memoryLimitBytes @42 :UInt64;
+  certificateExpiresS @43 :Int64;
+
+  backups @44 :BackupStatus;  # absent: it lacks the key `backup`
+}
+
+struct StatusMember {
+  id @0 :UInt8;
+  observer @1 :Bool;
+  weight @2 :UInt32;
+  votingGroup @3 :UInt32;
+  address @4 :Text;
+  clients @5 :Text;
+  leaving @6 :Bool;
+}
+
+struct NodeEntry {
+  id @0 :UInt8;
+  connected @1 :Bool;
+  connectionProblem @2 :Text;
+  changedMs @3 :Int64;
+  knownLevel @4 :UInt16;
+  clientAddress @5 :Text;
+  report @6 :NodeReport;
+  reportAgeMs @7 :Int64;
+  deployed @8 :Deployment;
+}
+
+struct FindingAge {
+  # The reader makes the findings again, because it may add nodes of earlier releases to the view.
+  id @0 :Text;
+  node @1 :UInt8;
+  sinceMs @2 :Int64;
+}
+
+struct EnsembleStatus {
+  name @0 :Text;
+  viewer @1 :UInt8;
+  nowMs @2 :Int64;
+  members @3 :List(StatusMember);
+  former @4 :List(StatusMember);
+  nodes @5 :List(NodeEntry);
+  findings @6 :List(FindingAge);
+}

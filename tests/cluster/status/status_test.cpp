@@ -1,0 +1,353 @@
+/// Each finding from a view that has its cause, what is safe to stop, what the tracker logs, and the codec.
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+#include "cluster/status/codec.hpp"
+#include "cluster/status/commands.hpp"
+#include "cluster/status/findings.hpp"
+#include "cluster/status/own_report.hpp"
+#include "cluster/status/tracker.hpp"
+
+namespace troupe::status {
+namespace {
+
+using names = std::vector<std::string>;
+using zab::discovery_verdict;
+using zab::voter_data;
+
+constexpr std::int64_t day_s = 86'400;
+constexpr std::int64_t today_s = 20'000 * day_s;
+
+/// A healthy ensemble under systemd, seen from node 1. The last node leads.
+struct scene {
+  explicit scene(node_id size = 3) {
+    view.self = 1;
+    view.now_ms = today_s * 1000;
+    for (node_id id = 1; id <= size; ++id) {
+      view.members.members.push_back({.id = id, .address = {"zoo" + std::to_string(id), 2681}});
+      node_report own{.id = id, .release = "1.9.0", .known_level = 5, .ensemble_level = 5};
+      own.deployed = {deployment::kind::systemd, "troupe", "/etc/troupe/node.conf", false, "/var/lib/troupe", 7, {}};
+      own.role = id == size ? node_role::leader : node_role::follower;
+      own.leader = size;
+      own.epoch = 1;
+      own.last_logged = make_zxid(1, 100);
+      own.backups = backup::status{};
+      view.nodes.push_back({.id = id, .connected = true, .known_level = 5, .report = own, .deployed = own.deployed});
+    }
+    leader().learners_compared_to = make_zxid(1, 100);
+    for (node_id id = 1; id < size; ++id) leader().learners.push_back({id, sync_state::in_sync, make_zxid(1, 100)});
+  }
+
+  node_report& report(node_id id) { return view.find(id)->report.value(); }
+  node_report& leader() { return view.nodes.back().report.value(); }
+  backup::status& backups() { return report(1).backups.value(); }
+  void lose_leader() {
+    for (auto& node : view.nodes)
+      if (node.report) node.report->role = node_role::looking;
+  }
+  void stop(node_id id) {
+    if (view.nodes.back().report) std::erase_if(leader().learners, [&](const auto& one) { return one.id == id; });
+    *view.find(id) = {.id = id, .connection_problem = "Connection refused"};
+  }
+  void downgrade(node_id id) { *view.find(id) = {.id = id, .connected = true, .known_level = 4}; }
+
+  names ids() const {
+    names all;
+    for (const auto& found : diagnose(view)) all.push_back(found.id);
+    return all;
+  }
+  finding first() const { return diagnose(view).at(0); }
+  bool says(const std::string& text) const { return first().summary.find(text) != std::string::npos; }
+
+  ensemble_view view;
+};
+
+}  // namespace
+
+TEST_CASE("a healthy ensemble has no finding, also before its first backup is due, and any one node may stop") {
+  const scene s;
+  CHECK(s.ids().empty());
+  for (node_id id = 1; id <= 3; ++id) CHECK(safe_to_stop(s.view, id).safe);
+  CHECK(scene(1).ids().empty());
+  CHECK_FALSE(safe_to_stop(scene(1).view, 1).safe);
+}
+
+TEST_CASE("a voter that is down costs three nodes their fault tolerance, but not five") {
+  scene three;
+  three.stop(2);
+  CHECK(three.ids() == names{"node-down", "no-fault-tolerance"});
+  CHECK(three.first().summary == "node 2 (zoo2:2681) is unreachable: Connection refused");
+  CHECK(three.first().remedies.at(0).command == "systemctl start troupe");
+  CHECK(safe_to_stop(three.view, 2).safe);
+  CHECK_FALSE(safe_to_stop(three.view, 1).safe);
+  scene five(5);
+  five.stop(2);
+  CHECK(five.ids() == names{"node-down"});
+  CHECK(safe_to_stop(five.view, 1).safe);
+}
+
+TEST_CASE("a node that only the viewing node cannot reach is not down") {
+  scene s;
+  *s.view.find(2) = {.id = 2};
+  CHECK(s.ids().empty());
+  CHECK(s.view.role_of(2) == node_role::follower);
+}
+
+TEST_CASE("weights decide what is safe to stop, and a voter whose reports have stopped does not count") {
+  scene s;
+  s.view.members.members[0].weight = 3;
+  CHECK_FALSE(safe_to_stop(s.view, 1).safe);
+  CHECK(safe_to_stop(s.view, 2).safe);
+  s.view.find(1)->report_age_ms = 2001;
+  CHECK_FALSE(safe_to_stop(s.view, 2).safe);
+}
+
+TEST_CASE("two voters and an observer are advised to promote it") {
+  scene s;
+  s.view.members.members[0].observer = true;
+  CHECK(s.ids() == names{"no-fault-tolerance"});
+  CHECK(s.first().remedies.at(0).command == "troupe member promote 1 --config-file=/etc/troupe/node.conf");
+}
+
+TEST_CASE("each reason for a missing quorum is named, and a remedy that loses data comes last and is never logged") {
+  scene s;
+  s.lose_leader();
+  std::string reason;
+  SUBCASE("an election") { reason = "is electing a leader"; }
+  SUBCASE("too few voters") {
+    s.stop(2);
+    s.stop(3);
+    reason = "only 1 of 3 voters; node 2 (zoo2:2681) is unreachable: Connection refused; node 3";
+    CHECK(s.first().remedies.back().loses_data);
+  }
+  SUBCASE("a copy") {
+    s.stop(3);
+    s.report(2).data = voter_data::copied;
+    reason = "node 2 runs on a copy";
+    CHECK(s.ids() == names{"no-quorum", "voter-waiting"});
+    CHECK(s.first().remedies.at(1).command == "rm /var/lib/troupe/log/original && systemctl restart troupe");
+  }
+  SUBCASE("a snapshot, which only the elected leader can detect") {
+    s.stop(3);
+    s.report(1).waiting = {discovery_verdict::needs_every_voter, {{2, voter_data::outdated}}};
+    reason = "node 2 runs on older data";
+  }
+  SUBCASE("a wiped majority") {
+    s.report(1).waiting = {discovery_verdict::writes_may_be_lost, {{2, voter_data::blank}, {3, voter_data::lost}}};
+    reason = "no majority has intact data: node 2 has no data, node 3 has lost its data";
+  }
+  SUBCASE("a first start") {
+    s.stop(3);
+    for (node_id id = 1; id <= 2; ++id) {
+      s.report(id).data = voter_data::blank;
+      s.report(id).last_logged = 0;
+    }
+    reason = "the first start";
+    CHECK(s.ids() == names{"no-quorum"});
+    CHECK(s.first().remedies.size() == 1);
+  }
+  SUBCASE("files that differ") {
+    s.report(2).waiting = {discovery_verdict::members_differ, {}};
+    reason = "different voters";
+  }
+  SUBCASE("no bootstrap") {
+    s.report(2).waiting = {discovery_verdict::bootstrap_not_allowed, {}};
+    reason = "auto-bootstrap is false";
+  }
+  SUBCASE("another ensemble") {
+    s.report(2).waiting = {discovery_verdict::ensemble_exists, {}};
+    reason = "an existing ensemble";
+  }
+  const auto found = s.first();
+  CAPTURE(found.summary);
+  CHECK(found.id == "no-quorum");
+  CHECK(s.says(reason));
+  CHECK(std::ranges::is_sorted(found.remedies, {}, &remedy::loses_data));
+  CHECK(log_line(found).find("recover") == std::string::npos);
+  CHECK_FALSE(safe_to_stop(s.view, 1).safe);
+}
+
+TEST_CASE("nodes that mirror ZooKeeper need no leader") {
+  scene s;
+  for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
+  CHECK(s.ids().empty());
+}
+
+TEST_CASE("a learner that is behind is reported by how far it is") {
+  scene s(5);
+  SUBCASE("lagging") {
+    s.leader().learners[1] = {2, sync_state::lagging, make_zxid(1, 60)};
+    CHECK(s.ids() == names{"node-lagging"});
+    CHECK(s.says("node 2 is lagging by 40 transactions"));
+  }
+  SUBCASE("copying") {
+    s.leader().learners[1] = {2, sync_state::copying, 0};
+    s.report(2).role = node_role::looking;
+    CHECK(s.says("is copying"));
+    CHECK_FALSE(s.view.lag_of(2).has_value());
+  }
+  SUBCASE("not following") {
+    s.report(2).role = node_role::looking;
+    CHECK(s.ids() == names{"node-not-serving"});
+  }
+  SUBCASE("wiped while another voter is down") {
+    s.report(2).role = node_role::looking;
+    s.report(2).data = voter_data::blank;
+    s.stop(4);
+    CHECK(s.ids() == names{"node-down", "voter-waiting", "no-fault-tolerance"});
+  }
+}
+
+TEST_CASE("disks, memory and certificates are reported for their node, the gravest first") {
+  scene s;
+  s.report(1).certificate_expires_s = today_s + 30 * day_s;
+  s.report(1).health.disk_speed = health::state::warning;
+  CHECK(s.ids().empty());
+  s.report(1).certificate_expires_s -= 1;
+  s.report(1).health.disk_speed = health::state::critical;
+  s.report(2).health.memory = health::state::warning;
+  s.report(3).health.disk_space = health::state::critical;
+  CHECK(s.ids() == names{"disk-low", "disk-slow", "certificate-expiring", "memory-low"});
+  CHECK(s.first().node == 3);
+  s.report(1).certificate_expires_s = today_s;
+  CHECK(s.first().id == "certificate-expiring");
+}
+
+TEST_CASE("an outdated file, a stranger and a held feature level are reported") {
+  scene s;
+  s.report(1).members_file_differs = true;
+  s.report(2).max_level = 4;
+  s.report(2).ensemble_level = 4;
+  s.view.nodes.push_back({.id = 9, .connected = true});
+  CHECK(s.ids() == names{"members-differ", "feature-level-held", "not-a-member"});
+  CHECK(s.first().remedies.at(0).text.find("{id = 3, address = \"zoo3:2681\"}]") != std::string::npos);
+}
+
+TEST_CASE("mixed releases name an old node that does not lead") {
+  scene s;
+  SUBCASE("by version") {
+    s.report(1).release = "1.10.0";
+    CHECK(s.first().remedies.at(0).command.starts_with("troupe status --safe-to-stop=2 "));
+  }
+  SUBCASE("under a new leader, an old follower is known to be in sync") {
+    s.downgrade(2);
+    CHECK(safe_to_stop(s.view, 1).safe);
+  }
+  SUBCASE("under an old leader, it is not") {
+    s.downgrade(2);
+    s.downgrade(3);
+    CHECK(s.view.role_of(3) == node_role::leader);
+    CHECK_FALSE(safe_to_stop(s.view, 1).safe);
+  }
+  CHECK(s.ids() == names{"mixed-releases"});
+}
+
+TEST_CASE("backups that are missing, late, failing or have a gap are reported") {
+  scene s;
+  std::string expected;
+  SUBCASE("not configured") {
+    for (node_id id = 1; id <= 3; ++id) s.report(id).backups.reset();
+    expected = "backup-not-configured";
+  }
+  SUBCASE("absent") {
+    s.backups().late = true;
+    expected = "backup-absent";
+  }
+  SUBCASE("late") {
+    s.backups().late = true;
+    s.backups().archive.base_name = "1-1";
+    expected = "backup-late";
+  }
+  SUBCASE("unavailable") {
+    s.backups().archive.unavailable = true;
+    expected = "backup-failing";
+  }
+  SUBCASE("a failed restore test") {
+    s.backups().archive.failed_verifications = 1;
+    expected = "backup-failing";
+  }
+  SUBCASE("a gap") {
+    s.backups().archive.gaps = 1;
+    expected = "backup-gap";
+  }
+  CHECK(s.ids() == names{expected});
+}
+
+TEST_CASE("commands fit the deployment, and quote what a peer has reported") {
+  scene s;
+  auto& deployed = s.view.find(2)->deployed.value();
+  deployed = {deployment::kind::kubernetes, "troupe-1", "/etc/a b'; x", false, "/data", 1, {}};
+  CHECK(node_commands(s.view, 2).reload() == "kubectl exec troupe-1 -- sh -c 'kill -HUP 1'");
+  deployed.started_by = deployment::kind::foreground;
+  CHECK(node_commands(s.view, 2).start() == "troupe node --config-file='/etc/a b'\\''; x'");
+}
+
+TEST_CASE("the tracker logs a finding once it lasts, repeats it rarely, and keeps its age") {
+  scene s;
+  tracker node("troupe");
+  local_state local{s.report(1), s.view.members, {}};
+  const auto lines_between = [&](std::int64_t from_ms, std::int64_t to_ms) {
+    std::size_t lines = 0;
+    for (auto now_ms = from_ms; now_ms < to_ms; now_ms += 500)
+      for (const auto& notice : node.update(local, now_ms, now_ms).log) lines += notice.about.id == "no-quorum" ? 1 : 0;
+    return lines;
+  };
+  local.own.role = node_role::looking;
+  CHECK(lines_between(1'000, 6'000) == 0);
+  CHECK(lines_between(6'000, 66'000) == 1);
+  CHECK(lines_between(66'000, 67'000) == 1);
+  CHECK(node.update(local, 67'000, 67'000).status.findings.at(0).since_ms == 1'000);
+  local.own.role = node_role::follower;
+  CHECK(lines_between(67'500, 72'000) == 0);
+  CHECK(lines_between(72'000, 200'000) == 1);
+}
+
+TEST_CASE("the tracker forgets the report of a peer that has disconnected, but not how to start it") {
+  scene s;
+  tracker node("troupe");
+  local_state local{s.report(1), s.view.members, {{.id = 2, .connected = true}}};
+  node.on_report(2, s.report(2), 0);
+  CHECK(node.update(local, 300, 1).status.view.find(2)->report_age_ms == 300);
+  local.contacts[0].connected = false;
+  const auto view = node.update(local, 400, 2).status.view;
+  CHECK(view.report_of(2) == nullptr);
+  CHECK(view.find(2)->deployed.value().pid == 0);
+  CHECK(view.find(2)->changed_ms == 2);
+}
+
+TEST_CASE("rates cover the last seconds, and survive a reset of the counters") {
+  rate_meter meter;
+  meter.update({}, 0);
+  const auto rates = meter.update({.reads = 300, .read_us = 600, .fsyncs = 2, .fsync_us = 800}, 3'000);
+  CHECK(rates.requests_per_s == 100);
+  CHECK(rates.latency_us == 2);
+  CHECK(rates.fsync_us == 400);
+  meter.update({}, 4'000);
+  CHECK(meter.update({.reads = 7}, 5'000).requests_per_s == 7);
+}
+
+TEST_CASE("a decoded status has the same findings, and a malformed report is rejected") {
+  scene s;
+  s.lose_leader();
+  s.stop(3);
+  s.report(1).waiting = {discovery_verdict::needs_every_voter, {{2, voter_data::outdated}}};
+  s.report(2).health.disk_space = health::state::warning;
+  s.backups().archive.gaps = 2;
+  const ensemble_status sent{s.view, diagnose(s.view)};
+  auto received = decode_status(encode(sent));
+  CHECK(encode(received).view() == encode(sent).view());
+  received.view.now_ms += 1000;
+  const auto again = diagnose(received.view, received.findings);
+  REQUIRE(again.size() == sent.findings.size());
+  for (std::size_t i = 0; i < again.size(); ++i) {
+    CHECK(log_line(again[i]) == log_line(sent.findings[i]));
+    CHECK(again[i].since_ms == s.view.now_ms);
+  }
+  CHECK_THROWS(decode_report(shared_bytes::copy_of(std::string(64, '\xff'))));
+  s.report(1).learners.resize(256);
+  CHECK_THROWS(decode_report(encode(s.report(1))));
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,178 @@
+"""Each page of the console in a browser: from a follower, without a leader, and in a narrow dark window."""
+
+import pathlib
+import shlex
+import tempfile
+
+import console
+import harness
+
+PAGES = {"overview": "Last zxid", "tree/": "Modified", "clients": "znodes below", "backups": "Restorable", "events": "newest first"}
+
+
+class Pages(console.ConsoleTest):
+    @classmethod
+    def setUpClass(cls):
+        directory = tempfile.TemporaryDirectory(prefix="backups-")
+        cls.addClassCleanup(directory.cleanup)
+        cls.repository = pathlib.Path(directory.name)
+        cls.settings = {"backup": '{to = "%s", archive-every = 200ms}' % cls.repository, "limits": '[{tenant = "/slow", requests = 1}]',
+                        "snapshot-distance": 20}
+        super().setUpClass()
+
+    def plotted_nodes(self, metric):
+        """The labels of the lines that have a value."""
+        return self.page.run("""const chart = Chart.getChart(document.querySelector(`[data-metric=${arguments[0]}]`));
+                                return chart?.data.datasets.filter((line) => line.data.some(({ y }) => y > 0)).map(({ label }) => label)""", metric)
+
+    def see_mark(self, text):
+        self.page.wait_for("return document.querySelector('#marks')?.textContent.includes(%r)" % text, "the plots have the mark " + text)
+
+    def wait_for_archive(self, client, path):
+        """Returns when the recovery point includes the last change of the znode."""
+        self.go("backups")
+        self.page.wait_for("""const point = /0x[0-9a-f]+/.exec(document.querySelector(".tiles")?.innerText)?.[0];
+                              return point && BigInt(point) >= %dn""" % client.exists(path).mzxid, "the change is archived")
+
+    def test_a_follower_shows_every_node_in_the_table_and_in_the_plots(self):
+        leader = self.ensemble.leader()
+        client = self.client(leader)
+        zxid = client.exists(self.place(client)).czxid
+        self.go("overview")
+        self.see("follower of node %d" % leader, "header")
+        harness.wait_until(lambda: [row[3].startswith("0x") and int(row[3], 16) >= zxid for row in self.rows("#members")] == [True] * 3,
+                           "each node has the last write")
+        self.assertEqual([row[2] for row in self.rows("#members")], ["Leader" if n == leader else "Follower" for n in self.ensemble.nodes])
+        self.see_mark("Node %d leads epoch" % leader)
+        self.see_mark("Base backup")
+        for period, points in (("1 day", 288), ("1 hour", 360), ("10 min", 300)):
+            self.page.click(period)
+            self.page.wait_for("return Chart.getChart(document.querySelector('canvas')).data.datasets[0].data.length === %d" % points, period)
+            harness.wait_until(lambda: self.plotted_nodes("znodes") == ["Node 1", "Node 2", "Node 3"], "all nodes are plotted")
+        self.page.hover(*self.page.run("""const canvas = document.querySelector("[data-metric=znodes]");
+                                          canvas.scrollIntoView({ block: "center" });
+                                          const { left, top } = canvas.getBoundingClientRect();
+                                          return [left + Chart.getChart(canvas).chartArea.right - 2, top + 60]"""))
+        self.page.wait_for("""const { body } = Chart.getChart(document.querySelector("[data-metric=znodes]")).tooltip;
+                              return body?.some(({ lines }) => /^Node \\d: \\d/.test(lines[0]))""", "the values are shown under the pointer")
+
+    def test_the_death_of_a_follower_is_seen_at_each_node_and_its_own(self):
+        leader = self.ensemble.leader()
+        dying, other = self.ensemble.followers()
+        self.go("overview", dying)
+        self.see("follower of node %d" % leader, "header")
+        self.ensemble.kill(dying)
+        try:
+            self.see("No answer", "header")
+            for node in (other, leader):
+                self.go("overview", node)
+                self.see("Degraded", "header")
+                self.see("Unreachable", "#members tbody tr:nth-child(%d)" % dying)
+        finally:
+            self.ensemble.restart(dying)
+        self.see("In sync", "#members tbody tr:nth-child(%d)" % dying)
+
+    def test_every_page_works_or_explains_itself_without_a_leader(self):
+        client = self.client(self.node)
+        self.wait_for_archive(client, self.place(client))
+        client.stop()
+        others = [node for node in self.ensemble.nodes if node != self.node]
+        self.go("overview")
+        self.see("follower of node", "header")
+        for node in others:
+            self.ensemble.kill(node)
+        try:
+            self.see("Not serving", "header")
+            self.see("troupe", ".finding.critical .command")
+            self.see("No leader", "#members")
+            self.see_mark("Leader lost")
+            harness.wait_until(lambda: self.plotted_nodes("znodes") == ["Node 1", "Node 2", "Node 3"], "the dead nodes are still plotted")
+            self.go("backups")
+            self.see("Restorable", "#ranges")
+            self.see("Show findings", "#trouble")
+            self.go("events")
+            self.see("Node %d" % self.node, ".events")
+            self.go("clients")
+            self.see("has no leader", "#connections")
+            self.see("has no leader", "#subtrees")
+            self.go("tree/")
+            self.see("has no leader", "#znode")
+        finally:
+            for node in others:
+                self.ensemble.restart(node)
+        self.see("Modified", "#znode")
+        self.see("zookeeper", ".tree")
+
+    def test_the_busiest_and_the_throttled_clients_and_the_largest_subtrees_are_listed(self):
+        client = self.client(self.node)
+        tree = client.transaction()
+        for path in ("/slow", "/big", "/big/few", "/big/many", *("/big/many/%d" % i for i in range(30))):
+            tree.create(path)
+        tree.commit()
+        slow = self.client(self.node)
+        for _ in range(100):
+            slow.get_async("/slow")
+        self.addCleanup(slow._connection._socket.shutdown, 2)  # its requests would delay the end of its session
+        self.go("clients")
+        self.see("0x%x" % slow.client_id[0], "#throttled")
+        self.assertNotIn("0x%x" % client.client_id[0], str(self.rows("#throttled")))
+        self.see("127.0.0.1", "#top-clients")
+        self.see("/slow", "#top-paths")
+        self.page.click("Expand", "#subtrees")
+        self.see("/big/many", "#subtrees")
+        self.assertEqual([row[:2] for row in self.rows("#subtrees")], [["/big/many", "31"], ["/big/few", "1"]])
+        self.page.click("0x%x" % slow.client_id[0], "#throttled")
+        self.see("Throttled")
+
+    def test_the_timeline_shows_a_lost_file_as_a_gap_and_a_failed_restore_test(self):
+        client = self.client(self.node)
+        home = self.place(client)
+        self.wait_for_archive(client, home)
+        self.see("Passed", "#tests")
+        earlier = set(self.repository.glob("*.log"))
+        client.set(home, b"lost")
+        self.wait_for_archive(client, home)
+        lost = set(self.repository.glob("*.log")) - earlier
+        # The next base backup starts at the checkpoint, which has to lie after the lost transactions.
+        for _ in range(60):
+            client.set(home, b"kept")
+        self.wait_for_archive(client, home)
+        for file in lost:
+            file.unlink()
+        self.see("Failed", "#tests")
+        harness.wait_until(lambda: [row[0] for row in self.rows("#ranges")] == ["Restorable", "Gap", "Restorable"], "a base backup closes the gap")
+        self.assertEqual(len(self.rows("#bases")), 2)
+        self.assertTrue(self.page.run("return ['.restorable', '.gap', '.base', '.passed', '.failed'].every((c) => document.querySelector('.timeline ' + c))"))
+        self.page.run("""const range = document.querySelector(".timeline .restorable");
+                         const { left, width } = range.getBoundingClientRect();
+                         range.dispatchEvent(new MouseEvent("click", { bubbles: true, clientX: left + 0.9 * width }))""")
+        self.see("--to-", "#restore")
+        line = self.page.run("return document.querySelector('#restore code').textContent")
+        self.ensemble.tool(*shlex.split(line.replace("NEW-DATA-DIR", self.ensemble.directory + "/restored"))[1:])
+
+    def test_the_command_that_is_shown_for_a_deleted_znode_brings_it_back(self):
+        client = self.client(self.node)
+        top = self.place(client) + "/it's here"
+        client.create(top + "/child", b"data", makepath=True)
+        self.wait_for_archive(client, top + "/child")
+        client.delete(top, recursive=True)
+        self.go("tree" + top + "/child")
+        self.see("deleted", "#history")
+        program, *arguments = shlex.split(self.page.run("return document.querySelector('#znode .command code').textContent"))
+        self.assertEqual([program, *arguments[:2]], ["troupe", "undelete", top])
+        self.ensemble.tool(*arguments)
+        self.assertEqual(client.get(top + "/child")[0], b"data")
+
+    def test_every_page_fits_a_narrow_dark_window_and_loads_nothing_from_elsewhere(self):
+        self.page.emulate(375, 700, dark=True)
+        self.addCleanup(self.page.emulate, 1280, 800)
+        for page, text in PAGES.items():
+            self.go(page)
+            self.see(text)
+            self.assertLessEqual(self.page.run("return document.documentElement.scrollWidth"), 375, page)
+        self.assertEqual(self.page.run("return getComputedStyle(document.documentElement).backgroundColor"), "rgb(15, 20, 24)")
+        self.assertEqual(self.page.run("return performance.getEntriesByType('resource').filter((r) => !r.name.startsWith(origin))"), [])
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,85 @@
+"""The base of the tests in which clients work through a migration."""
+
+import collections
+import os
+import re
+import unittest
+
+import clients
+import harness
+import history
+import zookeeper_ensemble
+from mirror_nodes import MirrorNodes
+from recorder import Recorder
+from zookeeper_ensemble import ZooKeeperEnsemble
+
+
+@unittest.skipUnless(zookeeper_ensemble.installed and clients.installed,
+                     "needs Debian's packages zookeeper, default-jdk-headless and libcurator-recipes-java")
+class MigrationCase(harness.CommandTest):
+    passed = False
+
+    def start_zookeeper(self, lines="", flags=(), settings=None):
+        """Also configures the Troupe nodes."""
+        self.zookeeper = ZooKeeperEnsemble(lines, flags)
+        self.addCleanup(lambda: self.zookeeper.close(failed=not self.passed))
+        self.zookeeper.start()
+        self.troupe = MirrorNodes(self.zookeeper.quorum_ports, settings)
+        self.addCleanup(lambda: self.troupe.close(failed=not self.passed))
+        self.zookeeper.wait_for_all()
+
+    def start_clients(self):
+        self.recorder = Recorder()
+        self.addCleanup(self.recorder.close)
+        self.clients = clients.Clients(self.recorder, self.zookeeper.addresses, self.dir / "curator.log")
+        self.addCleanup(self.clients.close)
+        self.clients.start()
+        self.clients.wait_for_writes("at ZooKeeper")
+
+    def move_early_clients(self):
+        """One to each node. The others learn Troupe's addresses only when ZooKeeper is to go."""
+        for i, port in enumerate(self.clients.early):
+            port.point_at(self.troupe.addresses[i:] + self.troupe.addresses[:i], now=True)
+        self.clients.wait_for_writes("through the mirror")
+        self.assertEqual({port.server in self.troupe.addresses for port in self.clients.early}, {True})
+
+    def before_cut_over(self):
+        self.assertEqual({port.server in self.zookeeper.addresses for port in self.clients.late}, {True})
+        for port in self.clients.late:
+            port.point_at(self.troupe.addresses)
+        self._connections = {port: (port.server, port.connections) for port in self.clients.early}
+
+    def assert_connections_kept(self, except_at=()):
+        for port, (server, count) in self._connections.items():
+            if server not in except_at:
+                self.assertEqual((port.server, port.connections), (server, count), "client %d has reconnected" % port.number)
+
+    def assert_same_trees(self):
+        trees = []
+        for node in self.troupe.nodes:
+            client = clients.connect(self.troupe.host(node))
+            self.addCleanup(harness.close_client, client)
+            trees.append(harness.tree_through(client))
+        self.assertEqual(trees[0], trees[1])
+        self.assertEqual(trees[0], trees[2])
+
+    def finish_and_judge(self):
+        """After the cut-over, with all nodes running."""
+        self.assertIn("Troupe has taken over.", self.troupe.wait_until_ready())
+        self.clients.wait_for_writes("after the cut-over")
+        self.clients.finish()
+        self.clients.close()
+        self.recorder.close()
+        self.troupe.wait_for_all()
+        self.assert_same_trees()
+        self.zookeeper.kill()
+        for node in self.troupe.nodes:
+            self.troupe.kill(node)
+        kinds = collections.Counter(entry["entry"] for entry in self.recorder.entries)
+        self.assertEqual(kinds["expired"], 0)
+        self.assertGreater(kinds["event"], 20)
+        verdict = history.judge(self.recorder.entries, map(self.zookeeper.data, self.zookeeper.nodes),
+                                map(self.troupe.data, self.troupe.nodes),
+                                os.environ.get("MIGRATION_HISTORY", self.dir / "history.jsonl"))
+        print(re.sub(r"^\S+ ", "", verdict), flush=True)
+        self.passed = True

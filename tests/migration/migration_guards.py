@@ -1,0 +1,124 @@
+"""What `troupe migrate` refuses, and a mirror with quorum TLS and DIGEST-MD5, at real ZooKeeper servers without load."""
+
+import shutil
+import subprocess
+
+from kazoo.security import make_acl
+
+import clients
+import harness
+from migration_case import MigrationCase
+from zookeeper_ensemble import SUPERUSER
+
+JAAS = """
+QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_learner="right"; };
+QuorumLearner { org.apache.zookeeper.server.auth.DigestLoginModule required username="learner" password="right"; };
+"""
+
+
+class Guards(MigrationCase):
+    def client(self, address):
+        client = clients.connect(address)
+        self.addCleanup(harness.close_client, client)
+        return client
+
+    def assert_fails(self, result, code, *parts):
+        self.assertEqual(result[0], code, result[1])
+        for part in parts:
+            self.assertIn(part, result[1])
+
+    def guided(self, *directories):
+        return self.troupe.attempt("cutover", "--guided", *("--zookeeper-data=%s" % one for one in directories))
+
+    def check(self, *options):
+        code, out, err = harness.run("migrate", "check", "--zookeeper=" + self.zookeeper.connect, *options)
+        return code, out + err
+
+    def test_the_guided_cut_over_takes_only_the_whole_history_of_a_stopped_ensemble(self):
+        self.start_zookeeper("authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider\n"
+                             "authProvider.2=org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
+        leader, (lagging, follower) = self.zookeeper.wait_for_all(), self.zookeeper.followers()
+        data = self.zookeeper.data
+        writer = self.client(self.zookeeper.host(leader))
+        writer.create("/plug-in", acl=[make_acl("key", "5", all=True)])
+        self.assert_fails(self.check("--auth=" + SUPERUSER), 1, "/plug-in has the scheme key, which Troupe does not have")
+        writer.delete("/plug-in")
+        writer.create("/private", acl=[make_acl("sasl", "ann", all=True)])
+        self.assertRegex(self.check("--auth=" + SUPERUSER)[1], r"(?s)cut-over: guided.*/private has the scheme sasl")
+        self.assertIn("1 znodes and their subtrees could not be read", self.check()[1])
+        early = [shutil.copytree(data(server), self.dir / str(server)) for server in (leader, follower)]
+        writer.create("/mirrored")
+        self.troupe.start()
+        self.troupe.wait_until_ready()
+        self.assertIn("session 0x%x" % writer.client_id[0], self.troupe.migrate("status", "--zookeeper=" + self.zookeeper.connect))
+
+        self.assert_fails(self.troupe.attempt("cutover", "--zookeeper=" + self.zookeeper.connect), 2, "reconfig disabled", "--guided")
+        self.assert_fails(self.guided(data(leader), data(follower)), 2, "still runs", "is a ZooKeeper server")
+        self.assert_fails(self.guided(*early), 2, "still runs", "listens")
+        self.assert_refused(harness.run("import", "--zookeeper=%s" % data(leader), "--into=%s/new" % self.dir), "still runs")
+        self.assert_refused(harness.run("migrate", "cutover", "--guided", "--server=" + self.troupe.connect, "--auth=super:wrong"))
+
+        # These writes reach neither the mirror nor the lagging server, and fill several pieces of a tail.
+        self.client(self.troupe.connect).stop()
+        for node in self.troupe.nodes:
+            self.troupe.kill(node)
+        self.zookeeper.kill(lagging)
+        for i in range(5):
+            writer.create("/late-%d" % i, b"%d" % i * 50_000, ephemeral=i == 0)
+        before = {path: writer.get(path) for path in ("/late-%d" % i for i in range(5))}
+        self.zookeeper.kill()
+        self.assert_fails(self.check(), 1, "In the way")
+        self.troupe.start()
+        self.troupe.wait_for_status("searching  ", count=3)
+        self.assert_fails(self.guided(data(leader)), 2, "1 of ZooKeeper's 3 voters")
+        self.assert_fails(self.guided(*early), 1, "does not contain", "Troupe has not taken over")
+        self.assertNotIn("taken over", self.troupe.attempt("status")[1])
+
+        for _ in range(2):
+            self.assert_fails(self.guided(data(lagging), data(follower)), 0, "Troupe has taken over")
+        reader = self.client(self.troupe.connect)
+        self.assertEqual({path: reader.get(path) for path in before}, before)
+
+        self.zookeeper.start(leader, follower)
+        self.troupe.wait_for_status("ZooKeeper has had a leader since the cut-over")
+        self.passed = True
+
+    def make_certificates(self):
+        """One for all servers and nodes, which is its own CA."""
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
+                        "-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost", "-keyout", "key.pem",
+                        "-out", "certificate.pem"], cwd=self.dir, check=True, capture_output=True)
+        key, certificate = self.dir / "key.pem", self.dir / "certificate.pem"
+        return key, certificate, self.write(key.read_text() + certificate.read_text(), "both.pem")
+
+    def test_quorum_tls_and_digest_md5(self):
+        key, certificate, both = self.make_certificates()
+        password = self.write("wrong\n", "password")
+        self.start_zookeeper(
+            "reconfigEnabled=true\nsslQuorum=true\nssl.quorum.keyStore.location=%s\nssl.quorum.trustStore.location=%s\n"
+            "quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true\nquorum.auth.serverRequireSasl=true" % (both, certificate),
+            ["-Djava.security.auth.login.config=%s" % self.write(JAAS, "jaas.conf")],
+            {"mirror-tls-certificate": '"%s"' % certificate, "mirror-tls-key": '"%s"' % key, "mirror-tls-ca": '"%s"' % certificate,
+             "mirror-sasl-user": '"learner"', "mirror-sasl-password-file": '"%s"' % password})
+        self.troupe.start(1)
+        self.troupe.wait_for_status("mirror-sasl")
+        self.assert_fails(self.troupe.attempt("cutover", "--zookeeper=" + self.zookeeper.connect, "--wait=0"), 1, "has not taken over")
+        self.troupe.kill(1)
+        password.write_text("right\n")
+        self.troupe.start()
+        self.troupe.wait_until_ready()
+
+        client = self.client(self.troupe.host(1))
+        client.create("/through-the-mirror", ephemeral=True)
+        self.assertIn("this one may not", self.check()[1])
+        self.assertIn("which this identity may send", self.check("--auth=" + SUPERUSER)[1])
+        seal = ("cutover", "--zookeeper=" + self.zookeeper.connect)
+        self.assert_fails(self.troupe.attempt(*seal, "--zookeeper-auth=some:one"), 2, "does not let this identity")
+        for _ in range(2):
+            self.assertIn("Troupe has taken over", self.troupe.migrate(*seal))
+        self.assertEqual(client.set("/through-the-mirror", b"x").ephemeralOwner, client.client_id[0])
+        self.passed = True
+
+
+if __name__ == "__main__":
+    harness.main()

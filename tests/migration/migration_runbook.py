@@ -1,0 +1,94 @@
+"""docs/live-migration.md as it is written, by each kind of cut-over, under load. Its addresses and paths become the test's own, and the
+test plays ssh and rsync. Each `troupe` command is run, and must print what the page shows."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+import harness
+from migration_case import MigrationCase
+from zookeeper_ensemble import SUPERUSER
+
+sys.path.insert(0, str(harness.SOURCE / "tests/examples"))
+from transcripts import blocks_of, pattern_of  # noqa: E402
+
+PAGE = (harness.SOURCE / "docs/live-migration.md").read_text()
+
+
+def section(number):
+    return re.search(r"^## %s\. .*?(?=^## )" % number, PAGE, re.M | re.S)[0]
+
+
+class Runbook(MigrationCase):
+    printed = ""
+
+    def localized(self, text):
+        def address(found):
+            ensemble = self.zookeeper if found[1] == "zk" else self.troupe
+            return "127.0.0.1:%d" % (ensemble.address(int(found[2]))[1] + (0 if found[3] == "2181" else 500))
+
+        text = re.sub(r"\b(zk|t)([123]):(2181|2681|2888)", address, text)
+        text = text.replace("/etc/troupe/node.conf", self.troupe.path(1, "node.conf")).replace("/etc/troupe/", "%s/" % self.dir)
+        return text.replace("super:PASSWORD", SUPERUSER)
+
+    def configure_nodes(self):
+        self.write("a secret of the nodes that is long enough\n", "secret").chmod(0o600)
+        text = self.localized(re.search(r"```ini\n(.*?)```", section("2"), re.S)[1])
+        for node in self.troupe.nodes:
+            pathlib.Path(self.troupe.path(node, "node.conf")).write_text(text)
+            self.troupe.configure(node, {"id": node, "data-dir": '"%s"' % self.troupe.path(node, "data"),
+                                         "client-address": '"127.0.0.1"', "client-port": self.troupe.address(node)[1],
+                                         "max-session-timeout": "120s"})
+
+    def follow(self, number):
+        commands = list(blocks_of(section(number)))
+        self.assertTrue(commands)
+        for command, expected in commands:
+            if found := re.fullmatch(r"ssh t(\d) systemctl enable --now troupe", command):
+                self.troupe.start(int(found[1]))
+            elif found := re.fullmatch(r"ssh zk(\d) systemctl mask --now zookeeper", command):
+                self.zookeeper.kill(int(found[1]))
+            elif found := re.fullmatch(r"rsync -a zk(\d):/var/lib/zookeeper/ (\S+)", command):
+                shutil.copytree(self.zookeeper.data(int(found[1])), self.dir / found[2])
+            else:
+                self.run_troupe(self.localized(command), [self.localized(line) for line in expected])
+
+    def run_troupe(self, command, expected):
+        program, *arguments = command.split()
+        self.assertEqual(program, "troupe")
+        done = subprocess.run([os.path.abspath(harness.EXECUTABLE), *arguments], cwd=self.dir, env=self.troupe.environment, text=True,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=150)
+        self.assertEqual(done.returncode, 0, command + "\n" + done.stdout)
+        self.printed += done.stdout
+        unaligned = [re.sub(r" *\.\.\. *", "...", re.sub(" +", " ", line)) for line in expected]
+        self.assertRegex(re.sub(" +", " ", done.stdout), r"\A" + pattern_of(unaligned), command)
+
+    def migrate(self, cut_over, zoo_cfg):
+        self.start_zookeeper(zoo_cfg)
+        self.start_clients()
+        self.follow("1")
+        self.configure_nodes()
+        self.follow("2")
+        self.move_early_clients()
+        self.follow("3")
+        self.before_cut_over()
+        self.follow(cut_over)
+        self.follow("5")
+        self.clients.wait_for_writes("after the cut-over")
+        # A client whose own write is in the log tail has to reconnect.
+        with_tail = re.findall(r"node (\d) takes over, with [1-9]", self.printed)
+        self.assert_connections_kept(except_at=[self.troupe.address(int(node)) for node in with_tail])
+        self.finish_and_judge()
+
+    def test_cut_over_by_reconfig(self):
+        self.migrate("4a", "reconfigEnabled=true")
+
+    def test_guided_cut_over(self):
+        self.migrate("4b", "")
+
+
+if __name__ == "__main__":
+    harness.main()

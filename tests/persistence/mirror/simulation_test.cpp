@@ -1,0 +1,220 @@
+/// MIRROR_SEEDS=N runs N seeds of the test with random faults.
+
+#include "tests/persistence/mirror/simulation.hpp"
+
+#include <doctest/doctest.h>
+
+#include <cstdlib>
+
+namespace troupe::mirror::model {
+
+namespace {
+
+using plan = simulation::plan;
+
+void mirror_under_load(simulation& world) {
+  world.run_until([&] { return world.all_are(phase::mirroring) && world.acknowledged.size() >= 3; });
+}
+
+void finish_migration(simulation& world) {
+  world.run_until([&] { return world.all_are(phase::taken_over); });
+  require(world.alarms.empty(), world.alarms.empty() ? "" : world.alarms.front());
+}
+
+/// Victims 1 to 3 are nodes, 4 is ZooKeeper's leader, and 5 is all nodes.
+void strike(simulation& world, unsigned victim) {
+  if (victim == 4) return world.zookeeper.kill_leader();
+  for (const auto id : simulation::ids)
+    if (victim == id || victim == 5) world.crash(id);
+}
+
+/// False if the migration was over before that step.
+bool migrates_with_crash_at(unsigned crash_step, unsigned victim, plan how) {
+  simulation world(1);
+  unsigned steps = 0;
+  const auto crash_when_due = [&] {
+    if (steps++ == crash_step) strike(world, victim);
+  };
+  world.run_until([&] {
+    if (how == plan::seal) crash_when_due();  // Both plans begin alike.
+    return world.all_are(phase::mirroring) && !world.acknowledged.empty();
+  });
+  world.operator_plan = how;
+  world.run_until([&] {
+    crash_when_due();
+    return world.all_are(phase::taken_over);
+  });
+  finish_migration(world);
+  return steps > crash_step;
+}
+
+void crash_at_every_step(plan how) {
+  for (unsigned step = 0;; ++step) {
+    CAPTURE(step);
+    if (!migrates_with_crash_at(step, 4, how)) return;
+    migrates_with_crash_at(step, std::array{1U, 2U, 3U, 5U}.at(step % 4), how);
+  }
+}
+
+}  // namespace
+
+TEST_CASE("A sealing cut-over survives a crash of ZooKeeper's leader or of nodes at every step") {
+  crash_at_every_step(plan::seal);
+}
+
+TEST_CASE("A guided cut-over survives a crash of ZooKeeper's leader or of nodes at every step") {
+  crash_at_every_step(plan::guided);
+}
+
+TEST_CASE("Migrations survive random crashes, elections and broken connections") {
+  const auto* wanted = std::getenv("MIRROR_SEEDS");
+  const auto seeds = wanted != nullptr ? static_cast<unsigned>(std::stoul(wanted)) : 100;
+  std::set<cut_over> outcomes;
+  bool was_in_doubt = false;
+  std::size_t answered_by_tail = 0;
+  for (unsigned seed = 1; seed <= seeds; ++seed) {
+    CAPTURE(seed);
+    simulation world(seed);
+    world.zookeeper.is_release_3_4 = seed % 6 == 0;
+    const auto step_with_faults = [&](unsigned one_in) {
+      world.step();
+      if (world.random() % one_in != 0) return;
+      const auto fault = static_cast<unsigned>(world.random() % 8);
+      if (fault < 5) return strike(world, fault + 1);
+      world.break_connection(simulation::ids.at(fault - 5));
+    };
+    for (int step = 0; step < 500; ++step) step_with_faults(100);
+    mirror_under_load(world);
+    world.operator_plan = seed % 3 == 0 ? plan::guided : plan::seal;
+    for (int step = 0; step < 1'000 && !world.all_are(phase::taken_over); ++step)
+      step_with_faults(world.zookeeper.has_proposed_seal() ? 25 : 150);
+    finish_migration(world);
+    for (const auto id : simulation::ids) outcomes.insert(world.status_of(id).how);
+    was_in_doubt = was_in_doubt || world.was_in_doubt;
+    answered_by_tail += world.answered_by_tail;
+  }
+  CHECK(outcomes == std::set{cut_over::sealed, cut_over::guided, cut_over::joined});
+  CHECK(was_in_doubt);
+  CHECK(answered_by_tail > 0);
+}
+
+TEST_CASE("Without faults, the clients of a node see one change of role in either cut-over") {
+  for (const auto how : {plan::seal, plan::guided}) {
+    simulation world(2);
+    mirror_under_load(world);
+    world.zookeeper.diff_length = SIZE_MAX;
+    CHECK(world.status_of(1).digest == digest_check::agrees);
+    world.operator_plan = how;
+    world.run_until([&] {
+      for (const auto id : simulation::ids)
+        require(world.nodes[id].running->serving != 0 || world.status_of(id).phase == phase::taken_over ||
+                    world.status_of(id).phase == phase::in_doubt,
+                "a node stops serving before it takes over");
+      return world.all_are(phase::taken_over);
+    });
+    CHECK(world.nodes[1].running->interruptions == 1);
+  }
+}
+
+TEST_CASE("Nodes that lose the leader after it has proposed the seal stay in doubt, also after a restart") {
+  simulation world(3);
+  mirror_under_load(world);
+  world.operator_plan = plan::seal;
+  world.run_until([&] { return world.zookeeper.has_proposed_seal(); });
+  world.operator_plan = plan::only_mirror;
+  world.zookeeper.log_proposals();
+  auto& link = world.zookeeper.connections;
+  for (const auto id : simulation::ids) link.at(id).is_closed = true;  // They still read the proposal.
+  world.zookeeper.now = zookeeper_ensemble::state::stuck;
+  world.run_until([&] { return world.all_are(phase::in_doubt); });
+  strike(world, 5);
+  const auto until_ms = world.now_ms + 60'000;
+  world.run_until([&] { return world.now_ms > until_ms; });
+  CHECK(world.all_are(phase::in_doubt));
+  CHECK(world.status_of(1).problem.find("does not take over") != std::string::npos);
+
+  world.operator_plan = plan::guided;
+  finish_migration(world);
+}
+
+TEST_CASE("A node refuses orders without authorization, and the end of a ZooKeeper that still leads") {
+  simulation world(4);
+  mirror_under_load(world);
+  CHECK(world.give(1, {}, false).refusal.empty());
+  CHECK(world.give(1, {.what = order::kind::hold, .lease_ms = 1'000}, false).refusal.find("superuser") !=
+        std::string::npos);
+  const auto last = world.status_of(1).last_zxid;
+  const auto refusal = world.give(1, {.what = order::kind::finish, .after = last, .end = last}).refusal;
+  CHECK(refusal.find("may still have a leader") != std::string::npos);
+}
+
+TEST_CASE("A node refuses a log tail that does not reach the end of the history") {
+  simulation world(5);
+  mirror_under_load(world);
+  world.zookeeper.stop();
+  const auto until_ms = world.now_ms + 1'000;
+  world.run_until([&] { return world.now_ms > until_ms; });
+  const auto last = world.status_of(1).last_zxid;
+  const auto refusal = world.give(1, {.what = order::kind::finish, .after = last, .end = last + 1}).refusal;
+  CHECK(refusal.find("not valid") != std::string::npos);
+}
+
+TEST_CASE("A node reports a digest that differs, and refuses the cut-over unless it is told to ignore that") {
+  simulation world(6);
+  mirror_under_load(world);
+  world.zookeeper.digest_error = 1;
+  world.run_until([&] { return world.status_of(1).digest == digest_check::differs; });
+  CHECK(!world.alarms.empty());
+  CHECK(world.give(1, {.what = order::kind::prepare}).refusal.find("digest") != std::string::npos);
+  CHECK(world.give(1, {.what = order::kind::prepare, .ignores_digest = true}).refusal.empty());
+}
+
+TEST_CASE("A node never becomes a follower of ZooKeeper 3.4") {
+  simulation world(7);
+  world.zookeeper.is_release_3_4 = true;
+  mirror_under_load(world);
+  CHECK(world.give(1, {.what = order::kind::prepare, .lease_ms = 1'000}).refusal.find("3.4") != std::string::npos);
+}
+
+TEST_CASE("A node does not follow a ZooKeeper that has a voter with its server id") {
+  simulation world(8);
+  world.zookeeper.members += "\nserver.1001=zk3:2888:3888:participant";
+  world.run_until([&] { return world.status_of(1).problem.find("mirror-id-base") != std::string::npos; });
+  CHECK(world.status_of(1).last_zxid == 0);
+}
+
+TEST_CASE("A node whose disk stalls drops the connection, and comes back when the disk has caught up") {
+  simulation world(9);
+  world.max_backlog_bytes = 4'000;
+  world.crash(1);
+  mirror_under_load(world);
+  world.stalled_disk = 1;
+  world.run_until([&] { return world.status_of(1).problem.find("cannot keep up") != std::string::npos; });
+  CHECK(!world.zookeeper.connections.contains(1));
+  world.stalled_disk = 0;
+  mirror_under_load(world);
+}
+
+TEST_CASE("A node raises an alarm when ZooKeeper leads again after a guided cut-over") {
+  simulation world(10);
+  mirror_under_load(world);
+  world.operator_plan = plan::guided;
+  finish_migration(world);
+  world.operator_plan = plan::only_mirror;
+  world.zookeeper.now = zookeeper_ensemble::state::electing;
+  world.run_until([&] { return !world.alarms.empty(); });
+  CHECK(world.alarms.front().find("ZooKeeper has had a leader since the cut-over") != std::string::npos);
+}
+
+TEST_CASE("The key mirror must fit the data directory") {
+  const zab::log_state empty;
+  const zab::log_state mirrored{1, 0, 0, make_zxid(1, 5)};
+  const zab::log_state voted{101, 101, 0, make_zxid(1, 5)};
+  CHECK(!note_at_start("data", {}, voted, false).has_value());
+  CHECK(note_at_start("data", {}, empty, true).has_value());
+  CHECK_THROWS(note_at_start("data", {}, voted, true));
+  CHECK_THROWS(note_at_start("data", note{}, mirrored, false));
+  CHECK(!note_at_start("data", note{0, cut_over::guided, false}, voted, false).has_value());
+}
+
+}  // namespace troupe::mirror::model

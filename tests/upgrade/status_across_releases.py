@@ -1,0 +1,50 @@
+"""`troupe status` shows nodes of an earlier release (TROUPE_FORMER), and its remedy upgrades them one by one. ./dev upgrade runs it."""
+
+import os
+import sys
+import unittest
+from unittest import mock
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "ensemble"))
+import findings  # noqa: E402
+import harness  # noqa: E402
+
+FORMER = os.environ.get("TROUPE_FORMER", "")
+
+
+@unittest.skipUnless(FORMER, "TROUPE_FORMER does not name an executable")
+class MixedReleases(findings.FindingTest):
+    def check_roles(self, *options):
+        def roles():
+            return sorted(node["role"] for node in self.status(*options)["nodes"])
+        self.wait_for(lambda: roles() == ["follower", "follower", "leader"], "all roles are known by %s" % (options,))
+        self.assertEqual(harness.run("status", *options)[0], 0)
+        for node in self.ensemble.nodes:
+            self.wait_for(lambda n=node: harness.run("status", *options, "--safe-to-stop=%d" % n)[0] == 0, "it is safe to stop")
+
+    def test_the_remedy_upgrades_one_node_at_a_time(self):
+        with mock.patch.object(harness, "EXECUTABLE", FORMER):
+            e = self.ensemble = harness.Ensemble(3)
+        self.addCleanup(e.close)
+        self.place = "--dir=" + e.directory
+        first = e.followers()[0]
+        self.check_roles(self.place)
+        self.check_roles("--server=" + e.connect)
+        self.assertEqual(self.status()["findings"], [])
+
+        e.tool("down", self.place, "--node=%d" % first)
+        self.assertEqual(self.safe_to_stop(e.leader()), 1)
+        e.up()
+        for upgraded in (1, 2):
+            self.check_roles(self.place)
+            self.wait_for(lambda n=upgraded: sum(node["reports"] for node in self.status()["nodes"]) == n, "the new nodes report")
+            self.assertEqual([one["id"] for one in self.status()["findings"]], ["mixed-releases"])
+            self.run_remedy(self.find("mixed-releases"))
+        self.wait_until_healthy()
+        self.wait_until_gone("mixed-releases")
+        for node in e.nodes:
+            self.assertNotIn("malformed", e.log(node))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,151 @@
+#include "tools/migration/advice.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <sstream>
+
+#include "base/hex.hpp"
+
+namespace troupe::migration {
+
+namespace {
+
+constexpr std::int32_t default_request_bytes = 0xfffff;  ///< of jute.maxbuffer and of max-request-size
+constexpr std::int64_t default_id_base = 1000;           ///< of mirror-id-base
+constexpr std::size_t sha1_in_base64 = 28;
+
+template <class Items, class Text>
+std::string joined(const Items& items, const char* separator, const Text& text_of) {
+  std::string out;
+  for (const auto& item : items) out += (out.empty() ? "" : separator) + text_of(item);
+  return out;
+}
+
+/// In earlier releases an observer counts when a leader looks for its quorum.
+bool can_be_mirrored(const std::string& version) {
+  std::array<int, 3> number{};
+  char dot = 0;
+  std::istringstream(version) >> number[0] >> dot >> number[1] >> dot >> number[2];
+  return (number >= std::array{3, 4, 13} && number < std::array{3, 5, 0}) ||
+         (number >= std::array{3, 5, 4} && number < std::array{3, 10, 0});
+}
+
+void advise_on_servers(const std::vector<server_report>& servers, advice& to) {
+  for (const auto& server : servers) {
+    if (!server.problem.empty()) {
+      to.obstacles.push_back(server.problem + ". Every server that is named must serve, and must allow `srvr` in " +
+                             "4lw.commands.whitelist");
+      continue;
+    }
+    to.facts.push_back(server.address + ": ZooKeeper " + server.version + ", " + server.mode + ", zxid " +
+                       to_hex(server.zxid) + ", " + std::to_string(server.znodes) + " znodes, " +
+                       std::to_string(server.connections) + " connections");
+    if (server.mode == "standalone")
+      to.obstacles.push_back(server.address + " is standalone, so it has no quorum port to mirror. Stop it and use " +
+                             "`troupe import`");
+    else if (server.mode == "read-only")
+      to.obstacles.push_back(server.address + " has no quorum. Repair the ensemble first");
+    if (!can_be_mirrored(server.version))
+      to.obstacles.push_back(server.address + " has the version " + server.version +
+                             "; Troupe mirrors 3.4.13 and later, and 3.5.4 to 3.9. " +
+                             "Upgrade it, or use `troupe import`");
+  }
+}
+
+void advise_on_members(const member_list& members, advice& to) {
+  if (members.servers.empty()) {
+    to.settings.emplace_back(
+        "ZooKeeper does not tell its members. Set `mirror` to the host and first port of each voter's server line in "
+        "zoo.cfg");
+    return;
+  }
+  to.facts.push_back("members: " + std::to_string(members.voters()) + " voters, " +
+                     std::to_string(members.servers.size() - members.voters()) + " observers");
+  auto voters = members.servers;
+  std::erase_if(voters, [](const auto& one) { return one.second.observer; });
+  to.settings.push_back("set mirror = \"" +
+                        joined(voters, ",", [](const auto& one) { return one.second.address.text(); }) + "\"");
+  const auto is_wildcard = [](const auto& one) { return one.second.address.host == "0.0.0.0"; };
+  if (std::ranges::any_of(voters, is_wildcard))
+    to.settings.emplace_back("in `mirror`, replace 0.0.0.0 by the name of the server that answered");
+  const auto may_clash = [](const auto& one) {
+    return one.first > default_id_base && one.first < default_id_base + 255;
+  };
+  if (std::ranges::any_of(members.servers, may_clash))
+    to.settings.push_back("set mirror-id-base = " + std::to_string(members.servers.rbegin()->first) +
+                          ", so that no node takes the id of a server");
+}
+
+const char* cut_over_text(reconfig_state state) {
+  switch (state) {
+    case reconfig_state::allowed:
+      return "cut-over: by reconfig, which this identity may send";
+    case reconfig_state::needs_identity:
+      return "cut-over: by reconfig, with an identity that may write /zookeeper/config (--auth=super:PASSWORD); this "
+             "one "
+             "may not";
+    case reconfig_state::disabled:
+      return "cut-over: guided, with a stop of ZooKeeper. For a shorter pause set reconfigEnabled=true, with a rolling "
+             "restart";
+    case reconfig_state::unsupported:
+      break;
+  }
+  return "cut-over: guided, with a stop of ZooKeeper, which has no reconfig";
+}
+
+void advise_on_schemes(const tree_survey& tree, advice& to) {
+  static const std::map<std::string, std::string> known{
+      {"world", ""},
+      {"digest", ""},
+      {"ip", ""},
+      {"sasl", "give the nodes ZooKeeper's JAAS file as `sasl-users`, and its keytab for Kerberos"},
+      {"x509", "give the nodes a client port with TLS that asks for certificates"}};
+  to.facts.push_back("ACL schemes: " + joined(tree.schemes, ", ", [](const auto& one) { return one.first; }));
+  for (const auto& [scheme, path] : tree.schemes) {
+    auto use = "the ACL of " + path;
+    use.append(" has the scheme ").append(scheme);
+    const auto found = known.find(scheme);
+    if (found == known.end())
+      to.obstacles.push_back(use +
+                             ", which Troupe does not have. Its clients would be refused: change these ACLs first");
+    else if (!found->second.empty())
+      to.settings.push_back(use + ": " + found->second);
+  }
+  if (std::ranges::any_of(tree.digest_lengths, [](std::size_t length) { return length != sha1_in_base64; }))
+    to.settings.emplace_back(
+        "a digest ACL has a hash that is not SHA-1: set `digest-algorithm` to ZooKeeper's digestAlg");
+}
+
+void advise_on_tree(const tree_survey& tree, advice& to) {
+  to.facts.push_back("tree: " + std::to_string(tree.znodes) + " znodes (" + std::to_string(tree.ephemerals) +
+                     " ephemeral), " + std::to_string(tree.data_bytes) + " bytes of data" +
+                     (tree.largest_path.empty() ? ""
+                                                : "; the largest is " + tree.largest_path + ", " +
+                                                      std::to_string(tree.largest_bytes) + " bytes"));
+  advise_on_schemes(tree, to);
+  if (tree.largest_bytes > default_request_bytes)
+    to.settings.push_back(tree.largest_path +
+                          " is larger than the default allows: set `max-request-size` to ZooKeeper's " +
+                          "jute.maxbuffer");
+  if (tree.unreadable != 0)
+    to.settings.push_back(std::to_string(tree.unreadable) +
+                          " znodes and their subtrees could not be read, so their ACL " +
+                          "schemes are unknown: check again with --auth=super:PASSWORD");
+}
+
+}  // namespace
+
+advice advise(const ensemble_survey& survey) {
+  advice out;
+  advise_on_servers(survey.servers, out);
+  const auto is_in_ensemble = [](const server_report& one) { return !one.mode.empty() && one.mode != "standalone"; };
+  if (!survey.members.servers.empty() || std::ranges::any_of(survey.servers, is_in_ensemble)) {
+    advise_on_members(survey.members, out);
+    out.facts.emplace_back(cut_over_text(survey.reconfig));
+  }
+  if (survey.tree) advise_on_tree(*survey.tree, out);
+  return out;
+}
+
+}  // namespace troupe::migration

@@ -1,0 +1,247 @@
+/// The guided cut-over: the operator stops ZooKeeper, and the nodes get the end of its newest history.
+
+#include <algorithm>
+#include <future>
+
+#include "base/hex.hpp"
+#include "persistence/store/log_store.hpp"
+#include "tools/migration/cut_over.hpp"
+#include "tools/migration/running_server.hpp"
+#include "tools/migration/stopped_servers.hpp"
+
+namespace troupe::migration {
+
+namespace {
+
+constexpr std::size_t most_tail_bytes = std::size_t{256} << 20;
+
+constexpr auto guided_not_done =
+    "Troupe has not taken over. Remove the cause and run this command again, or start ZooKeeper again: the mirror then "
+    "goes on.";
+constexpr auto guided_half_done =
+    "Some nodes may have taken over, so do not start ZooKeeper again. Remove the cause and run this command again.";
+
+/// ZooKeeper's members as the most advanced node knows them. For 3.4 there is only the key `mirror`.
+struct zookeeper_voters {
+  member_list members;
+  std::vector<endpoint> quorum_ports;
+
+  explicit zookeeper_voters(const ensemble_view& view) {
+    zxid_t newest = -1;
+    for (const auto& node : view.nodes) {
+      if (!node.status) continue;
+      if (!node.status->member_list.empty() && node.status->last_zxid > newest) {
+        newest = node.status->last_zxid;
+        members = parse_member_list(node.status->member_list);
+      }
+      if (node.status->zookeeper_servers.size() <= quorum_ports.size()) continue;
+      quorum_ports.clear();
+      for (const auto& server : node.status->zookeeper_servers)
+        if (const auto address = parse_endpoint(server)) quorum_ports.push_back(*address);
+    }
+  }
+
+  std::vector<endpoint> addresses() const { return members.servers.empty() ? quorum_ports : election_ports(members); }
+
+  void require_majority(const std::vector<zookeeper::server_history>& servers) const {
+    const bool is_known = !members.servers.empty();
+    const auto voters = is_known ? members.voters() : std::max<std::size_t>(quorum_ports.size(), 2);
+    if (is_known ? covers_every_quorum(servers, members) : 2 * servers.size() > voters) return;
+    throw refused("these are the files of " +
+                  std::to_string(is_known ? count_voters(servers, members) : servers.size()) + " of ZooKeeper's " +
+                  std::to_string(voters) + " voters, and acknowledged writes may be only on the " +
+                  "others. Repeat --zookeeper-data for " + (members.has_groups ? "all of them" : "a majority") +
+                  ", each with its file myid. Nothing was changed");
+  }
+};
+
+struct delivery {
+  std::string address;
+  zxid_t after = 0;
+  std::string tail;
+  std::size_t transactions = 0;
+};
+
+delivery delivery_after(zxid_t after, const zookeeper::server_history& newest) {
+  delivery out{{}, after, {}, 0};
+  for (const auto& transaction : zookeeper::read_tail(newest, after, most_tail_bytes)) {
+    jute::writer(out.tail).buffer(transaction);
+    ++out.transactions;
+  }
+  return out;
+}
+
+class guide {
+ public:
+  guide(const mirror_nodes& nodes, const std::vector<zookeeper::server_files>& files, const cut_over_options& options)
+      : nodes_(nodes), files_(files), options_(options) {}
+
+  void run() {
+    for (waiting wait(options_);;) {
+      const auto view = hold_clients(nodes_);
+      if (view.has_left_zookeeper()) consequence_ = guided_half_done;
+      if (is_majority(view, &node_answer::has_left_zookeeper)) return;
+      if (const auto contradiction = view.contradiction(options_.ignores_digest); !contradiction.empty())
+        throw refused(contradiction);
+      const auto reason = try_to_finish(view);
+      if (reason.empty()) return;
+      wait.because(reason, consequence_);
+    }
+  }
+
+ private:
+  template <class Counts>
+  static bool is_majority(const ensemble_view& view, const Counts& counts) {
+    const auto voters = view.voters();
+    const auto counted = std::ranges::count_if(voters, [&](const mirror::voter& voter) {
+      const auto* node = view.find(voter.id);
+      return node != nullptr && std::invoke(counts, *node);
+    });
+    return 2 * static_cast<std::size_t>(counted) > voters.size();
+  }
+
+  static bool has_copy(const node_answer& node) {
+    return node.status && node.status->last_zxid != 0 && !node.is_in(mirror::phase::starting);
+  }
+
+  /// Returns what is to be waited for; nothing once a majority has taken over.
+  std::string try_to_finish(const ensemble_view& view) {
+    for (const auto& node : view.nodes)
+      if (has_copy(node) && !node.problem.empty() && !node.is_in(mirror::phase::copying))
+        throw refused(node.name() + ": " + node.problem);
+    if (!is_majority(view, [](const auto& node) { return has_copy(node) || node.has_left_zookeeper(); }))
+      return "no majority of the nodes has a copy of ZooKeeper's data: " + view.why_not_in_sync();
+    if (histories_.empty()) read_histories(view);
+    for (const auto& node : view.nodes)
+      if (node.status && !node.status->leader.empty() && !node.has_left_zookeeper())
+        return node.name() + " is still connected to ZooKeeper's leader " + node.status->leader;
+    const auto deliveries = plan(view);
+    const auto is_served = [&](const node_answer& node) {
+      return node.has_left_zookeeper() ||
+             std::ranges::find(deliveries, node.address, &delivery::address) != deliveries.end();
+    };
+    if (!is_majority(view, is_served))
+      throw std::runtime_error(std::string("the transaction log does not reach a majority of the nodes\n") +
+                               consequence_);
+    // No node takes over before all have their tails.
+    for (const auto& one : deliveries)
+      if (auto problem = send_tail(one); !problem.empty()) return problem;
+    return finish(view, deliveries);
+  }
+
+  void read_histories(const ensemble_view& view) try {
+    const zookeeper_voters voters(view);
+    const stopped_servers stopped(files_);
+    auto ranked = zookeeper::rank_histories(files_);
+    stopped.confirm(voters.addresses());
+    voters.require_majority(ranked);
+    histories_ = std::move(ranked);
+    auto lines = describe_histories(histories_);
+    lines.pop_back();
+    options_.report(lines);
+  } catch (const still_running& e) {
+    throw refused(
+        std::string("ZooKeeper still runs: ") + e.what() +
+        ". Stop all its servers so that they stay stopped, and copy their files only then. Nothing was changed");
+  }
+
+  /// The history must continue the most advanced node. A node that lags may lie before the log, and copies from its peers.
+  std::vector<delivery> plan(const ensemble_view& view) const {
+    std::vector<std::pair<zxid_t, const node_answer*>> copies;
+    for (const auto& node : view.nodes)
+      if (node.status && has_copy(node) && !node.has_left_zookeeper())
+        copies.emplace_back(node.status->last_zxid, &node);
+    std::ranges::sort(copies, std::greater{});
+    std::vector<delivery> out;
+    for (const auto& [last_zxid, node] : copies) try {
+        const bool is_known = !out.empty() && out.back().after == last_zxid;
+        auto next = is_known ? out.back() : delivery_after(last_zxid, histories_.front());
+        next.address = node->address;
+        out.push_back(std::move(next));
+      } catch (const persistence::storage_error& e) {
+        const auto problem = node->name() + " stands at " + to_hex(last_zxid) + ". " + e.what();
+        if (out.empty())
+          throw std::runtime_error(
+              problem + ". Are these complete copies, of this ensemble, and made after the stop?\n" + consequence_);
+        options_.report(problem + "; that node will copy the data of its peers");
+      }
+    return out;
+  }
+
+  std::string send_tail(const delivery& one) const {
+    mirror::order order;
+    order.what = mirror::order::kind::tail;
+    for (; order.offset < one.tail.size(); order.offset += order.piece.size()) {
+      order.piece = one.tail.substr(order.offset, mirror::max_piece_bytes);
+      const auto answer = nodes_.ask(one.address, order);
+      if (!answer.problem.empty()) return answer.name() + ": " + answer.problem;
+    }
+    return {};
+  }
+
+  std::string finish(ensemble_view view, const std::vector<delivery>& deliveries) {
+    consequence_ = guided_half_done;
+    std::vector<std::future<node_answer>> asked;
+    asked.reserve(deliveries.size());
+    for (const auto& one : deliveries) {
+      mirror::order order;
+      order.what = mirror::order::kind::finish;
+      order.ignores_digest = options_.ignores_digest;
+      order.offset = one.tail.size();
+      order.after = one.after;
+      order.end = histories_.front().last_zxid;
+      order.epoch = zookeeper::highest_epoch(histories_);
+      asked.push_back(std::async(std::launch::async, &mirror_nodes::ask, &nodes_, one.address, std::move(order)));
+    }
+    std::string problem = "no majority of the nodes has taken over yet";
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+      const auto answer = asked[i].get();
+      if (answer.problem.empty())
+        options_.report(answer.name() + " takes over, with " + std::to_string(deliveries[i].transactions) +
+                        " more transactions from the log");
+      else
+        problem = answer.name() + ": " + answer.problem;
+      *std::ranges::find(view.nodes, answer.address, &node_answer::address) = answer;
+    }
+    return is_majority(view, &node_answer::has_left_zookeeper) ? "" : problem;
+  }
+
+  const mirror_nodes& nodes_;
+  const std::vector<zookeeper::server_files>& files_;
+  const cut_over_options& options_;
+  std::vector<zookeeper::server_history> histories_;  ///< the newest first; empty until they are checked
+  const char* consequence_ = guided_not_done;
+};
+
+}  // namespace
+
+bool begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
+  // After an earlier run, or after a seal in doubt, ZooKeeper may be gone already.
+  const auto has_begun = [](const node_answer& node) {
+    return node.status && (node.status->holding || node.is_in(mirror::phase::in_doubt));
+  };
+  for (waiting wait(options);;) {
+    const auto view = nodes.ask_all();
+    if (view.has_left_zookeeper()) return false;
+    if (const auto contradiction = view.contradiction(options.ignores_digest); !contradiction.empty())
+      throw refused(contradiction);
+    auto reason = std::ranges::any_of(view.nodes, has_begun) ? "" : view.why_not_in_sync();
+    if (reason.empty()) {
+      const auto held = hold_clients(nodes);
+      for (const auto& node : held.nodes)
+        if (node.status && !node.problem.empty()) throw refused(node.name() + ": " + node.problem);
+      for (const auto& voter : view.voters())
+        if (held.find(voter.id) == nullptr) reason = held.why_missing(voter.id);
+    }
+    if (reason.empty()) return true;
+    wait.because(reason, "Do not stop ZooKeeper yet. Remove the cause, and run this command again.");
+  }
+}
+
+void finish_guided(const mirror_nodes& nodes, const std::vector<zookeeper::server_files>& files,
+                   const cut_over_options& options) {
+  guide(nodes, files, options).run();
+  await_take_over(nodes, options);
+}
+
+}  // namespace troupe::migration

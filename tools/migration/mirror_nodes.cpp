@@ -1,0 +1,143 @@
+#include "tools/migration/mirror_nodes.hpp"
+
+#include <algorithm>
+#include <future>
+
+#include "base/hex.hpp"
+#include "tools/migration/survey.hpp"
+
+namespace troupe::migration {
+
+namespace {
+
+constexpr int status_timeout_s = 5;
+
+bool have_same_voters(const std::vector<mirror::voter>& one, const std::vector<mirror::voter>& other) {
+  return std::ranges::is_permutation(
+      one, other, [](const auto& a, const auto& b) { return a.id == b.id && a.server_id == b.server_id; });
+}
+
+}  // namespace
+
+std::string node_answer::name() const { return status ? "node " + std::to_string(status->node) : address; }
+
+std::vector<mirror::voter> ensemble_view::voters() const {
+  for (const auto& node : nodes)
+    if (node.status) return node.status->voters;
+  return {};
+}
+
+const node_answer* ensemble_view::find(node_id id) const {
+  const auto found =
+      std::ranges::find_if(nodes, [&](const auto& node) { return node.status && node.status->node == id; });
+  return found == nodes.end() ? nullptr : &*found;
+}
+
+const node_answer* ensemble_view::first_in(mirror::phase which) const {
+  const auto found = std::ranges::find_if(nodes, [&](const auto& node) { return node.is_in(which); });
+  return found == nodes.end() ? nullptr : &*found;
+}
+
+bool ensemble_view::has_left_zookeeper() const { return std::ranges::any_of(nodes, &node_answer::has_left_zookeeper); }
+
+std::string ensemble_view::contradiction(bool ignores_digest) const {
+  const auto listed = voters();
+  for (const auto& node : nodes) {
+    if (!node.status) continue;
+    if (const auto* first = find(node.status->node); first != &node)
+      return first->address + " and " + node.address + " are both " + node.name() +
+             ": name each node of one ensemble once";
+    if (node.has_left_zookeeper()) continue;
+    if (!has_left_zookeeper() && !have_same_voters(listed, node.status->voters))
+      return node.name() +
+             " lists other voters than the first node: give all nodes the same `members` and `mirror-id-base`";
+    if (node.status->digest == mirror::digest_check::differs && !ignores_digest)
+      return "the tree of " + node.name() + " differs from ZooKeeper's digest since " +
+             to_hex(node.status->digest_zxid) +
+             ": stop the node, empty its data directory, and start it again. If ZooKeeper's own servers log digest " +
+             "mismatches too, you may cut over with --ignore-digest";
+  }
+  return {};
+}
+
+std::string ensemble_view::why_missing(node_id id) const {
+  auto why = "node " + std::to_string(id) + " has not answered: start it, and name its client port in --server";
+  for (const auto& node : nodes)
+    if (!node.status) why += " (" + node.problem + ")";
+  return why;
+}
+
+std::string ensemble_view::why_not_in_sync() const {
+  const auto listed = voters();
+  if (listed.empty()) {
+    std::string why = "no node has answered; only a running node with the key `mirror` does";
+    for (const auto& node : nodes) why += " (" + node.problem + ")";
+    return why;
+  }
+  for (const auto& voter : listed) {
+    const auto* node = find(voter.id);
+    if (node == nullptr || !node->status) return why_missing(voter.id);
+    if (node->is_in_sync()) continue;
+    const auto& problem = node->status->problem;
+    return node->name() + " is " + std::string(mirror::name_of(node->status->phase)) + (problem.empty() ? "" : ": ") +
+           problem;
+  }
+  return {};
+}
+
+mirror_nodes::mirror_nodes(zkclient::client_options options) : options_(std::move(options)) {
+  auto& identities = options_.identities;
+  std::stable_partition(identities.begin(), identities.end(), [](const auto& one) { return one.scheme == "operator"; });
+}
+
+node_answer mirror_nodes::ask(const std::string& address, mirror::order order) const {
+  auto options = options_;
+  options.servers = address;
+  if (order.what == mirror::order::kind::status) {
+    options.reply_timeout_s = status_timeout_s;
+  } else if (!options.identities.empty()) {
+    order.scheme = options.identities.front().scheme;
+    order.secret = options.identities.front().credentials;
+  }
+  std::string frame;
+  jute::writer(frame).buffer(mirror::encode(order));
+  node_answer out;
+  out.address = address;
+  try {
+    const auto reply = zkclient::client::ask_once(std::move(options), frame);
+    if (auto answer = mirror::decode_answer(jute::reader(reply).buffer())) {
+      out.status = std::move(answer->status);
+      out.problem = std::move(answer->refusal);
+    } else {
+      out.problem = address + ": is not a Troupe node that mirrors ZooKeeper";
+    }
+  } catch (const zkclient::connection_lost& e) {
+    out.problem = e.what();
+  }
+  return out;
+}
+
+ensemble_view mirror_nodes::ask_all(const mirror::order& order) const {
+  const auto addresses = addresses_of(options_);
+  std::vector<std::future<node_answer>> asked;
+  asked.reserve(addresses.size());
+  for (const auto& address : addresses)
+    asked.push_back(std::async(std::launch::async, &mirror_nodes::ask, this, address, order));
+  ensemble_view view;
+  view.nodes.reserve(asked.size());
+  for (auto& answer : asked) view.nodes.push_back(answer.get());
+  return view;
+}
+
+bool mirror_nodes::accepts_writes(const std::string& address) const try {
+  zkclient::client_options options;
+  options.servers = address;
+  options.tls = options_.tls;
+  options.reply_timeout_s = status_timeout_s;
+  const zkclient::client session(std::move(options));
+  return true;
+} catch (const zkclient::connection_lost&) {
+  return false;
+}
+
+}  // namespace troupe::migration

@@ -1,0 +1,188 @@
+/// The cut-over by a sealing reconfig.
+
+#include <algorithm>
+#include <optional>
+
+#include "schema/endpoint.hpp"
+#include "tools/migration/cut_over.hpp"
+#include "tools/migration/survey.hpp"
+
+namespace troupe::migration {
+
+namespace {
+
+/// An election of ZooKeeper ends the doubt within this time, if one can succeed.
+constexpr std::chrono::seconds longest_doubt{10};
+constexpr std::int64_t prepare_lease_ms = 60'000;
+
+constexpr auto seal_not_sent = "Troupe has not taken over. Remove the cause, and run this command again.";
+constexpr auto seal_in_doubt =
+    "Troupe has not taken over, and ZooKeeper may accept no writes either. No acknowledged write is lost. Start any "
+    "Troupe node that is down and run this command again, because that node may know the outcome. Otherwise stop all "
+    "ZooKeeper servers so that they stay stopped, and run `troupe migrate cutover --guided --zookeeper-data=DIR ...` "
+    "with "
+    "the files of a majority of them.";
+
+bool is_loopback_name(const std::string& host) {
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
+/// Curator reads the client addresses from this list.
+std::string sealing_list(const ensemble_view& view, std::uint16_t unused_port) {
+  std::string list;
+  std::size_t on_loopback = 0;
+  const auto voters = view.voters();
+  for (const auto& voter : voters) {
+    const auto clients = parse_endpoint(view.find(voter.id)->address);
+    if (!clients) throw refused(view.find(voter.id)->address + " is not HOST:PORT");
+    on_loopback += is_loopback_name(clients->host) ? 1 : 0;
+    const endpoint quorum{clients->host, unused_port++};
+    list.append(list.empty() ? "server." : ",server.").append(std::to_string(voter.server_id));
+    list.append("=").append(quorum.text()).append(":").append(std::to_string(unused_port++));
+    list.append(":participant;").append(clients->text());
+  }
+  if (voters.size() < 2) throw refused("ZooKeeper accepts no member list with a single voter: use --guided");
+  if (on_loopback != 0 && on_loopback != voters.size())
+    throw refused(
+        "--server names a node by a loopback address. ZooKeeper passes these addresses to its clients: name each "
+        "node as they reach it");
+  return list;
+}
+
+void require_reconfig(zkclient::client& zookeeper, const member_list& members) {
+  switch (probe_reconfig(zookeeper, members)) {
+    case reconfig_state::allowed:
+      return;
+    case reconfig_state::needs_identity:
+      throw refused(
+          "ZooKeeper does not let this identity write /zookeeper/config: give its superuser as --auth=super:PASSWORD "
+          "or --zookeeper-auth, or use --guided. Nothing was changed");
+    case reconfig_state::disabled:
+      throw refused(
+          "ZooKeeper has reconfig disabled: use --guided, or set reconfigEnabled=true with a rolling restart. "
+          "Nothing was changed");
+    case reconfig_state::unsupported:
+      throw refused(zookeeper.server() + " has no reconfig: use --guided. Nothing was changed");
+  }
+}
+
+class sealer {
+ public:
+  sealer(const mirror_nodes& nodes, zkclient::client_options zookeeper, std::uint16_t unused_port,
+         const cut_over_options& options)
+      : nodes_(nodes), zookeeper_(std::move(zookeeper)), unused_port_(unused_port), options_(options) {
+    zookeeper_.wait_for_close = false;
+  }
+
+  void run() {
+    for (waiting wait(options_);;) {
+      const auto view = nodes_.ask_all();
+      if (view.has_left_zookeeper()) return;
+      if (const auto contradiction = view.contradiction(options_.ignores_digest); !contradiction.empty())
+        throw refused(contradiction);
+      const auto* in_doubt = view.first_in(mirror::phase::in_doubt);
+      if (in_doubt == nullptr) doubt_since_.reset();
+      if (in_doubt != nullptr)
+        wait.because(endure_doubt(*in_doubt), seal_in_doubt);
+      else if (is_sealed_ || view.first_in(mirror::phase::sealing) != nullptr)
+        wait.because("the seal is proposed, and no node has seen its outcome yet", seal_in_doubt);
+      else
+        wait.because(try_to_seal(view), was_sent_ ? seal_in_doubt : seal_not_sent);
+    }
+  }
+
+ private:
+  std::string endure_doubt(const node_answer& node) {
+    auto reason = node.name() + " is in doubt: it lost ZooKeeper's leader before it learned the outcome of the seal";
+    const auto now = std::chrono::steady_clock::now();
+    if (!doubt_since_) {
+      doubt_since_ = now;
+      hold_clients(nodes_);
+    }
+    if (now - *doubt_since_ > longest_doubt) throw std::runtime_error(reason + "\n" + seal_in_doubt);
+    return reason;
+  }
+
+  /// Returns what is to be waited for.
+  std::string try_to_seal(const ensemble_view& view) try {
+    if (auto why = view.why_not_in_sync(); !why.empty()) return why;
+    was_sent_ = false;  // With every voter in sync, ZooKeeper has a leader that has no seal in progress.
+    const auto list = sealing_list(view, unused_port_);
+    if (!session_) {
+      session_.emplace(zookeeper_);
+      require_reconfig(*session_, read_members(*session_));
+    }
+    if (auto why = prepare(view); !why.empty()) return why;
+    return send_reconfig(list);
+  } catch (const zkclient::connection_lost& e) {
+    session_.reset();
+    return std::string("ZooKeeper: ") + e.what();
+  }
+
+  std::string prepare(const ensemble_view& view) const {
+    mirror::order order;
+    order.what = mirror::order::kind::prepare;
+    order.lease_ms = prepare_lease_ms;
+    order.ignores_digest = options_.ignores_digest;
+    std::string why;
+    for (const auto& voter : view.voters()) {
+      const auto answer = nodes_.ask(view.find(voter.id)->address, order);
+      if (!answer.problem.empty() && answer.is_in_sync()) throw refused(answer.name() + ": " + answer.problem);
+      if (!answer.problem.empty())
+        why = answer.problem;
+      else if (!answer.is_in(mirror::phase::prepared))
+        why = answer.name() + " reconnects to ZooKeeper's leader as a follower";
+    }
+    return why;
+  }
+
+  std::string send_reconfig(const std::string& list) {
+    auto& zookeeper = session_.value();
+    std::string body;
+    jute::writer out(body);
+    out.null_buffer();  // joining
+    out.null_buffer();  // leaving
+    out.ustring(list);
+    out.i64(read_members(zookeeper).version);
+    if (!std::exchange(has_reported_, true)) options_.report("All voters are prepared. Sealing ZooKeeper.");
+    was_sent_ = true;
+    const auto error = zookeeper.request(zk::op::reconfig, body).error;
+    is_sealed_ = was_sent_ = error == zk::err::ok;
+    switch (error) {
+      case zk::err::ok:
+        zookeeper.leave();
+        return "ZooKeeper is sealed, and no node has taken over yet";
+      case zk::err::new_config_no_quorum:
+        return "ZooKeeper's leader does not count the nodes as its followers; is --zookeeper the ensemble that they "
+               "mirror?";
+      case zk::err::reconfig_in_progress:
+      case zk::err::bad_version:
+        return "another reconfig is in progress at ZooKeeper";
+      case zk::err::bad_arguments:
+        throw refused("ZooKeeper refuses the member list " + list + "; its leader's log says why. Nothing was changed");
+      default:
+        session_.reset();
+        return "ZooKeeper answers the seal with " + zkclient::text_of(error);
+    }
+  }
+
+  const mirror_nodes& nodes_;
+  zkclient::client_options zookeeper_;
+  std::uint16_t unused_port_;
+  const cut_over_options& options_;
+  std::optional<zkclient::client> session_;
+  std::optional<std::chrono::steady_clock::time_point> doubt_since_;
+  bool was_sent_ = false;   ///< ZooKeeper may have the reconfig
+  bool is_sealed_ = false;  ///< ZooKeeper has confirmed it
+  bool has_reported_ = false;
+};
+
+}  // namespace
+
+void seal(const mirror_nodes& nodes, const zkclient::client_options& zookeeper, std::uint16_t unused_port,
+          const cut_over_options& options) {
+  sealer(nodes, zookeeper, unused_port, options).run();
+  await_take_over(nodes, options);
+}
+
+}  // namespace troupe::migration
