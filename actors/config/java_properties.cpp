@@ -2,6 +2,7 @@
 
 #include <kj/encoding.h>
 
+#include <cctype>
 #include <cstdlib>
 #include <sstream>
 
@@ -101,6 +102,23 @@ java_property parse(const std::string& line, int number) {
   return result;
 }
 
+/// Splits at white space, except between two of the same `quotes`, which are removed.
+std::vector<std::string> split_flags(std::string_view text, std::string_view quotes) {
+  std::vector<std::string> flags(1);
+  char open_quote = 0;
+  for (const char letter : text) {
+    if (open_quote == letter)
+      open_quote = 0;
+    else if (open_quote == 0 && quotes.find(letter) != std::string_view::npos)
+      open_quote = letter;
+    else if (open_quote == 0 && std::isspace(static_cast<unsigned char>(letter)) != 0)
+      flags.emplace_back();
+    else
+      flags.back() += letter;
+  }
+  return flags;
+}
+
 }  // namespace
 
 std::vector<java_property> java_properties(std::string_view text) {
@@ -129,8 +147,9 @@ std::vector<std::string> definitions_in_environment(const std::vector<const char
   std::vector<std::string> definitions;
   for (const auto* name : variables) {
     const char* value = std::getenv(name);
-    std::istringstream flags(value != nullptr ? value : "");
-    for (std::string flag; flags >> flag;)
+    if (value == nullptr) continue;
+    const bool is_read_by_jvm = std::string_view(name).ends_with("_OPTIONS");
+    for (const auto& flag : split_flags(value, is_read_by_jvm ? "\"'" : ""))
       if (flag.starts_with("-D")) definitions.push_back(flag.substr(2));
   }
   return definitions;

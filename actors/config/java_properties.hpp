@@ -25,7 +25,7 @@ std::vector<java_property> java_properties(std::string_view text);
 java_property split_definition(const std::string&);
 
 /// The "key=value" of each -D in these environment variables, in order. Like ZooKeeper's scripts, it splits at blanks
-/// and gives quotes no meaning.
+/// and gives quotes no meaning, except in the JVM's own variables (*_OPTIONS).
 std::vector<std::string> definitions_in_environment(const std::vector<const char*>& variables);
 
 std::string latin1_to_utf8(std::string_view);

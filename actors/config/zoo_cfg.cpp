@@ -8,6 +8,7 @@
 #include "actors/config/configuration_reader.hpp"
 #include "actors/config/configuration_value.hpp"
 #include "actors/config/java_properties.hpp"
+#include "actors/config/zoo_cfg_keys.hpp"
 #include "actors/config/zoo_cfg_translation.hpp"
 #include "actors/gateway/options.hpp"
 
@@ -59,7 +60,9 @@ void translate_limits(translation& to) {
   const bool is_too_large = std::cmp_greater(*bytes, gateway::largest_frame);
   const auto size = is_too_large ? size_text(gateway::largest_frame) : std::to_string(*bytes) + "B";
   to.set_text("max-request-size", size, "jute.maxbuffer");
-  if (is_too_large) to.remarks.push_back("-Djute.maxbuffer is lowered to " + size + ", the largest max-request-size");
+  if (is_too_large)
+    to.remarks.push_back(to.find("jute.maxbuffer")->place + " is lowered to " + size +
+                         ", the largest max-request-size");
 }
 
 void translate_sessions(translation& to, const ensemble_facts& self) {
@@ -91,31 +94,39 @@ void translate_four_letter_words(translation& to) {
 }
 
 /// The names of ZooKeeper's system properties that a shell script mentions outside its comment lines.
-std::vector<std::string> properties_in_script(const std::filesystem::path& script) {
+std::vector<std::string> properties_in_script(const std::string& script) {
   std::vector<std::string> names;
-  std::istringstream lines(read_configuration_file(script).text);
+  std::istringstream lines(script);
   for (std::string line; std::getline(lines >> std::ws, line);) {
     if (line.starts_with('#')) continue;
     for (auto at = line.find("-D"); at != std::string::npos; at = line.find("-D", at + 2)) {
       auto name = line.substr(at + 2, line.find_first_of("= \t\"'", at) - at - 2);
-      if (name.starts_with("zookeeper.") || name.starts_with("java.security.") || name.starts_with("jute."))
+      const auto* row = find_row(name);
+      if (name.starts_with("zookeeper.") || (row != nullptr && row->what == verdict::honoured))
         names.push_back(std::move(name));
     }
   }
   return names;
 }
 
-/// ZooKeeper's scripts run these files, which often name the JAAS file. A node does not run shell scripts.
+void report_unread_flags_in(translation& to, const std::string& place, const std::string& text) {
+  std::string missing;
+  for (const auto& name : properties_in_script(text))
+    if (!to.flags().contains(name)) missing += (missing.empty() ? "" : ", ") + name;
+  if (missing.empty()) return;
+  to.remarks.push_back(place + " has system properties that are ignored (" + missing +
+                       "): pass them with -D, or export them in SERVER_JVMFLAGS without inner quotes");
+}
+
+/// The start scripts of ZooKeeper, Debian and Kafka take flags from these places, often the JAAS file. A node runs no
+/// shell scripts, and the variables of Debian and Kafka may be meant for another program.
 void report_unread_flags(translation& to) {
   for (const auto* file : {"java.env", "zookeeper-env.sh", "environment"}) {
     const auto script = to.directory() / file;
-    std::string missing;
-    for (const auto& name : properties_in_script(script))
-      if (!to.flags().contains(name)) missing += (missing.empty() ? "" : ", ") + name;
-    if (missing.empty()) continue;
-    to.remarks.push_back(script.string() + " is ignored, but has system properties (" + missing +
-                         "): pass them with -D, or export them in SERVER_JVMFLAGS");
+    report_unread_flags_in(to, script.string(), read_configuration_file(script).text);
   }
+  for (const auto* variable : {"JAVA_OPTS", "KAFKA_OPTS", "EXTRA_ARGS", "SERVER_JVMFLAGS", "JVMFLAGS"})
+    if (const char* value = std::getenv(variable)) report_unread_flags_in(to, variable, value);
 }
 
 void translate_all(translation& to) {
@@ -139,7 +150,9 @@ namespace troupe {
 
 zoo_cfg_result load_zoo_cfg(const std::filesystem::path& file, node_actor_config& caf,
                             const std::vector<std::string>& settings, const std::vector<std::string>& definitions) {
-  auto flags = definitions_in_environment({"SERVER_JVMFLAGS", "JVMFLAGS"});
+  // In the order in which the JVM that zkServer.sh starts would apply them.
+  auto flags = definitions_in_environment(
+      {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "_JAVA_OPTIONS"});
   flags.insert(flags.end(), definitions.begin(), definitions.end());
   zoo::translation to(file, flags, settings);
   zoo::translate_all(to);

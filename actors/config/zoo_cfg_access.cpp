@@ -39,7 +39,18 @@ class login_configuration {
   std::vector<std::string> definitions_;
 };
 
-void check_providers(translation& to, bool has_sasl) {
+/// Reports a key that relies on SASL if the node has neither users nor a keytab.
+void report_missing_logins(translation& to, const property& needs_sasl) {
+  if (to.settings.count("sasl-users") != 0 || to.is_overridden("sasl-users") || to.is_overridden("kerberos-keytab"))
+    return;
+  const auto file = to.text(jaas_flag);
+  const auto section = to.text("sasl.serverconfig", "Server");
+  const auto reason = file.empty() ? "no JAAS file is named; add -D" + jaas_flag + "=FILE or --set=sasl-users=FILE"
+                                   : file + " has no section " + section + "; add it, or set sasl.serverconfig";
+  to.remarks.push_back(needs_sasl.place + ": no client can log in by SASL, because " + reason);
+}
+
+void check_providers(translation& to) {
   constexpr std::array built_in{".DigestAuthenticationProvider", ".IPAuthenticationProvider",
                                 ".X509AuthenticationProvider", ".SASLAuthenticationProvider",
                                 ".EnsembleAuthenticationProvider"};
@@ -51,9 +62,7 @@ void check_providers(translation& to, bool has_sasl) {
       to.refuse(*provider,
                 "Troupe cannot load Java classes, and knows the schemes digest, sasl, x509, ip, ensemble and "
                 "world only: remove it");
-    if (name.ends_with(".SASLAuthenticationProvider") && !has_sasl)
-      to.remarks.push_back(provider->place + ": nobody can log in by SASL without a JAAS file that has a section for " +
-                           "the server: name it with -D" + jaas_flag + "=FILE or --set=sasl-users=FILE");
+    if (name.ends_with(".SASLAuthenticationProvider")) report_missing_logins(to, *provider);
   }
 }
 
@@ -61,7 +70,7 @@ void translate_client_sasl(translation& to, login_configuration& jaas) {
   const bool has_section = !jaas.section(to.text("sasl.serverconfig", "Server")).empty();
   if (has_section) to.set_text("sasl-users", jaas.file(), jaas_flag);
   to.copy_text("sasl.serverconfig", "sasl-section");
-  check_providers(to, has_section || to.is_overridden("sasl-users") || to.is_overridden("kerberos-keytab"));
+  check_providers(to);
 }
 
 void translate_peer_sasl(translation& to, login_configuration& jaas, const ensemble_facts& self) {
@@ -80,7 +89,7 @@ void translate_peer_sasl(translation& to, login_configuration& jaas, const ensem
     return to.refuse(
         asked_by, "needs a JAAS file with a section " + name + ": name it with -D" + jaas_flag + "=FILE, or " + remedy);
   if (section.uses_kerberos && is_host_principal(section.option("principal")))
-    return to.refuse(asked_by, "the nodes have a Kerberos principal each, and so no key in common: " + remedy);
+    return to.refuse(asked_by, "each node has its own Kerberos principal, so the nodes share no key: " + remedy);
   to.set_text("link-secret", jaas.file(), asked_by.key);
   to.set_text("link-secret-section", name, asked_by.key);
 }
@@ -88,12 +97,16 @@ void translate_peer_sasl(translation& to, login_configuration& jaas, const ensem
 void translate_enforced_schemes(translation& to) {
   const bool is_enforced = to.is_true("enforce.auth.enabled");
   const auto schemes = split_list(to.text("enforce.auth.schemes"));
-  if (to.is_true("sessionRequireClientSASLAuth"))
+  if (to.is_true("sessionRequireClientSASLAuth")) {
     to.set_list("enforce-auth-schemes", {"sasl"}, "sessionRequireClientSASLAuth");
-  else if (is_enforced && schemes.empty())
+    report_missing_logins(to, *to.find("sessionRequireClientSASLAuth"));
+  } else if (is_enforced && schemes.empty()) {
     to.refuse(*to.find("enforce.auth.enabled"), "enforce.auth.schemes is missing: name digest, sasl or x509");
-  else if (is_enforced)
+  } else if (is_enforced) {
     to.set_list("enforce-auth-schemes", schemes, "enforce.auth.schemes");
+    if (std::find(schemes.begin(), schemes.end(), "sasl") != schemes.end())
+      report_missing_logins(to, *to.find("enforce.auth.schemes"));
+  }
 }
 
 void translate_digest_scheme(translation& to) {

@@ -37,7 +37,7 @@ std::filesystem::path locate_data(const translation& to, const std::string& path
 std::filesystem::path translate_directory(translation& to) {
   const auto* given = to.find("dataDir");
   if (given == nullptr || given->value.empty()) {
-    to.errors.push_back(to.file().string() + ": dataDir is missing: say where the node keeps its data");
+    to.errors.push_back(to.file().string() + ": dataDir is missing: set it to the node's data directory");
     return {};
   }
   auto data = locate_data(to, given->value);
@@ -83,11 +83,12 @@ server_lines read_servers(translation& to) {
     const auto id = parse_number(line->key.substr(line->key.find('.') + 1));
     const auto server = parse_server_line(line->value);
     if (!id || !server) {
-      to.refuse(*line, "is not like server.1=host:2888:3888, with an optional :observer or ;2181");
+      to.refuse(*line, "must have the form server.1=host:2888:3888, with an optional :observer or ;2181");
     } else if (*id < 0 || *id > 255) {
-      to.refuse(*line, "servers have ids from 0 to 255: give this one another, on all nodes and in its file myid");
+      to.refuse(*line,
+                "servers have ids from 0 to 255: change the id of this server on all nodes and in its file myid");
     } else if (*id == node_of_server_zero && servers.contains(0)) {
-      to.refuse(*line, "server.0 takes this id: give one of the two another, on all nodes and in its file myid");
+      to.refuse(*line, "server.0 takes this id: change the id of either server on all nodes and in its file myid");
     } else {
       if (!server->rest.empty())
         to.remarks.push_back(line->place + ": " + server->rest + " is ignored: a member has one address");
@@ -105,7 +106,7 @@ std::map<std::int64_t, std::int64_t> read_groups(translation& to) {
     if (const auto group = parse_number(line->key.substr(line->key.find('.') + 1)))
       lines[*group] = line;
     else
-      to.refuse(*line, "is not like group.1=1:2:3, which lists the servers of a group");
+      to.refuse(*line, "must have the form group.1=1:2:3, which lists the servers of a group");
   }
   const int shift = lines.contains(0) ? 1 : 0;  // Troupe's group 0 means "no group"
   for (const auto& [group, line] : lines) {
@@ -113,7 +114,7 @@ std::map<std::int64_t, std::int64_t> read_groups(translation& to) {
     for (std::string text; std::getline(ids, text, ':');) {
       const auto id = parse_number(text);
       if (!id)
-        to.refuse(*line, "is not like group.1=1:2:3, which lists the servers of a group");
+        to.refuse(*line, "must have the form group.1=1:2:3, which lists the servers of a group");
       else if (!group_of.emplace(*id, group + shift).second)
         to.refuse(*line, "has server " + text + ", which is in another group already");
     }
@@ -184,8 +185,8 @@ ensemble_facts translate_ensemble(translation& to) {
   if (!facts.is_standalone && listens_everywhere)
     to.set_text("peer-address", endpoint{"0.0.0.0", self.address.port}.text(), "quorumListenOnAllIPs");
   if (peer_type != nullptr && (lower_case(peer_type->value) == "observer") != self.observer)
-    to.ignore(*peer_type,
-              "server." + std::to_string(*id) + " says the opposite, and that line decides, as in ZooKeeper");
+    to.ignore(*peer_type, "server." + std::to_string(*id) +
+                              " specifies the other role, and that line takes precedence, as in ZooKeeper");
   return facts;
 }
 

@@ -29,16 +29,16 @@ constexpr key_row all_rows[] = {
     {"client.portUnification", file_or_flag, honoured, "`client-port-tls`"},
     {"tickTime initLimit syncLimit", file, honoured, "`tick`, `init-timeout`, `sync-timeout`"},
     {"minSessionTimeout maxSessionTimeout", file, honoured, "`min-session-timeout`, `max-session-timeout`"},
-    {"znode.container.checkIntervalMs", flag, honoured, "`container-check-interval`"},
+    {"znode.container.checkIntervalMs", flag_or_file, honoured, "`container-check-interval`"},
     {"maxClientCnxns", file, honoured, "`max-client-connections`"},
     {"maxCnxns", file_or_flag, honoured, "`max-connections`"},
     {"globalOutstandingLimit request_throttle_max_requests", file_or_flag, honoured, "`max-outstanding`: the lower of the two"},
     {"snapCount snapSizeLimitInKb", file_or_flag, honoured, "`snapshot-distance`, `snapshot-distance-bytes`"},
-    {"jute.maxbuffer", flag, honoured, "`max-request-size`; a value above 60 MiB is lowered to that"},
+    {"jute.maxbuffer", flag_or_file, honoured, "`max-request-size`; a value above 60 MiB is lowered to that"},
     {"enforceQuota", file_or_flag, honoured, "`enforce-quota`"},
     {"localSessionsEnabled localSessionsUpgradingEnabled", file, honoured,
      "`local-sessions`, `upgrade-local-sessions`; not on a standalone server"},
-    {"readonlymode.enabled", flag, honoured, "`read-only-mode`"},
+    {"readonlymode.enabled", flag_or_file, honoured, "`read-only-mode`"},
 
     // ---- monitoring
     {"4lw.commands.whitelist", file_or_flag, honoured, "`four-letter-words`, always with `srvr`"},
@@ -194,7 +194,7 @@ std::string table_line(const key_row& row) {
   std::string line;
   for (const auto name : names_of(row)) {
     line += line.empty() ? "| `" : ", `";
-    line += (row.where == flag ? "-D" : "") + std::string(name) + "`";
+    line += (row.where == flag || row.where == flag_or_file ? "-D" : "") + std::string(name) + "`";
   }
   return line + " | " + std::string(row.note) + " |\n";
 }

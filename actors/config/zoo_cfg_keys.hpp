@@ -7,11 +7,12 @@
 
 namespace troupe::zoo {
 
-/// Where ZooKeeper looks for a key. Anywhere else the key has no effect, there and here.
+/// Where a key is read. Anywhere else the key has no effect.
 enum class source {
   file,          ///< zoo.cfg
   file_or_flag,  ///< zoo.cfg, or else -Dzookeeper.KEY
   flag,          ///< -DKEY
+  flag_or_file,  ///< -DKEY, or else zoo.cfg, where ZooKeeper ignores the key but release 0.2 read it
 };
 
 enum class verdict {

@@ -44,10 +44,10 @@ void translate_plain_port(translation& to, const ensemble_facts& self) {
   const auto* given = to.find("clientPort");
   const auto port = to.number("clientPort");
   if (port && self.client_port != 0 && *port != self.client_port)
-    to.refuse(*given, "but this node's server line says " + std::to_string(self.client_port) + ": remove one of them");
+    to.refuse(*given, "conflicts with this node's server line, which has the port " + std::to_string(self.client_port) +
+                          ": remove one of them");
   if (given == nullptr && self.client_port == 0 && to.find("secureClientPort") == nullptr)
-    to.errors.push_back(to.file().string() +
-                        ": clientPort is missing: say where clients connect, such as clientPort=2181");
+    to.errors.push_back(to.file().string() + ": clientPort is missing: add a line such as clientPort=2181");
   to.set_number("client-port", port.value_or(self.client_port), "clientPort");
   to.set_text("client-address", to.text("clientPortAddress", self.client_host.value_or(all_addresses)),
               "clientPortAddress");

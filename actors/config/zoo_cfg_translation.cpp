@@ -20,6 +20,11 @@ const std::string flag_prefix = "zookeeper.";
 
 bool is_secret(const std::string& key) { return lower_case(key).ends_with("password") || key.ends_with("superDigest"); }
 
+bool is_java_int_or_boolean(const std::string& value) {
+  if (const auto number = parse_number(value)) return std::in_range<std::int32_t>(*number);
+  return lower_case(value) == "true" || lower_case(value) == "false";
+}
+
 }  // namespace
 
 std::optional<std::int64_t> parse_number(const std::string& text) {
@@ -88,6 +93,13 @@ void translation::add_line(const property& given, const std::string& line) {
   const auto* row = find_row(given.key);
   if (row != nullptr && row->where == source::flag)
     return ignore(given, "ZooKeeper reads it only as -D" + given.key + "; give that flag to `troupe node`");
+  if (row != nullptr && row->where == source::flag_or_file) {
+    if (flags_.contains(given.key)) return ignore(given, "-D" + given.key + " overrides it");
+    // ZooKeeper starts with any value in such a line, so a value such as "4M" must not stop a node.
+    if (!is_java_int_or_boolean(given.value))
+      return ignore(given, "\"" + given.value + "\" is not a valid value, and ZooKeeper does not read this line");
+    remarks.push_back(given.place + " takes effect, although ZooKeeper reads it only as -D" + given.key);
+  }
   if (given.key.starts_with(flag_prefix))
     return ignore(given, "ZooKeeper ignores it too; in zoo.cfg, write " + given.key.substr(flag_prefix.size()));
   const auto former = properties_.find(given.key);
@@ -132,7 +144,7 @@ std::optional<std::int64_t> translation::number(const std::string& key) {
     return std::nullopt;
   }
   if (std::in_range<std::int32_t>(*result)) return result;
-  refuse(*found, "is larger than any number that ZooKeeper takes here");
+  refuse(*found, "is larger than a 32-bit integer; the maximum is 2147483647");
   return std::nullopt;
 }
 

@@ -1,4 +1,5 @@
 """Nodes that are started with ZooKeeper's configuration files, as people have them."""
+import os
 import pathlib
 import re
 import socket
@@ -6,6 +7,7 @@ import ssl
 import subprocess
 import time
 import unittest
+import unittest.mock
 import urllib.request
 
 import harness
@@ -117,7 +119,9 @@ class ZooCfg(harness.CommandTest):
 
     def test_what_is_asked_for_in_vain_is_told(self):
         for lines, told in (("audit.enable=true # since May", "is neither true nor false"),
-                            ("jute.maxbuffer=50000000", "ZooKeeper reads it only as -Djute.maxbuffer"),
+                            ("jute.maxbuffer=4M", '"4M" is not a valid value'),
+                            ("sessionRequireClientSASLAuth=true", "no client can log in by SASL"),
+                            ("enforce.auth.enabled=true\nenforce.auth.schemes=sasl", "no client can log in by SASL"),
                             ("requireClientAuthScheme=sasl", "ZooKeeper ignores it too"),
                             ("4lw.commands.whitelist=ruok,stats", "stats is ignored"),
                             ("localSessionsEnabled=true", "a standalone server has no local sessions")):
@@ -175,6 +179,30 @@ class ZooCfg(harness.CommandTest):
     def test_properties_that_only_java_env_has_are_named(self):
         self.write('# -Djute.maxbuffer=1\nJVMFLAGS="-Dzookeeper.snapCount=5 -Dzookeeper.sessionRequireClientSASLAuth=true"\n', "java.env")
         self.assertIn("(zookeeper.sessionRequireClientSASLAuth)", self.translated("", "-Dzookeeper.snapCount=5")[2])
+
+    def test_the_system_properties_that_release_0_2_read_from_the_file_apply_unless_a_flag_overrides_them(self):
+        lines = "jute.maxbuffer=50000000\nreadonlymode.enabled=true\nznode.container.checkIntervalMs=7000\n"
+        _, printed, remarks = self.translated(lines)
+        for line in 'max-request-size = "50000000B"', "read-only-mode = true", "container-check-interval = 7s":
+            self.assertIn(line, printed.splitlines())
+        self.assertIn("jute.maxbuffer takes effect", remarks)
+        _, printed, remarks = self.translated(lines, "-Djute.maxbuffer=2097152")
+        self.assertIn('max-request-size = "2MiB"', printed)
+        self.assertIn("-Djute.maxbuffer overrides it", remarks)
+
+    def test_the_variables_of_the_jvm_are_read_in_its_order(self):
+        with unittest.mock.patch.dict(os.environ, JAVA_TOOL_OPTIONS="-Dzookeeper.superUser='a b' -Dzookeeper.snapCount=5",
+                                      JDK_JAVA_OPTIONS='"-Dzookeeper.enforceQuota=true"',
+                                      JVMFLAGS="-Dzookeeper.snapCount=6 -Dzookeeper.maxCnxns=7", _JAVA_OPTIONS="-Dzookeeper.maxCnxns=8"):
+            printed = self.translated("")[1].splitlines()
+        for line in 'sasl-super-user = "a b"', "enforce-quota = true", "snapshot-distance = 6", "max-connections = 8":
+            self.assertIn(line, printed)
+
+    def test_properties_in_variables_that_are_not_read_are_named(self):
+        with unittest.mock.patch.dict(os.environ, KAFKA_OPTS="-Djava.security.auth.login.config=/j", JVMFLAGS='"-Dreadonlymode.enabled=true"'):
+            remarks = self.translated("")[2]
+        self.assertIn("KAFKA_OPTS has system properties that are ignored (java.security.auth.login.config)", remarks)
+        self.assertIn("JVMFLAGS has system properties that are ignored (readonlymode.enabled)", remarks)
 
     def test_set_takes_strings_and_lists_without_quotes(self):
         printed = self.translated("", "--set=sasl-users=/a/file#1", "--set=ensemble=12", "--set=four-letter-words=ruok,srvr",
@@ -263,6 +291,25 @@ class Behaviour(ZooCfgTest):
         self.standalone(self.UNIFIED + "ssl.enabledProtocols=TLSv1.3")
         context.maximum_version = ssl.TLSVersion.TLSv1_2
         self.assertRaises(ssl.SSLError, negotiated)
+
+    def test_a_node_can_restart_at_each_step_of_a_rotation_of_the_peers_ca(self):
+        def install(name, *parts):
+            self.write("".join((self.dir / part).read_text() for part in parts), "next").replace(self.dir / name)
+
+        for folder in "old", "new":
+            self.assertEqual(harness.run("certs", f"--dir={self.dir / folder}", "127.0.0.1")[0], 0)
+        install("ca.pem", "old/ca.pem")
+        install("node.pem", "old/127.0.0.1.pem")
+        lines = self.server_lines(1, 2) + "sslQuorum=true\nssl.quorum.keyStore.location=node.pem\nssl.quorum.trustStore.location=ca.pem\n"
+        nodes = self.ensemble(lines, "--new")
+        steps = ("ca.pem", "old/ca.pem", "new/ca.pem"), ("node.pem", "new/127.0.0.1.pem"), ("ca.pem", "new/ca.pem")
+        for count, step in enumerate(steps, 1):
+            install(*step)
+            harness.wait_until(lambda: nodes[1].log.read_text().count("new certificates are in use") >= count, "node 1 reloads")
+            nodes[2].kill()
+            nodes[2].wait()
+            nodes[2] = self.start_node(2, self.ports[2], lines)
+            self.wait_until_serving(nodes[2], self.ports[2])
 
     def test_peers_without_hostname_verification_accept_a_certificate_for_another_name(self):
         self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "elsewhere")[0], 0)

@@ -228,6 +228,7 @@ TEST_CASE("nodes speak TLS as ZooKeeper's keys say, beside those without while t
 TEST_CASE("who gets in and what he may do is as ZooKeeper's keys say") {
   const zookeeper_folder folder;
   const std::string digest = "super:" + std::string(27, 'a') + "=";
+  folder.write("jaas.conf", "Server { x.DigestLoginModule required user_ann=a; };");
   folder.write("data/myid", "1");
   const auto [loaded, remarks] = folder.load_more(
       "enforceQuota=true\nsuperUser=ann\n"
@@ -235,7 +236,7 @@ TEST_CASE("who gets in and what he may do is as ZooKeeper's keys say") {
       "X509AuthenticationProvider.superUser=CN=admin\n"
       "DigestAuthenticationProvider.superDigest=" +
           digest + "\n" + three_servers,
-      {"readonlymode.enabled=true"});
+      {"readonlymode.enabled=true", "java.security.auth.login.config=jaas.conf"});
   REQUIRE(loaded.errors == std::vector<std::string>{});
   CHECK(remarks.empty());
   const auto& c = loaded.config;
@@ -282,10 +283,10 @@ TEST_CASE("what is wrong in a zoo.cfg is told with its place and its own name") 
   folder.write("data/myid", "7");
   CHECK(has(folder.complaint(three_servers), "lacks this node's own id 7"));
   folder.write("data/myid", "1");
-  CHECK(has(folder.complaint("server.1=zoo1:2888"), "is not like server.1=host:2888:3888"));
+  CHECK(has(folder.complaint("server.1=zoo1:2888"), "must have the form server.1=host:2888:3888"));
   CHECK(any_has(folder.load_more("peerType=observer\n" + std::string(three_servers)).remarks,
-                "server.1 says the opposite"));
-  CHECK(has(folder.complaint("server.1=zoo1:2888:3888;2182"), "this node's server line says 2182"));
+                "server.1 specifies the other role"));
+  CHECK(has(folder.complaint("server.1=zoo1:2888:3888;2182"), "this node's server line, which has the port 2182"));
   CHECK(has(folder.complaint("dynamicConfigFile=none"), "none: cannot be read"));
   CHECK(has(folder.load("dataDir=data\n").loaded.errors.at(0), "clientPort is missing"));
   CHECK(has(folder.load("clientPort=1\n").loaded.errors.at(0), "dataDir is missing"));
@@ -326,12 +327,11 @@ TEST_CASE("each key that the table calls honoured is translated") {
 
 TEST_CASE("a key counts only where ZooKeeper reads it, and zoo.cfg overrides a flag") {
   const zookeeper_folder folder;
-  const auto dead = folder.load_more("jute.maxbuffer=50000000\nreadonlymode.enabled=true\nzookeeper.skipACL=yes\n",
+  const auto dead = folder.load_more("java.security.krb5.conf=/k\nzookeeper.skipACL=yes\n",
                                      {"zookeeper.tickTime=10", "snapCount=1", "log4j.configuration=x"});
   REQUIRE(dead.loaded.errors.empty());
-  CHECK(dead.remarks.size() == 5);
-  CHECK(dead.loaded.config.max_request_bytes == node_config().max_request_bytes);
-  CHECK_FALSE(dead.loaded.config.read_only_mode);
+  CHECK(dead.remarks.size() == 4);
+  CHECK(dead.loaded.config.kerberos_config.empty());
   CHECK_FALSE(dead.loaded.config.skips_acls);
   const auto live =
       folder.load_more("snapCount=5\n", {"zookeeper.snapCount=6", "jute.maxbuffer=0x7fffffff", "zookeeper.maxCnxns=9"});
