@@ -17,6 +17,7 @@
 #include "actors/tls/key_store.hpp"
 #include "actors/tls/negotiation.hpp"
 #include "actors/tls/tickets.hpp"
+#include "base/plain_text.hpp"
 
 namespace troupe::tls {
 namespace {
@@ -41,16 +42,15 @@ std::string read_bytes(const std::filesystem::path& file) {
     in.read(block.data(), block.size());
     bytes.append(block.data(), static_cast<std::size_t>(in.gcount()));
   }
-  if (bytes.size() > max_file_bytes) fail(file, "is larger than 16 MiB, which no key store is");
+  if (bytes.size() > max_file_bytes) fail(file, "is larger than 16 MiB, the limit for a key store");
   if (!in.eof()) fail(file, "cannot be read: " + std::generic_category().message(errno));
   return bytes;
 }
 
 std::string password_of(const std::string& password, const std::filesystem::path& file) {
   if (file.empty()) return password;
-  auto text = read_bytes(file);
+  auto text = plain_text(read_bytes(file));
   if (text.ends_with('\n')) text.pop_back();
-  if (text.ends_with('\r')) text.pop_back();
   return text;
 }
 
@@ -195,7 +195,7 @@ loaded load(const settings& s, other_end who) {
   ERR_clear_error();
   const auto* method = who == other_end::node ? TLS_method() : TLS_server_method();
   const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(method), SSL_CTX_free);
-  if (!context) throw std::runtime_error("OpenSSL does not start: " + io::last_tls_complaint());
+  if (!context) throw std::runtime_error("cannot initialize OpenSSL: " + io::last_tls_complaint());
   auto* c = context.get();
   SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
   SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
@@ -204,6 +204,10 @@ loaded load(const settings& s, other_end who) {
   restrict_negotiation(*c, s);
   const auto own = read_identity(s);
   present(c, own, s);
+  if (!has_cipher_for_key(*c))
+    fail(s.key, fmt::format(
+                    "no enabled cipher suite works with its {} key; list a suite for that key type, or use another key",
+                    EVP_PKEY_get0_type_name(own.key.get())));
   const auto authorities = read_authorities(s);
   if (!authorities.empty()) ask_for_certificates(c, authorities, s, who);
   if (who == other_end::client) {

@@ -35,4 +35,16 @@ void restrict_negotiation(SSL_CTX& context, const settings& wanted) {
   if (!has_1_3) SSL_CTX_set_max_proto_version(&context, TLS1_2_VERSION);
 }
 
+bool has_cipher_for_key(SSL_CTX& context) {
+  if (SSL_CTX_get_max_proto_version(&context) != TLS1_2_VERSION) return true;  // TLS 1.3 suites work with any key
+  const int type = EVP_PKEY_get_base_id(SSL_CTX_get0_privatekey(&context));
+  int needed = NID_auth_ecdsa;  // also for EdDSA keys
+  if (type == EVP_PKEY_RSA || type == EVP_PKEY_RSA_PSS) needed = NID_auth_rsa;
+  if (type == EVP_PKEY_DSA) needed = NID_auth_dss;
+  const auto* suites = SSL_CTX_get_ciphers(&context);
+  for (int i = 0; i < sk_SSL_CIPHER_num(suites); ++i)
+    if (SSL_CIPHER_get_auth_nid(sk_SSL_CIPHER_value(suites, i)) == needed) return true;
+  return false;
+}
+
 }  // namespace troupe::tls

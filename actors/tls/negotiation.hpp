@@ -9,4 +9,7 @@ namespace troupe::tls {
 /// disabled. Throws std::runtime_error if no version remains.
 void restrict_negotiation(SSL_CTX&, const settings&);
 
+/// False if every handshake would fail, because each enabled cipher suite needs another type of key than the context has.
+bool has_cipher_for_key(SSL_CTX&);
+
 }  // namespace troupe::tls

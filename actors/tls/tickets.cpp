@@ -51,7 +51,7 @@ const std::string& secret_of_process() {
   static const std::string drawn = [] {
     std::string text(32, '\0');
     if (RAND_bytes(reinterpret_cast<unsigned char*>(text.data()), static_cast<int>(text.size())) != 1)
-      throw std::runtime_error("OpenSSL has no random bytes");
+      throw std::runtime_error("OpenSSL cannot generate random bytes");
     return text;
   }();
   return drawn;
@@ -134,7 +134,7 @@ std::array<unsigned char, SSL_MAX_SID_CTX_LENGTH> terms_of(const SSL_CTX& c, dem
   for (const auto& one : authorities) text += one;
   std::array<unsigned char, SSL_MAX_SID_CTX_LENGTH> result{};
   if (EVP_Digest(text.data(), text.size(), result.data(), nullptr, EVP_sha256(), nullptr) != 1)
-    throw std::runtime_error("OpenSSL makes no SHA-256");
+    throw std::runtime_error("OpenSSL cannot compute SHA-256");
   return result;
 }
 
@@ -143,7 +143,7 @@ std::array<unsigned char, SSL_MAX_SID_CTX_LENGTH> terms_of(const SSL_CTX& c, dem
 void give_tickets(SSL_CTX& c, demand of_clients, const std::string& secret) {
   secret_of_process();  // fails here, not in the middle of a handshake
   auto kept = std::make_unique<std::string>(secret);
-  if (SSL_CTX_set_ex_data(&c, place_of_secret(), kept.get()) != 1) throw std::runtime_error("OpenSSL has no memory");
+  if (SSL_CTX_set_ex_data(&c, place_of_secret(), kept.get()) != 1) throw std::runtime_error("OpenSSL is out of memory");
   [[maybe_unused]] const auto* owned_by_context = kept.release();
   const auto terms = terms_of(c, of_clients);
   SSL_CTX_set_session_id_context(&c, terms.data(), terms.size());

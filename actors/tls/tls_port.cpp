@@ -99,7 +99,7 @@ void tls_port::accept_some() {
       const std::string why = std::strerror(errno);
       loop_.modify(listener_.fd.get(), 0);  // whoever waits keeps it ready: the loop would spin
       listening_ = false;
-      if (may_log()) spdlog::error(fmt::format("{}: cannot take connections: {}", around_.name, why));
+      if (may_log()) spdlog::error(fmt::format("{}: cannot accept connections: {}", around_.name, why));
       return;
     }
     io::no_delay(fd.get());
@@ -145,7 +145,7 @@ void tls_port::hold_back(io::descriptor fd, io::peer_name peer) {
   if (same < most_held_of_one && held_.size() < most_held)
     held_.emplace_back(std::move(fd), std::move(peer));
   else
-    tell_refusal(peer, "too many bad handshakes came from there");
+    tell_refusal(peer, "too many handshakes from this address have failed");
 }
 
 void tls_port::begin_held() {

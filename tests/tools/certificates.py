@@ -158,6 +158,14 @@ class KeyStores(CertificateTest):
         self.wait_for_line("new certificates are in use")
         self.assertEqual(self.served_by(), "renewed")
 
+    def test_a_password_file_may_be_saved_by_windows(self):
+        self.pkcs12("node")
+        for encoding in "utf-8-sig", "utf-16":
+            (self.dir / "password").write_bytes((PASSWORD + "\r\n").encode(encoding))
+            self.start(self.with_tls("node.p12", 'tls-key-password-file = "password"'))
+            self.assertEqual(self.served_by(), "node")
+            self.stop()
+
     def test_the_http_port_has_its_own_certificate_and_may_also_take_plain_http(self):
         self.pkcs12("node")
         settings = f'http-port = {self.http}\nhttp-tls = true\nhttp-certificate = "node.p12"\nhttp-key-password = "{PASSWORD}"\n'
@@ -170,6 +178,13 @@ class KeyStores(CertificateTest):
 
 
 class Renewal(CertificateTest):
+    def test_a_key_that_no_listed_cipher_suite_can_use_is_refused(self):
+        self.make("rsa", "issuing", key=("rsa:2048",))
+        self.start(self.with_tls("rsa.pem", 'tls-ciphers = ["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"]'))
+        self.join("rsa.pem", "node.pem")
+        self.wait_for_line("no enabled cipher suite works with its EC key")
+        self.assertEqual(self.served_by(), "rsa")
+
     def test_a_key_of_another_type_is_refused_until_its_certificate_follows(self):
         self.make("rsa", "issuing", key=("rsa:2048",))
         self.start(self.with_tls("node.crt", 'tls-key = "node.key"'))

@@ -186,9 +186,9 @@ tls-certificate = "{certificate}"
         self.assertNotEqual((made / "app.pem").read_text(), before)
         context.load_cert_chain(made / "app.pem")  # of the same authority
         for name in "a b", "../x", "ca":
-            self.assert_refused(harness.run("certs", f"--dir={made}", name), "is no name or address")
+            self.assert_refused(harness.run("certs", f"--dir={made}", name), "is not a valid name")
         (made / "ca.key").write_text("x")
-        self.assert_refused(harness.run("certs", f"--dir={made}", "app"), "are no authority")
+        self.assert_refused(harness.run("certs", f"--dir={made}", "app"), "are not a matching CA certificate and key")
 
     def test_undelete_works_with_only_tls_and_enforced_authentication(self):
         self.start(f'tls-authorities = "{self.ours.file}"\nenforce-auth-schemes = ["x509"]\n', plain=False)
@@ -308,7 +308,7 @@ tls-certificate = "{certificate}"
         self.attempt_until_told(lambda s: s, "it does not speak TLS")
         many = []
         deadline = time.monotonic() + 60
-        while "too many bad handshakes came from there" not in self.log.read_text():
+        while "too many handshakes from this address have failed" not in self.log.read_text():
             self.assertLess(time.monotonic(), deadline, self.log.read_text())
             many.append(socket.create_connection(("127.0.0.1", self.port), timeout=60))
             many[-1].sendall(b"no hello of TLS")

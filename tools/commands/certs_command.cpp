@@ -81,14 +81,13 @@ std::string contents_of(const buffer& memory) {
 
 std::string pem_of(X509* of) {
   const buffer out(BIO_new(BIO_s_mem()), BIO_free);
-  require(PEM_write_bio_X509(out.get(), of) == 1, "a certificate cannot be written");
+  require(PEM_write_bio_X509(out.get(), of) == 1, "cannot encode the certificate");
   return contents_of(out);
 }
 
 std::string pem_of(EVP_PKEY* of) {
   const buffer out(BIO_new(BIO_s_mem()), BIO_free);
-  require(PEM_write_bio_PrivateKey(out.get(), of, nullptr, nullptr, 0, nullptr, nullptr) == 1,
-          "a key cannot be written");
+  require(PEM_write_bio_PrivateKey(out.get(), of, nullptr, nullptr, 0, nullptr, nullptr) == 1, "cannot encode the key");
   return contents_of(out);
 }
 
@@ -103,7 +102,9 @@ signer read_authority(const std::filesystem::path& directory) {
   found.own.reset(PEM_read_bio_X509(open_to_read(directory / "ca.pem").get(), nullptr, nullptr, nullptr));
   found.key.reset(PEM_read_bio_PrivateKey(open_to_read(directory / "ca.key").get(), nullptr, nullptr, nullptr));
   if (!found.own || !found.key || X509_check_private_key(found.own.get(), found.key.get()) != 1)
-    throw usage_error(directory.string() + ": ca.pem and ca.key are no authority: give --dir a new directory");
+    throw usage_error(directory.string() +
+                      ": ca.pem and ca.key are not a matching CA certificate and key; restore them, or create a new CA "
+                      "in another --dir");
   return found;
 }
 
@@ -135,7 +136,7 @@ std::string common_name(const std::string& name) {
 /// Each CA has a name of its own, so that an old and a new CA can be trusted together.
 std::string new_ca_name() {
   std::array<unsigned char, 6> random{};
-  require(RAND_bytes(random.data(), static_cast<int>(random.size())) == 1, "no random number");
+  require(RAND_bytes(random.data(), static_cast<int>(random.size())) == 1, "cannot generate a random number");
   return "troupe CA " + bytes_to_hex({reinterpret_cast<const char*>(random.data()), random.size()});
 }
 
@@ -144,10 +145,10 @@ signer make(const std::string& name, int days, const signer* by) {
   signer made;
   made.key.reset(EVP_EC_gen("P-256"));
   made.own.reset(X509_new());
-  require(made.key && made.own, "no certificate can be made");
+  require(made.key && made.own, "cannot generate a key and certificate");
   auto* own = made.own.get();
   std::array<unsigned char, 16> serial{};
-  require(RAND_bytes(serial.data(), static_cast<int>(serial.size())) == 1, "no random number");
+  require(RAND_bytes(serial.data(), static_cast<int>(serial.size())) == 1, "cannot generate a random number");
   serial[0] &= 0x7f;  // not negative
   const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(BN_bin2bn(serial.data(), serial.size(), nullptr), BN_free);
   BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(own));
@@ -159,7 +160,7 @@ signer make(const std::string& name, int days, const signer* by) {
   const auto cn = common_name(name);
   require(X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>(cn.c_str()),
                                      -1, -1, 0) == 1,
-          "'" + name + "' cannot stand in a certificate");
+          "'" + name + "' is not a valid certificate subject");
   auto* issuer = by != nullptr ? by->own.get() : own;
   X509_set_issuer_name(own, X509_get_subject_name(issuer));
   extend(own, issuer, NID_basic_constraints, by != nullptr ? "critical,CA:FALSE" : "critical,CA:TRUE");
@@ -170,7 +171,8 @@ signer make(const std::string& name, int days, const signer* by) {
     extend(own, issuer, NID_ext_key_usage, "serverAuth,clientAuth");
     extend(own, issuer, NID_subject_alt_name, (is_address(name) ? "IP:" : "DNS:") + name);
   }
-  require(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0, "it cannot be signed");
+  require(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0,
+          "cannot sign the certificate");
   return made;
 }
 
@@ -178,7 +180,10 @@ void check_names(const std::vector<std::string>& names) {
   for (const auto& name : names) {
     const bool fits =
         !name.empty() && name.find_first_of("/,= \t") == std::string::npos && name[0] != '.' && name != "ca";
-    if (!fits) throw usage_error("certs: '" + name + "' is no name or address of a machine or a client");
+    if (!fits)
+      throw usage_error("certs: '" + name +
+                        "' is not a valid name: give each host name, IP address or client name as a separate argument, "
+                        "without '/', ',', '=', blanks or a leading dot; 'ca' is reserved");
   }
 }
 
@@ -211,15 +216,15 @@ run_command add_certs(CLI::App& app) {
   auto options = std::make_shared<certs_options>();
   auto* command =
       app.add_subcommand("certs",
-                         "Makes certificates for nodes and clients, signed by an authority of your own, which the\n"
-                         "first call makes. Again with a name that is there: a new one in its place.");
+                         "Issues TLS certificates for nodes and clients. The first run creates a CA in the directory.\n"
+                         "To renew a certificate, run the command again with its name.");
   command
       ->add_option("--dir", options->directory,
-                   "for NAME.pem, each with its key, and ca.pem and ca.key of the authority")
+                   "directory for NAME.pem (certificate and key) and the CA's ca.pem and ca.key")
       ->type_name("DIR")
       ->required();
-  command->add_option("--days", options->days, "how long they hold (365)")->type_name("N");
-  command->add_option("name", options->names, "names or addresses of machines, or names of clients")
+  command->add_option("--days", options->days, "validity of the certificates in days (default: 365)")->type_name("N");
+  command->add_option("name", options->names, "host names or IP addresses of nodes, or names of clients")
       ->type_name("NAME")
       ->required();
   return [options] { return certs_command(*options); };
