@@ -82,6 +82,7 @@ class Containers(unittest.TestCase):
     def test_a_node_without_a_quorum_is_alive_and_not_ready(self):
         alive, ready = (self.container[probe]["exec"]["command"] for probe in ("livenessProbe", "readinessProbe"))
         healthy = json.loads(re.search(r"^HEALTHCHECK .*\\\n +CMD (.*)$", CONTAINER, re.M)[1])
+        healthy = ["bash", "-c", (SOURCE / "packaging/container/entrypoint").read_text(), *healthy]  # the image's zkServer.sh
         ensemble = harness.Ensemble(2)
         self.addCleanup(ensemble.close)
         port = str(ensemble.address(1)[1])

@@ -1,6 +1,7 @@
 """The entry point of the image, run as a process with the variables of ZooKeeper's official image."""
 import os
 import pathlib
+import re
 import struct
 import subprocess
 
@@ -32,6 +33,39 @@ class EntryPoint(ZooCfgTest):
         self.assertEqual(done.returncode, 2)
         self.assertIn("ZOO_ENABLE_AUTH=yes", done.stderr)
         self.printed(self.variables(ZOO_ENABLE_AUTH="no"))
+
+    def run_with_own_volume(self, **more):
+        """Without ZOO_DATA_DIR, and with the image's paths moved into the test's directory."""
+        script = ENTRYPOINT.read_text().replace("/var/lib/troupe", f"{self.dir}/volume").replace("/etc/troupe", str(self.dir))
+        script = re.sub(r"/data\b", f"{self.dir}/data", script)
+        self.write('[troupe]\ndata-dir = "volume"\n', "node.conf")
+        done = subprocess.run(["bash", "-c", script, "entrypoint", "--print-config"], capture_output=True, text=True,
+                              stdin=subprocess.DEVNULL, env=self.variables(ZOO_DATA_DIR="", ZOO_ADMINSERVER_ENABLED="", **more))
+        return done.returncode, done.stdout, done.stderr
+
+    def test_removing_the_last_variable_does_not_leave_the_data_behind(self):
+        self.assertEqual(self.run_with_own_volume()[0], 0)
+        (self.dir / "volume/troupe").mkdir(parents=True)
+        self.write("", "volume/troupe/identity")
+        self.assertIn(f'data-dir = "{self.dir}/volume/troupe"', self.run_with_own_volume(JVMFLAGS="-Xmx1g")[1])
+        self.assert_refused(self.run_with_own_volume(), "volume/troupe has the data of an earlier start")
+
+    def test_an_ensemble_of_confluents_image_does_not_become_standalone_nodes(self):
+        for more in {}, {"JVMFLAGS": "-Xmx1g"}:
+            self.assert_refused(self.run_with_own_volume(ZOOKEEPER_SERVER_ID="1", ZOOKEEPER_SERVERS="a:2888:3888;b:2888:3888", **more),
+                                "replace them with ZOO_MY_ID and ZOO_SERVERS")
+
+    def test_a_myid_file_that_overrides_the_variable_is_reported(self):
+        self.assertEqual(self.run_with_own_volume(ZOO_MY_ID="1")[::2], (0, ""))
+        self.assertIn("ZOO_MY_ID=2 is ignored", self.run_with_own_volume(ZOO_MY_ID="2")[2])
+
+    def test_zkserver_status_asks_the_configured_address(self):
+        port = harness.free_ports(1)
+        variables = self.variables(ZOO_SERVERS=f"server.1=localhost:2888:3888;127.0.0.2:{port}")
+        self.launch([ENTRYPOINT], variables)
+        harness.wait_until(lambda: harness.mode_of(("127.0.0.2", port)), "the node serves")
+        (self.dir / "zkServer.sh").symlink_to(ENTRYPOINT)
+        self.assertEqual(subprocess.check_output([self.dir / "zkServer.sh", "status"], env=variables, text=True), "Mode: standalone\n")
 
     def test_a_mounted_zoo_cfg_overrides_the_variables_and_its_java_env_is_run(self):
         (self.dir / "conf").mkdir()
