@@ -502,6 +502,8 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.clients.updates); }},
       {"fsynctime", kind::summary, zookeeper, all, "Writes of the log, each a group of transactions (ms)",
        [](input in) { return value_of(in.stats.log_writes); }},
+      {"sync_processor_queue_flush_time_ms", kind::summary, zookeeper, all, "The same as fsynctime",
+       [](input in) { return value_of(in.stats.log_writes); }},
       {"snapshottime", kind::summary, zookeeper, all, "Writes of checkpoints (ms)",
        [](input in) { return value_of(in.stats.checkpoint_writes); }},
       {"election_time", kind::summary, zookeeper, all, "From the loss of a leader, or the start, until it serves (ms)",

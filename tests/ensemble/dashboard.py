@@ -71,6 +71,10 @@ class Dashboard(harness.EnsembleTest):
         self.wait_for_growth(leader, before, {"diff_count": 1, "snap_count": 0})
         self.wait_for_growth(follower, {}, {"follower_sync_time_count": 1, "dbinittime_count": 1, "startup_txns_loaded_count": 1})
 
+    def test_flushes_of_the_transaction_log_are_timed(self):
+        self.place(self.client(1))
+        harness.wait_until(lambda: self.metrics(1)["sync_processor_queue_flush_time_ms_count"] > 0, "a flush is counted")
+
     def test_the_process_is_described(self):
         now = self.metrics(1)
         for name in ("cpu_seconds_total", "start_time_seconds", "open_fds", "max_fds", "virtual_memory_bytes", "resident_memory_bytes"):
