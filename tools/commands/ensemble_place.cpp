@@ -4,6 +4,7 @@
 #include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
 #include "tools/commands/ensemble_directory.hpp"
+#include "tools/commands/probe.hpp"
 
 namespace troupe::tools {
 
@@ -12,6 +13,19 @@ namespace {
 void prove_by(const node_config& c, client_options& to) {
   if (c.link_secret.empty()) return;
   to.identities.push_back({"operator", peer::operator_token(link_secret_of(c), c.ensemble)});
+}
+
+/// A node that has only a TLS port is called with its own certificate, unless the user has given other files.
+void aim_at_node(const node_config& c, client_options& to) {
+  const auto port = port_of(c, to.tls);
+  to.servers = port.uses_tls() ? port.where.text() : own_address(c);
+  if (!port.uses_tls()) return;
+  // Certificates usually name the machine, and not loopback.
+  if (!port.other_name.empty() && port.other_name != port.where.host)
+    to.servers = endpoint{port.other_name, port.where.port}.text() + "," + to.servers;
+  if (!port.node_tls) return;
+  to.tls.authorities = c.tls.certificate.string();
+  if (to.tls.certificate.empty() && c.tls.key == c.tls.certificate) to.tls.certificate = c.tls.certificate.string();
 }
 
 }  // namespace
@@ -31,7 +45,7 @@ client_options connection_to(const ensemble_place& p) {
     prove_by(nodes.front().config, out);
   } else if (!p.node.empty()) {
     const auto config = config_of(p.node);
-    if (out.servers.empty()) out.servers = own_address(with_known_addresses(config));
+    if (out.servers.empty()) aim_at_node(with_known_addresses(config), out);
     prove_by(config, out);
   }
   if (out.servers.empty())

@@ -14,15 +14,26 @@ namespace troupe::tools {
 struct word_port {
   endpoint where;
   zkclient::client_options::tls_files tls{};
+  /// Used if `tls` is empty: a node's own TLS files. The port must present that node's certificate, or one of its CAs.
+  std::optional<troupe::tls::settings> node_tls{};
+  std::string other_name{};  ///< the port's certificate may be for this host instead
+
+  bool uses_tls() const { return !tls.authorities.empty() || node_tls.has_value(); }
+  /// Another port, asked with the same TLS files.
+  word_port at(const endpoint& address) const { return {address, tls, node_tls}; }
 };
 
 bool is_wildcard(const endpoint&);
 /// A port that listens on all addresses is reached on loopback.
 endpoint on_this_machine(endpoint);
-word_port port_of(const node_config&);
+/// The TLS port if the node has no other, or if the user has given TLS files.
+word_port port_of(const node_config&, const zkclient::client_options::tls_files& given = {});
 
 /// The answer to a four-letter word, limited to 1 MiB; nothing if the node does not answer within `timeout_ms`.
 std::optional<std::string> ask(const word_port&, const std::string& word, int timeout_ms);
+/// Why the port does not answer. Empty if it does.
+std::string problem_of(const word_port&, int timeout_ms);
+bool accepts_connections(const endpoint&, int timeout_ms);
 
 struct node_report {
   std::string mode;  ///< leader, follower, observer, standalone; never empty
