@@ -15,7 +15,7 @@ finding no_backups(const ensemble_view& view) {
   finding found{"backup-not-configured", severity::info, 0, "no backups are configured"};
   found.remedies.push_back(
       {"Add `backup = {to = \"DIRECTORY\"}` to the configuration of every node, and restart one node at a time.",
-       node.restart()});
+       node.safe_restart()});
   return found;
 }
 

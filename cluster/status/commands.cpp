@@ -57,6 +57,10 @@ node_commands::node_commands(const ensemble_view& view, node_id id) : id_(id) {
     const auto other = std::ranges::find_if(view.nodes, [](const auto& one) { return one.deployed.has_value(); });
     if (other != view.nodes.end()) deployed_ = deployed_like(other->deployed.value_or(deployment{}), id);
   }
+  std::vector<node_id> others;
+  for (const auto& member : view.members.members)
+    if (member.id != id) others.push_back(member.id);
+  can_be_spared_ = view.is_serving() && view.members.quorum(others);
   const auto* report = view.report_of(id);
   if (report == nullptr || report->http_address.port == 0) return;
   auto address = report->http_address;
@@ -78,10 +82,24 @@ std::string node_commands::start() const {
   return "troupe node " + config_option();
 }
 
+std::string node_commands::stop() const {
+  switch (deployed_.started_by) {
+    case started_by::troupe_up:
+      return "troupe down --dir=" + shell_word(deployed_.name) + " --node=" + std::to_string(id_);
+    case started_by::systemd:
+      return "systemctl stop " + word_or(deployed_.name, "troupe");
+    case started_by::kubernetes:
+      return {};
+    case started_by::foreground:
+      break;
+  }
+  return "kill " + pid();
+}
+
 std::string node_commands::restart() const {
   switch (deployed_.started_by) {
     case started_by::troupe_up:
-      return "troupe down --dir=" + shell_word(deployed_.name) + " --node=" + std::to_string(id_) + " && " + start();
+      return stop() + " && " + start();
     case started_by::systemd:
       return "systemctl restart " + word_or(deployed_.name, "troupe");
     case started_by::kubernetes:
@@ -90,6 +108,18 @@ std::string node_commands::restart() const {
       break;
   }
   return "kill " + pid() + " && tail --pid=" + pid() + " -f /dev/null && " + start();
+}
+
+std::string node_commands::forced_restart() const {
+  if (deployed_.started_by == started_by::kubernetes) return restart() + " --grace-period=10";
+  // systemd and `troupe down` send SIGKILL by themselves.
+  if (deployed_.started_by != started_by::foreground) return restart();
+  return "kill -KILL " + pid() + " && tail --pid=" + pid() + " -f /dev/null && " + start();
+}
+
+std::string node_commands::safe_restart() const {
+  if (!can_be_spared_) return restart();
+  return for_ensemble("status --safe-to-stop=" + std::to_string(id_)) + " && " + restart();
 }
 
 std::string node_commands::reload() const {

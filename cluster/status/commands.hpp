@@ -19,7 +19,13 @@ class node_commands {
   bool shares_machine_with_all() const { return deployed_.started_by == deployment::kind::troupe_up; }
 
   std::string start() const;
+  /// Empty for a pod, which Kubernetes would start again.
+  std::string stop() const;
   std::string restart() const;
+  /// For a process that does not react to SIGTERM.
+  std::string forced_restart() const;
+  /// For a node that serves: the command does nothing while the quorum needs the node.
+  std::string safe_restart() const;
   std::string reload() const;
   /// Runs a command where the node's files are.
   std::string on_node(const std::string& command) const;
@@ -32,14 +38,15 @@ class node_commands {
   /// Both are quoted, and placeholders if unknown.
   std::string data_dir() const;
   std::string config_file() const;
+  std::string config_option() const;
 
  private:
-  std::string config_option() const;
   std::string pid() const;
 
   node_id id_;
   deployment deployed_;
   std::string http_url_;
+  bool can_be_spared_ = false;  ///< the ensemble serves, and the other voters are a quorum if all of them run
 };
 
 }  // namespace troupe::status

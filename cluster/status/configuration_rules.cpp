@@ -41,15 +41,17 @@ finding outdated_members(const ensemble_view& view, node_id id) {
                     " differs from the ensemble's membership (nodes " + zab::ids_text(view.members) +
                     "). The node depends on the file if it loses its data"};
   found.remedies.push_back({"Write `" + members_setting(view.members, node.deployed().is_zoo_cfg) + "` into " +
-                                node.config_file() + ", and reload the node.",
+                                node.config_file() + (node.deployed().is_zoo_cfg ? ", one entry on each line" : "") +
+                                ", and reload the node.",
                             node.reload()});
   return found;
 }
 
 finding stranger(const ensemble_view& view, node_id id) {
   finding found{"not-a-member", severity::info, id, node_text(id) + " replicates the data, but is not a member"};
+  found.remedies.push_back({"If " + node_text(id) + " was removed, stop it.", node_commands(view, id).stop()});
   found.remedies.push_back(
-      {"Stop it if it was removed. Otherwise add it.",
+      {"If it is new, add it with its peer address.",
        node_commands(view, command_node(view)).for_ensemble("member add " + std::to_string(id) + " HOST:PORT")});
   return found;
 }
@@ -106,7 +108,7 @@ finding held_level(const ensemble_view& view, const node_report& report) {
                     std::to_string(report.max_level) + " of " + std::to_string(report.known_level)};
   found.remedies.push_back(
       {"When you no longer need a rollback, remove max-level from " + node.config_file() + ", and restart the node.",
-       node.restart()});
+       node.safe_restart()});
   return found;
 }
 

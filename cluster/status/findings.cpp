@@ -12,6 +12,23 @@ namespace {
 /// Reports come twice a second. A node that has sent none for so long may hang, although its connection is still open.
 constexpr std::int64_t stale_report_ms = 2000;
 
+bool has_full_disk(const ensemble_view& view, node_id id) {
+  const auto* report = view.report_of(id);
+  return report != nullptr && report->health.disk_space == health::state::critical;
+}
+
+/// `others` is a quorum. Writes are refused when the quorum needs a voter whose disk is full.
+stop_verdict verdict_by_disks(const ensemble_view& view, node_id id, const std::vector<node_id>& others) {
+  std::vector<node_id> full;
+  std::vector<node_id> writable;
+  for (const auto other : others) (has_full_disk(view, other) ? full : writable).push_back(other);
+  const bool writes_go_on = view.members.quorum(writable);
+  if (view.sync_of(id) == sync_state::in_sync && !has_full_disk(view, id)) writable.push_back(id);
+  if (!writes_go_on && view.members.quorum(writable))
+    return {false, "writes would be refused, because the disk is nearly full on " + nodes_text(full)};
+  return {true, "a quorum stays in sync: " + nodes_text(others)};
+}
+
 }  // namespace
 
 node_id command_node(const ensemble_view& view) {
@@ -41,7 +58,7 @@ stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
   auto others = view.voters_in_sync();
   std::erase_if(others,
                 [&](node_id other) { return other == id || view.find(other)->report_age_ms > stale_report_ms; });
-  if (view.members.quorum(others)) return {true, "a quorum stays in sync: " + nodes_text(others)};
+  if (view.members.quorum(others)) return verdict_by_disks(view, id, others);
   std::vector<node_id> lacking;
   for (const auto& member : view.members.members) {
     if (member.id != id && view.members.votes(member.id) && std::ranges::count(others, member.id) == 0)

@@ -35,6 +35,12 @@ sync_state sync_state_of(zab::learner_position::doing what) {
   return what == doing::copying ? sync_state::copying : sync_state::catching_up;
 }
 
+/// A node may list itself with the wildcard address.
+bool is_same_peer_address(const endpoint& listed, const endpoint& actual) {
+  const auto is_any = [](const endpoint& one) { return one.host == "0.0.0.0" || one.host == "::"; };
+  return listed.port == actual.port && (listed.host == actual.host || is_any(listed) || is_any(actual));
+}
+
 bool was_reset(const traffic_totals& before, const traffic_totals& now) {
   return now.reads < before.reads || now.writes < before.writes || now.fsyncs < before.fsyncs ||
          now.read_us < before.read_us || now.write_us < before.write_us || now.fsync_us < before.fsync_us;
@@ -69,8 +75,8 @@ bool differs_from(const zab::membership& listed, const zab::membership& actual) 
   const auto is_listed = [&](const zab::member& one) {
     const auto* found = listed.find(one.id);
     if (found == nullptr) return false;
-    // Host names may differ from node to node, but after a change of members the ports are the ensemble's.
-    if (actual.version != 0 && found->address.port != one.address.port) return false;
+    // Addresses may differ from node to node, but after a change of members they are the ensemble's.
+    if (actual.version != 0 && !is_same_peer_address(found->address, one.address)) return false;
     return found->observer == one.observer && found->weight == one.weight && found->group == one.group;
   };
   return listed.members.size() != actual.members.size() || !std::ranges::all_of(actual.members, is_listed);

@@ -93,28 +93,33 @@ void add_copy_remedies(const ensemble_view& view, const electorate& voters, std:
     if (data == voter_data::copied) to.push_back(confirm_copy(view, id));
 }
 
-void add_recovery(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
+/// An observer may have more transactions than the voters that are left, and so may the backup repository.
+void add_recovery(const ensemble_view& view, std::vector<remedy>& to) {
   const node_report* newest = nullptr;
   std::string all_data;
-  for (const auto id : voters.present) {
-    const auto* report = view.report_of(id);
+  for (const auto& member : view.members.members) {
+    const auto* report = view.report_of(member.id);
     if (report == nullptr || report->last_logged == 0) continue;
     if (newest == nullptr || report->last_logged > newest->last_logged) newest = report;
-    all_data += " --data=" + node_commands(view, id).data_dir();
+    all_data += " --data=" + node_commands(view, member.id).data_dir();
   }
   if (newest == nullptr) return;
   const node_commands node(view, newest->id);
   const std::string condition = "Only if the missing data is gone for good: ";
-  const std::string loss = " Writes that were only in the missing data are lost, and all sessions expire.";
+  std::string loss = " Writes that were only in the missing data are lost, and all sessions expire.";
+  std::string options = " --in-place";
+  if (newest->backups) {
+    options += " " + node.config_option();
+    loss += " If the backup repository has later writes, the command asks you to choose.";
+  }
   if (node.shares_machine_with_all()) {
     to.push_back({condition + "make a new ensemble from the data that is left." + loss,
-                  node.for_ensemble("down") + " && troupe recover" + all_data + " --in-place && " + node.start(),
-                  true});
+                  node.for_ensemble("down") + " && troupe recover" + all_data + options + " && " + node.start(), true});
     return;
   }
   to.push_back({condition + "stop all nodes, run this for " + node_text(newest->id) +
                     ", and start the other nodes with empty data directories." + loss,
-                "troupe recover --data=" + node.data_dir() + " --in-place", true});
+                "troupe recover --data=" + node.data_dir() + options, true});
 }
 
 finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
@@ -123,7 +128,7 @@ finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
   found.summary = view.self != 0 ? node_text(view.self) + " is in contact with only " + count : count + " answer";
   found.summary += "; " + missing_text(view, voters);
   add_start_remedies(view, voters.missing, found.remedies);
-  add_recovery(view, voters, found.remedies);
+  add_recovery(view, found.remedies);
   return found;
 }
 
@@ -140,7 +145,7 @@ finding lack_of_intact_data(const ensemble_view& view, const electorate& voters)
   add_start_remedies(view, voters.missing, found.remedies);
   add_copy_remedies(view, voters, found.remedies);
   if (voters.missing.empty()) found.remedies.push_back({"Restart these nodes with their original data directories."});
-  add_recovery(view, voters, found.remedies);
+  add_recovery(view, found.remedies);
   return found;
 }
 
@@ -205,7 +210,7 @@ void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters
 finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
-  found.remedies.push_back({"If its process hangs, restart it.", node_commands(view, id).restart()});
+  found.remedies.push_back({"If its process hangs, restart it.", node_commands(view, id).forced_restart()});
   found.remedies.push_back(
       {"If its machine is gone for good, start a replacement with an empty data directory, or remove the node.",
        node_commands(view, command_node(view)).for_ensemble("member remove " + std::to_string(id))});
@@ -238,7 +243,7 @@ std::optional<finding> node_behind(const ensemble_view& view, node_id id) {
                                          : " runs, but does not follow the leader, " + node_text(view.leader()));
     found.remedies.push_back(
         {"If this lasts, check its connection to the leader and its recent events.", node.for_http_port("why")});
-    found.remedies.push_back({"If it hangs, restart it.", node.restart()});
+    found.remedies.push_back({"If it hangs, restart it.", node.forced_restart()});
   } else {
     return std::nullopt;
   }

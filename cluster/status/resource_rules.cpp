@@ -43,7 +43,7 @@ finding low_memory(const node_report& report, const node_commands& node) {
   if (report.health.memory == health::state::critical) found.summary += ", so new znodes or watches are refused";
   found.remedies.push_back(
       {"Raise `memory` in " + node.config_file() + ", or the limit of its container, and restart the node.",
-       node.restart()});
+       node.safe_restart()});
   found.remedies.push_back({"Or find the clients that create the znodes and watches.", node.for_http_port("top")});
   return found;
 }

@@ -16,6 +16,15 @@ endpoint reachable_address(endpoint address, const zab::member* member) {
   return address;
 }
 
+/// A finding that a graver failure hides is not resolved.
+bool is_hidden(const finding& found, const ensemble_view& view) {
+  if (!view.is_serving() && !view.is_mirroring()) return true;
+  if (found.node != 0) return view.find(found.node) != nullptr && view.is_down(found.node);
+  const bool needs_all_nodes =
+      found.id == "mixed-releases" || (found.id.starts_with("backup-") && view.backups() == nullptr);
+  return needs_all_nodes && !std::ranges::all_of(view.nodes, &node_entry::connected);
+}
+
 }  // namespace
 
 void tracker::on_report(node_id from, node_report report, std::int64_t now_ms) {
@@ -95,7 +104,8 @@ void tracker::track(effects& fx, std::int64_t now_ms) {
     tracked.logged_level = found.level;
   }
   for (auto place = findings_.begin(); place != findings_.end();) {
-    const auto& tracked = place->second;
+    auto& tracked = place->second;
+    if (tracked.logged_ms && is_hidden(tracked.last, fx.status.view)) tracked.last_seen_ms = now_ms;
     const auto absent_ms = now_ms - tracked.last_seen_ms;
     // Two short spells, such as two elections in a row, do not add up to one that is logged.
     if (absent_ms == 0 || (tracked.logged_ms && absent_ms < settle_ms)) {

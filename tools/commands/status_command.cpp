@@ -14,6 +14,7 @@
 #include "actors/admin/status_json.hpp"
 #include "base/clock.hpp"
 #include "cluster/status/findings.hpp"
+#include "cluster/status/fresh_reports.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/status_survey.hpp"
 #include "tools/commands/status_text.hpp"
@@ -52,12 +53,25 @@ int print_status(const status_options& options) {
   return std::cout && passes ? 0 : 1;
 }
 
+/// A voter whose machine has just stopped still looks healthy, so only reports that are sent from now on count.
+status::stop_verdict confirm_safe_to_stop(const status_source& source, const status::ensemble_view& first, node_id id) {
+  constexpr auto pause = std::chrono::milliseconds(600);
+  constexpr int max_attempts = 8;
+  status::stop_verdict verdict;
+  for (int attempt = 0; attempt < max_attempts && !verdict.safe; ++attempt) {
+    std::this_thread::sleep_for(pause);
+    verdict = status::safe_to_stop(status::with_fresh_reports(survey_ensemble(source).now.view, first), id);
+  }
+  return verdict;
+}
+
 int check_safe_to_stop(const status_options& options, int id) {
   const auto view = survey_ensemble(options.source).now.view;
   if (view.find(static_cast<node_id>(id)) == nullptr)
     throw usage_error("--safe-to-stop: the ensemble has no node " + std::to_string(id) + "; its members are " +
                       zab::ids_text(view.members));
-  const auto verdict = status::safe_to_stop(view, static_cast<node_id>(id));
+  auto verdict = status::safe_to_stop(view, static_cast<node_id>(id));
+  if (verdict.safe) verdict = confirm_safe_to_stop(options.source, view, static_cast<node_id>(id));
   std::cout << "node " << id << (verdict.safe ? " is" : " is not") << " safe to stop: " << verdict.reason << std::endl;
   return std::cout && verdict.safe ? 0 : 1;
 }

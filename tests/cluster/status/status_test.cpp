@@ -7,6 +7,7 @@
 #include "cluster/status/codec.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/findings.hpp"
+#include "cluster/status/fresh_reports.hpp"
 #include "cluster/status/own_report.hpp"
 #include "cluster/status/tracker.hpp"
 
@@ -102,6 +103,55 @@ TEST_CASE("weights decide what is safe to stop, and a voter whose reports have s
   CHECK(safe_to_stop(s.view, 2).safe);
   s.view.find(1)->report_age_ms = 2001;
   CHECK_FALSE(safe_to_stop(s.view, 2).safe);
+}
+
+TEST_CASE("a voter counts for a stop only with a report that it has sent after the question") {
+  scene s;
+  s.view.find(2)->report_age_ms = 400;
+  const auto asked = s.view;
+  s.report(3).uptime_ms += 1000;
+  s.report(2).uptime_ms += 1000;
+  CHECK_FALSE(safe_to_stop(with_fresh_reports(s.view, asked), 1).safe);
+  s.report(2).uptime_ms += 500;
+  CHECK(safe_to_stop(with_fresh_reports(s.view, asked), 1).safe);
+}
+
+TEST_CASE("a stop that would make the quorum depend on a full disk is not safe, unless writes are refused already") {
+  scene s;
+  s.report(2).health.disk_space = health::state::critical;
+  CHECK_FALSE(safe_to_stop(s.view, 1).safe);
+  CHECK(safe_to_stop(s.view, 2).safe);
+  s.report(1).health.disk_space = health::state::critical;
+  CHECK(safe_to_stop(s.view, 1).safe);
+}
+
+TEST_CASE("a remedy restarts a serving node only if that is safe, unless it can never be") {
+  CHECK(node_commands(scene().view, 1).safe_restart() ==
+        "troupe status --safe-to-stop=1 --config-file=/etc/troupe/node.conf && systemctl restart troupe");
+  CHECK(node_commands(scene(2).view, 1).safe_restart() == "systemctl restart troupe");
+}
+
+TEST_CASE("a recovery starts from an observer that has more than the voters, and looks at the backups") {
+  scene s(4);
+  s.view.members.members[1].observer = true;
+  s.lose_leader();
+  s.stop(3);
+  s.stop(4);
+  s.report(2).last_logged += 1;
+  const auto recovery = s.first().remedies.back();
+  CHECK(recovery.text.find("run this for node 2") != std::string::npos);
+  CHECK(recovery.command == "troupe recover --data=/var/lib/troupe --in-place --config-file=/etc/troupe/node.conf");
+}
+
+TEST_CASE("a file with the former host of a moved node differs from the membership") {
+  auto listed = scene().view.members;
+  auto actual = listed;
+  actual.members[2].address.host = "zoo9";
+  CHECK_FALSE(differs_from(listed, actual));
+  actual.version = make_zxid(1, 5);
+  CHECK(differs_from(listed, actual));
+  listed.members[2].address.host = "0.0.0.0";
+  CHECK_FALSE(differs_from(listed, actual));
 }
 
 TEST_CASE("two voters and an observer are advised to promote it") {
@@ -302,6 +352,33 @@ TEST_CASE("the tracker logs a finding once it lasts, repeats it rarely, and keep
   local.own.role = node_role::follower;
   CHECK(lines_between(67'500, 72'000) == 0);
   CHECK(lines_between(72'000, 200'000) == 1);
+}
+
+TEST_CASE("the tracker does not log a finding as resolved while a graver failure hides it") {
+  scene s;
+  s.report(2).health.disk_space = health::state::warning;
+  tracker node("troupe");
+  local_state local{s.report(1), s.view.members, {{.id = 2, .connected = true}, {.id = 3, .connected = true}}};
+  std::int64_t now_ms = 0;
+  const auto resolved_soon = [&] {
+    names resolved;
+    for (int i = 0; i < 30; ++i) {
+      now_ms += 500;
+      node.on_report(2, s.report(2), now_ms);
+      for (const auto& notice : node.update(local, now_ms, now_ms).log)
+        if (notice.what == tracker::notice::kind::resolved) resolved.push_back(notice.about.id);
+    }
+    return resolved;
+  };
+  CHECK(resolved_soon().empty());
+  local.contacts[0].connected = false;
+  CHECK(resolved_soon().empty());
+  local.own.role = node_role::looking;
+  CHECK(resolved_soon().empty());
+  local.own.role = node_role::follower;
+  local.contacts[0].connected = true;
+  s.report(2).health.disk_space = health::state::ok;
+  CHECK(resolved_soon() == names{"disk-low", "no-fault-tolerance", "no-quorum", "node-down"});
 }
 
 TEST_CASE("the tracker forgets the report of a peer that has disconnected, but not how to start it") {
