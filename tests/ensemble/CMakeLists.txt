@@ -18,6 +18,8 @@ if(TARGET troupe)
           protocol_corners clickhouse dashboard)
     troupe_python_test(ensemble ${program}.py)
   endforeach()
+  troupe_python_test(ensemble replacing.py)
+  troupe_python_test(ensemble status_command.py)
   troupe_python_test(ensemble work_budgets.py)
   if(NOT TROUPE_SANITIZE)  # a sanitizer must be the first library of a process, and it multiplies the memory
     troupe_python_test(ensemble memory_limit.py)

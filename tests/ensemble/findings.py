@@ -218,6 +218,17 @@ class Quorum(FindingTest):
         self.wait_until_gone("no-fault-tolerance")
         self.wait_until_gone("not-a-member")
 
+    def test_an_observer_may_stop_and_is_promoted_where_voters_are_short(self):
+        e = self.start()
+        e.tool("member", "remove", "3", self.place)
+        self.wait_for_finding("not-a-member")
+        e.tool("member", "add", "3", "127.0.0.1:%d" % (e.base_port + 502), "--observer", self.place)
+        self.place = "--config-file=" + e.path(3, "node.conf")
+        self.wait_for(lambda: self.status()["nodes"][2]["role"] == "observer" and self.safe_to_stop(3) == 0, "the observer may stop")
+        self.assertEqual(self.safe_to_stop(1), 1)
+        self.run_remedy(self.wait_for_finding("no-fault-tolerance"), "observer")
+        self.wait_until_gone("no-fault-tolerance")
+
     def put_proxy_between(self, caller, callee):
         file = pathlib.Path(self.ensemble.path(caller, "node.conf"))
         port = re.search(r'id = %d, address = "127.0.0.1:(\d+)"' % callee, file.read_text())[1]
@@ -262,6 +273,7 @@ class Quorum(FindingTest):
             proxy.target = ("127.0.0.1", harness.free_ports(1))
         e.kill(1)
         e.restart(1)
+        self.wait_for(lambda: harness.four_letter_word(e.address(1), "ruok"), "node 1 answers")
         self.place = "--config-file=" + e.path(1, "node.conf")
         finding = self.wait_for_finding("node-not-serving", "does not follow the leader, node 3")
         self.assertIsNone(self.find("no-quorum"), "its peer reports the leader")
@@ -363,6 +375,15 @@ class Configuration(FindingTest):
         self.run_remedy(finding)
         self.wait_until_gone("feature-level-held")
 
+    def test_a_remedy_does_not_restart_a_node_that_the_quorum_needs(self):
+        e = self.start(max_level=4)
+        down, needed = e.followers()
+        finding = self.wait_for_finding("feature-level-held", "node %d" % needed)
+        e.kill(down)
+        pid = e.pid(needed)
+        self.assertIn("not safe to stop", self.run_remedy(finding, check=False))
+        self.assertEqual(e.pid(needed), pid)
+
 
 class Backups(FindingTest):
     def setUp(self):
@@ -407,6 +428,25 @@ class Backups(FindingTest):
         self.run_remedy(self.wait_for_finding("backup-failing", "the repository is missing"), "lost for good")
         self.wait_until_gone("backup-failing")
 
+    def test_a_recovery_does_not_silently_drop_writes_that_the_repository_has(self):
+        e = self.start(backup='{to = "%s", archive-every = 200ms}' % self.repository)
+        self.write("/early")
+        e.kill(3)
+        e.wait_for_all([1, 2])
+        self.write("/late")
+        self.wait_until_archived()
+        e.down()
+        for node in (1, 2):
+            shutil.rmtree(e.data(node))
+        e.restart(3)
+        finding = self.wait_for_finding("no-quorum", "only 1 of 3")
+        self.assertIn("--use=repository", self.run_remedy(finding, "gone for good", check=False))
+        recovery = finding["remedies"][-1]
+        recovery["command"] = recovery["command"].replace("--in-place", "--in-place --use=repository")
+        self.run_remedy(finding, "gone for good")
+        self.wait_until_gone("no-quorum")
+        self.assertTrue(self.client().exists("/late"))
+
     def test_a_gap_goes_with_the_backups_before_it(self):
         self.start(1, backup='{to = "%s", archive-every = 200ms, verify-every = 2s}' % self.repository, snapshot_distance=2)
         for name in "abc":
@@ -419,46 +459,6 @@ class Backups(FindingTest):
         self.wait_for(lambda: len(list(self.repository.glob("*-*.json"))) > 1, "a new base backup follows the gap")
         self.run_remedy(finding, "removes all but the newest")
         self.wait_until_gone("backup-gap")
-
-
-class Command(FindingTest):
-    def roles(self, *options):
-        return sorted(node["role"] for node in self.status(*options)["nodes"])
-
-    def test_every_way_to_name_the_ensemble_shows_all_nodes(self):
-        e = self.start()
-        follower = e.followers()[0]
-        config = "--config-file=" + e.path(follower, "node.conf")
-        for options in ([config], ["--server=" + e.host(follower)], ["--server=" + e.connect + "/chroot"]):
-            self.wait_for(lambda o=options: all(node["reports"] for node in self.status(*o)["nodes"]), "all have reported")
-            self.assertEqual(self.roles(*options), ["follower", "follower", "leader"])
-            self.assertEqual(harness.run("status", "--strict", *options)[0], 0)
-        without_options = subprocess.run([harness.EXECUTABLE, "status"], env=dict(os.environ, TROUPE_OPTIONS=config),
-                                         capture_output=True, text=True, check=True)
-        self.assertIn(e.host(e.leader()), without_options.stdout)
-        self.assertEqual(harness.run("status", config, "--safe-to-stop=9")[0], 2)
-
-        with subprocess.Popen([harness.EXECUTABLE, "status", config, "--watch", "--json"], stdout=subprocess.PIPE) as watch:
-            self.addCleanup(watch.kill)
-            times = [json.loads(watch.stdout.readline())["now_ms"] for _ in range(2)]
-            watch.kill()
-        self.assertLess(*times)
-
-        e.down()
-        self.assertEqual(self.roles(config), ["down"] * 3)
-        self.assertEqual(harness.run("status", config)[0], 1)
-        code, _, err = harness.run("status", "--server=" + e.connect)
-        self.assertEqual(code, 1)
-        self.assertIn("no node answers", err)
-
-    def test_with_only_srvr_allowed_the_http_port_or_the_roles_remain(self):
-        e = self.start(four_letter_words='["srvr"]')
-        config = "--config-file=" + e.path(1, "node.conf")
-        self.wait_for(lambda: all(node["reports"] for node in self.status(config)["nodes"]), "the HTTP port has all reports")
-        self.assertEqual(self.roles("--server=" + e.connect), ["follower", "follower", "leader"])
-        code, _, err = harness.run("status", "--server=" + e.connect)
-        self.assertEqual(code, 0)
-        self.assertIn("lacks diag", err)
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@
 #include "base/clock.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
+#include "cluster/status/wording.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "tools/commands/ensemble_directory.hpp"
 #include "tools/commands/probe.hpp"
@@ -209,10 +210,10 @@ std::optional<node_report> probe_with_metrics(const word_port& port) {
 bool is_loopback(const std::string& host) { return host.starts_with("127.") || host == "::1" || host == "localhost"; }
 
 /// Asks the nodes that have sent no report: those of earlier releases, or all if no node has given its status.
-void probe_unreported_nodes(status::ensemble_view& view, const status_source& source) {
+void probe_unreported_nodes(status::ensemble_view& view, const word_port& access) {
   std::map<node_id, std::string> silent;
   for (const auto& entry : view.nodes) {
-    const word_port port{entry.client_address, source.tls};
+    const auto port = entry.client_address == access.where ? access : access.at(entry.client_address);
     if (entry.report || !entry.connected || port.where.port == 0) continue;
     const auto* member = view.members.find(entry.id);
     const bool is_remote = member != nullptr && member->address.port != 0 && !is_loopback(member->address.host);
@@ -229,10 +230,11 @@ void probe_unreported_nodes(status::ensemble_view& view, const status_source& so
 
 /// `name`: of the ensemble, or empty.
 optional_status fetch_from_any(const std::vector<endpoint>& addresses, const std::string& name,
-                               const status_source& source, optional_status best) {
+                               const word_port& access) {
+  optional_status best;
   for (const auto& address : addresses) {
     if (best && best->view.is_serving()) break;
-    const word_port port{address, source.tls};
+    const auto port = access.at(address);
     if (!ask(port, "ruok", word_timeout_ms)) continue;
     const auto fetched = fetch_by_word(port, probe_with_metrics(port));
     if (fetched && (name.empty() || fetched->view.name == name)) keep_better(best, fetched);
@@ -240,17 +242,16 @@ optional_status fetch_from_any(const std::vector<endpoint>& addresses, const std
   return best;
 }
 
-surveyed_ensemble complete_survey(status::ensemble_status now, const status_source& source) {
+surveyed_ensemble complete_survey(status::ensemble_status now, const word_port& access) {
   surveyed_ensemble result{std::move(now), {}, {}};
   auto& view = result.now.view;
-  probe_unreported_nodes(view, source);
+  probe_unreported_nodes(view, access);
   for (const auto& node : view.nodes) {
     if (node.report && node.report->is_complete()) result.pids[node.id] = static_cast<pid_t>(node.report->deployed.pid);
     if (view.self == 0 && node.report) {
       result.remark =
           "no node has sent the ensemble's status, so this shows only roles and zxids: the nodes run an earlier "
-          "release, "
-          "or `four-letter-words` lacks diag";
+          "release, or `four-letter-words` lacks diag";
     }
   }
   return result;
@@ -267,14 +268,27 @@ std::vector<endpoint> parse_servers(const std::string& servers) {
   return addresses;
 }
 
+std::string no_answer_text(const std::vector<endpoint>& addresses, const word_port& access) {
+  std::vector<std::string> parts;
+  parts.reserve(addresses.size());
+  for (const auto& address : addresses) {
+    const auto problem = problem_of(address == access.where ? access : access.at(address), word_timeout_ms);
+    parts.push_back(address.text() + (problem.empty() ? "" : " (" + problem + ")"));
+  }
+  return "no node answers at " + status::joined(parts, ", ") +
+         ". Name the client port of a running node with --server; a port with TLS needs --tls-ca=FILE, and perhaps "
+         "--tls-certificate=FILE";
+}
+
 surveyed_ensemble survey_servers(const status_source& source) {
   const auto addresses = parse_servers(source.servers);
-  if (auto fetched = fetch_from_any(addresses, {}, source, {})) return complete_survey(std::move(*fetched), source);
+  const word_port access{{}, source.tls};
+  if (auto fetched = fetch_from_any(addresses, {}, access)) return complete_survey(std::move(*fetched), access);
   zab::membership members;
   std::map<node_id, endpoint> answering;
   std::vector<zab::member> by_position;
   for (const auto& address : addresses) {
-    const auto identity = identify({address, source.tls}, word_timeout_ms);
+    const auto identity = identify(access.at(address), word_timeout_ms);
     const auto position = static_cast<node_id>(by_position.size() + 1);
     const auto id = identity && identity->id != 0 ? identity->id : position;
     by_position.push_back({.id = id, .clients = address});
@@ -282,14 +296,11 @@ surveyed_ensemble survey_servers(const status_source& source) {
     answering[id] = address;
     if (!identity->members.empty()) members.members = identity->members;
   }
-  if (answering.empty())
-    throw std::runtime_error("no node answers at " + source.servers +
-                             (source.tls.authorities.empty() ? "; a port with TLS needs --tls-ca=FILE"
-                                                             : "; check --tls-ca and --tls-certificate"));
+  if (answering.empty()) throw std::runtime_error(no_answer_text(addresses, access));
   if (members.members.empty()) members.members = by_position;
   auto made = status_without_reports({}, members);
   for (const auto& [id, address] : answering) entry_for(made.view, id).client_address = address;
-  return complete_survey(std::move(made), source);
+  return complete_survey(std::move(made), access);
 }
 
 /// The client ports of the other members are those that they have announced, or else the same as this node's.
@@ -307,12 +318,27 @@ zab::membership members_with_client_ports(const node_config& config, std::uint16
   return members;
 }
 
-surveyed_ensemble survey_configured_node(status_source source) {
+/// Silent client ports do not prove an outage: they may be guessed, closed to this machine, or need another certificate.
+void require_evidence(const status::ensemble_view& view, const word_port& access) {
+  if (std::ranges::any_of(view.nodes, [](const auto& node) { return node.report.has_value(); })) return;
+  std::vector<node_id> running;
+  std::vector<endpoint> asked;
+  for (const auto& member : view.members.members) {
+    if (accepts_connections(member.address.port != 0 ? member.address : member.clients, word_timeout_ms))
+      running.push_back(member.id);
+    if (std::ranges::count(asked, member.clients) == 0) asked.push_back(member.clients);
+  }
+  if (running.empty()) return;
+  throw std::runtime_error("the state of the ensemble is unknown: " + status::nodes_text(running) +
+                           (running.size() == 1 ? " seems" : " seem") + " to run, but " +
+                           no_answer_text(asked, access));
+}
+
+surveyed_ensemble survey_configured_node(const status_source& source) {
   const auto config = with_known_addresses(config_of(source.node));
-  auto own = port_of(config).where;
-  const bool uses_tls_port = config.secure_client_port != 0 && (own.port == 0 || !source.tls.authorities.empty());
-  if (uses_tls_port) own = on_this_machine({config.secure_client_address, config.secure_client_port});
-  auto best = fetch_by_word({own, source.tls}, probe_with_metrics({own, source.tls}));
+  const auto access = port_of(config, source.tls);
+  const auto& own = access.where;
+  auto best = fetch_by_word(access, probe_with_metrics(access));
   if (!best) best = fetch_by_http(config, source);
 
   auto members = members_with_client_ports(config, own.port);
@@ -320,10 +346,10 @@ surveyed_ensemble survey_configured_node(status_source source) {
   for (auto& member : members.members) {
     if (member.id == config.id)
       member.clients = own;
-    else
+    else if (member.clients != own)
       others.push_back(member.clients);
   }
-  if (!best) best = fetch_from_any(others, config.ensemble, source, {});
+  if (!best) best = fetch_from_any(others, config.ensemble, access);
   auto now = best.value_or(status_without_reports(config.ensemble, members));
   if (auto* entry = now.view.find(config.id); entry != nullptr && !entry->deployed) {
     const bool is_service =
@@ -334,7 +360,9 @@ surveyed_ensemble survey_configured_node(status_source source) {
         .is_zoo_cfg = !source.node.zoo_cfg.empty(),
         .data_dir = config.data_dir.string()};
   }
-  return complete_survey(std::move(now), source);
+  auto result = complete_survey(std::move(now), access);
+  require_evidence(result.now.view, access);
+  return result;
 }
 
 /// The value of TROUPE_OPTIONS, from which the systemd service takes its configuration file.
@@ -343,25 +371,16 @@ std::string service_options() {
   std::string options = "--config-file=/etc/troupe/node.conf";
   std::ifstream defaults("/etc/default/troupe");
   for (std::string line; std::getline(defaults, line);)
-    if (line.starts_with("TROUPE_OPTIONS=")) options = line;
+    if (line.starts_with("TROUPE_OPTIONS=")) options = line.substr(line.find('=') + 1);
   return options;
 }
 
 /// Falls back to the default client port if the service has no configuration that this user can read.
 status_source with_local_node(status_source source) {
-  auto options = service_options();
-  std::erase_if(options, [](char c) { return c == '"' || c == '\''; });
-  const auto value_of_flag = [&](const std::string& flag) {
-    const auto at = options.find(flag);
-    if (at == std::string::npos) return std::string();
-    const auto begin = at + flag.size();
-    return options.substr(begin, options.find(' ', begin) - begin);
-  };
-  source.node.config_file = value_of_flag("--config-file=");
-  source.node.zoo_cfg = value_of_flag("--zoo-cfg=");
-  if (::access(source.node.file().c_str(), R_OK) == 0) return source;
-  source.node = {};
-  source.servers = "127.0.0.1:2181";
+  auto local = local_node_source();
+  local.settings.insert(local.settings.end(), source.node.settings.begin(), source.node.settings.end());
+  source.node = std::move(local);
+  if (source.node.empty()) source.servers = "127.0.0.1:2181";
   return source;
 }
 
@@ -373,6 +392,26 @@ surveyed_ensemble survey_source(const status_source& source) {
 }
 
 }  // namespace
+
+node_source local_node_source() {
+  auto options = service_options();
+  std::erase_if(options, [](char c) { return c == '"' || c == '\''; });
+  node_source found;
+  std::istringstream words(options);
+  for (std::string word; words >> word;) {
+    const auto flag = word.substr(0, word.find('='));
+    if (flag != "--config-file" && flag != "--zoo-cfg" && flag != "--set") continue;
+    std::string value;
+    if (flag == word)
+      words >> value;
+    else
+      value = word.substr(flag.size() + 1);
+    if (flag == "--config-file") found.config_file = value;
+    if (flag == "--zoo-cfg") found.zoo_cfg = value;
+    if (flag == "--set") found.settings.push_back(value);
+  }
+  return ::access(found.file().c_str(), R_OK) == 0 ? found : node_source{};
+}
 
 surveyed_ensemble survey_ensemble(const status_source& source) {
   auto result = survey_source(source);

@@ -29,8 +29,11 @@ struct surveyed_ensemble {
   std::string remark;             ///< why the status is incomplete; empty if it is not
 };
 
-/// Throws usage_error for a wrong source, and std::runtime_error if not even the members are known.
+/// Throws usage_error for a wrong source, and std::runtime_error if the state cannot be found out.
 surveyed_ensemble survey_ensemble(const status_source&);
+
+/// The configuration of this machine's service. Empty if there is none that this user can read.
+node_source local_node_source();
 
 /// With its findings. Nothing if the port does not answer, or its release has no status.
 std::optional<status::ensemble_status> fetch_status(const asked_node&);

@@ -12,6 +12,7 @@
 #include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/http_nodes.hpp"
+#include "tools/commands/probe.hpp"
 #include "tools/commands/status_text.hpp"
 
 namespace troupe::tools {
@@ -21,6 +22,7 @@ struct why_options {
   std::string session;  ///< as clients and logs print it; empty: whatever happened
   bool slow = false;    ///< in its place: requests that were slow
   http_nodes nodes;
+  node_source node;
 };
 
 struct told_event {
@@ -84,13 +86,26 @@ void print_current_findings(const std::vector<asked_node>& nodes) {
   if (best) std::cout << findings_text(best->findings, best->view.now_ms);
 }
 
+std::vector<asked_node> nodes_for_why(const why_options& options) {
+  const bool names_ports = !options.nodes.directory.empty() || !options.nodes.addresses.empty();
+  if (names_ports && !options.node.empty())
+    throw usage_error("give a configuration file, or --dir and --node, not both");
+  const auto source = names_ports || !options.node.empty() ? options.node : local_node_source();
+  if (source.empty()) return nodes_of(options.nodes);
+  const auto config = config_of(source);
+  if (config.http_port == 0)
+    throw usage_error("the node has no HTTP port: set http-port in " + source.file().string() +
+                      ", or read its server log. `troupe status` lists the findings without that port");
+  return {{on_this_machine({config.http_address, config.http_port}), config.http_tls, options.nodes.authorities}};
+}
+
 /// Exit code 1: nothing is known, or a node did not answer.
 int why_command(const why_options& options) {
   const auto question = question_of(options);
   std::vector<told_event> events;
   std::vector<asked_node> answering;
   bool all_answered = true;
-  for (const auto& where : nodes_of(options.nodes)) {
+  for (const auto& where : nodes_for_why(options)) {
     const auto wrong = ask_why(where, question, events);
     if (wrong.empty()) {
       answering.push_back(where);
@@ -124,6 +139,8 @@ run_command add_why(CLI::App& app) {
       ->type_name("SESSION");
   command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");
   add_http_nodes_options(*command, options->nodes);
+  add_node_source_options(*command, options->node,
+                          "asks the node with this configuration (default: that of this machine)");
   return [options] { return why_command(*options); };
 }
 
