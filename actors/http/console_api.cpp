@@ -43,28 +43,29 @@ console_answer failure(int status, const std::string& why) { return answer_with(
 /// In the words of somebody who looks at a page.
 console_answer refusal(zk::err error, const std::string& path) {
   if (error == commit::not_authenticated)
-    return failure(403, "this ensemble serves only those who have signed in (enforce-auth-schemes)");
+    return failure(403, "this ensemble requires authentication (enforce-auth-schemes): sign in");
   switch (error) {
     case zk::err::not_read_only:
-      return failure(503, "this node has no leader: it only reads until a majority of the voters run");
+      return failure(503, "this node has no leader, so it is read-only; the overview shows the reason");
     case zk::err::system_error:
-      return failure(507, "the leader refuses writes, as it does when its disk is full: `troupe why` says so");
+      return failure(507, "the ensemble refuses writes, usually for lack of disk space or memory; see the overview");
     case zk::err::no_node:
       return failure(404, "there is no znode " + path);
     case zk::err::no_auth:
-      return failure(403, "you may not do this with " + path + ": sign in as somebody whom its ACL allows it");
+      return failure(403, "permission denied for " + path + ": sign in as a user that the ACL allows");
     case zk::err::bad_version:
-      return failure(409, path + " was changed by somebody else in the meantime: refresh it");
+      return failure(409, path + " was changed by another client: refresh it");
     case zk::err::node_exists:
-      return failure(409, path + " exists already");
+      return failure(409, path + " already exists");
     case zk::err::not_empty:
       return failure(409, path + " has children: delete them first");
     case zk::err::no_children_for_ephemerals:
       return failure(409, "an ephemeral znode cannot have children");
     case zk::err::bad_arguments:
       return failure(
-          400, "'" + path +
-                   "' is no path for this: one begins with /, does not end with it, and has no empty name, . or ..");
+          400,
+          "'" + path +
+              "' is not a valid path here: a path begins with /, does not end with /, and has no empty name, . or ..");
     case zk::err::invalid_acl:
       return failure(400,
                      "the ACL is not valid: it needs an entry, a digest id is user:hash, an ip id is an address or a "
@@ -72,9 +73,9 @@ console_answer refusal(zk::err error, const std::string& path) {
     case zk::err::quota_exceeded:
       return failure(409, "a quota or a limit is reached");
     case zk::err::operation_timeout:
-      return failure(503, "the node had no time for this with " + path + ": try again");
+      return failure(503, "the node is too busy for the request for " + path + ": try again");
     default:
-      return failure(502, fmt::format("the node refused it with error {}", static_cast<std::int32_t>(error)));
+      return failure(502, fmt::format("the node refused the request with error {}", static_cast<std::int32_t>(error)));
   }
 }
 

@@ -48,7 +48,7 @@ json member_of(const zab::member& who, const console_context& c, const other_nod
 }
 
 void require_serving(const admin::node_view& node) {
-  if (!node.serves_clients()) throw no_answer("this node serves nobody");
+  if (!node.serves_clients()) throw no_answer("this node is not serving clients");
 }
 
 json metrics_json(const admin::node_view& node) {

@@ -231,7 +231,7 @@ class HttpPort(harness.EnsembleTest):
         self.assertEqual(base64.b64decode(seen["data"]), b"one")
         client.set(path, b"two")
         refused = self.json(CONSOLE + "set", path=path, version=seen["stat"]["version"], body=b"three", status=409)
-        self.assertIn("changed by somebody else", refused["error"])
+        self.assertIn("changed by another client", refused["error"])
         self.json(CONSOLE + "set", path=path, version="undefined", body=b"three", status=400)
         self.assertEqual(client.get(path)[0], b"two")
         self.json(CONSOLE + "delete", path=path, version=1, body=b"")
@@ -422,7 +422,7 @@ class WithoutQuorum(harness.EnsembleTest):
         harness.wait_until(lambda: harness.four_letter_word(self.ensemble.address(1), "isro") == "ro", "the node only reads")
         self.assertTrue(self.json("/commands/isro")["read_only"])
         self.assertIn("stat", self.json(CONSOLE + "znode", path="/"))
-        self.assertIn("it only reads", self.json(CONSOLE + "create", path="/x", body=b"", status=503)["error"])
+        self.assertIn("it is read-only", self.json(CONSOLE + "create", path="/x", body=b"", status=503)["error"])
 
 
 @harness.needs_processes
@@ -434,7 +434,7 @@ class OnlyForThoseWhoSignIn(harness.EnsembleTest):
 
     def test_the_console_says_so(self):
         for question in ("znode", "children", "changes"):
-            self.assertIn("only those who have signed in", self.json(CONSOLE + question, path="/", status=403)["error"])
+            self.assertIn("requires authentication", self.json(CONSOLE + question, path="/", status=403)["error"])
             self.json(CONSOLE + question, path="/", user="ann:apple")
 
 

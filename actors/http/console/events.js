@@ -1,5 +1,5 @@
 // The node's recent events, as in `troupe why`: its own, slow requests, or those of one session.
-import { button, card, choice, empty, heading, later, make, remark, sessionLink } from "./dom.js";
+import { button, card, choice, code, empty, heading, later, make, remark, sessionLink } from "./dom.js";
 import { exactMoment } from "./format.js";
 import { read, why } from "./api.js";
 import { connectionTable, pathsOf, whyNotListed } from "./connections.js";
@@ -12,7 +12,7 @@ async function eventList(question, nothing) {
   });
   return [items.length ? make("ul", { class: "events" }, ...items) : empty(nothing),
     remark(`These are the events of node ${node} in the last 15 minutes, newest first. Only the leader records that a session expired, and ` +
-      "only a client's own node records its connection. troupe why asks all nodes.")];
+      "only a client's own node records its connection. ", code("troupe why"), " can merge the events of all nodes.")];
 }
 
 async function presence(session) {

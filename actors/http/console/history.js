@@ -47,9 +47,11 @@ export async function undeleteHelp(path) {
   while (parentOf(top) !== "/" && await isMissing(parentOf(top))) top = parentOf(top);
   const [history, { configured }, { node }] = await Promise.all([historyOf(top).catch(() => []), read("backups"), latest.overview ?? read("overview")]);
   const server = node.clients_at.replace(/^(0\.0\.0\.0|\[::\]):/, "127.0.0.1:");
+  // Port 0: the node has only a TLS port.
+  const connection = server.endsWith(":0") ? "--server=HOST:TLS-PORT --tls-authorities=FILE --tls-certificate=FILE" : shellWord("--server=" + server);
   const help = configured
     ? [remark("If ", code(top), ` was deleted, this command on the machine of node ${node.id} restores it with its subtree:`),
-      command(`troupe undelete ${shellWord(top)} ${configOption()} ${shellWord("--server=" + server)}`)]
+      command(`troupe undelete ${shellWord(top)} ${configOption()} ${connection}`)]
     : [remark(code("troupe undelete"), " restores a deleted znode from the backups, but this ensemble has none configured.")];
   return [make("h3", {}, "Undelete"), ...help, history.length > 0 && make("h3", {}, top === path ? "History" : "History of " + top), ...history];
 }

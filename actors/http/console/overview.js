@@ -75,7 +75,7 @@ function nodesOf({ status }) {
 function detailsOf({ status, overview: { node, numbers } }) {
   const own = status.nodes.find(({ id }) => id === node.id) ?? {};
   return facts([
-    ["Client address", code(node.clients_at)],
+    ["Client address", node.clients_at.endsWith(":0") ? "TLS only" : code(node.clients_at)],
     ["Peer address", own.peer_address ? code(own.peer_address) : unknown],
     ["Data directory", code(node.data_dir)],
     ["Transaction log", `${size(numbers.log_size_bytes)}, ${counted(numbers.log_records, "transaction")}`],
