@@ -1,5 +1,5 @@
 # An ensemble of three nodes. Clients connect to troupe:2181.
-#   kubectl create secret generic troupe-links --from-literal=link-secret=$(openssl rand -hex 32)   what only its nodes know
+#   kubectl create secret generic troupe-links --from-literal=link-secret=$(openssl rand -hex 32)
 #   kubectl apply -f troupe.yaml
 apiVersion: v1
 kind: ConfigMap
@@ -17,6 +17,8 @@ data:
     ]
     peer-address = "0.0.0.0:2681"
     link-secret = "/etc/troupe-links/link-secret"
+    # On loopback, for `troupe why` and for the console: kubectl port-forward troupe-0 7000
+    http-port = 7000
     # All clients behind one proxy or node come from one address.
     max-client-connections = 0
 ---
@@ -29,7 +31,7 @@ spec:
   ports:
     - {name: client, port: 2181}
 ---
-# The names by which the nodes find each other, also those that do not serve yet: they must meet first.
+# The DNS names of the nodes. Pods that are not ready need names too, because they must connect to elect a leader.
 apiVersion: v1
 kind: Service
 metadata:
@@ -41,7 +43,7 @@ spec:
   ports:
     - {name: peer, port: 2681}
 ---
-# Never takes two nodes at once for maintenance.
+# Maintenance evicts at most one pod at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -69,7 +71,7 @@ spec:
     spec:
       # The longest time for which the preStop hook can hold a pod.
       terminationGracePeriodSeconds: 600
-      # As the strictest of the Pod Security Standards wants it.
+      # The Pod Security Standard `restricted` requires these settings.
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -100,7 +102,7 @@ spec:
           ports:
             - {name: client, containerPort: 2181}
             - {name: peer, containerPort: 2681}
-          # The node keeps its bounds below the limit by itself.
+          # The node derives its memory limits from the container's limit.
           resources:
             requests: {cpu: 500m, memory: 512Mi}
             limits: {memory: 1Gi}
@@ -116,13 +118,13 @@ spec:
                     while troupe status --server=127.0.0.1:2181 >/dev/null &&
                     ! troupe status --server=127.0.0.1:2181 --safe-to-stop=$((${HOSTNAME##*-} + 1));
                     do sleep 2; done
-          # Alive is who answers at all, ready is who serves: a node without a quorum is not restarted for it.
+          # A node without a quorum is alive but not ready, so Kubernetes does not restart it.
           livenessProbe:
             exec: {command: [bash, -c, "exec 3<>/dev/tcp/127.0.0.1/2181 && printf ruok >&3 && grep -q imok <&3"]}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Large data take their time to load.
+          # A large tree can take minutes to load.
           startupProbe:
             tcpSocket: {port: client}
             periodSeconds: 2
