@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "actors/backup/backup_repository.hpp"
+#include "actors/backup/lease_renewer.hpp"
 #include "actors/backup/pipe_frames.hpp"
 #include "base/clock.hpp"
 #include "persistence/backup/pacing.hpp"
@@ -188,10 +189,18 @@ void serve(const options& o, order_reader& orders) {
   if (!order) return;
   memory_guard memory(o.memory_bytes);
   pacer pace;
+  const auto scratch = o.data / "spool";
+  const auto connect = [&] { return open_repository(o.config, scratch, [&] { return orders.ended(); }); };
+  const auto log = [](const backup::notice& line) { write_frame(STDOUT_FILENO, backup::encode(backup::report(line))); };
+  lease_renewer lease(connect, o.data, o.config.log_every_ms, [&](const std::string& why) {
+    if (!orders.ended()) log({backup::severity::warning, why});
+  });
   backup::keeper_callbacks callbacks;
   callbacks.now_ms = system_clock_ms;
-  callbacks.log = [](const backup::notice& line) { write_frame(STDOUT_FILENO, backup::encode(backup::report(line))); };
-  callbacks.report = [](const backup::archive_state& state) {
+  callbacks.log = log;
+  callbacks.report = [&](const backup::archive_state& state) {
+    const bool uses_repository = !state.unavailable && state.checked_ms != 0 && orders.to_archive() != 0;
+    lease.set_repository(uses_repository ? state.repository_id : 0);
     write_frame(STDOUT_FILENO, backup::encode(backup::report(state)));
   };
   callbacks.check_cancelled = [&] {
@@ -205,10 +214,9 @@ void serve(const options& o, order_reader& orders) {
     return starting ? memory.shortage_at_start(orders.tree_bytes()) : memory.shortage_now();
   };
   const auto open = [&] {
-    const auto scratch = o.data / "spool";
     std::filesystem::remove_all(scratch);  // what a process that was killed has left
     std::filesystem::create_directories(scratch);
-    return open_repository(o.config, scratch, [&] { return orders.ended(); });
+    return connect();
   };
   backup::worker worker(open, o.data, keeper_settings_of(o.config), std::move(callbacks), order->known);
   for (; order; order = orders.next()) worker.step(order->committed, order->observe_only);

@@ -6,6 +6,7 @@
 
 #include "persistence/backup/coverage.hpp"
 #include "persistence/backup/keeper.hpp"
+#include "persistence/backup/lease.hpp"
 #include "persistence/backup/taking.hpp"
 
 namespace troupe::backup {
@@ -63,7 +64,7 @@ catalog catalog_of(const contents& all, const coverage& covered, const archive_s
 
 }  // namespace
 
-/// False: the node has not yet caught up with the repository.
+/// False: the node has not yet caught up with the repository, or the lease of the previous ensemble has not yet expired.
 bool keeper::survey(bool may_write) {
   try {
     if (!read_repository(may_write)) return false;
@@ -93,6 +94,14 @@ bool keeper::read_repository(bool may_write) {
   const bool new_timeline = may_start_timeline && needs_new_timeline(node_, all.bases);
   std::optional<landmark> end;
   if (new_timeline) {
+    const auto lease = check_foreign_lease(store_, node_, now_.now_ms, may_write);
+    lease.require_not_renewed();
+    if (lease.remaining_ms != 0) {
+      if (may_write && !lease.remembered)
+        callbacks_.log({severity::info, "waiting " + std::to_string(lease.remaining_ms / 1000 + 1) +
+                                            " s for the previous ensemble's lease on the repository to expire"});
+      return false;
+    }
     // The log of the earlier timeline must not seem to continue our base backup.
     const auto earlier_end = all.end_of(all.bases.back());
     if (now_.committed <= earlier_end) {

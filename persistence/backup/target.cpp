@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <stdexcept>
 
+#include "persistence/backup/lease.hpp"
 #include "persistence/backup/manifest.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/new_file.hpp"
@@ -120,7 +121,7 @@ fs::path scratch_directory(const target_options& options) {
 }
 
 bool is_repository_file(std::string_view name) {
-  if (name == "proof.json" || parse_log_name(name)) return true;
+  if (name == "proof.json" || name == lease_name || parse_log_name(name)) return true;
   constexpr std::size_t dash = 8, dot = dash + 1 + 16;
   if (name.size() <= dot || (name.substr(dot) != ".backup" && name.substr(dot) != ".json")) return false;
   constexpr std::string_view digits = "0123456789abcdef";

@@ -1,4 +1,5 @@
 """Scheduled backups neither stop nor lose data silently: under other settings, and when the worker, a file or the mount is lost."""
+import json
 import os
 import shutil
 import signal
@@ -178,7 +179,7 @@ class DamagedRepository(ScheduledBackups):
         self.repository.mkdir()
         client.set("/", b"while it runs")
         self.wait_until("the alert again", lambda: self.metric(1, "repository_available") == 0)
-        self.assertEqual(self.files("*"), [])
+        self.assertEqual(self.files("*"), self.files("lease.json"))  # a renewal may have been in flight
         self.ensemble.tool("backup", "init", f"--to={self.repository}")
         self.wait_until("health with a new repository", lambda: self.metric(1, "healthy"))
 
@@ -233,6 +234,44 @@ class NewTimeline(ScheduledBackups):
     def test_after_a_restore_to_an_earlier_point(self):
         tree = self.go_on_after(lambda _, early: ("restore", f"--from={self.repository}", f"--to-zxid={early:#x}"), {})
         self.assertIn("early, continued", tree)
+
+
+class RestoreDrill(ScheduledBackups):
+    def test_it_takes_the_repository_only_on_request_and_after_the_original_has_stopped(self):
+        self.start()
+        client = self.client()
+        self.archive(client)
+        self.wait_for_restore_test()
+        drill = harness.Ensemble(1, {"ballast": "false"})
+        self.addCleanup(drill.close)
+        drill.down()
+        drill.tool("restore", f"--repository={self.repository}", f"--into={drill.data(1)}", "--replace")
+        drill.configure(1, self.settings)
+        bases = self.files("*.backup")
+
+        def start_drill_and_see_it_refused():
+            before = len(drill.log(1))
+            drill.up()
+            self.wait_until("a refusal, or a backup", lambda: "--take-over" in drill.log(1)[before:] or self.files("*.backup") != bases)
+            self.assertEqual(self.files("*.backup"), bases)
+
+        start_drill_and_see_it_refused()
+        by_hand = ("backup", "now", f"--config-file={drill.path(1, 'node.conf')}")
+        self.assertIn("holds the lease", drill.tool(*by_hand, "--take-over", check=False))
+        self.archive(client, b"the original goes on")
+        self.wait_until("health", lambda: self.metric(1, "healthy"))
+
+        harness.close_client(client)
+        self.ensemble.down()
+        drill.down()
+        lease = self.repository / "lease.json"
+        lease.write_text(json.dumps({**json.loads(lease.read_text()), "expires": 1}))
+        start_drill_and_see_it_refused()
+        self.assertIn("belongs to another ensemble", drill.tool(*by_hand, check=False))
+        drill.tool(*by_hand, "--take-over")
+        self.ensemble = drill
+        self.archive(self.client())
+        self.wait_until("health", lambda: self.metric(1, "healthy"))
 
 
 if __name__ == "__main__":

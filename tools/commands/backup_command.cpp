@@ -6,6 +6,7 @@
 
 #include "actors/backup/backup_service.hpp"
 #include "base/clock.hpp"
+#include "persistence/backup/lease.hpp"
 #include "persistence/backup/plan.hpp"
 #include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/restoring.hpp"
@@ -35,6 +36,7 @@ struct backup_options {
   std::string name;
   std::size_t keep = 0;
   std::int64_t keep_days = 0;
+  bool take_over = false;
 };
 
 std::string described(const backup::manifest& m, zxid_t end) {
@@ -57,6 +59,17 @@ void require_same_history(const std::filesystem::path& data, zxid_t last, const 
   }
 }
 
+/// A restore drill may run the same cron job as the ensemble whose backup it has restored.
+void require_previous_ensemble_stopped(const backup::store& in, const std::filesystem::path& data, bool take_over) {
+  const auto lease = backup::check_foreign_lease(in, data, system_clock_ms(), false);
+  if (!take_over) lease.require_not_renewed();
+  if (lease.remaining_ms == 0) return;
+  throw persistence::storage_error("another ensemble holds the lease on the repository for " +
+                                   std::to_string(lease.remaining_ms / 1000 + 1) +
+                                   " s more. Name another repository, or stop that ensemble and retry when its lease "
+                                   "(lease.json) has expired");
+}
+
 int take_now(backup_options& o) {
   const auto data = o.data.empty() && o.place.node ? o.place.node->data_dir : o.data;
   if (data.empty()) throw usage_error("backup now: --data=DATA-DIR is missing: the data-dir of a node, which may run");
@@ -70,6 +83,7 @@ int take_now(backup_options& o) {
   // A restored directory that no node has started on may be a trial, which must not take the repository over.
   const bool starts_timeline = backup::needs_new_timeline(data, all.bases) && !persistence::belongs_to_nobody(data);
   if (!all.bases.empty() && !starts_timeline) backup::require_same_ensemble(data, all.bases.back());
+  if (starts_timeline) require_previous_ensemble_stopped(to, data, o.take_over);
   // What the node has on disk may be ahead of what the ensemble has committed, by some milliseconds.
   auto committed = std::numeric_limits<zxid_t>::max();
   const auto report = o.place.node ? probe(*o.place.node, probe_patience_ms) : std::nullopt;
@@ -206,6 +220,9 @@ run_command add_backup(CLI::App& app) {
   };
   auto* now = add("now", "Takes one.");
   now->add_option("--data", options->data, "the data-dir of a node, on this machine")->type_name("DATA-DIR");
+  now->add_flag("--take-over", options->take_over,
+                "starts the timeline of a restored ensemble that was refused as a restore drill; stop the\n"
+                "original ensemble first");
   auto* listing = add("list", "Prints the base backups, the time ranges that can be restored, and the gaps.");
   auto* verifying = add("verify",
                         "Restores one in memory, with the log behind it: the newest, unless another is\n"

@@ -1,0 +1,36 @@
+#pragma once
+/// The file `lease.json` shows that an ensemble is still using the repository. The lease tells a restore drill, which runs beside the
+/// original ensemble, from a restore that replaces it. Release 0.2 neither writes nor reads the file.
+///
+/// A node of a restored ensemble copies the first running lease that it finds to DATA-DIR/foreign-lease, which is replaced atomically.
+/// Any later renewal differs from that copy, so a drill stays refused even when the original ensemble has an outage.
+///
+/// The functions throw persistence::storage_error if the repository or the data directory fails.
+
+#include <cstdint>
+
+#include "persistence/backup/store.hpp"
+
+namespace troupe::backup {
+
+inline constexpr auto lease_name = "lease.json";
+
+std::int64_t lease_renewal_interval_ms(std::int64_t archive_every_ms);
+
+/// The lease outlasts one failed renewal and the move of the work to another node.
+void renew_lease(store&, const node_files&, std::int64_t now_ms, std::int64_t renewal_interval_ms);
+
+/// What a restored or recovered node knows of the ensemble that used the repository before it.
+struct foreign_lease {
+  std::int64_t remaining_ms = 0;  ///< 0: the lease has expired, or there is none
+  bool remembered = false;        ///< the node has a copy of an earlier lease
+  bool renewed = false;           ///< since that copy: both ensembles have run at the same time
+
+  /// Throws persistence::storage_error, with the remedies, if the lease was renewed.
+  void require_not_renewed() const;
+};
+
+/// With `remember`, the node keeps a copy of a running lease unless it has one.
+foreign_lease check_foreign_lease(const store&, const node_files&, std::int64_t now_ms, bool remember);
+
+}  // namespace troupe::backup
