@@ -1,5 +1,5 @@
 #pragma once
-/// DATA-DIR/archive: the node's copy of the archive state (schema/backup.capnp). Both functions throw
+/// DATA-DIR/archive: the node's copy of the archive state (schema/backup.capnp). The functions throw
 /// persistence::storage_error.
 
 #include <filesystem>
@@ -11,5 +11,7 @@ namespace troupe::actors {
 /// Empty if there is no file. Of a record from before a restore or recovery, only the repository id is kept.
 backup::saved_record read_archive_file(const std::filesystem::path& data_dir);
 void write_archive_file(const std::filesystem::path& data_dir, backup::saved_record);
+/// For a directory that was just restored or recovered: records only the repository. The file belongs to the directory's owner.
+void start_archive_file(const std::filesystem::path& data_dir, std::uint64_t repository_id, std::uint32_t location);
 
 }  // namespace troupe::actors

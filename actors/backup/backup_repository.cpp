@@ -11,6 +11,11 @@ backup::store open_repository(const backup_config& config, const std::filesystem
                               std::function<bool()> cancelled, bool read_only) {
   std::optional<backup::secret> key;
   if (!config.key_file.empty()) key = backup::read_secret(config.key_file);
+  return {open_repository_files(config, scratch, std::move(cancelled), read_only), std::move(key)};
+}
+
+std::unique_ptr<backup::target> open_repository_files(const backup_config& config, const std::filesystem::path& scratch,
+                                                      std::function<bool()> cancelled, bool read_only) {
   backup::target_options target;
   if (config.in_s3())
     target.s3 = {config.to.string(), config.s3_endpoint, config.s3_region, config.s3_ca, config.s3_credentials_file};
@@ -21,11 +26,15 @@ backup::store open_repository(const backup_config& config, const std::filesystem
   target.scratch = scratch;
   target.patience_ms = config.patience_ms;
   target.cancelled = std::move(cancelled);
-  return {backup::open_target(target), std::move(key)};
+  return backup::open_target(target);
 }
 
 std::uint32_t location_of(const backup_config& config) {
-  return persistence::crc32c(config.to.string() + config.s3_endpoint + config.list);
+  // A command line may spell the same place differently from the configuration file.
+  const bool is_directory = !config.to.empty() && !config.in_s3();
+  auto place = (is_directory ? std::filesystem::absolute(config.to).lexically_normal() : config.to).string();
+  while (place.ends_with('/')) place.pop_back();
+  return persistence::crc32c(place + config.s3_endpoint + config.list);
 }
 
 }  // namespace troupe::backup_service

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <memory>
 
 #include "actors/config/backup_config.hpp"
 #include "persistence/backup/store.hpp"
@@ -14,6 +15,10 @@ namespace troupe::backup_service {
 /// Throws std::invalid_argument unless the configuration has either `to` or all four commands.
 backup::store open_repository(const backup_config&, const std::filesystem::path& scratch,
                               std::function<bool()> cancelled, bool read_only = false);
+
+/// The same repository as plain files.
+std::unique_ptr<backup::target> open_repository_files(const backup_config&, const std::filesystem::path& scratch,
+                                                      std::function<bool()> cancelled, bool read_only);
 
 /// backup::archive_state::location of this configuration.
 std::uint32_t location_of(const backup_config&);

@@ -84,6 +84,21 @@ std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std:
   return names;
 }
 
+/// True if a manifest is listed but not `known`, unless it is certainly corrupted.
+bool has_unfetched_manifest(const store& in, const std::vector<std::string>& names,
+                            const std::map<std::string, manifest>& known) {
+  return std::any_of(names.begin(), names.end(), [&](const std::string& name) {
+    if (!is_backup_name(name, ".json") || known.contains(name)) return false;
+    try {
+      return described_by(parse_manifest(in.get_text(name))) == name;
+    } catch (const storage_error&) {
+      return true;
+    } catch (const std::runtime_error&) {
+      return false;
+    }
+  });
+}
+
 }  // namespace
 
 zxid_t contents::end_of(const manifest& m) const {
@@ -347,6 +362,9 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
   for (const auto& m : all.bases)
     if (std::none_of(old.begin(), old.end(), [&](const auto& o) { return o.name == m.name; }))
       needed = std::min(needed, m.last);
+  // A manifest that could not be fetched may belong to an intact backup, which still needs its log. Without a certain answer,
+  // the log waits for the next pruning.
+  if (!all.problems.empty() && has_unfetched_manifest(*this, target_->list(), known_)) needed = 0;
   for (const auto& m : old) {
     target_->remove(described_by(m));  // first: without it there is no backup
     target_->remove(file_of(m));

@@ -184,6 +184,65 @@ class DamagedRepository(ScheduledBackups):
         self.wait_until("health with a new repository", lambda: self.metric(1, "healthy"))
 
 
+class RememberedRepository(ScheduledBackups):
+    def back_up_and_stop(self, size=1):
+        self.start(size)
+        client = self.client()
+        zxid = self.archive(client)
+        self.wait_for_recovery_point(zxid)
+        harness.close_client(client)
+        self.ensemble.down()
+        return zxid
+
+    def wait_for_recovery_point(self, zxid):
+        self.wait_until("the recovery point", lambda: all((self.metric(n, "archived_zxid") or 0) >= zxid for n in self.ensemble.nodes))
+
+    def unmount(self):
+        self.repository.rename(self.dir / "mounted")
+        self.repository.mkdir()
+
+    def assert_missing_mount_is_noticed(self):
+        self.unmount()
+        self.ensemble.up()
+        self.wait_until("a warning, or a file", lambda: "is missing" in self.logs() or self.files("*"))
+        self.assertEqual(self.files("*"), [])
+        self.wait_until("the alert", lambda: all(self.metric(n, "repository_available") == 0 for n in self.ensemble.nodes))
+
+    def test_after_a_restart_of_all_nodes(self):
+        zxid = self.back_up_and_stop(3)
+        self.assert_missing_mount_is_noticed()
+        (self.dir / "mounted").rename(self.repository)
+        self.wait_for_recovery_point(zxid)
+
+    def test_after_a_restore_on_one_of_three_empty_nodes(self):
+        self.back_up_and_stop(3)
+        for node in self.ensemble.nodes:
+            shutil.rmtree(self.ensemble.data(node))
+        self.ensemble.tool("restore", f"--repository={self.repository}/", f"--into={self.ensemble.data(1)}")
+        self.assert_missing_mount_is_noticed()
+
+    def test_after_a_recovery_that_names_no_repository(self):
+        self.back_up_and_stop()
+        data = self.ensemble.data(1)
+        if os.geteuid() == 0:
+            os.chown(data, 4321, 4321)
+        self.ensemble.tool("recover", f"--data={data}", "--in-place")
+        self.assertEqual(os.stat(f"{data}/archive").st_uid, os.stat(data).st_uid)
+        os.chown(data, os.geteuid(), os.getegid())
+        self.assert_missing_mount_is_noticed()
+
+    def test_by_the_commands(self):
+        self.back_up_and_stop()
+        self.unmount()
+        config = f"--config-file={self.ensemble.path(1, 'node.conf')}"
+        for command in (("backup", "list", config), ("backup", "verify", config), ("restore", config, f"--into={self.dir}/new"),
+                        ("recover", config, "--in-place"), ("backup", "now", f"--data={self.ensemble.data(1)}", "--to=./repository/")):
+            code, _, err = harness.run(*command, cwd=self.dir)
+            self.assertEqual(code, 1, command)
+            self.assertIn("Mount the repository", err)
+        self.ensemble.tool("recover", config, "--in-place", "--use=data")
+
+
 class Memory(ScheduledBackups):
     def test_a_restore_test_that_does_not_fit_is_not_started(self):
         self.start(settings={"backup": f'{{to = "{self.dir}/absent"}}'})

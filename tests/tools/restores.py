@@ -410,6 +410,29 @@ class Repositories(OneNode):
         conf = self.write(f'[troupe]\ndata-dir = "{self.data}"\nbackup = {{{keys}}}\n')
         self.assertIn(name, self.output_of("backup", "list", f"--config-file={conf}", TMPDIR=str(self.dir / "missing")))
 
+    def test_an_older_backup_does_not_stand_in_for_a_lost_newest_one(self):
+        self.back_up()
+        self.client.set("/a", b"later")
+        newest = self.back_up()
+        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
+        for damage in ((self.store / f"{newest}.backup").unlink, lambda: (self.store / f"{newest}.json").write_text("corrupt")):
+            damage()
+            self.assert_fails(("backup", "verify", f"--to={self.store}"), newest, "are missing")
+            self.assert_fails(restore, newest, "--allow-gap")
+            self.output_of(*restore, "--allow-gap")
+
+    def test_pruning_keeps_the_log_of_a_backup_whose_manifest_cannot_be_fetched(self):
+        first = self.back_up()
+        self.client.set("/a", b"later")
+        log_file = self.store / f"{first[9:]}-{self.back_up()[9:]}.log"
+        log_file.touch()
+        commands = {**self.commands(), "get": f"test %f != {first}.json && cp {self.store}/%f %p"}
+        self.output_of("backup", "prune", "--keep=2", *(f"--{name}={command}" for name, command in commands.items()))
+        self.assertTrue(log_file.exists())
+        (self.store / f"{first}.json").write_text("corrupt")
+        self.output_of("backup", "prune", "--keep=2", f"--to={self.store}")
+        self.assertFalse(log_file.exists())
+
     def test_pruning_removes_what_a_killed_copy_has_left(self):
         self.back_up()
         old, running, foreign = (self.store / f"{name}.unfinished" for name in

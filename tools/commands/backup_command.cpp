@@ -112,7 +112,7 @@ void print_coverage(const backup::store& from, const backup::contents& all, cons
 int list(const backup_options& o) {
   auto from = open_store(o.place, true);
   const auto known_archived = known_archived_zxid(o.place, from);
-  const auto all = list_with_warnings(from);
+  const auto all = list_known_repository(o.place, from);
   for (const auto& m : all.bases) std::cout << described(m, all.end_of(m)) << "\n";
   const auto proof = from.last_proof();
   if (proof)
@@ -147,7 +147,7 @@ backup::verdict run_restore_test(backup::store& from, const backup::contents& al
 int verify(const backup_options& o) {
   auto from = open_store(o.place, true);
   const auto known_archived = known_archived_zxid(o.place, from);
-  const auto all = list_with_warnings(from);
+  const auto all = list_known_repository(o.place, from);
   const auto m = wanted(all, o.name, {});
   for (const auto& gap : backup::coverage_of(all, known_archived).gaps) {
     if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;

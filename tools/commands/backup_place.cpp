@@ -35,16 +35,34 @@ std::filesystem::path scratch_of(const backup_place& place) {
   }
 }
 
-/// What the node has recorded of the repository at this place; empty if it uses another one, or none.
-backup::archive_state recorded_state(const backup_place& place, const std::filesystem::path& data) {
+backup::archive_state recorded_state(const std::filesystem::path& data) {
   if (::access(data.c_str(), R_OK | X_OK) != 0) return {};
   try {
-    auto state = actors::read_archive_file(data).record.state;
-    if (state.location == backup_service::location_of(place.config)) return state;
+    return actors::read_archive_file(data).record.state;
   } catch (const std::exception& e) {
     complain(e.what());  // no restore depends on that file
   }
   return {};
+}
+
+/// What the node has recorded of the repository at this place; empty if it uses another one, or none.
+backup::archive_state recorded_state(const backup_place& place, const std::filesystem::path& data) {
+  auto state = recorded_state(data);
+  if (state.location != backup_service::location_of(place.config)) return {};
+  return state;
+}
+
+/// A manifest is written last, so its name proves that the backup was complete, even if its files are now lost or corrupted.
+zxid_t last_zxid_of_manifests(const backup_place& place) {
+  const auto files = backup_service::open_repository_files(place.config, scratch_of(place), was_told_to_stop, true);
+  zxid_t last = 0;
+  for (const auto& name : files->list()) {
+    const auto dash = name.find('-');
+    if (dash == std::string::npos || !name.ends_with(".json") || !backup::is_repository_file(name)) continue;
+    const auto digits = std::string_view(name).substr(dash + 1, name.find('.') - dash - 1);
+    last = std::max(last, static_cast<zxid_t>(parse_hex_digits(digits).value_or(0)));
+  }
+  return last;
 }
 
 }  // namespace
@@ -106,11 +124,18 @@ backup::contents list_with_warnings(backup::store& from) {
   return all;
 }
 
+backup::contents list_known_repository(const backup_place& place, backup::store& from) {
+  auto all = list_with_warnings(from);
+  if (all.bases.empty() && place.node) require_known_repository(place, place.node->data_dir, from);
+  return all;
+}
+
 zxid_t known_archived_zxid(const backup_place& place, const backup::store& from) {
-  zxid_t known = 0;
+  auto known = last_zxid_of_manifests(place);
   try {
     const auto recorded = place.node ? recorded_state(place, place.node->data_dir) : backup::archive_state{};
-    if (recorded.archived != 0 && backup::read_repository_id(from) == recorded.repository_id) known = recorded.archived;
+    if (recorded.archived != 0 && backup::read_repository_id(from) == recorded.repository_id)
+      known = std::max(known, recorded.archived);
     if (const auto proof = from.last_proof()) known = std::max(known, proof->last);
   } catch (const persistence::storage_error& e) {
     complain(e.what());  // no restore depends on these files
@@ -122,6 +147,32 @@ void require_known_repository(const backup_place& place, const std::filesystem::
   const auto recorded = recorded_state(place, data);
   if (recorded.repository_id != 0)
     backup::require_presence(in.list(), backup::read_repository_id(in), recorded.repository_id, recorded.base_name);
+}
+
+inherited_repository::inherited_repository(const backup_place& place,
+                                           const std::vector<std::filesystem::path>& old_data) {
+  for (const auto& data : old_data) {
+    const auto recorded = recorded_state(data);
+    id_ = recorded.repository_id;
+    location_ = recorded.location;
+    if (id_ != 0) return;
+  }
+  if (!place.is_named()) return;
+  try {
+    id_ = backup::read_repository_id(open_store(place, true)).value_or(0);
+    location_ = backup_service::location_of(place.config);
+  } catch (const persistence::storage_error& e) {
+    complain(e.what());  // no restore depends on that file
+  }
+}
+
+void inherited_repository::record_in(const std::filesystem::path& data) const {
+  if (id_ == 0) return;
+  try {
+    actors::start_archive_file(data, id_, location_);
+  } catch (const persistence::storage_error& e) {
+    complain(std::string(e.what()) + "; make sure that the backup repository is mounted before this node starts");
+  }
 }
 
 backup::manifest wanted(const backup::contents& all, const std::string& name, const backup::moment& when) {

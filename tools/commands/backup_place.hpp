@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "actors/config/configuration.hpp"
 #include "persistence/backup/restoring.hpp"
@@ -35,12 +36,29 @@ backup::store open_store(const backup_place&, bool read_only = false);
 /// Lists the repository, and prints the files that cannot be read.
 backup::contents list_with_warnings(backup::store&);
 
-/// The last transaction that a restore test, or the node of the configuration file, has seen in the repository; 0 if unknown.
+/// The same for a restore. Throws persistence::storage_error if the repository that the node of the configuration file knows is missing.
+backup::contents list_known_repository(const backup_place&, backup::store&);
+
+/// The last transaction that the repository once held, by the names of its manifests, its last restore test, and the record of the node
+/// of the configuration file; 0 if unknown.
 /// Call it before listing the repository, which may grow in between.
 zxid_t known_archived_zxid(const backup_place&, const backup::store&);
 
 /// Throws persistence::storage_error if the node with this data directory knows a repository at this place, and it is not there.
 void require_known_repository(const backup_place&, const std::filesystem::path& data, backup::store&);
+
+/// The repository that a restored or recovered node expects. Without it, the node would take a missing mount for a new repository.
+class inherited_repository {
+ public:
+  /// The repository that one of the old data directories remembers, or else the named one. Reads the directories at once.
+  inherited_repository(const backup_place&, const std::vector<std::filesystem::path>& old_data);
+  /// A failure is only printed, because the restored data is complete without the record.
+  void record_in(const std::filesystem::path& data) const;
+
+ private:
+  std::uint64_t id_ = 0;
+  std::uint32_t location_ = 0;
+};
 
 /// The newest that reaches to the moment, or the one that is named. Throws usage_error or backup::archive_gap.
 backup::manifest wanted(const backup::contents&, const std::string& name, const backup::moment&);

@@ -120,6 +120,12 @@ recovery_choice choice_of_repository(const recover_options& o) {
   const auto known_archived = known_archived_zxid(o.place, from);
   const auto all = list_with_warnings(from);
   if (all.bases.empty()) {
+    // The missing repository may be ahead of the data, so only the operator may decide to do without it.
+    try {
+      for (const auto& directory : o.data) require_known_repository(o.place, directory, from);
+    } catch (const persistence::storage_error& e) {
+      if (o.use != "data") throw persistence::storage_error(std::string(e.what()) + ", or recover with --use=data");
+    }
     std::cout << "The repository has no base backup.\n";
     return out;
   }
@@ -206,6 +212,7 @@ void found_ensemble(const recover_options& o, const recovery_choice& choice, epo
   // the command can be repeated on each machine. Different trees give different marks, so that such nodes never serve together.
   const auto mark = "recovered-" + zxid_text(choice.zxid) + "-" + to_hex_digits(choice.sum & 0xffffffffU, 8) +
                     "-epoch-" + std::to_string(epoch);
+  const inherited_repository repository(o.place, o.data);
   for (const auto& directory : directories) {
     const auto found = [&] {
       progress_bar bar("writing");
@@ -217,6 +224,7 @@ void found_ensemble(const recover_options& o, const recovery_choice& choice, epo
       aside = persistence::replace_data(directory, found);
     else
       found();
+    repository.record_in(directory);
     std::cout << directory.string() << ", ready for a node to start on: the tree as of " << choice.moment
               << (aside.empty() ? "" : "; what it had is in " + aside.string()) << "\n";
   }

@@ -83,7 +83,7 @@ class restore_job {
   explicit restore_job(const restore_options& options)
       : options_(options), when_(moment_of(options)), store_(open_store(options.place, true)) {
     when_.known_archived = known_archived_zxid(options.place, store_);
-    all_ = list_with_warnings(store_);
+    all_ = list_known_repository(options.place, store_);
     if (const auto marked = zxid_in_mark(options.mark)) follow_mark(*marked);
     base_ = wanted(all_, options.name, when_);
   }
@@ -104,7 +104,11 @@ class restore_job {
       return;
     }
     auto mark = options_.mark;
-    for (const auto& directory : options_.into) restore_node(directory, epoch, mark);
+    const inherited_repository repository(options_.place, options_.into);
+    for (const auto& directory : options_.into) {
+      restore_node(directory, epoch, mark);
+      repository.record_in(directory);
+    }
     print_reached();
     report_shortfall();
     std::cout << "On another machine: the same with --mark=" << mark << ", or an empty data-dir\n";

@@ -35,7 +35,9 @@ struct undelete_options {
 class live_history {
  public:
   explicit live_history(const undelete_options& options)
-      : options_(options), store_(open_store(options.place, true)), all_(list_with_warnings(store_)) {}
+      : options_(options),
+        store_(open_store(options.place, true)),
+        all_(list_known_repository(options.place, store_)) {}
 
   /// Returns once the history reaches `zxid`: by the node's log, or because the ensemble has archived it.
   void wait_for(zxid_t zxid, client& keep_alive) {
