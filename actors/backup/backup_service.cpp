@@ -180,8 +180,9 @@ backup::keeper_settings keeper_settings_of(const backup_config& c) {
 /// Files are made on the node's disk first, which a slow repository must not fill.
 void check_disk_space(const options& o) {
   if (persistence::free_bytes(o.data) >= o.reserve_bytes) return;
-  throw persistence::storage_error(o.data.string() + ": no room to make a backup: " +
-                                   std::to_string(o.reserve_bytes >> 20) + " MiB stay free for the node");
+  throw persistence::storage_error(o.data.string() +
+                                   ": not enough disk space for a backup: " + std::to_string(o.reserve_bytes >> 20) +
+                                   " MiB are reserved for the node; free some space");
 }
 
 void serve(const options& o, order_reader& orders) {

@@ -105,7 +105,7 @@ class command_target : public target {
     run("get", options_.commands.get, name, out.file().filename());
     std::error_code ignored;
     if (!fs::is_regular_file(out.file(), ignored))
-      throw storage_error("get of " + name + ": the command ended well, but there is no file; it must write to %p");
+      throw storage_error("get of " + name + ": the command succeeded but wrote no file; it must write to %p");
     return out;
   }
 
@@ -171,17 +171,17 @@ class command_target : public target {
     child process(filled_in(command, name, local.empty() ? "" : "./" + local.string()), options_.scratch, output.file(),
                   errors.file());
     while (!process.ended(status)) {
-      if (options_.cancelled()) throw storage_error(said + ": given up");
+      if (options_.cancelled()) throw storage_error(said + ": cancelled");
       if (std::chrono::steady_clock::now() - begun > std::chrono::milliseconds(options_.patience_ms))
-        throw storage_error(said + ": the command did not end in " + std::to_string(options_.patience_ms / 1000) +
-                            " s; look whether its store answers");
+        throw storage_error(said + ": the command timed out after " + std::to_string(options_.patience_ms / 1000) +
+                            " s; check that the repository is reachable, or raise command-timeout");
       meanwhile();
       std::this_thread::sleep_for(look_every);
     }
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return content_of(output.file());
     const auto why = last_line(content_of(errors.file()));
     throw storage_error(said + ": the command failed with " + exit_status_text(status) +
-                        (why.empty() ? "; it said nothing" : ": " + why));
+                        (why.empty() ? " and printed no error" : ": " + why));
   }
 
   static std::string content_of(const fs::path& file) {

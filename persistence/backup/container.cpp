@@ -96,7 +96,7 @@ struct container_reader::decompressor {
     ZSTD_outBuffer to{piece.data(), piece.size(), 0};
     const auto before = in.pos;
     const auto left = ZSTD_decompressStream(stream.get(), &to, &in);
-    check(left, "its compressed data are damaged");
+    check(left, "the compressed data is corrupted");
     whole = left == 0;
     flushing = to.pos == to.size;
     ready.append(piece, 0, to.pos);
@@ -121,24 +121,24 @@ std::optional<std::pair<part, std::string>> container_reader::next() {
   if (!std::exchange(from.begun, true)) {
     const auto found = from.take(container_magic.size());
     if (found.substr(0, found.find(' ')) != container_magic.substr(0, container_magic.find(' ')))
-      throw std::runtime_error("it is no backup of Troupe");
+      throw std::runtime_error("the file is not a Troupe backup");
     if (found != container_magic)
-      throw std::runtime_error("it is of a newer format: use the Troupe that wrote it, or a later one");
+      throw std::runtime_error("the file has a newer format; use the release of Troupe that wrote it, or a later one");
   }
   const auto header = from.take(part_header_bytes);
   std::uint32_t length = 0;
   if (header.size() == part_header_bytes) std::memcpy(&length, header.data() + 1, sizeof length);
   if (header.size() != part_header_bytes || length > longest_part)
-    throw std::runtime_error("it ends early, or is damaged");
+    throw std::runtime_error("the file is truncated or corrupted");
   const auto what = static_cast<part>(header[0]);
   if (what == part::end) {
     while (!from.whole && from.refill()) {
     }
-    if (!from.whole) throw std::runtime_error("it ends before its checksum");
+    if (!from.whole) throw std::runtime_error("the file ends before its checksum");
     return {};
   }
   auto bytes = from.take(length);
-  if (bytes.size() != length) throw std::runtime_error("it ends early");
+  if (bytes.size() != length) throw std::runtime_error("the file is truncated");
   return std::pair(what, std::move(bytes));
 }
 

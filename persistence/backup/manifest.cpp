@@ -19,7 +19,7 @@ constexpr int manifest_format = 2;
 
 zxid_t zxid_in(const nlohmann::json& from, const char* key) {
   const auto zxid = parse_hex(from.at(key).get<std::string>());
-  if (!zxid || *zxid < 0) throw std::runtime_error("its '" + std::string(key) + "' is no zxid");
+  if (!zxid || *zxid < 0) throw std::runtime_error("its '" + std::string(key) + "' is not a zxid");
   return *zxid;
 }
 
@@ -28,7 +28,7 @@ constexpr std::size_t number_digits = 16;
 std::uint64_t hexadecimal_in(std::string_view text) {
   const auto number = parse_hex_digits(text);
   if (text.size() != number_digits || !number)
-    throw std::runtime_error("'" + std::string(text) + "' is no hexadecimal number of 16 digits");
+    throw std::runtime_error("'" + std::string(text) + "' is not a hexadecimal number of 16 digits");
   return *number;
 }
 
@@ -98,7 +98,7 @@ manifest parse_manifest(std::string_view text) {
   try {
     const auto in = nlohmann::json::parse(text);
     if (in.at("format").get<int>() > manifest_format || in.value("level", 0) > known_level)
-      throw std::runtime_error("it is of a newer format: use the Troupe that wrote it, or a later one");
+      throw std::runtime_error("the file has a newer format; use the release of Troupe that wrote it, or a later one");
     manifest m;
     m.name = in.at("name").get<std::string>();
     m.source = in.at("source").get<std::string>();
@@ -119,7 +119,7 @@ manifest parse_manifest(std::string_view text) {
     m.level = in.value("level", first_level);
     return m;
   } catch (const nlohmann::json::exception& e) {
-    throw std::runtime_error(std::string("it is no manifest of a backup: ") + e.what());
+    throw std::runtime_error(std::string("the file is not a backup manifest: ") + e.what());
   }
 }
 

@@ -85,7 +85,7 @@ class restoration {
       end_rows(checkpoint);
       return add_records(next.second.view());
     }
-    if (rows_ended_) throw std::runtime_error("it has rows behind its records");
+    if (rows_ended_) throw std::runtime_error("the file is corrupted: checkpoint rows follow its log records");
     to_.add_rows(next.second);
     from_.step_done();
   }
@@ -109,7 +109,7 @@ class restoration {
 };
 
 std::string hint_of(const manifest& m, zxid_t good) {
-  return "; what stands before it can be restored: --backup=" + m.name + " --to-zxid=" + zxid_text(good);
+  return "; the state before this file can be restored: --backup=" + m.name + " --to-zxid=" + zxid_text(good);
 }
 
 /// For a restore that uses up the log of its base backup without passing the moment.
@@ -220,7 +220,7 @@ verdict verify(const store& from, const contents& all, const manifest& m, const 
     const auto restored = restore(from, all, m, {}, nullptr, told);
     const auto& rows = restored->rows();
     if (rows.count != m.rows || rows.hash != m.digest)
-      throw storage_error("the backup " + m.name + " has other rows than its manifest says: take a new one");
+      throw storage_error("the backup " + m.name + " does not match the digest in its manifest; take a new backup");
     checkpoint = restored->checkpoint();
     const auto& tree = restored->tree();
     out.last = tree.zxid();
@@ -233,7 +233,7 @@ verdict verify(const store& from, const contents& all, const manifest& m, const 
   try {
     restored = restore(from, all, *other, {m.checkpoint, {}}, nullptr, told);
   } catch (const damaged_file& e) {
-    out.problem = std::string("the backup before it is damaged: ") + e.what();
+    out.problem = std::string("the previous backup is corrupted: ") + e.what();
     return out;
   }
   if (restored->tree().zxid() != m.checkpoint) return out;  // of another history

@@ -62,7 +62,8 @@ secret::secret(std::string_view content) {
     content.remove_suffix(1);
   bytes_ = hex_to_bytes(content).value_or("");
   if (bytes_.size() != key_bytes)
-    throw std::runtime_error("is no key: it must hold 64 hexadecimal digits, as `openssl rand -hex 32` makes them");
+    throw std::runtime_error(
+        "is not a key file; it must hold 64 hexadecimal digits, such as the output of `openssl rand -hex 32`");
 }
 
 std::string secret::id() const {
@@ -132,13 +133,14 @@ struct opener::state {
     fill(sealed_magic.size());
     const bool is_sealed =
         std::string_view(waiting).substr(0, sealed_magic.find(' ')) == sealed_magic.substr(0, sealed_magic.find(' '));
-    if (!is_sealed && with) throw std::runtime_error("it is not encrypted; if you trust it, read it without a key");
+    if (!is_sealed && with)
+      throw std::runtime_error("the file is not encrypted; if you trust it, read it without a key");
     if (!is_sealed) return;
     if (!waiting.starts_with(sealed_magic))
-      throw std::runtime_error("it is encrypted by a newer Troupe: use that one, or a later one");
-    if (!with) throw std::runtime_error("it is encrypted; name its key: --key-file=FILE");
+      throw std::runtime_error("the file was encrypted by a newer release of Troupe; use that release, or a later one");
+    if (!with) throw std::runtime_error("the file is encrypted; name its key: --key-file=FILE");
     fill(sealed_magic.size() + salt_bytes);
-    if (waiting.size() < sealed_magic.size() + salt_bytes) throw std::runtime_error("it ends early");
+    if (waiting.size() < sealed_magic.size() + salt_bytes) throw std::runtime_error("the file is truncated");
     const auto key =
         derive(with->bytes(), std::string_view(waiting).substr(sealed_magic.size(), salt_bytes), "troupe backup file");
     waiting.erase(0, sealed_magic.size() + salt_bytes);
@@ -150,7 +152,7 @@ struct opener::state {
     fill(piece_bytes + tag_bytes + 1);
     done = waiting.size() <= piece_bytes + tag_bytes;
     const auto sealed = done ? waiting.size() : piece_bytes + tag_bytes;
-    if (sealed < tag_bytes) throw std::runtime_error("it ends early");
+    if (sealed < tag_bytes) throw std::runtime_error("the file is truncated");
     const auto nonce = nonce_of(number++, done);
     const auto size = sealed - tag_bytes;
     plain.resize(size);
@@ -161,8 +163,8 @@ struct opener::state {
                               static_cast<int>(size)) == 1 &&
             EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_SET_TAG, tag_bytes, raw(waiting) + size) == 1);
     if (EVP_DecryptFinal_ex(cipher.get(), raw(plain) + written, &rest) != 1)
-      throw std::runtime_error(number == 1 ? "it was encrypted with another key, or is damaged"
-                                           : "it is damaged, or ends early");
+      throw std::runtime_error(number == 1 ? "the file was encrypted with another key, or is corrupted"
+                                           : "the file is truncated or corrupted");
     waiting.erase(0, sealed);
     return plain;
   }

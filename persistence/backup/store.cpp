@@ -118,13 +118,13 @@ void saved_file::check_sum(const manifest& m, const progress& told) const {
   pieces file(file_.file(), told, between_steps_);
   if (file.size() != m.bytes)
     throw damaged_file(place_ + ": has " + std::to_string(file.size()) + " bytes instead of " +
-                       std::to_string(m.bytes) + "; restore another backup, and take a new one");
+                       std::to_string(m.bytes) + "; restore another backup with --backup=NAME, and take a new one");
   sha256 sum;
   for (auto piece = file.next(); !piece.empty(); piece = file.next()) sum.add(piece);
   if (sum.text() != m.sha256)
     throw damaged_file(place_ +
-                       ": is damaged: it has not the checksum of its manifest; restore another backup, and "
-                       "take a new one");
+                       ": the file is corrupted: its checksum differs from the manifest; restore another backup with "
+                       "--backup=NAME, and take a new one");
 }
 
 void saved_file::read(const std::function<void(container_reader&)>& f, const progress& told) const {
@@ -229,11 +229,11 @@ contents store::list() {
       auto at = known_.find(name);
       if (at == known_.end()) {
         const auto m = parse_manifest(get_text(name));
-        if (described_by(m) != name) throw std::runtime_error("it is of another name: " + m.name);
+        if (described_by(m) != name) throw std::runtime_error("the manifest describes another backup: " + m.name);
         at = known_.emplace(name, m).first;
       }
       if (!there.contains(file_of(at->second)))
-        throw std::runtime_error(file_of(at->second) + " is missing beside it: it is no backup");
+        throw std::runtime_error(file_of(at->second) + " is missing, so this backup cannot be restored");
       out.bases.push_back(at->second);
     } catch (const storage_error& e) {
       out.problems.emplace_back(e.what());

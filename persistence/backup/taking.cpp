@@ -73,7 +73,7 @@ std::vector<std::string> read_log(const node_files& node, zxid_t checkpoint, zxi
   });
   if (!there)
     throw storage_error(node.data.string() +
-                        ": the log behind the checkpoint was trimmed while it was read; try again");
+                        ": the transaction log after the checkpoint was trimmed while it was read; try again");
   if (newest) m.last_ms = time_of(*newest);
   m.epoch = log.epoch();
   return parts;
@@ -139,7 +139,7 @@ manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms
                    const taking_news& news) {
   const auto& data = node.data;
   if (!node.on->exists(data / "log" / "data.mdb"))
-    throw storage_error(data.string() + ": holds no data of a node; name its data-dir");
+    throw storage_error(data.string() + ": is not the data directory of a node; name a node's data-dir");
   manifest m;
   m.source = persistence::describe_owner(data, *node.on);
   m.ensemble = ensemble_in(m.source);

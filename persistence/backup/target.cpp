@@ -44,7 +44,7 @@ class directory_target : public target {
       : directory_(o.directory), scratch_(o.scratch.empty() ? o.directory : o.scratch) {
     std::error_code ignored;
     if (!fs::is_directory(directory_, ignored))
-      throw storage_error(directory_.string() + ": is no directory; create it, or mount what belongs there");
+      throw storage_error(directory_.string() + ": is not a directory; create or mount the backup repository");
   }
 
   const fs::path& scratch() const override { return scratch_; }
@@ -133,14 +133,13 @@ std::unique_ptr<target> open_directory(const target_options& o) { return std::ma
 std::unique_ptr<target> open_target(const target_options& o) {
   if ((o.directory.empty() && o.s3.url.empty()) == !o.commands.any())
     throw std::invalid_argument(
-        "say where backups are kept: either a directory or s3://bucket/prefix (--repository), or the commands put, "
-        "get, "
-        "list and remove");
+        "name the backup repository: either a directory or s3://bucket/prefix (--repository), or the commands put, "
+        "get, list and remove");
   if (!o.s3.url.empty()) return open_s3(o);
   if (!o.directory.empty()) return open_directory(o);
   const auto& c = o.commands;
   if (c.put.empty() || c.get.empty() || c.list.empty() || c.remove.empty())
-    throw std::invalid_argument("of the commands put, get, list and remove each is needed");
+    throw std::invalid_argument("a repository command is missing; set all of put, get, list and remove");
   return open_commands(o);
 }
 

@@ -132,7 +132,7 @@ class Running(OneNode):
         spoilt.write_bytes(spoilt.read_bytes()[:-9] + b"123456789")
         code, _, err = harness.run("restore", f"--from={backups}", f"--into={self.dir}/none")
         self.assertEqual(code, 1)
-        self.assertIn("has not the checksum of its manifest", err)
+        self.assertIn("its checksum differs from the manifest", err)
         self.assertFalse((self.dir / "none").exists())
         policy = self.write(f'[troupe]\nid = 1\ndata-dir = "data"\nbackup = {{to = "{backups}", every = 87600h, keep = 1}}\n', "policy.conf")
         self.assertEqual(self.output_of("backup", "prune", f"--config-file={policy}"), "", "the first of its period stays")

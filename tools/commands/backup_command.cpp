@@ -72,7 +72,8 @@ void require_previous_ensemble_stopped(const backup::store& in, const std::files
 
 int take_now(backup_options& o) {
   const auto data = o.data.empty() && o.place.node ? o.place.node->data_dir : o.data;
-  if (data.empty()) throw usage_error("backup now: --data=DATA-DIR is missing: the data-dir of a node, which may run");
+  if (data.empty())
+    throw usage_error("backup now: --data=DATA-DIR is missing; name the data directory of a running or stopped node");
   persistence::require_data(data);
   std::error_code ec;
   if (!o.place.config.to.empty() && !o.place.config.in_s3()) std::filesystem::create_directories(o.place.config.to, ec);
@@ -164,7 +165,7 @@ int verify(const backup_options& o) {
     // The age of the proof stands for the newest.
     if (m.name == all.bases.back().name) from.keep_proof({system_clock_ms(), m.name, found.last});
   } catch (const persistence::storage_error& e) {
-    complain(std::string("the trial is not noted in the store: ") + e.what());
+    complain(std::string("the restore test is not recorded in the repository: ") + e.what());
   }
   return 0;
 }
@@ -172,7 +173,7 @@ int verify(const backup_options& o) {
 int prune(const backup_options& o) {
   const auto& c = o.place.config;
   const auto keep = o.keep != 0 ? o.keep : o.place.source.empty() ? 0 : c.keep;
-  if (keep == 0) throw usage_error("backup prune: --keep=N is missing: how many of the newest stay");
+  if (keep == 0) throw usage_error("backup prune: --keep=N is missing; give the number of base backups to retain");
   const auto younger = o.keep_days != 0 ? o.keep_days * ms_per_day : c.keep_for_ms;
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
   const auto period_ms = o.keep != 0 ? 0 : when.period_ms();
@@ -195,7 +196,7 @@ int init_repository(const backup_options& o) {
 
 /// Hidden from the help, because only a node runs it.
 CLI::App* add_service(CLI::App& app, backup_service::options& to) {
-  auto* command = app.add_subcommand("serve", "What a node runs for its key `backup`.");
+  auto* command = app.add_subcommand("serve", "Runs the backup process of a node.");
   command->group("");
   command->add_option("--data", to.data)->required();
   command->add_option("--memory", to.memory_bytes);
@@ -211,26 +212,25 @@ CLI::App* add_service(CLI::App& app, backup_service::options& to) {
 run_command add_backup(CLI::App& app) {
   auto options = std::make_shared<backup_options>();
   auto service = std::make_shared<backup_service::options>();
-  auto* command = app.add_subcommand("backup", "Backups of a node's data, also while it runs.");
+  auto* command = app.add_subcommand("backup", "Takes, lists, verifies and prunes backups.");
   command->require_subcommand(1);
   const auto add = [&](const char* name, const char* says) {
     auto* one = command->add_subcommand(name, says);
     add_place_options(*one, options->place, "--to");
     return one;
   };
-  auto* now = add("now", "Takes one.");
+  auto* now = add("now", "Takes a base backup of a running or stopped node.");
   now->add_option("--data", options->data, "the data-dir of a node, on this machine")->type_name("DATA-DIR");
   now->add_flag("--take-over", options->take_over,
                 "starts the timeline of a restored ensemble that was refused as a restore drill; stop the\n"
                 "original ensemble first");
   auto* listing = add("list", "Prints the base backups, the time ranges that can be restored, and the gaps.");
-  auto* verifying = add("verify",
-                        "Restores one in memory, with the log behind it: the newest, unless another is\n"
-                        "named.");
-  verifying->add_option("name", options->name, "as `list` prints it");
-  auto* pruning = add("prune", "Removes old ones, and the log that only they needed.");
-  pruning->add_option("--keep", options->keep, "so many of the newest stay")->type_name("N");
-  pruning->add_option("--keep-days", options->keep_days, "and all that are not so old")->type_name("DAYS");
+  auto* verifying = add("verify", "Runs a restore test: loads a base backup and its archived log into memory.");
+  verifying->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");
+  auto* pruning = add("prune", "Removes old base backups, and the archived log that only they need.");
+  pruning->add_option("--keep", options->keep, "the number of newest base backups to retain")->type_name("N");
+  pruning->add_option("--keep-days", options->keep_days, "also retains the base backups that are younger than this")
+      ->type_name("DAYS");
   auto* initializing = add("init", "Starts a new repository in the place of one that is lost for good.");
   auto* serving = add_service(*command, *service);
   return [=] {

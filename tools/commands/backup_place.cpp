@@ -72,28 +72,31 @@ void add_place_options(CLI::App& command, backup_place& to, const std::string& a
       .add_option(alias.empty() ? "--repository" : "--repository," + alias, to.config.to,
                   "the backup repository: a directory, s3://bucket/prefix, or the configuration file of a node")
       ->type_name("WHERE");
-  add_node_source_options(command, to.source, "of a node whose key `backup` names the repository");
+  add_node_source_options(command, to.source,
+                          "the configuration file of a node whose key `backup` names the repository");
   const auto add = [&](const char* name, std::string& command_line, const char* says) {
     command.add_option(name, command_line, says)->type_name("COMMAND");
   };
-  add("--put", to.config.put, "or commands for another store: copies %p, a local file, to %f");
-  add("--get", to.config.get, "copies %f to %p");
-  add("--list", to.config.list, "prints the names of all files, one a line");
-  add("--remove", to.config.remove, "removes %f");
+  add("--put", to.config.put,
+      "for any other store: a shell command that copies the local file %p to the repository file %f");
+  add("--get", to.config.get, "a shell command that copies the repository file %f to the local file %p");
+  add("--list", to.config.list, "a shell command that prints the names of all repository files, one per line");
+  add("--remove", to.config.remove, "a shell command that deletes the repository file %f");
   add_access_options(command, to.config);
 }
 
 void add_access_options(CLI::App& command, backup_config& to) {
   command.add_option("--key-file", to.key_file, "the key of encrypted backups: `openssl rand -hex 32` makes one")
       ->type_name("FILE");
-  command.add_option("--s3-endpoint", to.s3_endpoint, "of the S3 service (AWS_ENDPOINT_URL, or Amazon S3)")
+  command.add_option("--s3-endpoint", to.s3_endpoint, "the URL of the S3 service (AWS_ENDPOINT_URL, or Amazon S3)")
       ->type_name("URL");
-  command.add_option("--s3-region", to.s3_region, "of the bucket (AWS_REGION, or us-east-1)")->type_name("REGION");
+  command.add_option("--s3-region", to.s3_region, "the region of the bucket (AWS_REGION, or us-east-1)")
+      ->type_name("REGION");
   command.add_option("--s3-ca", to.s3_ca, "CA certificates of the S3 service (AWS_CA_BUNDLE, or the system's)")
       ->type_name("FILE");
   command
       .add_option("--s3-credentials-file", to.s3_credentials_file,
-                  "in the format of ~/.aws/credentials (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)")
+                  "S3 keys in the format of ~/.aws/credentials (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)")
       ->type_name("FILE");
 }
 
@@ -102,7 +105,9 @@ void complete(backup_place& place) {
   if (place.source.empty() && std::filesystem::is_regular_file(place.config.to, ignored))
     place.source.config_file = std::exchange(place.config.to, {});
   if (place.source.empty()) return;
-  if (place.config.on()) throw usage_error("--config-file says where the backups are: leave the other options out");
+  if (place.config.on())
+    throw usage_error(
+        "the configuration file names the repository; omit --repository, --put, --get, --list and --remove");
   const auto& node = place.node.emplace(config_of(place.source));
   if (!node.backup.on())
     throw usage_error(place.source.file().string() + ": has no key `backup`; docs/backup.md has an example");
@@ -181,11 +186,11 @@ backup::manifest wanted(const backup::contents& all, const std::string& name, co
   if (const auto found = backup::choose(some, when)) return *found;
   if (some.bases.empty())
     throw usage_error("there is no backup" + (name.empty() ? "" : " '" + name + "'") +
-                      "; `troupe backup list` names them");
+                      " in the repository; check the location with `troupe backup list`");
   for (const auto& gap : backup::coverage_of(all, when.known_archived).gaps)
     if (when.zxid && *when.zxid > gap.after && (gap.resumes == 0 || *when.zxid < gap.resumes))
       throw backup::archive_gap(gap.text());
-  throw usage_error("no backup reaches to that moment; `troupe backup list` says what they hold");
+  throw usage_error("no backup reaches that moment; `troupe backup list` prints the restorable time ranges");
 }
 
 epoch_t last_epoch_of(const backup::contents& all, const backup::manifest& m) {

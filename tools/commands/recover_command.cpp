@@ -75,13 +75,12 @@ void require_one_ensemble(const persistence::survivors& all) {
 
 void print_loss(const persistence::survivors& all) {
   const auto& best = all.newest();
-  std::cout
-      << "The newest history is that of " << best.directory.string() << ", up to " << zxid_text(best.last)
-      << ".\nLost is what only nodes that are not named here had acknowledged behind that, which nobody can tell.\n";
+  std::cout << "The newest history is that of " << best.directory.string() << ", up to " << zxid_text(best.last)
+            << ".\nAny later writes that only the other nodes acknowledged are lost.\n";
   for (const auto& s : all.list())
     if (s.has_log && s.last > best.last)
       std::cout << s.directory.string() << " goes up to " << zxid_text(s.last)
-                << ", in an older epoch: that was never acknowledged to anybody, or is lost.\n";
+                << ", in an older epoch: those transactions were never acknowledged, or are lost.\n";
 }
 
 recovery_choice choice_of_data(const recover_options& o) {
@@ -247,7 +246,7 @@ int recover(recover_options& o) {
     print_choice("repository", archive, "the data directories", data);
   }
   if (o.into.empty() && !o.in_place) {
-    std::cout << "Nothing was changed. --in-place or --into=DATA-DIR makes it the beginning of a new ensemble.\n";
+    std::cout << "Nothing was changed. --in-place or --into=DATA-DIR writes the data for a new ensemble.\n";
     return std::cout.flush() && (data.rows || archive.rows) ? 0 : 1;
   }
   found_ensemble(o, chosen(o, data, archive),
@@ -262,19 +261,19 @@ int recover(recover_options& o) {
 
 run_command add_recover(CLI::App& app) {
   auto options = std::make_shared<recover_options>();
-  auto* command =
-      app.add_subcommand("recover",
-                         "For an ensemble whose majority is lost for good: says what the directories that\n"
-                         "are left and the backup repository hold, and what each choice loses. Makes a new\n"
-                         "ensemble only with --in-place or --into.");
-  command->add_option("--data", options->data, "the data-dir of a stopped node, whole or damaged; repeatable")
+  auto* command = app.add_subcommand("recover",
+                                     "Recovers from the permanent loss of a quorum. Prints what the remaining data\n"
+                                     "directories and the backup repository hold, and what each choice loses. Creates\n"
+                                     "a new ensemble only with --in-place or --into.");
+  command->add_option("--data", options->data, "the data-dir of a stopped node, intact or corrupted; repeatable")
       ->type_name("DATA-DIR")
       ->allow_extra_args(false);
   command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of the new ensemble")
       ->type_name("DATA-DIR")
       ->allow_extra_args(false);
   command
-      ->add_flag("--in-place", options->in_place, "or into those of --data; their files move to DATA-DIR/before-TIME")
+      ->add_flag("--in-place", options->in_place,
+                 "writes into the directories of --data; their files move to DATA-DIR/before-TIME")
       ->excludes("--into");
   add_place_options(*command, options->place);
   command->add_option("--use", options->use, "`data` or `repository`; required if the repository is ahead")

@@ -198,10 +198,10 @@ int restore_command(restore_options& o) {
   complete(o.place);
   if (o.into.empty() == o.server.servers.empty())
     throw usage_error(
-        "restore: say either --into=DATA-DIR (the beginning of a node), or --server=HOST:PORT --path=/a (a part of it "
-        "into a running ensemble)");
+        "restore: give either --into=DATA-DIR to restore a node, or --server=HOST:PORT --path=/a to restore a subtree "
+        "into a running ensemble");
   if (!o.server.servers.empty() && o.path.empty())
-    throw usage_error("restore: --path=/a is missing: what is to be restored in the running ensemble; / is everything");
+    throw usage_error("restore: --path=/a is missing; name the subtree to restore, or / for the whole tree");
   try {
     restore_job job(o);
     if (o.into.empty())
@@ -221,37 +221,44 @@ int restore_command(restore_options& o) {
 run_command add_restore(CLI::App& app) {
   auto options = std::make_shared<restore_options>();
   auto* command = app.add_subcommand("restore",
-                                     "Makes a backup the beginning of a new ensemble's nodes; or brings back a\n"
-                                     "subtree into a running one.");
+                                     "Restores a backup into the data directories of a new ensemble, or a subtree\n"
+                                     "into a running ensemble.");
   add_place_options(*command, options->place, "--from");
   auto* into = command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of a machine")
                    ->type_name("DATA-DIR")
                    ->allow_extra_args(false);
-  command->add_flag("--replace", options->replace, "with --into: what a stopped node has there is moved aside")
+  command
+      ->add_flag("--replace", options->replace,
+                 "with --into: first moves a stopped node's files to DATA-DIR/before-TIME")
       ->needs(into);
   command
       ->add_option("--mark", options->mark,
-                   "with --into: nodes that are restored with one mark make one ensemble, and no other takes them\n"
-                   "(a new one)")
+                   "with --into: the mark that the first restore printed; only nodes with the same mark form an\n"
+                   "ensemble (a new mark)")
       ->type_name("WORD")
       ->needs(into);
-  command->add_option("--backup", options->name, "as `troupe backup list` prints it (the newest that will do)")
-      ->type_name("NAME");
-  auto* zxid =
-      command->add_option("--to-zxid", options->to_zxid, "as it was right after this transaction")->type_name("ZXID");
   command
-      ->add_option("--to-time", options->to_time,
-                   "as it was then: 2026-01-31T23:59:59Z, with an offset such as +02:00, \"2026-01-31 23:59 local\",\n"
-                   "or \"10 minutes ago\". Without a zone: UTC")
+      ->add_option("--backup", options->name,
+                   "the base backup, as `troupe backup list` prints it (the newest that reaches the moment)")
+      ->type_name("NAME");
+  auto* zxid = command->add_option("--to-zxid", options->to_zxid, "restores the state right after this transaction")
+                   ->type_name("ZXID");
+  command
+      ->add_option(
+          "--to-time", options->to_time,
+          "the point in time: 2026-01-31T23:59:59Z, with an offset such as +02:00, \"2026-01-31 23:59 local\",\n"
+          "or \"10 minutes ago\". Without a zone: UTC")
       ->type_name("TIME")
       ->excludes(zxid);
   command->add_flag("--allow-gap", options->allow_gap,
                     "if the log archive has a gap before that moment: restores the last state before the gap");
   add_server_options(*command, options->server);
-  add_path_option(*command, options->path, "with --server: this znode and what is below it")->needs("--server");
-  command->add_flag("--delete", options->remove, "with --server: deletes what is below it and not in the backup")
+  add_path_option(*command, options->path, "with --server: the root of the subtree to restore")->needs("--server");
+  command
+      ->add_flag("--delete", options->remove,
+                 "with --server: deletes the znodes of the subtree that are not in the backup")
       ->needs("--server");
-  command->add_flag("--dry-run", options->dry_run, "only says what would be done");
+  command->add_flag("--dry-run", options->dry_run, "only prints what would be restored");
   return [options] { return restore_command(*options); };
 }
 

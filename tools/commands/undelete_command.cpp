@@ -219,7 +219,7 @@ run_command add_undelete(CLI::App& app) {
                                      "Restores a znode and its subtree into the running ensemble, as they were just\n"
                                      "before their last deletion, or before a bad write.");
   command->add_option("path", options->path, "the znode, such as /app")->required();
-  command->add_option("--at", options->at, "as it was just before this zxid or time, instead of the deletion")
+  command->add_option("--at", options->at, "restores the state just before this zxid or time, instead of the deletion")
       ->type_name("ZXID|TIME");
   add_server_options(*command, options->server);
   add_place_options(*command, options->place);
@@ -228,7 +228,7 @@ run_command add_undelete(CLI::App& app) {
                    "the data-dir of a running node, for transactions that are not archived yet (that of the\n"
                    "configuration file)")
       ->type_name("DATA-DIR");
-  command->add_option("--wait", options->wait_s, "otherwise: how long to wait for the log archive (30)")
+  command->add_option("--wait", options->wait_s, "without a node's log: how long to wait for the log archive (30)")
       ->type_name("SECONDS");
   command->add_flag("--allow-gap", options->allow_gap, "goes on even if transactions are missing from the history");
   command->add_flag("--delete", options->remove, "also deletes the znodes in the subtree that were created since");

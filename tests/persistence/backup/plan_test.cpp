@@ -93,7 +93,7 @@ TEST_CASE("a manifest comes back from its JSON, and says what is wrong with anot
   CHECK(back.key == m.key);
   CHECK_THROWS(parse_manifest("{}"));
   CHECK_THROWS_WITH(parse_manifest(R"({"format": 3})"),
-                    "it is of a newer format: use the Troupe that wrote it, or a later one");
+                    "the file has a newer format; use the release of Troupe that wrote it, or a later one");
 }
 
 TEST_CASE("a manifest turns away the releases that can't read the rows of its backup, and no others") {
@@ -106,5 +106,5 @@ TEST_CASE("a manifest turns away the releases that can't read the rows of its ba
   CHECK(json_at(tree::compact_rows_since).find(R"("format": 2,)") != std::string::npos);
   CHECK(parse_manifest(json_at(known_level)).level == known_level);
   CHECK_THROWS_WITH(parse_manifest(json_at(known_level + 1)),
-                    "it is of a newer format: use the Troupe that wrote it, or a later one");
+                    "the file has a newer format; use the release of Troupe that wrote it, or a later one");
 }

@@ -52,12 +52,13 @@ TEST_CASE("a file that was changed, cut off or encrypted with another key is ref
   const std::size_t piece = 65536 + 16, head = 16 + 32;
   auto changed = file;
   changed[head + piece + 5] ^= 1;
-  CHECK_THROWS_WITH(opened(changed, secret(digits)), "it is damaged, or ends early");
-  CHECK_THROWS_WITH(opened(file.substr(0, head + 2 * piece), secret(digits)), "it is damaged, or ends early");
-  CHECK_THROWS_WITH(opened(file.substr(0, 20), secret(digits)), "it ends early");
-  CHECK_THROWS_WITH(opened(file, secret(std::string(64, 'b'))), "it was encrypted with another key, or is damaged");
-  CHECK_THROWS_WITH(opened(file, {}), "it is encrypted; name its key: --key-file=FILE");
-  CHECK_THROWS_WITH(opened(plain, secret(digits)), "it is not encrypted; if you trust it, read it without a key");
+  CHECK_THROWS_WITH(opened(changed, secret(digits)), "the file is truncated or corrupted");
+  CHECK_THROWS_WITH(opened(file.substr(0, head + 2 * piece), secret(digits)), "the file is truncated or corrupted");
+  CHECK_THROWS_WITH(opened(file.substr(0, 20), secret(digits)), "the file is truncated");
+  CHECK_THROWS_WITH(opened(file, secret(std::string(64, 'b'))),
+                    "the file was encrypted with another key, or is corrupted");
+  CHECK_THROWS_WITH(opened(file, {}), "the file is encrypted; name its key: --key-file=FILE");
+  CHECK_THROWS_WITH(opened(plain, secret(digits)), "the file is not encrypted; if you trust it, read it without a key");
   CHECK(opened(plain, {}) == plain);
 }
 
