@@ -1,0 +1,90 @@
+"""Runs every shell block of docs/backup.md and docs/disaster.md as it is written, with the paths and addresses of the test."""
+import os
+import re
+import shutil
+import subprocess
+import unittest
+
+import harness
+from backup_failures import ScheduledBackups
+
+
+def shell_blocks():
+    """The lines of the shell blocks, by the heading above them."""
+    blocks = {}
+    for page in ("backup.md", "disaster.md"):
+        for section in re.split(r"(?m)^##+ ", (harness.SOURCE / "docs" / page).read_text()):
+            for block in re.findall(r"```sh\n(.*?)```", section, re.S):
+                blocks.setdefault(section.splitlines()[0], []).extend(block.splitlines())
+    return blocks
+
+
+class Runbooks(ScheduledBackups):
+    def run_line(self, line, into, zxid):
+        ours = {"/etc/troupe/node.conf": self.ensemble.path(1, "node.conf"), "/var/lib/troupe": self.ensemble.data(1),
+                "/backups": self.repository, "DIR": self.ensemble.directory, "[NAME]": "", "127.0.0.1:2181": self.ensemble.host(1),
+                "--server=...": f"--server={self.ensemble.host(1)}", "--into=...": f"--into={self.dir}/{into}",
+                "0x30000a1f2": hex(zxid), "10 minutes": "0 minutes", "troupe ": f"{harness.EXECUTABLE} "}
+        line = re.sub("|".join(map(re.escape, ours)), lambda found: str(ours[found[0]]), line)
+        done = subprocess.run(line, shell=True, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=180)
+        self.assertEqual(done.returncode, 0, f"{line}\n{done.stdout}{done.stderr}{self.logs()}")
+
+    def follow(self, heading, zxid=0):
+        for number, line in enumerate(self.blocks.pop(heading)):
+            self.run_line(line, number, zxid)
+
+    def assert_every_node_has(self, data):
+        self.ensemble.wait_for_all()
+        for node in self.ensemble.nodes:
+            client = self.client(node)
+            client.sync("/")
+            self.assertEqual(client.get("/app/config")[0], data)
+            harness.close_client(client)
+
+    def test_one_ensemble_goes_through_all_of_them(self):
+        self.blocks = shell_blocks()
+        self.start(3, {"ballast": "true"})
+        client = self.client()
+        self.wait_for_restore_test()
+        client.create("/app/config", b"good", makepath=True)
+        self.follow("List, verify and take backups by hand")
+
+        bad = client.set("/app/config", b"bad").mzxid
+        client.delete("/app", recursive=True)
+        self.follow("Undo a deletion or a bad write", zxid=bad)
+        self.archive(client)
+        harness.close_client(client)
+        self.assert_every_node_has(b"good")
+
+        self.ensemble.kill(2)
+        self.follow("A node is down")
+        self.assert_every_node_has(b"good")
+
+        self.ensemble.kill(1)
+        os.mkdir(os.path.join(self.ensemble.data(1), "damaged"))
+        self.follow("A disk is full")
+        self.assert_every_node_has(b"good")
+
+        # The last transaction goes through the survivor, so that the repository is not ahead of it.
+        harness.close_client(self.client(1))
+        self.ensemble.down()
+        for node in (2, 3):
+            shutil.rmtree(self.ensemble.data(node))
+        self.follow("No quorum")
+        self.assert_every_node_has(b"good")
+
+        client = self.client()
+        last = client.set("/app/config", b"recovered").mzxid
+        self.wait_until("a backup of the new timeline", lambda: (self.metric(1, "archived_zxid") or 0) >= last)
+        harness.close_client(client)
+        self.ensemble.down()
+        for node in self.ensemble.nodes:
+            shutil.rmtree(self.ensemble.data(node))
+        self.follow("Restore the ensemble", zxid=bad)
+        self.ensemble.up()
+        self.assert_every_node_has(b"recovered")
+        self.assertEqual(self.blocks, {}, "these blocks were not run")
+
+
+if __name__ == "__main__":
+    unittest.main()
