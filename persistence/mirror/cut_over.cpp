@@ -110,7 +110,7 @@ std::string machine::finish(const order& given, effects& fx) {
   try {
     const auto tail = read_tail(std::string_view(tail_bytes_).substr(0, given.offset), given.after, given.end);
     // Nothing after a seal can be committed, and the nodes that have its proof end their history before it.
-    for (auto next = tail.begin(); next != tail.end() && !is_seal(*next, settings_); ++next) {
+    for (auto next = tail.begin(); next != tail.end() && !ends_history(*next, epoch_of(given.end)); ++next) {
       auto made = translate(*next);
       records.push_back(std::move(made.records.stored));
       if (made.is_ours) answers.add(next->zxid, std::move(made.records.delivered), std::move(made.failure));
@@ -134,6 +134,12 @@ std::string machine::finish(const order& given, effects& fx) {
 }
 
 // ---- the end of ZooKeeper's history
+
+/// ZooKeeper's servers take their member list from their configuration files, not from their logs. If those files are reset, as in a
+/// new container, the servers elect a leader without Troupe's votes. The seal is then in the history, but has fenced nothing.
+bool machine::ends_history(const zookeeper::logged_transaction& transaction, epoch_t newest) const {
+  return epoch_of(transaction.zxid) == newest && is_seal(transaction, settings_);
+}
 
 void machine::note_seal(zxid_t seal, effects& fx) {
   if (std::exchange(note_.seal, seal) == seal) return;

@@ -111,7 +111,7 @@ void machine::settle(effects& fx) {
   if (!note_.taken_over) copy_.continue_replay(fx);
   if (has_ended()) {
     advance_take_over(fx);
-    if (note_.taken_over && note_.how == cut_over::guided) connect_if_due(fx);
+    if (note_.taken_over && note_.how != cut_over::joined) connect_if_due(fx);
     return;
   }
   if (link_ && copy_.backlog_bytes() > settings_.max_backlog_bytes)
@@ -189,7 +189,8 @@ void machine::on_event(leader_link::event& happened, effects& fx) {
 void machine::on_found_leader(effects& fx) {
   search_.on_leader();
   if (note_.taken_over) {
-    raise_alarm(fx);
+    // The leader that has committed the seal listens for another moment.
+    if (note_.how != cut_over::sealed || link_->epoch() != epoch_of(note_.seal)) raise_alarm(fx);
     fx.send.clear();  // An answer would make it send a snapshot.
     throw link_error("it leads");
   }
@@ -205,7 +206,7 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
   const auto epoch = link_->epoch();
   is_release_3_4_ = link_->is_release_3_4();
   members_ = link_->members();
-  // An established leader of a later epoch does not have the seal: with it, that leader would have needed Troupe's votes.
+  // An established leader of a later epoch is not bound by the seal, or that leader would have needed Troupe's votes.
   if (note_.seal != 0 && epoch > epoch_of(note_.seal)) {
     fx.warnings.push_back("ZooKeeper has dropped the seal " + to_hex(note_.seal) + "; run the cut-over again");
     note_.seal = 0;
@@ -215,7 +216,7 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
   if (auto& image = history.snapshot) {
     // The seal ends the history, and is not a part of it.
     const auto seal =
-        std::ranges::find_if(history.transactions, [&](const auto& one) { return is_seal(one, settings_); });
+        std::ranges::find_if(history.transactions, [&](const auto& one) { return ends_history(one, epoch); });
     if (seal != history.transactions.end()) return on_sealed(seal->zxid, fx);
     for (const auto& transaction : std::exchange(history.transactions, {})) image->apply(transaction);
     if (image->zxid < copy_.last() || (image->zxid == copy_.last() && !translator_.has_tree()))
@@ -240,9 +241,10 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
 }
 
 void machine::on_committed(const zookeeper::logged_transaction& transaction, effects& fx) {
-  if (is_seal(transaction, settings_)) return on_sealed(transaction.zxid, fx);
+  if (ends_history(transaction, copy_.epoch())) return on_sealed(transaction.zxid, fx);
   if (transaction.zxid <= copy_.last()) return;
-  if (transaction.op == zk::op::reconfig) members_ = transaction.changes.front().data;
+  if (transaction.op == zk::op::reconfig && !is_seal(transaction, settings_))
+    members_ = transaction.changes.front().data;
   const bool differed = translator_.digest() == digest_check::differs;
   auto [records, failure, is_ours] = translate(transaction);
   copy_.append(std::move(records), fx);
@@ -298,8 +300,7 @@ phase machine::phase() const {
 std::string machine::problem() const {
   if (zookeeper_is_back_)
     return "ZooKeeper has had a leader since the cut-over. Stop its servers for good: the writes that they accept do "
-           "not "
-           "reach Troupe. Then restart this node to clear the alarm";
+           "not reach Troupe. Then restart this node to clear the alert";
   if (has_ended()) return {};
   if (phase() == phase::in_doubt)
     return "the seal " + to_hex(note_.seal) +

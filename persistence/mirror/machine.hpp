@@ -4,7 +4,8 @@
 ///
 /// The node hands its log to ZAB only if ZooKeeper can commit nothing more, and every quorum of Troupe has a node with all that it
 /// did commit:
-/// - sealed: the seal is committed. That took a majority of Troupe's voters, each with all earlier transactions on disk.
+/// - sealed: the leader that proposed the seal has committed it. That took a majority of Troupe's voters, each with all earlier
+///   transactions on disk.
 /// - guided: the operator has stopped ZooKeeper, no server answers as a leader, and this node has the whole log tail.
 /// - joined: the other nodes have committed a record in an epoch of their own.
 
@@ -96,6 +97,7 @@ class machine {
   bool wants_to_follow() const { return now_ms_ < follower_until_ms_; }
   bool is_holding() const { return now_ms_ < hold_until_ms_; }
   bool has_ended() const { return note_.how != cut_over::none || note_.taken_over; }
+  bool ends_history(const zookeeper::logged_transaction&, epoch_t newest) const;
   void end_history(cut_over how, epoch_t, effects&);
   void note_seal(zxid_t seal, effects&);
   void on_sealed(zxid_t seal, effects&);

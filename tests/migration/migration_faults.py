@@ -2,6 +2,7 @@
 
 import signal
 
+import clients
 import harness
 import recorder
 from migration_case import MigrationCase
@@ -43,12 +44,17 @@ class Faults(MigrationCase):
         self.addCleanup(proxy.close)
         trap = proxy.add_port([self.zookeeper.address(self.leader)], SealTrap)
         trap.on_seal = lambda: self.zookeeper.signal(signal.SIGSTOP, *self.followers)
-        self.before_cut_over()
         command = self.troupe.begin("cutover", "--zookeeper=" + trap.connect)
         self.addCleanup(command.__exit__, None, None, None)
         self.addCleanup(command.kill)
         self.troupe.wait_for_status("sealing", count=3)
         return command
+
+    def restart_with_old_members(self):
+        self.zookeeper.kill()
+        self.zookeeper.reset_configuration()
+        self.zookeeper.start(self.leader, self.followers[0])
+        self.zookeeper.wait_for_leader()
 
     def stop_zookeeper_and_finish(self, *servers):
         self.zookeeper.kill()
@@ -57,6 +63,7 @@ class Faults(MigrationCase):
     def test_the_seal_outlives_a_node_and_the_command(self):
         self.mirror("reconfigEnabled=true")
         self.kill_and_restart_leader()
+        self.before_cut_over()
         command = self.begin_seal()
         command.kill()
         self.troupe.kill(2)
@@ -69,6 +76,7 @@ class Faults(MigrationCase):
 
     def test_a_seal_whose_leader_is_killed_leaves_doubt_which_the_guided_cut_over_ends(self):
         self.mirror("reconfigEnabled=true")
+        self.before_cut_over()
         command = self.begin_seal()
         self.zookeeper.kill(self.leader)
         said = command.stdout.read()
@@ -78,6 +86,30 @@ class Faults(MigrationCase):
         self.troupe.migrate("cutover", "--guided")
         self.stop_zookeeper_and_finish(self.leader, self.followers[0])
         self.finish_and_judge()
+
+    def test_servers_that_forget_a_seal_in_doubt_are_mirrored_again_and_raise_the_alert_after_the_next_seal(self):
+        self.start_zookeeper("reconfigEnabled=true")
+        self.troupe.start()
+        self.troupe.wait_until_ready()
+        self.begin_seal().kill()
+        logs = self.zookeeper.data(self.leader) / "version-2"
+        harness.wait_until(lambda: any(b"server.1001" in log.read_bytes() for log in logs.glob("log.*")), "the seal is logged")
+        self.restart_with_old_members()
+        self.assertIn("Ready for the cut-over", self.troupe.wait_until_ready())
+        writer = clients.connect(self.zookeeper.host(self.leader))
+        writer.create("/after-the-first-seal")
+        harness.close_client(writer)
+
+        seal = ("cutover", "--zookeeper=" + self.zookeeper.host(self.leader))
+        self.troupe.migrate(*seal)
+        reader = clients.connect(self.troupe.connect)
+        self.addCleanup(harness.close_client, reader)
+        self.assertTrue(reader.exists("/after-the-first-seal"))
+        self.troupe.wait_until_ready()
+        self.restart_with_old_members()
+        self.troupe.wait_for_status("ZooKeeper has had a leader since the cut-over")
+        self.assertEqual(self.troupe.attempt(*seal)[0], 1)
+        self.passed = True
 
     def test_the_guided_cut_over_outlives_zookeepers_leader_and_a_node(self):
         self.mirror()

@@ -32,12 +32,20 @@ class ZooKeeperEnsemble(harness.External):
         self.quorum_ports = ",".join("127.0.0.1:%d" % (port + 500) for _, port in self.addresses)
         members = "".join("server.%d=127.0.0.1:%d:%d;127.0.0.1:%d\n" % (server, port + 500, port + 1000, port)
                           for server, (_, port) in enumerate(self.addresses, 1))
+        self._lines = lines + "\n" + members
         for server in self.nodes:
             self.data(server).mkdir(parents=True)
             (self.data(server) / "myid").write_text("%d\n" % server)
+        self.reset_configuration()
+
+    def reset_configuration(self):
+        """As in new containers, nothing is left of what a reconfig has written to the configuration files."""
+        for server in self.nodes:
+            for file in self.path(server, "").glob("zoo.cfg.*"):
+                file.unlink()
             self.path(server, "zoo.cfg").write_text(
                 "tickTime=2000\ninitLimit=20\nsyncLimit=5\ndataDir=%s\npreAllocSize=256\nmaxSessionTimeout=120000\n"
-                "admin.enableServer=false\n4lw.commands.whitelist=srvr,cons\n%s\n%s" % (self.data(server), lines, members))
+                "admin.enableServer=false\n4lw.commands.whitelist=srvr,cons\n%s" % (self.data(server), self._lines))
 
     def path(self, server, name):
         return pathlib.Path(self.directory, "server-%d" % server, name)

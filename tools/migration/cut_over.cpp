@@ -2,7 +2,10 @@
 
 #include "tools/migration/cut_over.hpp"
 
+#include <algorithm>
 #include <thread>
+
+#include "tools/migration/status_text.hpp"
 
 namespace troupe::migration {
 
@@ -29,12 +32,17 @@ ensemble_view hold_clients(const mirror_nodes& nodes) {
 }
 
 void await_take_over(const mirror_nodes& nodes, const cut_over_options& options) {
+  const auto has_seen_zookeeper_again = [](const node_answer& node) {
+    return node.status && node.status->zookeeper_is_back;
+  };
   for (waiting wait(options);;) {
     const auto view = nodes.ask_all();
     for (const auto& node : view.nodes) {
       if (!node.is_in(mirror::phase::taken_over) || !nodes.accepts_writes(node.address)) continue;
       for (const auto& other : view.nodes)
         if (!other.status) options.report(other.problem + "; that node joins the ensemble when it runs again");
+      if (std::ranges::any_of(view.nodes, has_seen_zookeeper_again))
+        throw std::runtime_error("Troupe has taken over, but " + problem_of(view));
       options.report("Troupe has taken over and accepts writes. Keep ZooKeeper's servers from ever starting again.");
       return;
     }

@@ -28,6 +28,17 @@ void strike(simulation& world, unsigned victim) {
     if (victim == id || victim == 5) world.crash(id);
 }
 
+/// ZooKeeper logs a seal, and then leads a new epoch with its old members. All nodes are down afterwards.
+void outlive_a_seal(simulation& world) {
+  mirror_under_load(world);
+  world.operator_plan = plan::seal;
+  world.run_until([&] { return world.zookeeper.has_proposed_seal(); });
+  world.operator_plan = plan::only_mirror;
+  world.zookeeper.log_proposals();
+  strike(world, 5);
+  world.zookeeper.restart_with_old_members();
+}
+
 /// False if the migration was over before that step.
 bool migrates_with_crash_at(unsigned crash_step, unsigned victim, plan how) {
   simulation world(1);
@@ -195,15 +206,41 @@ TEST_CASE("A node whose disk stalls drops the connection, and comes back when th
   mirror_under_load(world);
 }
 
-TEST_CASE("A node raises an alarm when ZooKeeper leads again after a guided cut-over") {
-  simulation world(10);
-  mirror_under_load(world);
+TEST_CASE("A node raises an alarm when ZooKeeper leads again after either cut-over") {
+  for (const auto how : {plan::seal, plan::guided}) {
+    simulation world(10);
+    mirror_under_load(world);
+    world.operator_plan = how;
+    finish_migration(world);
+    world.operator_plan = plan::only_mirror;
+    world.zookeeper.restart_with_old_members();
+    world.run_until([&] { return !world.alarms.empty(); });
+    CHECK(world.alarms.front().find("ZooKeeper has had a leader since the cut-over") != std::string::npos);
+  }
+}
+
+TEST_CASE("Nodes go on mirroring a ZooKeeper that has elected a leader in spite of the seal in its log") {
+  for (const auto diff_length : {std::size_t{0}, std::size_t{SIZE_MAX}}) {
+    simulation world(11);
+    outlive_a_seal(world);
+    world.zookeeper.diff_length = diff_length;
+    world.run_until([&] { return world.all_are(phase::mirroring); });
+    CHECK(world.status_of(1).member_list == world.zookeeper.members);
+    world.operator_plan = plan::seal;
+    finish_migration(world);
+  }
+}
+
+TEST_CASE("A log tail keeps the writes that ZooKeeper has committed in an epoch after a seal") {
+  simulation world(12);
+  outlive_a_seal(world);
+  world.zookeeper.write_of_own_client();
+  world.zookeeper.log_proposals();
+  world.zookeeper.commit_next();
+  world.zookeeper.stop();
   world.operator_plan = plan::guided;
   finish_migration(world);
-  world.operator_plan = plan::only_mirror;
-  world.zookeeper.now = zookeeper_ensemble::state::electing;
-  world.run_until([&] { return !world.alarms.empty(); });
-  CHECK(world.alarms.front().find("ZooKeeper has had a leader since the cut-over") != std::string::npos);
+  CHECK(epoch_of(std::max(world.status_of(1).last_zxid, world.status_of(2).last_zxid)) == world.zookeeper.epoch);
 }
 
 TEST_CASE("The key mirror must fit the data directory") {

@@ -161,6 +161,15 @@ class zookeeper_ensemble {
     now = state::leading;
   }
 
+  /// The servers start with their former member list, so a seal in their logs is an ordinary transaction.
+  void restart_with_old_members() {
+    kill_leader();
+    for (auto& one : committed) one.is_seal = false;
+    for (auto& one : proposals) one.is_seal = false;
+    now = state::electing;
+    elect();
+  }
+
   void stop() {
     kill_leader();
     if (now != state::sealed) now = state::stopped;
