@@ -117,7 +117,7 @@ zk::err forwarder::send_write(const commit::forwarded_request& request, bool is_
 }
 
 void forwarder::send_sync(session_id session, std::uint64_t id, std::string reply, std::string& out) {
-  syncs_.push_back({id, zk::err::ok, 0, std::move(reply)});
+  syncs_.push_back({{id, zk::err::ok, 0, std::move(reply)}, 0});
   std::string path;
   jute::writer(path).ustring("/");
   write_request(out, session, 0, zk::op::sync, path);
@@ -137,6 +137,9 @@ std::optional<requester> forwarder::take_requester(const zookeeper::logged_trans
   // A write through another server shows that the client has moved there.
   if (transaction.op == zk::op::close_session || (!is_ours && transaction.error == zk::err::ok))
     attached_.erase(transaction.session);
+  if (transaction.op == zk::op::close_session)
+    for (auto& sync : syncs_)
+      if (sync.attaches == transaction.session) sync.attaches = 0;
   if (!is_ours) return {};
   if (transaction.op == zk::op::create_session) attached_[transaction.session] = false;
   auto waiting = std::move(found->second.waiting);
@@ -156,8 +159,11 @@ commit::reply_only forwarder::failure_of(const requester& waiting, const zookeep
 
 void forwarder::on_sync_reply(zxid_t last, effects& fx) {
   if (syncs_.empty()) throw link_error("it answers a sync that was not sent");
-  syncs_.front().after = last;
-  add_reply(std::move(syncs_.front()), fx);
+  auto& [reply, attaches] = syncs_.front();
+  // The writes that came through the client's former server until now do not mean that the client has gone back there.
+  if (attaches != 0) attached_[attaches] = true;
+  reply.after = last;
+  add_reply(std::move(reply), fx);
   syncs_.pop_front();
 }
 
@@ -171,6 +177,7 @@ void forwarder::on_revalidated(session_id session, bool is_valid, effects& fx) {
   attached_[session] = true;
   // The client must not be served before the writes that it has sent through its former server.
   send_sync(session, id, {}, fx.send);
+  syncs_.back().attaches = session;
 }
 
 void forwarder::answer_ping(const tree::database* db, effects& fx) {

@@ -48,6 +48,10 @@ class forwarder {
     session_id session = 0;
     requester waiting;
   };
+  struct sent_sync {
+    commit::reply_only reply;
+    session_id attaches = 0;  ///< 0: a client has asked for the sync
+  };
   struct revalidation {
     session_id session = 0;
     std::uint64_t id = 0;  ///< 0: no request waits for it
@@ -63,7 +67,7 @@ class forwarder {
   std::uint32_t next_cxid_;
   std::deque<commit::forwarded_request> waiting_;
   std::unordered_map<std::int32_t, sent_write> writes_;  ///< by cxid
-  std::deque<commit::reply_only> syncs_;                 ///< SYNC names nobody, but comes in order
+  std::deque<sent_sync> syncs_;                          ///< SYNC names nobody, but comes in order
   std::deque<revalidation> revalidations_;
   /// The sessions whose clients have last connected to this node, and whether the present connection has claimed them.
   std::unordered_map<session_id, bool> attached_;
