@@ -16,6 +16,8 @@ constexpr std::int64_t max_lease_ms = 600'000;
 constexpr std::size_t max_tail_bytes = std::size_t{1} << 30;
 constexpr std::int64_t announcement_interval_ms = 500;
 constexpr std::int64_t alarm_interval_ms = 60'000;
+constexpr auto misfit_remedy =
+    "Check that the files are those of the mirrored ensemble. Then restart the node, and keep its data directory";
 
 std::int64_t lease_of(const order& given) { return std::clamp<std::int64_t>(given.lease_ms, 0, max_lease_ms); }
 
@@ -95,8 +97,9 @@ std::string machine::finish(const order& given, effects& fx) {
   if (copy_.is_replaying() || copy_.is_installing()) return "this node is still loading its copy; try again";
   if (!search_.has_found_nobody())
     return "ZooKeeper may still have a leader at one of the addresses in `mirror`; stop all its servers and try again";
+  if (copy_.last() == 0) return "this node has no copy; it joins when a majority of the voters has taken over";
   if (!translator_.has_tree())
-    return "this node has no usable copy; it joins when a majority of the voters has taken over";
+    return std::string("an earlier transaction did not fit this node's copy. ") + misfit_remedy;
   if (auto refusal = check_digest(given); !refusal.empty()) return refusal;
   if (given.after != copy_.last())
     return "the log tail begins after " + to_hex(given.after) + ", but this node's copy ends at " +
@@ -118,19 +121,22 @@ std::string machine::finish(const order& given, effects& fx) {
   } catch (const zookeeper::damaged& e) {
     return std::string("the log tail is not valid: ") + e.what();
   } catch (const misfit& e) {
-    return std::string("the log tail does not fit this node's copy: ") + e.what() +
-           ". Restart the node, and check that the files are those of the mirrored ensemble";
+    return reject_tail(e.what());
   }
-  if (auto refusal = check_digest(given); !refusal.empty()) {
-    translator_.release();  // It is ahead of the log now.
-    return "with this log tail, " + refusal + ", or check that the files are those of the mirrored ensemble";
-  }
+  if (!check_digest(given).empty())
+    return reject_tail("the digests differ from " + to_hex(translator_.digest_zxid()) + " on");
   fx.log.push_back("guided cut-over: ZooKeeper's history ends at " + to_hex(given.end) + ", after a log tail of " +
                    std::to_string(records.size()) + " transactions");
   tail_ = std::move(records);
   tail_answers_ = std::move(answers);
   end_history(cut_over::guided, last_epoch + epochs_after_zookeeper, fx);
   return {};
+}
+
+/// The translator's tree is ahead of the log now. The copy on disk is intact.
+std::string machine::reject_tail(const std::string& why) {
+  translator_.start_from(nullptr);
+  return "the log tail does not fit this node's copy: " + why + ". " + misfit_remedy;
 }
 
 // ---- the end of ZooKeeper's history

@@ -93,6 +93,7 @@ class machine {
   std::string prepare(const order&);
   std::string add_to_tail(const order&);
   std::string finish(const order&, effects&);
+  std::string reject_tail(const std::string& why);
   std::string check_digest(const order&) const;
   bool wants_to_follow() const { return now_ms_ < follower_until_ms_; }
   bool is_holding() const { return now_ms_ < hold_until_ms_; }

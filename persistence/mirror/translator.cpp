@@ -100,6 +100,8 @@ std::deque<zab::snap_chunk> to_chunks(tree::state_delta& checkpoint, std::size_t
 
 void translator::start_from(std::unique_ptr<tree::database> checkpoint) {
   tree_ = std::move(checkpoint);
+  digest_check_ = digest_check::none;
+  digest_zxid_ = 0;
   if (tree_ && tree_->zxid() == 0) tree_.reset();
   if (tree_) compute_digest();
 }

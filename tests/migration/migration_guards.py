@@ -55,6 +55,12 @@ class Guards(MigrationCase):
         self.assert_fails(self.troupe.attempt("cutover", "--zookeeper=" + self.zookeeper.connect), 2, "reconfig disabled", "--guided")
         self.assert_fails(self.guided(data(leader), data(follower)), 2, "still runs", "is a ZooKeeper server")
         self.assert_fails(self.guided(*early), 2, "still runs", "listens")
+        self.assertNotIn("holding", self.troupe.migrate("status"))
+        self.troupe.migrate("cutover", "--guided")
+        self.assert_fails(self.guided(*early), 2, "still runs")
+        self.assertEqual(self.troupe.migrate("status").count("holding"), 3)
+        self.troupe.migrate("cutover", "--guided", "--cancel")
+        self.assertNotIn("holding", self.troupe.migrate("status"))
         self.assert_refused(harness.run("import", "--zookeeper=%s" % data(leader), "--into=%s/new" % self.dir), "still runs")
         self.assert_refused(harness.run("migrate", "cutover", "--guided", "--server=" + self.troupe.connect, "--auth=super:wrong"))
 
@@ -68,14 +74,21 @@ class Guards(MigrationCase):
         before = {path: writer.get(path) for path in ("/late-%d" % i for i in range(5))}
         self.zookeeper.kill()
         self.assert_fails(self.check(), 1, "In the way")
+        self.assert_fails(self.troupe.attempt("cutover", "--guided", "--zookeeper-data=%s" % data(leader), "--wait=0"), 1,
+                          "Do not start ZooKeeper again")
         self.troupe.start()
         self.troupe.wait_for_status("searching  ", count=3)
         self.assert_fails(self.guided(data(leader)), 2, "1 of ZooKeeper's 3 voters")
+        self.assert_fails(self.troupe.attempt("cutover", "--guided", "--wait=0"), 1, "stopped already, add --zookeeper-data")
+        no_voter = shutil.copytree(data(lagging), self.dir / "no-voter")
+        (no_voter / "myid").write_text("4\n")
+        self.assert_fails(self.guided(data(lagging), no_voter), 2, "1 of ZooKeeper's 3 voters")
         self.assert_fails(self.guided(*early), 1, "does not contain", "Troupe has not taken over")
         self.assertNotIn("taken over", self.troupe.attempt("status")[1])
 
         for _ in range(2):
             self.assert_fails(self.guided(data(lagging), data(follower)), 0, "Troupe has taken over")
+        self.assert_fails(self.troupe.attempt("cutover", "--guided", "--cancel"), 2, "cannot be cancelled")
         reader = self.client(self.troupe.connect)
         self.assertEqual({path: reader.get(path) for path in before}, before)
 
@@ -102,7 +115,7 @@ class Guards(MigrationCase):
              "mirror-sasl-user": '"learner"', "mirror-sasl-password-file": '"%s"' % password})
         self.troupe.start(1)
         self.troupe.wait_for_status("mirror-sasl")
-        self.assert_fails(self.troupe.attempt("cutover", "--zookeeper=" + self.zookeeper.connect, "--wait=0"), 1, "has not taken over")
+        self.assert_fails(self.troupe.attempt("cutover", "--zookeeper=" + self.zookeeper.connect, "--wait=0"), 1, "has not sealed")
         self.troupe.kill(1)
         password.write_text("right\n")
         self.troupe.start()

@@ -23,8 +23,6 @@ def section(number):
 
 
 class Runbook(MigrationCase):
-    printed = ""
-
     def localized(self, text):
         def address(found):
             ensemble = self.zookeeper if found[1] == "zk" else self.troupe
@@ -62,7 +60,6 @@ class Runbook(MigrationCase):
         done = subprocess.run([os.path.abspath(harness.EXECUTABLE), *arguments], cwd=self.dir, env=self.troupe.environment, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=150)
         self.assertEqual(done.returncode, 0, command + "\n" + done.stdout)
-        self.printed += done.stdout
         unaligned = [re.sub(r" *\.\.\. *", "...", re.sub(" +", " ", line)) for line in expected]
         self.assertRegex(re.sub(" +", " ", done.stdout), r"\A" + pattern_of(unaligned), command)
 
@@ -78,9 +75,7 @@ class Runbook(MigrationCase):
         self.follow(cut_over)
         self.follow("5")
         self.clients.wait_for_writes("after the cut-over")
-        # A client whose own write is in the log tail has to reconnect.
-        with_tail = re.findall(r"node (\d) takes over, with [1-9]", self.printed)
-        self.assert_connections_kept(except_at=[self.troupe.address(int(node)) for node in with_tail])
+        self.assert_connections_kept()
         self.finish_and_judge()
 
     def test_cut_over_by_reconfig(self):

@@ -43,14 +43,9 @@ void tell(const zookeeper::server_state& read, const zookeeper::conversion& made
               << " with a TTL go by themselves, as before\n";
 }
 
-migration::member_list members_in(const zookeeper::image& tree) {
-  const auto found = tree.nodes.find("/zookeeper/config");
-  return found == tree.nodes.end() ? migration::member_list{} : migration::parse_member_list(found->second.data);
-}
-
 /// The import goes on, because the other servers' disks may be lost.
 void warn_of_minority(const std::vector<zookeeper::server_history>& servers, zookeeper::server_state& read) {
-  const auto members = members_in(read.tree);
+  const auto members = migration::members_in(read.tree);
   const bool is_alone_of_several = servers.size() == 1 && servers.front().epochs.current != 0;
   if (members.servers.empty() ? !is_alone_of_several : migration::covers_every_quorum(servers, members)) return;
   read.warnings.emplace_back(
@@ -88,7 +83,7 @@ zookeeper::server_state read_files(const import_options& o) try {
   if (o.rehearsal || o.dry_run) return read_newest_files(servers);
   const migration::stopped_servers stopped(servers);
   auto read = read_newest_files(servers);
-  stopped.confirm(migration::election_ports(members_in(read.tree)));
+  stopped.confirm(migration::election_ports(migration::members_in(read.tree)));
   return read;
 } catch (const migration::still_running& e) {
   throw usage_error(std::string("ZooKeeper still runs: ") + e.what() +

@@ -24,6 +24,7 @@ struct migrate_options {
   zookeeper_directories stopped;
   bool skips_znodes = false;
   bool guided = false;
+  bool cancels = false;
   bool ignores_digest = false;
   int status_wait_s = 0;
   int cut_over_wait_s = 60;
@@ -112,6 +113,9 @@ int cut_over(const migrate_options& o) try {
   options.report = [](const std::string& line) { std::cout << line << std::endl; };
   if (!o.guided) {
     migration::seal(nodes, zookeeper_of(o), o.unused_port, options);
+  } else if (o.cancels) {
+    migration::cancel_guided(nodes);
+    std::cout << "The guided cut-over is cancelled. The nodes go on mirroring ZooKeeper.\n";
   } else if (!o.stopped.data.empty()) {
     migration::finish_guided(nodes, o.stopped.servers(), options);
   } else if (migration::begin_guided(nodes, options)) {
@@ -119,7 +123,8 @@ int cut_over(const migrate_options& o) try {
         << "For 10 minutes the nodes keep their clients when ZooKeeper stops. Troupe has not taken over yet. Next:\n"
            "  1. Stop all ZooKeeper servers so that they stay stopped.\n"
            "  2. Then copy the dataDir of a majority of the voters to this machine.\n"
-           "  3. Run this command again, with --zookeeper-data=DIR for each copy.\n";
+           "  3. Run this command again, with --zookeeper-data=DIR for each copy.\n"
+           "If you leave ZooKeeper running instead, run this command with --cancel.\n";
   } else {
     migration::await_take_over(nodes, options);
   }
@@ -179,6 +184,9 @@ void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
       "--guided", o.guided, "without reconfig: run it before you stop ZooKeeper, and then with --zookeeper-data");
   add_zookeeper_directories(*command, o.stopped, "--zookeeper-data");
   command->get_option("--zookeeper-data")->needs(guided);
+  command->add_flag("--cancel", o.cancels, "cancels a guided cut-over in which no node has taken over yet")
+      ->needs(guided)
+      ->excludes("--zookeeper-data");
   command->add_flag("--ignore-digest", o.ignores_digest,
                     "goes on although a node's tree differs from ZooKeeper's digest");
   command->add_option("--wait", o.cut_over_wait_s, "gives up a step after so long (60)")->type_name("SECONDS");

@@ -49,7 +49,8 @@ void await_take_over(const mirror_nodes& nodes, const cut_over_options& options)
     wait.because(
         "Troupe has no leader yet",
         "ZooKeeper's history has ended, so do not go back to it. Start the nodes that are down, look at `troupe "
-        "migrate status`, and run this command again.");
+        "migrate status`, and run this command again. An interrupted guided cut-over needs --guided and "
+        "--zookeeper-data again.");
   }
 }
 

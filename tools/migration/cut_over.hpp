@@ -52,6 +52,9 @@ void seal(const mirror_nodes&, const zkclient::client_options& zookeeper, std::u
 /// The guided cut-over, before the operator stops ZooKeeper. Returns false if Troupe has already taken over.
 bool begin_guided(const mirror_nodes&, const cut_over_options&);
 
+/// Ends the hold that begin_guided has ordered. Throws unless every voter confirms that it has not taken over.
+void cancel_guided(const mirror_nodes&);
+
 /// The guided cut-over, with the files of the stopped servers.
 void finish_guided(const mirror_nodes&, const std::vector<zookeeper::server_files>&, const cut_over_options&);
 

@@ -20,6 +20,27 @@ constexpr auto guided_not_done =
     "goes on.";
 constexpr auto guided_half_done =
     "Some nodes may have taken over, so do not start ZooKeeper again. Remove the cause and run this command again.";
+constexpr auto guided_unknown =
+    "A node that has not answered may have taken over in an earlier run. Do not start ZooKeeper again unless you can "
+    "rule that out. Remove the cause and run this command again.";
+
+/// A return to ZooKeeper is safe only if no node has taken over.
+const char* consequence_of(const ensemble_view& view) {
+  if (view.has_left_zookeeper()) return guided_half_done;
+  const auto voters = view.voters();
+  const auto has_answered = [&](const mirror::voter& voter) { return view.find(voter.id) != nullptr; };
+  return !voters.empty() && std::ranges::all_of(voters, has_answered) ? guided_not_done : guided_unknown;
+}
+
+bool is_holding(const node_answer& node) { return node.status && node.status->holding; }
+
+bool has_sessions(const node_answer& node) { return node.status && !node.status->sessions_here.empty(); }
+
+ensemble_view end_hold(const mirror_nodes& nodes) {
+  mirror::order without_lease;
+  without_lease.what = mirror::order::kind::hold;
+  return nodes.ask_all(without_lease);
+}
 
 /// ZooKeeper's members as the most advanced node knows them. For 3.4 there is only the key `mirror`.
 struct zookeeper_voters {
@@ -39,6 +60,15 @@ struct zookeeper_voters {
       for (const auto& server : node.status->zookeeper_servers)
         if (const auto address = parse_endpoint(server)) quorum_ports.push_back(*address);
     }
+  }
+
+  /// Nodes that were restarted after ZooKeeper's stop know no members, and `mirror` tells neither observers nor omitted voters.
+  void complete_from(std::vector<zookeeper::server_history>& ranked, const ensemble_view& view) {
+    if (!members.servers.empty()) return;
+    auto stored = members_in(zookeeper::read_newest(ranked).tree);
+    const auto is_listed = [&](const mirror::voter& voter) { return stored.servers.contains(voter.server_id); };
+    const bool is_seal = std::ranges::any_of(view.voters(), is_listed);
+    if (!is_seal) members = std::move(stored);
   }
 
   std::vector<endpoint> addresses() const { return members.servers.empty() ? quorum_ports : election_ports(members); }
@@ -77,9 +107,12 @@ class guide {
       : nodes_(nodes), files_(files), options_(options) {}
 
   void run() {
+    const auto before = nodes_.ask_all();
+    was_holding_ = std::ranges::any_of(before.nodes, is_holding);
+    has_clients_ = std::ranges::any_of(before.nodes, has_sessions);
     for (waiting wait(options_);;) {
       const auto view = hold_clients(nodes_);
-      if (view.has_left_zookeeper()) consequence_ = guided_half_done;
+      if (!may_have_finished_) consequence_ = consequence_of(view);
       if (is_majority(view, &node_answer::has_left_zookeeper)) return;
       if (const auto contradiction = view.contradiction(options_.ignores_digest); !contradiction.empty())
         throw refused(contradiction);
@@ -130,9 +163,12 @@ class guide {
   }
 
   void read_histories(const ensemble_view& view) try {
-    const zookeeper_voters voters(view);
+    zookeeper_voters voters(view);
     const stopped_servers stopped(files_);
     auto ranked = zookeeper::rank_histories(files_);
+    // A node with clients has been in sync since its start. It lacks the members only of 3.4, whose files have none either, and
+    // reading them would prolong the pause.
+    if (!has_clients_) voters.complete_from(ranked, view);
     stopped.confirm(voters.addresses());
     voters.require_majority(ranked);
     histories_ = std::move(ranked);
@@ -140,6 +176,7 @@ class guide {
     lines.pop_back();
     options_.report(lines);
   } catch (const still_running& e) {
+    if (!was_holding_) end_hold(nodes_);
     throw refused(
         std::string("ZooKeeper still runs: ") + e.what() +
         ". Stop all its servers so that they stay stopped, and copy their files only then. Nothing was changed");
@@ -180,7 +217,6 @@ class guide {
   }
 
   std::string finish(ensemble_view view, const std::vector<delivery>& deliveries) {
-    consequence_ = guided_half_done;
     std::vector<std::future<node_answer>> asked;
     asked.reserve(deliveries.size());
     for (const auto& one : deliveries) {
@@ -196,6 +232,10 @@ class guide {
     std::string problem = "no majority of the nodes has taken over yet";
     for (std::size_t i = 0; i < asked.size(); ++i) {
       const auto answer = asked[i].get();
+      if (!answer.status || answer.has_left_zookeeper()) {
+        may_have_finished_ = true;
+        consequence_ = guided_half_done;
+      }
       if (answer.problem.empty())
         options_.report(answer.name() + " takes over, with " + std::to_string(deliveries[i].transactions) +
                         " more transactions from the log");
@@ -210,7 +250,10 @@ class guide {
   const std::vector<zookeeper::server_files>& files_;
   const cut_over_options& options_;
   std::vector<zookeeper::server_history> histories_;  ///< the newest first; empty until they are checked
-  const char* consequence_ = guided_not_done;
+  const char* consequence_ = guided_unknown;
+  bool may_have_finished_ = false;  ///< a node may have carried out an order `finish` of this run
+  bool was_holding_ = false;        ///< before this run
+  bool has_clients_ = false;
 };
 
 }  // namespace
@@ -218,7 +261,7 @@ class guide {
 bool begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
   // After an earlier run, or after a seal in doubt, ZooKeeper may be gone already.
   const auto has_begun = [](const node_answer& node) {
-    return node.status && (node.status->holding || node.is_in(mirror::phase::in_doubt));
+    return is_holding(node) || node.is_in(mirror::phase::in_doubt);
   };
   for (waiting wait(options);;) {
     const auto view = nodes.ask_all();
@@ -234,8 +277,23 @@ bool begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
         if (held.find(voter.id) == nullptr) reason = held.why_missing(voter.id);
     }
     if (reason.empty()) return true;
-    wait.because(reason, "Do not stop ZooKeeper yet. Remove the cause, and run this command again.");
+    wait.because(reason,
+                 "Do not stop ZooKeeper yet. Remove the cause, and run this command again. If ZooKeeper is stopped "
+                 "already, add --zookeeper-data=DIR for a majority of its voters.");
   }
+}
+
+void cancel_guided(const mirror_nodes& nodes) {
+  if (nodes.ask_all().has_left_zookeeper())
+    throw refused(
+        "a node has taken over, so the cut-over cannot be cancelled. Keep ZooKeeper stopped, and finish the cut-over");
+  const auto view = end_hold(nodes);
+  for (const auto& node : view.nodes) {
+    if (!node.status) throw std::runtime_error(node.problem + "\n" + guided_unknown);
+    if (!node.problem.empty()) throw refused(node.name() + ": " + node.problem);
+  }
+  for (const auto& voter : view.voters())
+    if (view.find(voter.id) == nullptr) throw std::runtime_error(view.why_missing(voter.id) + "\n" + guided_unknown);
 }
 
 void finish_guided(const mirror_nodes& nodes, const std::vector<zookeeper::server_files>& files,

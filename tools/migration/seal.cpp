@@ -15,13 +15,13 @@ namespace {
 constexpr std::chrono::seconds longest_doubt{10};
 constexpr std::int64_t prepare_lease_ms = 60'000;
 
-constexpr auto seal_not_sent = "Troupe has not taken over. Remove the cause, and run this command again.";
+constexpr auto seal_not_sent = "This run has not sealed ZooKeeper. Remove the cause, and run this command again.";
 constexpr auto seal_in_doubt =
-    "Troupe has not taken over, and ZooKeeper may accept no writes either. No acknowledged write is lost. Start any "
+    "No node that answers has taken over, and ZooKeeper may accept no writes either. No acknowledged write is lost. "
+    "Start any "
     "Troupe node that is down and run this command again, because that node may know the outcome. Otherwise stop all "
     "ZooKeeper servers so that they stay stopped, and run `troupe migrate cutover --guided --zookeeper-data=DIR ...` "
-    "with "
-    "the files of a majority of them.";
+    "with the files of a majority of them.";
 
 bool is_loopback_name(const std::string& host) {
   return host == "localhost" || host == "::1" || host.starts_with("127.");

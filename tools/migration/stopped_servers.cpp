@@ -22,6 +22,11 @@ void stopped_servers::confirm(const std::vector<endpoint>& addresses) const {
       throw still_running("the transaction log of " + servers_[i].data.string() + " changed while it was read");
 }
 
+member_list members_in(const zookeeper::image& tree) {
+  const auto found = tree.nodes.find("/zookeeper/config");
+  return found == tree.nodes.end() ? member_list{} : parse_member_list(found->second.data);
+}
+
 std::size_t count_voters(const std::vector<zookeeper::server_history>& servers, const member_list& members) {
   const auto votes = [&](const zookeeper::server_history& server) {
     if (!server.id) return members.voters() == members.servers.size();

@@ -29,6 +29,9 @@ class stopped_servers {
   std::vector<std::string> fingerprints_;
 };
 
+/// The list in /zookeeper/config. Empty before ZooKeeper 3.5.
+member_list members_in(const zookeeper::image&);
+
 /// How many of the servers vote. A server without a file myid counts as a voter only if the ensemble has no observers.
 std::size_t count_voters(const std::vector<zookeeper::server_history>&, const member_list&);
 

@@ -170,6 +170,22 @@ TEST_CASE("A node refuses a log tail that does not reach the end of the history"
   CHECK(refusal.find("not valid") != std::string::npos);
 }
 
+TEST_CASE("A log tail with a wrong digest does not discredit the node's copy") {
+  simulation world(13);
+  mirror_under_load(world);
+  strike(world, 5);
+  world.zookeeper.digest_error = 1;
+  world.zookeeper.write_of_own_client();
+  world.zookeeper.log_proposals();
+  while (!world.zookeeper.proposals.empty()) world.zookeeper.commit_next();
+  world.zookeeper.stop();
+  world.run_until([&] { return world.all_are(phase::searching); });
+  world.operator_plan = plan::guided;
+  world.run_until([&] { return world.status_of(1).znodes == 0; });
+  CHECK(world.status_of(1).digest == digest_check::none);
+  CHECK(world.give(1, {.what = order::kind::finish}).refusal.find("keep its data directory") != std::string::npos);
+}
+
 TEST_CASE("A node reports a digest that differs, and refuses the cut-over unless it is told to ignore that") {
   simulation world(6);
   mirror_under_load(world);
