@@ -51,6 +51,7 @@ class Guards(MigrationCase):
         self.troupe.start()
         self.troupe.wait_until_ready()
         self.assertIn("session 0x%x" % writer.client_id[0], self.troupe.migrate("status", "--zookeeper=" + self.zookeeper.connect))
+        self.assert_fails(harness.run("migrate", "check", "--zookeeper=" + self.troupe.connect), 1, "is a Troupe node")
 
         self.assert_fails(self.troupe.attempt("cutover", "--zookeeper=" + self.zookeeper.connect), 2, "reconfig disabled", "--guided")
         self.assert_fails(self.guided(data(leader), data(follower)), 2, "still runs", "is a ZooKeeper server")
@@ -68,6 +69,7 @@ class Guards(MigrationCase):
         self.client(self.troupe.connect).stop()
         for node in self.troupe.nodes:
             self.troupe.kill(node)
+        self.assertIn("may lack acknowledged writes", harness.run("export", "--data=%s" % self.troupe.data(1))[2])
         self.zookeeper.kill(lagging)
         for i in range(5):
             writer.create("/late-%d" % i, b"%d" % i * 50_000, ephemeral=i == 0)

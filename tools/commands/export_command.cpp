@@ -6,6 +6,7 @@
 #include "cluster/tree/path.hpp"
 #include "cluster/tree/walk.hpp"
 #include "persistence/directory/stopped_directory.hpp"
+#include "persistence/mirror/note.hpp"
 #include "persistence/store/new_file.hpp"
 #include "persistence/zookeeper/files.hpp"
 #include "persistence/zookeeper/snapshot.hpp"
@@ -38,6 +39,13 @@ std::unique_ptr<tree::database> newest_tree(persistence::stopped_directory& from
   return while_reading("reading the data", [&](const auto& told) { return from.tree_at(from.last(), told); });
 }
 
+void warn_of_mirror(const fs::path& data, const zab::log_state& log) {
+  if (log.current_epoch != 0 || !mirror::read_note(data, persistence::system_medium())) return;
+  complain(data.string() +
+           ": this node is a mirror that has not taken over, so the export may lack acknowledged writes. Prefer "
+           "ZooKeeper's own files, or after a cut-over the data of Troupe's last leader");
+}
+
 void warn_of_ttls(const tree::database& db) {
   std::size_t ttls = 0;
   tree::walk(db, "/", [&](const std::string&, const tree::znode& node) {
@@ -53,6 +61,7 @@ int export_zookeeper(const export_options& o) {
   if (zookeeper::holds_zookeeper(o.zookeeper))
     throw usage_error(o.zookeeper.string() + ": holds data of ZooKeeper; name an empty dataDir");
   persistence::stopped_directory from(o.data);
+  warn_of_mirror(o.data, from.log_state());
   const auto tree = newest_tree(from);
   const auto folder = o.zookeeper / "version-2";
   fs::create_directories(folder);
@@ -92,6 +101,7 @@ int export_lines(const export_options& o) {
     ephemerals = found.ephemerals;
   } else {
     persistence::stopped_directory from(o.data);
+    warn_of_mirror(o.data, from.log_state());
     const auto tree = newest_tree(from);
     if (tree->find(o.path) == nullptr) throw std::runtime_error(o.path + ": there is no such znode");
     const auto is_exported = [&](const std::string& path, const tree::znode& node) {

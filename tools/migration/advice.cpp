@@ -38,6 +38,10 @@ void advise_on_servers(const std::vector<server_report>& servers, advice& to) {
                              "4lw.commands.whitelist");
       continue;
     }
+    if (server.is_troupe) {
+      to.obstacles.push_back(server.address + " is a Troupe node. Name ZooKeeper's client ports in --zookeeper");
+      continue;
+    }
     to.facts.push_back(server.address + ": ZooKeeper " + server.version + ", " + server.mode + ", zxid " +
                        to_hex(server.zxid) + ", " + std::to_string(server.znodes) + " znodes, " +
                        std::to_string(server.connections) + " connections");
@@ -56,7 +60,7 @@ void advise_on_servers(const std::vector<server_report>& servers, advice& to) {
 void advise_on_members(const member_list& members, advice& to) {
   if (members.servers.empty()) {
     to.settings.emplace_back(
-        "ZooKeeper does not tell its members. Set `mirror` to the host and first port of each voter's server line in "
+        "ZooKeeper does not report its members. Set `mirror` to the host and first port of each voter's server line in "
         "zoo.cfg");
     return;
   }
@@ -83,8 +87,7 @@ const char* cut_over_text(reconfig_state state) {
       return "cut-over: by reconfig, which this identity may send";
     case reconfig_state::needs_identity:
       return "cut-over: by reconfig, with an identity that may write /zookeeper/config (--auth=super:PASSWORD); this "
-             "one "
-             "may not";
+             "one may not";
     case reconfig_state::disabled:
       return "cut-over: guided, with a stop of ZooKeeper. For a shorter pause set reconfigEnabled=true, with a rolling "
              "restart";
@@ -139,6 +142,7 @@ void advise_on_tree(const tree_survey& tree, advice& to) {
 advice advise(const ensemble_survey& survey) {
   advice out;
   advise_on_servers(survey.servers, out);
+  if (std::ranges::any_of(survey.servers, &server_report::is_troupe)) return out;
   const auto is_in_ensemble = [](const server_report& one) { return !one.mode.empty() && one.mode != "standalone"; };
   if (!survey.members.servers.empty() || std::ranges::any_of(survey.servers, is_in_ensemble)) {
     advise_on_members(survey.members, out);

@@ -98,6 +98,7 @@ server_report ask_server(const zkclient::client_options& options, const std::str
   }
   const auto version = srvr_field(answer, "Zookeeper version: ");
   out.version = version.substr(0, version.find_first_of("-,"));
+  out.is_troupe = version.find("-troupe") != std::string::npos;
   out.zxid = zoo::parse_number(srvr_field(answer, "Zxid: ")).value_or(0);
   out.znodes = zoo::parse_number(srvr_field(answer, "Node count: ")).value_or(0);
   out.connections = std::max<std::int64_t>(zoo::parse_number(srvr_field(answer, "Connections: ")).value_or(0) - 1, 0);

@@ -20,6 +20,7 @@ struct server_report {
   std::string problem;  ///< why the other fields are empty
   std::string version;  ///< "3.8.0"
   std::string mode;     ///< leader, follower, observer, standalone, read-only
+  bool is_troupe = false;
   zxid_t zxid = 0;
   std::int64_t znodes = 0;
   std::int64_t connections = 0;  ///< without the one that asks
