@@ -41,8 +41,8 @@ std::string from_gzip(std::string_view bytes) {
     z.stream.next_out = reinterpret_cast<Bytef*>(piece.data());
     z.stream.avail_out = static_cast<uInt>(piece.size());
     state = inflate(&z.stream, Z_NO_FLUSH);
-    if (state == Z_BUF_ERROR) throw damaged("it ends within its compressed data: it was not written to its end");
-    if (state != Z_OK && state != Z_STREAM_END) throw damaged("its compressed data (gzip) are damaged");
+    if (state == Z_BUF_ERROR) throw damaged("the compressed data is truncated");
+    if (state != Z_OK && state != Z_STREAM_END) throw damaged("its compressed data (gzip) is corrupt");
     out.append(piece, 0, piece.size() - z.stream.avail_out);
   }
   return out;
@@ -50,19 +50,19 @@ std::string from_gzip(std::string_view bytes) {
 
 std::string from_snappy(std::string_view bytes) {
   if (bytes.substr(0, snappy_magic.size()) != snappy_magic || bytes.size() < snappy_header_bytes)
-    throw damaged("it is not compressed as ZooKeeper does it (snappy)");
+    throw damaged("the file is not in ZooKeeper's snappy format");
   std::string out;
   std::string piece;
   jute::reader in(bytes.substr(snappy_header_bytes));
   while (!in.at_end()) {
     const auto block = in.buffer();
-    if (!in.ok()) throw damaged("it ends within its compressed data: it was not written to its end");
+    if (!in.ok()) throw damaged("the compressed data is truncated");
     // A damaged length would take gigabytes: nothing becomes smaller than a 64th.
     std::size_t size = 0;
     if (!snappy::GetUncompressedLength(block.data(), block.size(), &size) || size > 64 * block.size())
-      throw damaged("its compressed data (snappy) are damaged");
+      throw damaged("its compressed data (snappy) is corrupt");
     if (!snappy::Uncompress(block.data(), block.size(), &piece))
-      throw damaged("its compressed data (snappy) are damaged");
+      throw damaged("its compressed data (snappy) is corrupt");
     out.append(piece);
   }
   return out;

@@ -35,10 +35,10 @@ void read_newest_snapshot(std::vector<numbered_file> snapshots, const file_progr
     } catch (const damaged& e) {
       const auto problem = snapshots.back().path.string() + ": " + e.what();
       if (first_problem.empty()) first_problem = problem;
-      out.warnings.push_back(problem + "; an older snapshot and the log take its place");
+      out.warnings.push_back(problem + "; using an older snapshot and the transaction log instead");
     }
   if (!first_problem.empty())
-    throw storage_error(first_problem + "; there is no whole snapshot beside it: take the files of another server");
+    throw storage_error(first_problem + "; there is no intact snapshot: take the files of another server");
 }
 
 /// Within an epoch each number is used; a new epoch begins with 1.
@@ -57,8 +57,8 @@ void replay(const std::vector<numbered_file>& logs, const file_progress& begin, 
         if (t->zxid <= from) continue;
         if (at_start && !may_follow(last, t->zxid))
           throw storage_error(file->path.string() + ": begins with " + zxid_text(t->zxid) +
-                              ", but what is before it ends at " + zxid_text(last) +
-                              ": a log between them is missing; copy it here, or take another server's files");
+                              ", but the preceding history ends at " + zxid_text(last) +
+                              ": a transaction log file is missing; copy it here, or take another server's files");
         at_start = false;
         out.tree.apply(*t);
         last = t->zxid;
@@ -69,7 +69,7 @@ void replay(const std::vector<numbered_file>& logs, const file_progress& begin, 
                                ", which is skipped: the server was killed while it wrote, or the file was copied "
                                "while the server ran");
     } catch (const damaged& e) {
-      throw storage_error(file->path.string() + ": " + e.what() + " (behind " + zxid_text(last) +
+      throw storage_error(file->path.string() + ": " + e.what() + " (after " + zxid_text(last) +
                           "); take the files of another server of the ensemble");
     }
 }
@@ -93,14 +93,14 @@ server_state read_server(const server_files& files, const file_progress& begin) 
   server_state out;
   read_newest_snapshot(listed.snapshots, begin, out);
   if (out.snapshot.empty() && logs.front().zxid != 1 && counter_of(logs.front().zxid) != 1)
-    throw storage_error(folder.string() + ": holds no snapshot, and the log begins only with " +
+    throw storage_error(folder.string() + ": contains no snapshot, and the transaction log begins only with " +
                         zxid_text(logs.front().zxid) + "; take the files of another server of the ensemble");
   if (out.snapshot.empty())
     for (const auto* built_in : {"/", "/zookeeper", "/zookeeper/quota"}) out.tree.add(built_in, {});
   if (!files.without_log) replay(logs, begin, out);
   try {
     if (const auto dropped = out.tree.drop_orphans())
-      out.warnings.push_back(std::to_string(dropped) + " ephemeral znodes of sessions that had ended are left out");
+      out.warnings.push_back(std::to_string(dropped) + " ephemeral znodes of closed sessions are skipped");
     out.tree.check();
     out.tree.count_quotas();
   } catch (const damaged& e) {

@@ -29,10 +29,10 @@ owner_kind image::kind_of(std::int64_t owner) const {
 }
 
 void image::add(std::string path, znode_image node) {
-  if (path.empty() || path.front() != '/') throw damaged("it has a znode '" + path + "'");
+  if (path.empty() || path.front() != '/') throw damaged("a znode has the invalid path '" + path + "'");
   if (path != "/" && !nodes.contains(parent_path(path))) throw damaged(path + " comes before its parent");
   if (node.stat.owner != 0) ephemerals_[node.stat.owner].insert(path);
-  if (!nodes.try_emplace(std::move(path), std::move(node)).second) throw damaged("a znode comes twice");
+  if (!nodes.try_emplace(std::move(path), std::move(node)).second) throw damaged("a znode is listed twice");
 }
 
 void image::erase(std::unordered_map<std::string, znode_image>::iterator at) {
@@ -41,7 +41,7 @@ void image::erase(std::unordered_map<std::string, znode_image>::iterator at) {
 }
 
 void image::create(const logged_change& c, const logged_transaction& t) {
-  if (c.path.size() < 2 || c.path.front() != '/') throw damaged("creates '" + c.path + "', which is no path");
+  if (c.path.size() < 2 || c.path.front() != '/') throw damaged("creates '" + c.path + "', which is not a valid path");
   if (const auto parent = nodes.find(parent_path(c.path)); parent != nodes.end()) {
     auto& stat = parent->second.stat;
     // A parent that is younger than this transaction is another one of that name. One that saw a later change counts this one.

@@ -59,7 +59,7 @@ std::optional<zxid_t> number_of(const std::string& name, std::string_view prefix
 file_list list_files(const server_files& files) {
   for (const auto& directory : {files.data, files.log})
     if (!directory.empty() && !fs::is_directory(directory))
-      throw storage_error(directory.string() + ": is no directory; ZooKeeper's zoo.cfg names it (dataDir, dataLogDir)");
+      throw storage_error(directory.string() + ": is not a directory; name the dataDir or dataLogDir of zoo.cfg");
   file_list out;
   out.folder = folder_of(files.data);
   const auto log_folder = files.log.empty() ? out.folder : folder_of(files.log);
@@ -67,11 +67,11 @@ file_list list_files(const server_files& files) {
   out.logs = files_of(log_folder, "log.");
   if (out.snapshots.empty() && out.logs.empty())
     throw storage_error(files.data.string() +
-                        ": holds no snapshot and no log of ZooKeeper; zoo.cfg names the directory (dataDir)");
+                        ": contains no ZooKeeper snapshot or transaction log; name the dataDir of zoo.cfg");
   if (out.logs.empty() && !files.without_log)
     throw storage_error(log_folder.string() +
-                        ": holds no transaction log, without which a snapshot may lack what was written last; name the "
-                        "dataLogDir of zoo.cfg by --zookeeper-log, or say --without-log");
+                        ": contains no transaction log, and the snapshot may lack the latest writes; name the "
+                        "dataLogDir of zoo.cfg with --zookeeper-log, or add --without-log");
   return out;
 }
 

@@ -28,11 +28,11 @@ class sealed_reader {
     summed_ = end;
     const auto stored = in.i64();
     const auto mark = in.ustring();
-    if (!in.ok()) throw damaged("it ends before its checksum: it was not written to its end");
+    if (!in.ok()) throw damaged("the snapshot is truncated before its checksum");
     if (stored != static_cast<std::int64_t>(sum_) || mark != "/") throw damaged("its checksum is wrong");
   }
   void require(const char* what) const {
-    if (!in.ok()) throw damaged(std::string("it ends, or is damaged, within ") + what);
+    if (!in.ok()) throw damaged(std::string("the snapshot is truncated or corrupt within ") + what);
   }
 
  private:
@@ -94,9 +94,10 @@ znode_image read_znode(jute::reader& in, const std::unordered_map<std::int64_t, 
 image read_snapshot(std::string_view bytes, const persistence::progress& told) {
   sealed_reader file(bytes);
   auto& in = file.in;
-  if (in.i32() != snapshot_magic || !in.ok()) throw damaged("it is no snapshot of ZooKeeper");
+  if (in.i32() != snapshot_magic || !in.ok()) throw damaged("the file is not a ZooKeeper snapshot");
   if (const auto version = in.i32(); version != snapshot_version)
-    throw damaged("it has format " + std::to_string(version) + ", known is " + std::to_string(snapshot_version));
+    throw damaged("the file has format " + std::to_string(version) + ", but the supported format is " +
+                  std::to_string(snapshot_version));
   in.i64();
   image out;
   for (auto n = in.count(12); n != 0 && in.ok(); --n) {

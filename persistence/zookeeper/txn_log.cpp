@@ -161,9 +161,10 @@ txn_log::txn_log(std::string_view bytes) : bytes_(bytes) {
     at_ = bytes.size();
     return;
   }
-  if (magic != log_magic) throw damaged("it is no transaction log of ZooKeeper");
+  if (magic != log_magic) throw damaged("the file is not a ZooKeeper transaction log");
   if (version != log_version)
-    throw damaged("it has format " + std::to_string(version) + ", known is " + std::to_string(log_version));
+    throw damaged("the file has format " + std::to_string(version) + ", but the supported format is " +
+                  std::to_string(log_version));
   at_ = std::min(bytes.size(), log_header_bytes);
 }
 
@@ -193,7 +194,7 @@ std::optional<logged_transaction> txn_log::next() {
 std::optional<std::string_view> txn_log::next_bytes() {
   if (at_ == bytes_.size()) return {};
   const auto payload = entry_at(bytes_, at_);
-  if (!payload) return half("is damaged: its length, checksum or end is wrong");
+  if (!payload) return half("is corrupt: its length, checksum or end is wrong");
   at_ += entry_header_bytes + payload->size() + 1;
   return payload;
 }

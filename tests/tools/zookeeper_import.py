@@ -65,8 +65,8 @@ class ZooKeeperImport(harness.CommandTest):
             self.assertIn(part, err)
 
     def test_a_directory_without_files_of_zookeeper_is_named(self):
-        self.assert_failed(self.run_import(), str(self.source), "holds no snapshot and no log", "zoo.cfg")
-        self.assert_failed(harness.run("import", f"--zookeeper={self.dir}/none", f"--into={self.target}"), "is no directory")
+        self.assert_failed(self.run_import(), str(self.source), "no ZooKeeper snapshot", "zoo.cfg")
+        self.assert_failed(harness.run("import", f"--zookeeper={self.dir}/none", f"--into={self.target}"), "is not a directory")
         self.assertFalse(self.target.exists())
 
     def test_a_snapshot_alone_needs_the_users_word(self):
@@ -83,7 +83,7 @@ class ZooKeeperImport(harness.CommandTest):
         self.put("snapshot.2", snapshot(b"/a", b"/b")[:-20])
         code, out, err = self.run_import()
         self.assertEqual(code, 0, err)
-        self.assertIn("snapshot.2: it ends, or is damaged, within its znodes", err)
+        self.assertIn("snapshot.2: the snapshot is truncated or corrupt within its znodes", err)
         self.assertIn("2 transactions", out)
         self.assertIn("as of 0x3", out)
 
@@ -127,7 +127,7 @@ class ZooKeeperImport(harness.CommandTest):
         whole = log((1, b"/a"), (2, b"/b"), (3, b"/c"))
         self.put("snapshot.1", snapshot(b"/a"))
         self.put("log.1", whole.replace(b"/b", b"/x"))
-        self.assert_failed(self.run_import(), "log.1: the transaction at byte", "behind 0x1", "another server")
+        self.assert_failed(self.run_import(), "log.1: the transaction at byte", "after 0x1", "another server")
 
     def test_data_that_are_there_are_never_overwritten(self):
         self.put("snapshot.1", snapshot(b"/a"))
@@ -135,7 +135,7 @@ class ZooKeeperImport(harness.CommandTest):
         self.assertEqual(self.run_import()[0], 0)
         self.assert_failed(self.run_import(), str(self.target), "is not empty")
         again = harness.run("export", f"--data={self.target}", f"--zookeeper={self.source}")
-        self.assert_refused(again, "holds data of ZooKeeper")
+        self.assert_refused(again, "already contains ZooKeeper data")
 
     def test_an_import_that_did_not_end_is_named_by_the_node_and_run_again(self):
         self.put("snapshot.1", snapshot(b"/a"))

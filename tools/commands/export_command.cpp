@@ -53,13 +53,14 @@ void warn_of_ttls(const tree::database& db) {
   });
   if (ttls == 0) return;
   complain(counted(ttls, "znode") +
-           " with a TTL: put extendedTypesEnabled=true into zoo.cfg, or ZooKeeper deletes these at its start");
+           " with a TTL: put extendedTypesEnabled=true into zoo.cfg, or ZooKeeper deletes them at startup");
 }
 
 int export_zookeeper(const export_options& o) {
-  if (o.data.empty()) throw usage_error("export: --data=DATA-DIR is missing: the data directory of a stopped node");
+  if (o.data.empty())
+    throw usage_error("export: --data=DATA-DIR is missing: name the data directory of a stopped node");
   if (zookeeper::holds_zookeeper(o.zookeeper))
-    throw usage_error(o.zookeeper.string() + ": holds data of ZooKeeper; name an empty dataDir");
+    throw usage_error(o.zookeeper.string() + ": already contains ZooKeeper data; name an empty dataDir");
   persistence::stopped_directory from(o.data);
   warn_of_mirror(o.data, from.log_state());
   const auto tree = newest_tree(from);
@@ -82,7 +83,8 @@ int export_zookeeper(const export_options& o) {
 }
 
 void say_left_out(std::size_t ephemerals) {
-  if (ephemerals != 0) complain(counted(ephemerals, "ephemeral znode") + " left out: they belong to their sessions");
+  if (ephemerals != 0)
+    complain(counted(ephemerals, "ephemeral znode") + " left out, because ephemeral znodes belong to their sessions");
 }
 
 void print_znode(znode_line line, std::size_t exported_children) {
@@ -127,7 +129,8 @@ int export_lines(const export_options& o) {
 int export_command(const export_options& o) {
   if (!o.zookeeper.empty()) return export_zookeeper(o);
   if (o.data.empty() == o.server.servers.empty())
-    throw usage_error("export: say either --server=HOST:PORT (a running ensemble) or --data=DATA-DIR (a stopped node)");
+    throw usage_error(
+        "export: give either --server=HOST:PORT (a running ensemble) or --data=DATA-DIR (a stopped node)");
   return export_lines(o);
 }
 
@@ -143,7 +146,7 @@ run_command add_export(CLI::App& app) {
   command->add_option("--zookeeper", options->zookeeper, "the dataDir of a server that has no data yet")
       ->type_name("DIR");
   add_server_options(*command, options->server);
-  add_path_option(*command, options->path, "only this znode and what is below it")->excludes("--zookeeper");
+  add_path_option(*command, options->path, "exports only this subtree")->excludes("--zookeeper");
   return [options] { return export_command(*options); };
 }
 

@@ -40,7 +40,7 @@ void tell(const zookeeper::server_state& read, const zookeeper::conversion& made
             << persistence::zxid_text(made.checkpoint.zxid) << "\n";
   if (made.containers + made.ttls != 0)
     std::cout << counted(made.containers, "container") << " and " << counted(made.ttls, "znode")
-              << " with a TTL go by themselves, as before\n";
+              << " with a TTL keep expiring as in ZooKeeper\n";
 }
 
 /// The import goes on, because the other servers' disks may be lost.
@@ -50,8 +50,7 @@ void warn_of_minority(const std::vector<zookeeper::server_history>& servers, zoo
   if (members.servers.empty() ? !is_alone_of_several : migration::covers_every_quorum(servers, members)) return;
   read.warnings.emplace_back(
       "these are not the files of a majority of ZooKeeper's voters, so acknowledged writes may be missing, even from "
-      "the "
-      "leader's files. Repeat --zookeeper for a copy of each other server's dataDir");
+      "the leader's files. Repeat --zookeeper for a copy of each other server's dataDir");
 }
 
 zookeeper::server_state read_newest_files(const std::vector<zookeeper::server_files>& servers) {
@@ -109,7 +108,7 @@ void write_checkpoint(const tree::state_delta& all, persistence::state_store& to
 
 int import_zookeeper(const import_options& o) {
   if (o.into.empty() && !o.dry_run)
-    throw usage_error("import: --into=DATA-DIR is missing: the data directory of a node that has none yet");
+    throw usage_error("import: --into=DATA-DIR is missing: name the empty data directory of a node");
   for (const auto& directory : o.into) persistence::require_foundable(directory);
   const auto read = read_files(o);
   const auto made =
@@ -121,7 +120,7 @@ int import_zookeeper(const import_options& o) {
       persistence::found_directory(directory, std::max<epoch_t>(read.epoch, 1),
                                    [&](persistence::state_store& to) { write_checkpoint(made.checkpoint, to, bar); });
     });
-    std::cout << directory.string() << ": ready for a node to start on\n";
+    std::cout << directory.string() << ": imported; a node can now start with this data directory\n";
   }
   return 0;
 }
@@ -151,8 +150,7 @@ int import_lines(const import_options& o) {
     if (!file) throw usage_error(o.file + ": cannot be read: " + std::strerror(errno));
   }
   const auto wanted = read_lines(o.file.empty() ? std::cin : file, o.file.empty() ? "standard input" : o.file, o.path);
-  if (wanted.empty())
-    throw usage_error("import: there is no znode" + (o.path == "/" ? "" : " at " + o.path) + " in what was read");
+  if (wanted.empty()) throw usage_error("import: the input has no znode" + (o.path == "/" ? "" : " at " + o.path));
   client to(connection_options(o.server));
   const auto done = write_znodes(to, wanted, o.dry_run, [](const std::string& what) { std::cout << what << "\n"; });
   std::cout << done.created << (o.dry_run ? " to create, " : " created, ") << done.changed
@@ -163,9 +161,8 @@ int import_lines(const import_options& o) {
 int import_command(const import_options& o) {
   if (o.from.data.empty() == o.server.servers.empty())
     throw usage_error(
-        "import: say either --zookeeper=DIR --into=DATA-DIR (a whole server's data for new nodes), or "
-        "--server=HOST:PORT "
-        "(znodes in lines of JSON for a running ensemble)");
+        "import: give either --zookeeper=DIR --into=DATA-DIR (ZooKeeper's data for new nodes), or --server=HOST:PORT "
+        "(JSON lines for a running ensemble)");
   return o.from.data.empty() ? import_lines(o) : import_zookeeper(o);
 }
 
@@ -175,19 +172,19 @@ run_command add_import(CLI::App& app) {
   auto options = std::make_shared<import_options>();
   auto* command =
       app.add_subcommand("import",
-                         "Makes the data of a ZooKeeper server the beginning of nodes that have none yet:\n"
-                         "znodes with all that is known of them, ACLs and living sessions. Or writes znodes\n"
-                         "that `troupe export` gave as lines of JSON to a running ensemble.");
+                         "Converts ZooKeeper's data into data directories for new nodes: znodes with their\n"
+                         "Stat and ACL, and live sessions. With --server, writes the JSON lines of\n"
+                         "`troupe export` to a running ensemble.");
   add_zookeeper_directories(*command, options->from, "--zookeeper");
-  command->add_flag("--rehearsal", options->rehearsal, "ZooKeeper still runs, and the nodes are only a test");
-  command->add_flag("--without-log", options->from.without_log, "there is only a snapshot");
+  command->add_flag("--rehearsal", options->rehearsal, "imports although ZooKeeper still runs; only for a test");
+  command->add_flag("--without-log", options->from.without_log, "imports a snapshot without a transaction log");
   command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of an ensemble")
       ->type_name("DATA-DIR")
       ->allow_extra_args(false);
   add_server_options(*command, options->server);
-  add_path_option(*command, options->path, "with --server: only this znode and what is below it")->needs("--server");
-  command->add_flag("--dry-run", options->dry_run, "only says what would be done");
-  command->add_option("file", options->file, "with --server: the lines; left out: standard input");
+  add_path_option(*command, options->path, "with --server: imports only this subtree")->needs("--server");
+  command->add_flag("--dry-run", options->dry_run, "prints the result, and changes nothing");
+  command->add_option("file", options->file, "with --server: the file of JSON lines (default: standard input)");
   return [options] { return import_command(*options); };
 }
 

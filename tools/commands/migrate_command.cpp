@@ -135,10 +135,13 @@ int cut_over(const migrate_options& o) try {
 
 CLI::Option* add_zookeeper_options(CLI::App& command, server_options& to) {
   auto* servers = command.add_option("--zookeeper", to.servers, "ZooKeeper's client ports")->type_name("HOST:PORT,...");
-  command.add_option("--zookeeper-tls-authorities", to.tls.authorities, "they speak TLS: the CA certificates")
+  command
+      .add_option("--zookeeper-tls-authorities", to.tls.authorities,
+                  "connects to ZooKeeper with TLS, and trusts these CA certificates")
       ->type_name("FILE");
   command
-      .add_option("--zookeeper-tls-certificate", to.tls.certificate, "the client certificate for them, with its key")
+      .add_option("--zookeeper-tls-certificate", to.tls.certificate,
+                  "the client certificate for ZooKeeper, with its key")
       ->type_name("FILE");
   return servers;
 }
@@ -148,11 +151,11 @@ CLI::App* add_migrate_check(CLI::App& parent, migrate_options& o) {
       "check",
       "Reports ZooKeeper's versions, members, ACL schemes and size, and what stands in the way. Changes nothing.");
   add_zookeeper_options(*command, o.zookeeper)->required();
-  command->add_option("--auth", o.zookeeper.identities, "an identity of scheme digest, best the superuser; repeatable")
+  command->add_option("--auth", o.zookeeper.identities, "a digest identity, preferably the superuser; repeatable")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")
       ->allow_extra_args(false);
-  command->add_option("--jaas", o.nodes.server.jaas, "logs in by SASL as the section Client of this JAAS file says")
+  command->add_option("--jaas", o.nodes.server.jaas, "logs in by SASL with the Client section of this JAAS file")
       ->type_name("FILE");
   command->add_flag("--skip-znodes", o.skips_znodes, "does not read every znode's ACL and children");
   return command;
@@ -165,7 +168,8 @@ CLI::App* add_migrate_status(CLI::App& parent, migrate_options& o) {
                             "ZooKeeper. The exit code is 0 if the nodes are ready, or have taken over.");
   add_place(*command, o.nodes);
   add_zookeeper_options(*command, o.zookeeper);
-  command->add_option("--wait", o.status_wait_s, "waits so long for the nodes to be ready")->type_name("SECONDS");
+  command->add_option("--wait", o.status_wait_s, "maximum time to wait until the nodes are ready")
+      ->type_name("SECONDS");
   return command;
 }
 
@@ -176,7 +180,7 @@ void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
                             "run again. --server names every node, as clients reach it.");
   add_place(*command, o.nodes);
   add_zookeeper_options(*command, o.zookeeper);
-  command->add_option("--zookeeper-auth", o.zookeeper.identities, "ZooKeeper's superuser, if it is not that of --auth")
+  command->add_option("--zookeeper-auth", o.zookeeper.identities, "ZooKeeper's superuser, if it differs from --auth")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_ZOOKEEPER_AUTH")
       ->allow_extra_args(false);
@@ -188,11 +192,12 @@ void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
       ->needs(guided)
       ->excludes("--zookeeper-data");
   command->add_flag("--ignore-digest", o.ignores_digest,
-                    "goes on although a node's tree differs from ZooKeeper's digest");
-  command->add_option("--wait", o.cut_over_wait_s, "gives up a step after so long (60)")->type_name("SECONDS");
+                    "continues although a node's tree differs from ZooKeeper's digest");
+  command->add_option("--wait", o.cut_over_wait_s, "timeout of each step (default: 60)")->type_name("SECONDS");
   command
-      ->add_option("--unused-port", o.unused_port,
-                   "the seal lists two ports for each node, from this one up, at which nothing may listen (225)")
+      ->add_option(
+          "--unused-port", o.unused_port,
+          "the seal lists two ports for each node, from this one up, at which nothing may listen (default: 225)")
       ->type_name("PORT")
       ->envname("TROUPE_UNUSED_PORT")
       ->check(CLI::Range(1, 65000));
