@@ -12,7 +12,8 @@ groups:
           action: "Run `troupe status` on another node: it shows whether a quorum is left. The server log of this node says why it stopped."
       - alert: TroupeNoLeader
         # A node that is down has no troupe_leading. It still has `up`, unless service discovery has removed the target.
-        expr: sum by (job) (troupe_leading or up{job=~".*troupe.*"} == 0 or max_over_time(troupe_leading[15m]) * 0) == 0
+        # No node leads while the nodes mirror ZooKeeper.
+        expr: sum by (job) (troupe_mirror_in_sync == 1 or troupe_leading or up{job=~".*troupe.*"} == 0 or max_over_time(troupe_leading[15m]) * 0) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -32,6 +33,12 @@ groups:
         annotations:
           summary: "{{ $value }} followers of {{ $labels.job }} have everything: one is missing"
           action: "A node is down, cut off, catching up or lagging: `troupe status` names it. The next failure may cost the quorum."
+      - alert: TroupeZooKeeperIsBack
+        expr: troupe_mirror_zookeeper_is_back == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "ZooKeeper has had a leader since the cut-over, and its writes do not reach {{ $labels.job }}"
+          action: "Stop ZooKeeper's servers for good, then restart this node to clear the alert. See docs/live-migration.md."
       - alert: TroupeDiskNearlyFull
         expr: troupe_disk_free_bytes < 2 * troupe_disk_reserve_bytes
         labels: {severity: critical}

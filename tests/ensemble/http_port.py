@@ -95,6 +95,7 @@ class HttpPort(harness.EnsembleTest):
     def test_dashboard_and_alerts_name_what_exists(self):
         leader = self.ensemble.wait_for_all()
         known = set(self.numbers(leader)) | set(self.numbers(self.ensemble.followers()[0]))
+        known |= {"troupe_mirror_in_sync", "troupe_mirror_zookeeper_is_back"}  # of nodes with the key `mirror`
         known.add("troupe_request_type_timeouts_total")  # of nodes that have request types: these do
         known |= {"troupe_certificate_days_left", "troupe_handshakes_refused"}  # of nodes that speak TLS: tools/secure_port.py
         with open(SOURCE + "/monitoring/alerts.yml") as f:

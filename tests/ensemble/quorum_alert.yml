@@ -1,4 +1,4 @@
-# For `promtool test rules`. Five ensembles, of which only "troupe-serving" has a leader after two minutes.
+# For `promtool test rules`. Of these ensembles, only "troupe-serving" and "troupe-mirror" serve after two minutes.
 rule_files: [../../monitoring/alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -21,7 +21,15 @@ tests:
       - {series: 'up{job="troupe-serving", instance="b"}', values: "1x32"}
       - {series: 'troupe_leading{job="troupe-serving", instance="a"}', values: "1 1 stale"}
       - {series: 'troupe_leading{job="troupe-serving", instance="b"}', values: "0 0 1x30"}
+
+      - {series: 'troupe_leading{job="troupe-mirror", instance="a"}', values: "0x32"}
+      - {series: 'troupe_mirror_in_sync{job="troupe-mirror", instance="a"}', values: "1x32"}
+      - {series: 'troupe_mirror_zookeeper_is_back{job="troupe-serving", instance="b"}', values: "0 0 1x30"}
     promql_expr_test:
+      - expr: sum by (job) (ALERTS{alertname="TroupeZooKeeperIsBack", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{job="troupe-serving"}', value: 1}
       - expr: sum by (job) (ALERTS{alertname="TroupeNoLeader", alertstate="firing", severity="critical"})
         eval_time: 5m
         exp_samples:
