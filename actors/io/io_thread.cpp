@@ -11,6 +11,7 @@
 #include <caf/send.hpp>
 #include <cerrno>
 #include <chrono>
+#include <shared_mutex>
 #include <stdexcept>
 #include <string>
 #include <system_error>
@@ -27,6 +28,9 @@ constexpr int rounds_per_drain = 16;              ///< then sockets get their tu
 constexpr int events_per_wait = 512;
 
 thread_local const io_thread* current_loop = nullptr;
+
+/// Shared by threads that are about to write to a loop's eventfd, so that the loop is not destroyed under them.
+std::shared_mutex wakes_in_progress;
 
 std::uint64_t tag(int fd, std::uint32_t generation) {
   return static_cast<std::uint64_t>(generation) << 32 | static_cast<std::uint32_t>(fd);
@@ -49,17 +53,22 @@ io_thread::io_thread(caf::actor_system& system)
   if (!epoll_) fail("epoll_create1");
   if (!event_) fail("eventfd");
   epoll_event e{};
-  e.events = EPOLLIN, e.data.u64 = tag(event_.get(), 0);
+  // Edge-triggered: every write is reported, so the counter never has to be read. It has 64 bits and does not fill up.
+  e.events = EPOLLIN | EPOLLET;
+  e.data.u64 = tag(event_.get(), 0);
   if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, event_.get(), &e) != 0) fail("epoll_ctl");
 }
 
-io_thread::~io_thread() { terminate_all(); }
+io_thread::~io_thread() {
+  terminate_all();
+  const std::lock_guard no_wakes(wakes_in_progress);
+}
 
 bool io_thread::in_loop() const noexcept { return current_loop == this; }
 
 void io_thread::wake() noexcept {
   std::uint64_t one = 1;
-  [[maybe_unused]] auto n = ::write(event_.get(), &one, sizeof one);  // fails only if a wake-up is already pending
+  [[maybe_unused]] auto n = ::write(event_.get(), &one, sizeof one);
 }
 
 void io_thread::exec_later(caf::resumable* job) {
@@ -68,11 +77,13 @@ void io_thread::exec_later(caf::resumable* job) {
     return;
   }
   {
-    std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     if (!stopped_) {
       foreign_.push_back(job);
       if (!std::exchange(sleeping_, false)) return;
-      wake();  // under the lock, so that the loop cannot end and close the eventfd in between
+      const std::shared_lock waking(wakes_in_progress);
+      lock.unlock();  // The woken loop needs the mutex first, and often runs before this thread continues.
+      wake();
       return;
     }
   }
@@ -188,11 +199,7 @@ bool io_thread::wait_for_events(bool may_sleep) {
   now_us_ = clock_us();
   for (int i = 0; i < n; ++i) {
     auto fd = static_cast<int>(static_cast<std::uint32_t>(events[i].data.u64));
-    if (fd == event_.get()) {
-      std::uint64_t count;
-      [[maybe_unused]] auto r = ::read(event_.get(), &count, sizeof count);
-      continue;
-    }
+    if (fd == event_.get()) continue;
     auto& w = watched_[static_cast<std::size_t>(fd)];
     if (w.handler && w.generation == static_cast<std::uint32_t>(events[i].data.u64 >> 32))
       w.handler->on_ready(fd, events[i].events);
