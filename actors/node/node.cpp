@@ -20,6 +20,7 @@
 #include "actors/extension/node_types.hpp"
 #include "actors/gateway/gateway.hpp"
 #include "actors/http/server.hpp"
+#include "actors/io/actor_thread.hpp"
 #include "actors/io/io_threads.hpp"
 #include "actors/io/resolver.hpp"
 #include "actors/mirror/mirror_actor.hpp"
@@ -154,6 +155,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   io::io_thread loop(system);
   io::io_threads more_threads(system, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once);
   io::io_threads mirror_thread(system, mirror_start ? 1 : 0, end_at_once);
+  io::actor_thread log_thread(system, "log-writer");
   auto loops = more_threads.loops();
   loops.insert(loops.begin(), &loop);
   caf::execution_unit* host = config.host_actors_on_io_thread ? &loop : nullptr;
@@ -186,7 +188,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     // `ctx` is complete before anyone reads it: the detached ones only answer, and the others wait for a first message,
     // which nobody sends before `loop.run()`. Without lazy_init they would begin at once when CAF's workers host them.
     ctx->log_reader = system.spawn<log_reader, caf::detached>(ctx);
-    ctx->log_writer = system.spawn<log_writer, caf::detached>(ctx, std::move(storage.log), applied);
+    ctx->log_writer = log_thread.spawn<log_writer>(ctx, std::move(storage.log), applied);
     ctx->checkpointer = system.spawn<checkpointer, caf::detached>(ctx, std::move(storage.state));
     if (const auto server = sasl_credentials_of(config); !server.keytab.empty())
       ctx->kerberos = system.spawn<kerberos_actor, caf::detached>(ctx, server);
