@@ -13,7 +13,9 @@ namespace troupe::persistence {
 
 namespace {
 
-constexpr std::size_t zeros_at_once = std::size_t{1} << 20;
+/// The page cache keeps a file in units (folios) as large as the writes that created it, and each sync of a small block
+/// walks the block's whole unit.
+constexpr std::size_t zeros_at_once = std::size_t{16} << 10;
 /// A multiple of the alignment, and little enough to stay in the processor's cache.
 constexpr std::size_t searched_at_once = std::size_t{256} << 10;
 

@@ -32,6 +32,14 @@ class system_file : public file {
   }
   void sync() override { sync_data(fd_, name_); }
 
+  /// For a small file that is read once and then overwritten in place, such as the journal. The kernel's own read-ahead
+  /// would cache the file in large folios, which make every small sync more expensive. This hint uses single pages.
+  void prefetch_pages() const {
+    constexpr off_t step_bytes = 128 << 10;  // The kernel cuts a request to the read-ahead limit of the device.
+    const auto end = static_cast<off_t>(size());
+    for (off_t at = 0; at < end; at += step_bytes) ::posix_fadvise(fd_.get(), at, step_bytes, POSIX_FADV_WILLNEED);
+  }
+
  private:
   unique_fd fd_;
   std::filesystem::path name_;
@@ -55,7 +63,10 @@ class the_system : public medium {
  public:
   std::unique_ptr<file> open(const std::filesystem::path& name, mode m) override {
     auto fd = open_file(name, flags_of(m), m == mode::read || m == mode::write);
-    return fd ? std::make_unique<system_file>(std::move(fd), name) : nullptr;
+    if (!fd) return nullptr;
+    auto opened = std::make_unique<system_file>(std::move(fd), name);
+    if (m == mode::write) opened->prefetch_pages();
+    return opened;
   }
   bool exists(const std::filesystem::path& name) const override {
     std::error_code ignored;
