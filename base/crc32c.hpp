@@ -6,11 +6,8 @@
 
 namespace troupe::persistence {
 
-/// Checksum of `bytes`; of a longer string when `before` is the checksum of what stands in front of it. Uses the
-/// SSE 4.2 instruction where the processor has it.
+/// Checksum of `bytes`; of a longer string when `before` is the checksum of the preceding bytes. ISA-L
+/// chooses the fastest instructions of the CPU. Link troupe_checksum.
 std::uint32_t crc32c(std::string_view bytes, std::uint32_t before = 0);
-
-/// The same by table, whatever the processor can do.
-std::uint32_t crc32c_portable(std::string_view bytes, std::uint32_t before = 0);
 
 }  // namespace troupe::persistence

@@ -13,6 +13,7 @@ target_link_libraries(troupe_backup_state PUBLIC troupe_schema)
 
 troupe_pure_library(session)
 troupe_pure_library(members)
+target_link_libraries(troupe_members PUBLIC $<TARGET_NAME_IF_EXISTS:troupe_checksum>)
 troupe_pure_library(health troupe_members)
 troupe_pure_library(extension troupe_tree)
 troupe_pure_library(commit troupe_extension troupe_tree troupe_session troupe_members)

@@ -30,7 +30,7 @@ class DebianPackage(unittest.TestCase):
     def test_it_is_named_and_depends_as_debian_wants_it(self):
         self.assertRegex(self.package.name, r"^troupe_[\d.]+-1_\w+\.deb$")
         depends = run("dpkg-deb", "-f", self.package, "Depends")
-        for name in ("adduser", "libc6", "liblmdb0", "libsystemd0"):
+        for name in ("adduser", "libc6", "libisal2", "liblmdb0", "libsystemd0"):
             self.assertIn(name, depends)
 
     def test_its_configuration_is_kept_by_upgrades_and_listens_on_this_machine_only(self):
