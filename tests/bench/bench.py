@@ -1,17 +1,19 @@
-"""`./dev bench [OPTIONS] [POINT...]`: measures Troupe, and Apache ZooKeeper in turn with it, and compares with the tables of README.md.
+"""`./dev bench [OPTIONS] [POINT...]`: measures Troupe, and Apache ZooKeeper in turn with it, and compares with docs/benchmarks.md.
 
-It needs build/troupe (or what TROUPE names), zkload, echo_limit, fsync_limit, catch_up_bench and fleet_bench, which ./dev builds."""
+It needs build/troupe (or what TROUPE names) and the programs of this folder that ./dev builds."""
 import argparse
-import pathlib
+import os
+import shutil
 import signal
 import sys
 
+import chart
 import isolation
 import points
 import servers
 import tables
 
-README = pathlib.Path(__file__).with_name("README.md")
+BESIDE_ZOOKEEPER = ("zookeeper", "stale-reads")  # the groups whose second side --against and --without-zookeeper replace
 
 
 class How(argparse.Namespace):
@@ -25,44 +27,60 @@ def arguments():
     everything = [point for group in points.GROUPS.values() for point in group]
     parser = argparse.ArgumentParser(
         prog="./dev bench", formatter_class=argparse.RawDescriptionHelpFormatter,
-        description="Measures Troupe and Apache ZooKeeper in turn, and says what fell by more than noise since tests/bench/README.md.",
-        epilog="\n".join("%-10s %s" % (group, " ".join(members)) for group, members in points.GROUPS.items()) +
-        "\n\n./dev bench isolation --help: what a bystander notices of floods and faults")
-    parser.add_argument("points", nargs="*", metavar="POINT", help="one of those below, or a group of them; without: zookeeper, alone")
+        description="Measures Troupe and Apache ZooKeeper in turn, and reports regressions against docs/benchmarks.md.",
+        epilog="\n".join("%-13s %s" % (group, " ".join(members)) for group, members in points.SELECTIONS.items()) +
+        "\n\n./dev bench isolation --help: one client's latency during floods and faults")
+    parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone)")
     parser.add_argument("--write", action="store_true",
-                        help="put the figures into the tables of tests/bench/README.md, but for those that other work has disturbed")
+                        help="update the tables and the chart of docs/benchmarks.md; rows that other work disturbed are skipped")
     parser.add_argument("--quick", action="store_true", help="a first look: one run of a second, a hundredth of the sizes")
-    parser.add_argument("--runs", type=int, default=3, help="of each point; the median counts (3)")
-    parser.add_argument("--seconds", type=float, default=5, help="of each run (5)")
-    parser.add_argument("--scale", type=float, default=1, help="of all sizes: 0.1 for a tenth of the znodes, sessions, watches (1)")
-    parser.add_argument("--nodes", type=int, default=3, help="of each ensemble (3)")
-    parser.add_argument("--without-zookeeper", action="store_true", help="Troupe alone")
+    parser.add_argument("--runs", type=int, default=3, help="runs of each point; the median counts (3)")
+    parser.add_argument("--seconds", type=float, default=5, help="duration of each run (5)")
+    parser.add_argument("--scale", type=float, default=1, help="factor for all sizes: 0.1 for a tenth of the znodes, sessions, watches (1)")
+    parser.add_argument("--nodes", type=int, default=3, help="nodes in each ensemble (3)")
+    parser.add_argument("--without-zookeeper", action="store_true", help="do not start ZooKeeper")
+    parser.add_argument("--against", metavar="EXECUTABLE", type=os.path.abspath,
+                        help="measure another troupe executable in ZooKeeper's place (groups zookeeper and stale-reads)")
     how = parser.parse_args(namespace=How())
+    default = [name for name in (*points.SELECTIONS["headline"], "fill", "alone") if how.nodes > 1 or name != "stale-reads"]
     wanted = []
-    for name in how.points or ["zookeeper", "alone"]:
-        if name not in everything and name not in points.GROUPS:
-            parser.error("there is no point %s; there are: %s" % (name, " ".join([*points.GROUPS, *everything])))
-        wanted += points.GROUPS.get(name, [name])
+    for name in how.points or (BESIDE_ZOOKEEPER if how.against else default):
+        if name not in everything and name not in points.SELECTIONS:
+            parser.error("there is no point %s; there are: %s" % (name, " ".join(dict.fromkeys([*points.SELECTIONS, *everything]))))
+        wanted += points.SELECTIONS.get(name, [name])
     how.points = list(dict.fromkeys(wanted))
-    if how.write and (how.quick or how.without_zookeeper or how.nodes != 3):
-        parser.error("--write takes what the tables say: no --quick, --nodes or --without-zookeeper")
+    if how.write and (how.quick or how.without_zookeeper or how.against or how.nodes != 3):
+        parser.error("--write cannot be combined with --quick, --nodes, --against or --without-zookeeper")
+    if how.against:
+        if not shutil.which(how.against):
+            parser.error("--against: %s is not an executable file" % how.against)
+        comparable = [name for group in BESIDE_ZOOKEEPER for name in points.GROUPS[group]]
+        if not set(how.points) <= set(comparable):
+            parser.error("--against works only with these points: " + " ".join(comparable))
     if how.quick:
         how.runs, how.seconds, how.scale = 1, min(how.seconds, 1), min(how.scale, 0.01)
     return how
 
 
-def aligned(cells):
-    """As wide as the cells of a table with so many columns."""
-    widths = (27, 10, 11, 15, 15, 20, 11) if len(cells) == len(tables.header("alone")) else (27, 10, 11, 11, 8, 15, 15, 20, 11)
+def header_of(how, group):
+    if group in BESIDE_ZOOKEEPER and how.against:
+        return tables.header(group, ["Troupe", "the other"])
+    if group in BESIDE_ZOOKEEPER and how.without_zookeeper:
+        return tables.header(group, ["Troupe"])
+    return tables.header(group)
+
+
+def aligned(cells, header):
+    widths = [32, *(max(len(title), 15 if title in tables.MEASURES else 10) for title in header[1:])]
     return "  ".join(cell.strip("*").ljust(width) for cell, width in zip(cells, widths)).rstrip()
 
 
-def show(row, committed):
-    """The new figures above the committed ones. True if they fell; of figures that other work has disturbed nobody knows."""
-    print(aligned(row.cells()))
+def show(row, committed, header):
+    """Prints the new figures above the committed ones. True if they are worse, unless other work disturbed them."""
+    print(aligned(row.cells(), header))
     old = committed.get(row.name)
     if old:
-        print(aligned(["  committed", *old[1:]]))
+        print(aligned(["  committed", *(old[1:] if len(old) == len(header) else old[1:3])], header))
     disturbed = row.disturbed()
     fell = row.fell(old) if old and not disturbed else ""
     if disturbed or fell:
@@ -74,7 +92,7 @@ def show(row, committed):
 def measure(how, group, names, committed):
     """(rows, what went wrong, names of rows that fell)"""
     rows, failed, fallen = [], [], []
-    with servers.Machine(how.nodes, not how.without_zookeeper) as machine:
+    with servers.Machine(how.nodes, not how.without_zookeeper, how.against) as machine:
         for name in names:
             try:
                 found = points.GROUPS[group][name](machine, how)
@@ -84,18 +102,30 @@ def measure(how, group, names, committed):
                 machine.stop()
                 continue
             for title, (unit, sides) in found.items():
-                rows.append(tables.Row(title, unit, sides))
-                if show(rows[-1], committed):
+                kind = tables.ShareRow if unit == "%" else tables.Row
+                rows.append(kind(title, unit, sides))
+                if show(rows[-1], committed, header_of(how, group)):
                     fallen.append(title)
     return rows, failed, fallen
 
 
 def committed_rows(group):
+    """Only those from this kind of CPU: a slower machine is not a regression."""
     try:
-        return tables.read(README.read_text(), group)
+        page = tables.PAGE.read_text()
+        cpus = tables.cpus(page, group)
+        for other in sorted(set(cpus.values()) - {servers.this_cpu()}):
+            print("  (committed rows from %s are not compared)" % other)
+        return {name: cells for name, cells in tables.read(page, group).items() if cpus[name] == servers.this_cpu()}
     except tables.Unreadable as e:
         print("The committed figures can't be read: %s" % e, file=sys.stderr)
         return {}
+
+
+def write(group, rows):
+    page = tables.written(tables.PAGE.read_text(), group, rows, list(points.GROUPS[group]), servers.this_cpu())
+    tables.PAGE.write_text(page)
+    tables.PAGE.with_suffix(".svg").write_text(chart.svg(page))
 
 
 def main():
@@ -104,22 +134,23 @@ def main():
     how = arguments()
     for number in (signal.SIGTERM, signal.SIGHUP):  # as Ctrl-C does: everything is ended and removed on the way out
         signal.signal(number, lambda got, _: sys.exit("ended by " + signal.Signals(got).name))
+    print("Measuring on %s." % servers.this_cpu())
     failed, fallen = [], []
     for group, members in points.GROUPS.items():
         names = [name for name in members if name in how.points]
         if not names:
             continue
         if how.write:
-            tables.written(README.read_text(), group, [], list(members))  # it has a place, or we say so before we measure
-        alone = group == "zookeeper" and how.without_zookeeper
-        print("\n" + aligned(tables.header("alone" if alone else group)))
-        committed = committed_rows(group) if how.nodes == 3 else {}  # the tables are of three nodes
+            tables.replaced(tables.PAGE.read_text(), group, "")  # fails before the measurement if the table has no place
+        header = header_of(how, group)
+        print("\n" + aligned(header, header))
+        committed = committed_rows(group) if how.nodes == 3 and not how.against else {}  # the tables are of three nodes
         rows, wrong, fell = measure(how, group, names, committed)
         failed += wrong
         fallen += fell
         good = [row for row in rows if not row.disturbed()]
         if how.write and good:
-            README.write_text(tables.written(README.read_text(), group, good, list(members)))
+            write(group, good)
     print("\nFell by more than noise: %s" % (", ".join(fallen) or "nothing"))
     if failed:
         sys.exit("Not measured: " + ", ".join(what.split(":")[0] for what in failed))
@@ -131,4 +162,4 @@ if __name__ == "__main__":
     except KeyboardInterrupt:
         sys.exit("interrupted")
     except tables.Unreadable as e:
-        sys.exit("%s: %s" % (README, e))
+        sys.exit("%s: %s" % (tables.PAGE, e))

@@ -4,52 +4,18 @@ A run is a dictionary: `value` in the row's unit, and what is known of `p50`, `p
 operations), `mb` (resident, all servers) and `others` (the part of the machine that neither servers nor clients used). The sides are Troupe and ZooKeeper, Troupe alone, or for growth the whole size and its
 tenth."""
 import concurrent.futures
-import os
+import functools
 import time
 
 import backup_points
 import catch_up_points
+import load_points
 import migration_points
 import servers
 import tls_points
+from load_points import LOADS, run_of
 
-LOADS = {
-    "get-32x1": "--mix get=100 --clients 32 --depth 1",
-    "get-32x32": "--mix get=100 --clients 32 --depth 32",
-    "set-1x1": "--mix set=100 --clients 1 --depth 1",
-    "set-32x1": "--mix set=100 --clients 32 --depth 1",
-    "set-32x32": "--mix set=100 --clients 32 --depth 32",
-    "mixed-32x32": "--mix get=90,set=10 --clients 32 --depth 32",
-    "create-1k-32x32": "--mix create=100 --clients 32 --depth 32 --size 1024 --keys 100",
-}
-WARM_UP = "--mix get=40,set=40,create=20 --clients 32 --depth 32"
 MANY = ("--clients", 8, "--depth", 128)
-
-
-def run_of(report, value="ops_s", times="all", memory="server_rss_mb"):
-    """A report of zkload as a run."""
-    latency = report.get(times, {})
-    return {"value": report[value], "p50": latency.get("p50_us"), "p99": latency.get("p99_us"),
-            "cpu": report.get("server_cpu_s_per_100k"), "mb": report.get(memory),
-            "others": report.get("other_cpu_s", 0) / max(report["seconds"] * os.cpu_count(), 1e-3)}
-
-
-def load(machine, how, name):
-    """In turn, so that both meet the same moods of the machine."""
-    leaves_much = name.startswith("create")
-    ensembles = machine.all(fresh=leaves_much)
-    if not machine.warm:  # Java compiles what has run for a while; until then it takes several times the CPU
-        for ensemble in ensembles[1:]:
-            servers.zkload(ensemble, *WARM_UP.split(), "--seconds", how.seconds * 4, "--warmup", 0)
-        machine.warm = True
-    sides = [[] for _ in ensembles]
-    for _ in range(how.runs):
-        for side, ensemble in zip(sides, ensembles):
-            report = servers.zkload(ensemble, *LOADS[name].split(), "--seconds", how.seconds, "--warmup", how.seconds * 0.4)
-            side.append(run_of(report))
-    if leaves_much:
-        machine.stop()
-    return {name: ("ops/s", sides)}
 
 
 def last_path(count):
@@ -133,7 +99,7 @@ def watches(machine, how):
 def failover(machine, how):
     """The leader is killed while 12 sessions write, and comes back after them: what they wrote is read from every node."""
     if how.nodes < 3:
-        raise servers.Failure("an ensemble that goes on without its leader has three nodes")
+        raise servers.Failure("a failover needs at least 3 nodes; raise --nodes")
     runs = []
     for _ in range(how.runs):
         ensemble = machine.troupe()
@@ -224,7 +190,10 @@ def grow_subscribers(machine, how):
 
 # By the table that their rows stand in.
 GROUPS = {
-    "zookeeper": {**{name: (lambda machine, how, name=name: load(machine, how, name)) for name in LOADS}, "fill": fill},
+    "zookeeper": {**{name: functools.partial(load_points.load, name) for name in LOADS}, "fill": fill},
+    "write-limit": {"write-limit": load_points.write_limit},
+    "stale-reads": {"stale-reads": load_points.stale_reads},
+    "linearizable": {"linearizable": load_points.linearizable},
     "alone": {"echo-limit": echo_limit, "fsync-limit": fsync_limit, "sessions": sessions, "churn": churn, "watches": watches,
               "failover": failover},
     "tls": {"tls-reads": tls_points.reads, "tls-return": tls_points.come_back},
@@ -235,3 +204,5 @@ GROUPS = {
                "grow-watches": grow_watches, "grow-ephemerals": grow_ephemerals, "grow-log": grow_log,
                "grow-subscribers": grow_subscribers},
 }
+# What a name on the command line stands for.
+SELECTIONS = {"headline": [*LOADS, "write-limit", "stale-reads", "linearizable"], **GROUPS}

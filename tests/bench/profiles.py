@@ -3,7 +3,6 @@ to profile the kernel, and what `./dev bench` has built."""
 import collections
 import concurrent.futures
 import os
-import pathlib
 import shutil
 import subprocess
 import sys
@@ -60,8 +59,8 @@ def main():
     table = tables.table(["% of both cores", *COLUMNS, "Troupe's busiest function"], rows)
     print(table)
     if "--write" in sys.argv:
-        readme = pathlib.Path(__file__).with_name("README.md")
-        readme.write_text(tables.replaced(readme.read_text(), "profiles", table))
+        caption = tables.caption(dict.fromkeys(LOADS, servers.this_cpu()))
+        tables.PAGE.write_text(tables.replaced(tables.PAGE.read_text(), "profiles", table + caption))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """What is measured: ensembles of Troupe and of Apache ZooKeeper on loopback that are used alike, and the programs that load them.
 
 Everything runs in a scratch folder of its own below build/. At the end, however it comes, the processes end and the folder goes."""
+import functools
 import json
 import os
 import pathlib
@@ -73,6 +74,23 @@ class Troupe(Servers, harness.Ensemble):
         return int(re.search(r"cZxid = (\w+)", said).group(1), 16)
 
 
+class OtherTroupe(Troupe):
+    """An ensemble of another executable."""
+
+    def __init__(self, executable, size):
+        self.name = self.executable = executable
+        super().__init__(size)
+
+    def spawn(self, node, log):
+        return super().spawn(node, log, self.executable)
+
+    def tool(self, *arguments):
+        done = subprocess.run([self.executable, *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        if done.returncode != 0:
+            raise Failure("%s %s: exit code %d\n%s" % (self.executable, arguments[0], done.returncode, done.stderr))
+        return done.stdout
+
+
 class ZooKeeper(Servers, harness.External):
     name = "ZooKeeper"
 
@@ -126,8 +144,10 @@ class ZooKeeper(Servers, harness.External):
 class Machine:
     """The scratch folder, and the ensembles that run in it. They are started when somebody asks for them."""
 
-    def __init__(self, nodes, with_zookeeper):
+    def __init__(self, nodes, with_zookeeper, other_executable=None):
         self.kinds = [Troupe, ZooKeeper] if with_zookeeper else [Troupe]
+        if other_executable:
+            self.kinds = [Troupe, functools.partial(OtherTroupe, other_executable)]
         self.nodes = nodes
         self._running = []
 
@@ -174,10 +194,10 @@ def run(program, *words, environment=()):
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
-def zkload(servers, *words):
+def zkload(servers, *words, connect=None):
     """The report of a load on an ensemble."""
     pids = ",".join(map(str, servers.pids()))
-    return run("zkload", *words, "--pids", pids, servers.connect)[0]
+    return run("zkload", *words, "--pids", pids, connect or servers.connect)[0]
 
 
 class EchoLimit:
@@ -195,6 +215,42 @@ class EchoLimit:
 
     def pids(self):
         return [self._child.pid]
+
+
+class WriteLimit:
+    """write_limit as an ensemble of three. Its files are in `directory`."""
+
+    def __init__(self, directory):
+        self._directory = directory
+
+    def __enter__(self):
+        port = harness.free_ports(1)
+        self.connect = "127.0.0.1:%d" % port
+        self._leader = subprocess.Popen([PROGRAMS / "write_limit", str(port), self._directory], stdin=subprocess.DEVNULL,
+                                        stdout=subprocess.PIPE, text=True)
+        try:
+            self._pids = [int(pid) for pid in re.findall(r"\d+", self._leader.stdout.readline())]
+            if not self._pids:
+                raise Failure("write_limit did not start: exit code %d" % self._leader.wait())
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self._leader.kill()
+        self._leader.communicate()  # The pipe closes when the followers have ended too.
+
+    def pids(self):
+        return self._pids
+
+
+def this_cpu():
+    """As the tables name it, for example "2 cores of AMD EPYC"."""
+    found = re.search(r"^model name\s*:(.*)$", pathlib.Path("/proc/cpuinfo").read_text(), re.M)
+    model = re.sub(r"\((R|TM)\)| Processor| CPU", "", found[1]) if found else os.uname().machine
+    cores = len(os.sched_getaffinity(0))
+    return "%d %s of %s" % (cores, "core" if cores == 1 else "cores", " ".join(model.split()))
 
 
 def seconds_to_first_read(servers, path):

@@ -1,12 +1,16 @@
-"""The tables of README.md that `./dev bench` makes: rows of figures as cells, and how new ones compare with those in the file."""
+"""The tables of docs/benchmarks.md that `./dev bench` makes: rows of figures as cells, and how new ones compare with those in the file."""
+import pathlib
 import re
 import statistics
 
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks.md"
 NOISE = 0.15
+NOISE_OF_SHARES = 2  # percentage points
 BUSY = 0.2  # of the machine; the kernel's work for its network is a tenth or more
 MEASURES = ["p50 us", "p99 us", "server CPU s / 100 k", "resident MB"]
 SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": ["during", "without"], "growth": ["whole", "a tenth"],
-         "tls": ["with TLS", "without"], "log-reads": ["during", "without"], "migration": ["figure"]}
+         "tls": ["with TLS", "without"], "log-reads": ["during", "without"], "migration": ["figure"],
+         "write-limit": ["Troupe", "the limit"], "stale-reads": ["Troupe", "ZooKeeper"], "linearizable": ["linearizable", "default"]}
 
 
 class Unreadable(Exception):
@@ -23,7 +27,7 @@ def number_of(cell):
     try:
         return float(cell.replace(",", "").strip("*"))
     except ValueError:
-        raise Unreadable("%r is no figure" % cell) from None
+        raise Unreadable("%r is not a number" % cell) from None
 
 
 def without_size(name):
@@ -70,10 +74,25 @@ class Row:
         return "FELL by %.0f %%, noise is %.0f %%" % (100 - 100 * change, 100 * noise) if change < 1 - noise else ""
 
 
-def header(group):
-    sides = SIDES[group]
+class ShareRow(Row):
+    """Percentages of `reads`, where less is better. They have no ratio, because either side may be zero."""
+
+    def cells(self):
+        reads = " / ".join(text_of(self._median(side, "reads")) for side in self.sides)
+        return [self.name, self.unit, *("%.1f" % self._median(side, "value") for side in self.sides), reads]
+
+    def fell(self, committed):
+        rise = self._median(self.sides[0], "value") - number_of(committed[2])
+        return "WORSE by %.1f percentage points" % rise if rise > NOISE_OF_SHARES else ""
+
+
+def header(group, sides=None):
+    sides = sides or SIDES[group]
+    if group == "stale-reads":
+        return ["write to read", "unit", *sides, "reads"]
     ratio = ["ratio"] if len(sides) > 1 else []
-    measures = {"tls": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1]}.get(group, MEASURES)
+    measures = {"tls": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1],
+                "write-limit": MEASURES[:3], "linearizable": MEASURES[:3]}.get(group, MEASURES)
     return ["point", "unit", *sides, *ratio, *measures]
 
 
@@ -99,7 +118,7 @@ def replaced(text, group, new_table):
 
 def read(text, group):
     """name -> cells"""
-    lines = _place(text, group).group(2).strip().splitlines()
+    lines = _place(text, group).group(2).strip().split("\n\n")[0].splitlines()
     rows = [[cell.strip() for cell in row.strip().strip("|").split("|")] for row in lines]
     if not rows:
         return {}
@@ -108,17 +127,35 @@ def read(text, group):
     for row, source in zip(rows[2:], lines[2:]):
         if len(row) != len(rows[0]):
             raise Unreadable("a row of the table %r has other columns: %s" % (group, source))
-        for cell in row[2:2 + len(SIDES[group]) + (len(SIDES[group]) > 1)]:
+        for cell in row[2:2 + len(SIDES[group]) + ("ratio" in rows[0])]:
             number_of(cell)
     return {row[0]: row for row in rows[2:]}
 
 
-def written(text, group, rows, order):
-    """The text with these rows in their table. Those of points that were not measured stay; `order` has the names of points."""
+def cpus(text, group):
+    """name of a row -> the CPU that measured it"""
+    found = dict.fromkeys(read(text, group), "an unknown CPU")
+    for cpu, names in re.findall(r"^Measured on (.*?)(?:: (`.*`))?\.$", _place(text, group).group(2), re.M):
+        found.update(dict.fromkeys(re.findall("`(.*?)`", names) or found, cpu))
+    return found
+
+
+def caption(cpu_of_row):
+    """What `cpus` reads. It names rows only if they come from different CPUs."""
+    names = {}
+    for name, cpu in cpu_of_row.items():
+        names.setdefault(cpu, []).append("`%s`" % name)
+    return "\n" + "".join("Measured on %s%s.\n" % (cpu, ": " + ", ".join(rows) if len(names) > 1 else "") for cpu, rows in names.items())
+
+
+def written(text, group, rows, order, cpu):
+    """The text with these rows, measured on `cpu`, in their table. Other rows stay; `order` has the names of points."""
     try:
         kept = read(text, group)
     except Unreadable:
         kept = {}
+    cpu_of_row = cpus(text, group) if kept else {}
+    cpu_of_row.update((row.name, cpu) for row in rows)
     cells = {without_size(name): row for name, row in kept.items()}
     cells.update((without_size(row.name), row.cells()[:len(header(group))]) for row in rows)
 
@@ -126,4 +163,5 @@ def written(text, group, rows, order):
         point = re.split("[ :]", name)[0]
         return order.index(point) if point in order else len(order)
 
-    return replaced(text, group, table(header(group), [cells[name] for name in sorted(cells, key=position)]))
+    ordered = [cells[name] for name in sorted(cells, key=position)]
+    return replaced(text, group, table(header(group), ordered) + caption({row[0]: cpu_of_row[row[0]] for row in ordered}))

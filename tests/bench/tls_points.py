@@ -46,7 +46,7 @@ def reads(machine, how):
 
 def come_back(machine, how):
     if how.nodes < 3:
-        raise servers.Failure("an ensemble that goes on without one of its nodes has three")
+        raise servers.Failure("killing a node needs at least 3 nodes; raise --nodes")
     count = how.size(10_000)
     back, longest = ([], []), ([], [])
     for _ in range(how.runs):

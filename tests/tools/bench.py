@@ -9,6 +9,7 @@ import harness
 PROGRAMS = sys.argv.pop()
 sys.path.insert(0, str(harness.SOURCE / "tests/bench"))
 
+import chart  # noqa: E402
 import tables  # noqa: E402
 import turns  # noqa: E402
 
@@ -20,6 +21,7 @@ Text.
 <!-- end -->
 """
 ORDER = ["get-32x1", "set-32x1", "fill"]
+CPU = "2 cores of A @ 2.00GHz"
 
 
 def runs(*values):
@@ -32,15 +34,37 @@ def row(ours, theirs=(1000, 1000, 1000), name="get-32x1", unit="ops/s"):
 
 class Tables(unittest.TestCase):
     def test_what_is_written_is_read(self):
-        text = tables.written(README, "zookeeper", [row((2000, 2500, 3000))], ORDER)
-        self.assertIn("| get-32x1 | ops/s | 2,500 | 1,000 | **2.5** | 300 / 300 |  |  |  |\n<!-- end -->\nText.", text)
+        text = tables.written(README, "zookeeper", [row((2000, 2500, 3000))], ORDER, CPU)
+        self.assertIn("| get-32x1 | ops/s | 2,500 | 1,000 | **2.5** | 300 / 300 |  |  |  |\n\nMeasured on %s.\n<!-- end -->\nText." % CPU, text)
         self.assertEqual(tables.read(text, "zookeeper")["get-32x1"][2:5], ["2,500", "1,000", "**2.5**"])
         self.assertEqual(tables.read(text, "alone"), {})
 
     def test_rows_that_were_not_measured_stay_in_the_order_of_the_points(self):
-        text = tables.written(README, "zookeeper", [row((1, 1, 1), name="fill 1,000"), row((1, 1, 1))], ORDER)
-        text = tables.written(text, "zookeeper", [row((5, 5, 5), name="fill 2,000"), row((1, 1, 1), name="set-32x1")], ORDER)
+        text = tables.written(README, "zookeeper", [row((1, 1, 1), name="fill 1,000"), row((1, 1, 1))], ORDER, CPU)
+        text = tables.written(text, "zookeeper", [row((5, 5, 5), name="fill 2,000"), row((1, 1, 1), name="set-32x1")], ORDER, CPU)
         self.assertEqual(list(tables.read(text, "zookeeper")), ["get-32x1", "set-32x1", "fill 2,000"])
+
+    def test_a_row_that_stays_keeps_its_cpu(self):
+        fill = row((1, 1, 1), name="restart: cold 1,000")
+        text = tables.written(README, "zookeeper", [row((1, 1, 1)), fill], ORDER, CPU)
+        text = tables.written(text, "zookeeper", [row((2, 2, 2))], ORDER, "B")
+        self.assertEqual(tables.cpus(text, "zookeeper"), {"get-32x1": "B", fill.name: CPU})
+        self.assertIn("|\n\nMeasured on B.\n<!-- end -->", tables.written(text, "zookeeper", [fill], ORDER, "B"))
+
+    def test_shares_may_be_zero(self):
+        def share(percent):
+            return tables.ShareRow("idle", "%", [[{"value": value, "reads": 1000}] for value in (percent, 0)])
+        text = tables.written(README.replace("alone", "stale-reads"), "stale-reads", [share(0)], ORDER, CPU)
+        committed = tables.read(text, "stale-reads")["idle"]
+        self.assertEqual(committed, ["idle", "%", "0.0", "0.0", "1,000 / 1,000"])
+        self.assertEqual(share(1).fell(committed), "")
+        self.assertIn("WORSE by 5.0", share(5).fell(committed))
+
+    def test_the_manual_has_every_table_with_its_cpu_and_the_matching_chart(self):
+        page = tables.PAGE.read_text()
+        for group in tables.SIDES:
+            self.assertNotIn("an unknown CPU", tables.cpus(page, group).values())
+        self.assertEqual(tables.PAGE.with_suffix(".svg").read_text(), chart.svg(page))
 
     def test_a_fall_is_more_than_noise(self):
         committed = row((2000, 2000, 2000)).cells()
@@ -61,7 +85,7 @@ class Tables(unittest.TestCase):
         self.assertIn("FELL by 50 %", tables.Row("watches", "ms", [runs(20)]).fell(committed))
 
     def test_a_table_that_cannot_be_read_is_said_so(self):
-        good = tables.written(README, "zookeeper", [row((1, 1, 1))], ORDER)
+        good = tables.written(README, "zookeeper", [row((1, 1, 1))], ORDER, CPU)
         for text in ("", good.replace("unit", "Unit"), good.replace("| 1 |", "|", 1), good.replace("| 1 |", "| fast |", 1)):
             with self.assertRaises(tables.Unreadable):
                 tables.read(text, "zookeeper")
@@ -81,16 +105,27 @@ class Turns(unittest.TestCase):
 
 
 class SmallestForm(unittest.TestCase):
-    def test_one_node_without_zookeeper(self):
+    def bench(self, *arguments):
         done = subprocess.run(
-            [sys.executable, "-B", harness.SOURCE / "tests/bench/bench.py", "--nodes=1", "--without-zookeeper", "--runs=1",
-             "--seconds=0.1", "--scale=0.0005", "get-32x1", "fill", "churn", "watches", "grow-directory", "grow-ephemerals",
-             "grow-sessions"],
+            [sys.executable, "-B", harness.SOURCE / "tests/bench/bench.py", "--runs=1", "--seconds=0.1", "--scale=0.0005", *arguments],
             env=dict(os.environ, BENCH_PROGRAMS=PROGRAMS), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def test_the_write_limit(self):
+        self.assertEqual(self.bench("--nodes=1", "write-limit").count("\nwrite-limit: set-"), 3)
+
+    def test_stale_reads_of_two_executables(self):
+        printed = self.bench("--against", harness.EXECUTABLE, "stale-reads")
+        self.assertEqual((printed.count("\nidle: "), printed.count("\nloaded: ")), (6, 6))
+        self.assertRegex(printed, r"loaded: follower B to leader +% +[\d.]+ +[\d.]+ +[1-9]")
+
+    def test_one_node_without_zookeeper(self):
+        printed = self.bench("--nodes=1", "--without-zookeeper", "get-32x1", "fill", "churn", "watches", "grow-directory",
+                             "grow-ephemerals", "grow-sessions")
         for name in ("get-32x1 ", "fill 500 ", "restart 500 ", "restart: cold 500 ", "churn ", "watches 5 ",
                      "grow-directory: list 500 ", "grow-directory: take 500 ", "grow-ephemerals: close 500 ", "grow-sessions 50 "):
-            self.assertIn("\n" + name, done.stdout)
+            self.assertIn("\n" + name, printed)
 
 
 if __name__ == "__main__":

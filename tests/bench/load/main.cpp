@@ -25,6 +25,7 @@ int main(int argc, char** argv) {
                                                          {"watch-fanout", run_watches},
                                                          {"ephemeral-churn", run_churn},
                                                          {"failover", run_failover},
+                                                         {"stale-reads", run_stale_reads},
                                                          {"wait-read", run_wait_read},
                                                          {"directory", run_directory},
                                                          {"ephemerals", run_ephemerals}};

@@ -11,6 +11,7 @@ int run_sessions(options o);
 int run_watches(options o);
 int run_churn(options o);
 int run_failover(options o);
+int run_stale_reads(options o);
 int run_wait_read(options o);
 int run_directory(options o);
 int run_ephemerals(options o);

@@ -21,6 +21,7 @@ modes (default: closed- or open-loop load):
   --watch-fanout W     W data watches over --clients sessions: time to the last notification
   --ephemeral-churn    open a session, make an ephemeral node, close, again
   --failover           closed-loop creates while something else kills servers; reads every acked node back
+  --stale-reads        write at one server, then read at another: counts old values for each pair of servers
   --wait-read PATH     try until PATH can be read (give up after --seconds)
   --directory N        make N nodes in one directory, list it, delete them (with --take: the first half by troupe.queue-take)
   --ephemerals N       one session makes N ephemeral nodes in one directory, and closes
@@ -103,7 +104,7 @@ class parser {
   std::uint64_t number() { return std::strtoull(value().c_str(), nullptr, 10); }
 
   bool parse_mode() {
-    constexpr std::array<std::string_view, 2> alone = {"ephemeral-churn", "failover"};
+    constexpr std::array<std::string_view, 3> alone = {"ephemeral-churn", "failover", "stale-reads"};
     constexpr std::array<std::string_view, 6> with_value = {"fill",      "sessions",  "watch-fanout",
                                                             "wait-read", "directory", "ephemerals"};
     bool takes_value = std::find(with_value.begin(), with_value.end(), name_) != with_value.end();
