@@ -9,7 +9,7 @@ namespace troupe::gateway {
 namespace {
 
 /// The first thread also runs the tree and the rest of the node. That costs about as much as this fraction of all
-/// connections would: tests/bench/README.md, "Many cores".
+/// connections would: docs/benchmarks.md, "Many cores".
 constexpr std::size_t tree_costs_as_one_in = 3;
 
 }  // namespace
