@@ -26,7 +26,7 @@ std::shared_ptr<SSL_CTX> tls_client_context(const std::string& authorities, cons
                                             const std::string& key) {
   ERR_clear_error();
   std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-  if (!context) throw std::runtime_error("OpenSSL does not start: " + last_tls_complaint());
+  if (!context) throw std::runtime_error("cannot initialize OpenSSL: " + last_tls_complaint());
   auto* c = context.get();
   SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
   SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);

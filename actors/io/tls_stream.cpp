@@ -94,7 +94,7 @@ std::string why_no_handshake(const SSL* ssl) {
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
       return "it does not accept our certificate: " + complaint;
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-      return "it asks for a certificate, and we have none";
+      return "the server requires a client certificate, but none is configured";
     default:
       return complaint;
   }
@@ -136,7 +136,7 @@ struct tls_stream::socket_calls {
   static BIO_METHOD* table() {
     static BIO_METHOD* const all = [] {
       auto* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
-      if (made == nullptr) throw std::runtime_error("OpenSSL has no memory");
+      if (made == nullptr) throw std::runtime_error("cannot initialize OpenSSL: out of memory");
       BIO_meth_set_write(made, write);
       BIO_meth_set_read(made, read);
       BIO_meth_set_ctrl(made, control);
@@ -150,7 +150,7 @@ tls_stream::tls_stream(SSL_CTX& context, int fd, side s) : fd_(fd), ssl_(SSL_new
   auto* calls = BIO_new(socket_calls::table());
   if (!ssl_ || calls == nullptr) {
     BIO_free(calls);
-    throw std::runtime_error("OpenSSL has no memory for a connection");
+    throw std::runtime_error("cannot create a TLS connection: out of memory");
   }
   SSL_set_read_ahead(ssl_.get(), 1);  // a record is read by one system call, and so are several
   BIO_set_data(calls, this);

@@ -186,8 +186,8 @@ void log_writer::check_space() {
   const auto scarce = trim_all_ ? health::state::warning : health::state::ok;
   ctx_->stats.resources.disk_space = low ? health::state::critical : scarce;
   if (low != space_low_) {
-    auto what = fmt::format("{} MiB are free for {}, and {} MiB within its log", free >> 20, c.data_dir.string(),
-                            reusable >> 20);
+    auto what = fmt::format("{} MiB are free for {}, and {} MiB can be reused in the transaction log", free >> 20,
+                            c.data_dir.string(), reusable >> 20);
     if (low)
       spdlog::error(
           fmt::format("{}, below min-free-space ({} MiB): the disk is nearly full; free space, or this node stops when "

@@ -68,12 +68,12 @@ void acl_table::load(std::uint64_t id, std::string_view jute) {
   if (id == 0 || id > UINT32_MAX) throw std::runtime_error("no such ACL id");
   if (!parse(jute, list)) throw std::runtime_error("not a jute vector<ACL>");
   auto& e = entries_[static_cast<std::uint32_t>(id)];
-  if (e.list) throw std::runtime_error("an ACL id comes twice");
+  if (e.list) throw std::runtime_error("duplicate ACL id");
   e.list = std::make_shared<const indexed_acl>(std::move(list));
   e.jute = jute;
   e.saved = true;
   memory_bytes_ += acl_cost_bytes(e.jute);
-  if (!by_jute_.emplace(e.jute, static_cast<std::uint32_t>(id)).second) throw std::runtime_error("an ACL comes twice");
+  if (!by_jute_.emplace(e.jute, static_cast<std::uint32_t>(id)).second) throw std::runtime_error("duplicate ACL");
   last_id_ = std::max(last_id_, static_cast<std::uint32_t>(id));
 }
 

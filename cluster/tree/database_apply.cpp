@@ -248,7 +248,7 @@ void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<app
           break;
         default:
           throw diverged("a change of kind " + std::to_string(static_cast<unsigned>(change.which())) +
-                         ", which this version of Troupe is too old to know");
+                         ", which this version of Troupe does not support; upgrade this node");
       }
     } catch (const std::logic_error& e) {
       throw std::logic_error("the database and its log have diverged: zxid " + to_hex(zxid) + ", path '" +

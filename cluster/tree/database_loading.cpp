@@ -126,7 +126,7 @@ void database::impl::index_loaded() {
 
 void database::impl::load_session(session_id id, wire::StateSession::Reader r) {
   auto& s = sessions[id];
-  if (id == 0 || s.saved) throw std::runtime_error("session 0, or one that comes twice");
+  if (id == 0 || s.saved) throw std::runtime_error("the session id is 0 or a duplicate");
   s.id = id;
   s.saved = true;
   s.open = !r.getEnded();

@@ -21,7 +21,8 @@ std::string digest(std::string_view text, const EVP_MD* by) {
   unsigned size = 0;
   if (EVP_Digest(text.data(), text.size(), hash.data(), &size, by, nullptr) != 1)
     throw std::runtime_error(
-        "OpenSSL refuses MD5, which SASL DIGEST-MD5 needs: do without SASL (sasl-users, options::sasl)");
+        "OpenSSL refuses MD5, which SASL DIGEST-MD5 needs: enable MD5 in OpenSSL, or disable SASL (sasl-users, "
+        "options::sasl)");
   return {reinterpret_cast<const char*>(hash.data()), size};
 }
 

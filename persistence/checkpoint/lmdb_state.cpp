@@ -43,12 +43,12 @@ void lmdb_state::read_checkpoint(table_txn& txn) {
   if (!v) {
     for (auto t : table_order)
       if (txn.cursor(index_of(t))->first())
-        throw data_damage(env_->file().string() + ": there are rows of a checkpoint, but not the record of its zxid");
+        throw data_damage(env_->file().string() + ": the checkpoint has rows, but the record of its zxid is missing");
     sum_ = state_sum{};
     return;
   }
   auto record = decode_checkpoint_record(*v);
-  if (!record) throw data_damage(env_->file().string() + ": the record of the checkpoint's zxid is damaged");
+  if (!record) throw data_damage(env_->file().string() + ": the record of the checkpoint's zxid is corrupt");
   zxid_ = record->zxid, installed_ = record->installed, sum_ = record->sum;
 }
 
@@ -85,9 +85,10 @@ state_sum lmdb_state::sum_of(table_txn& txn) {
 void lmdb_state::require_sum(const state_sum& found) const {
   if (!sum_ || found == *sum_) return;
   auto how = found.count == sum_->count
-                 ? "are " + std::to_string(found.count) + ", as they should be, but not the same ones"
-                 : "are " + std::to_string(found.count) + ", should be " + std::to_string(sum_->count);
-  throw data_damage(env_->file().string() + ": the rows of the checkpoint " + how + ": some are lost or outdated");
+                 ? std::to_string(found.count) + " rows with a wrong total checksum"
+                 : std::to_string(found.count) + " rows instead of " + std::to_string(sum_->count);
+  throw data_damage(env_->file().string() + ": the checkpoint is corrupt: it has " + how +
+                    "; rows are lost or outdated");
 }
 
 void lmdb_state::forget_places() { places_.clear(); }
@@ -142,7 +143,7 @@ std::string_view lmdb_state::verified(tree::table t, std::uint64_t key, std::str
   auto bytes = unseal(t, key, stored);
   if (!bytes)
     throw data_damage(env_->file().string() + ": entry " + std::to_string(key) + " of table " +
-                      std::to_string(index_of(t)) + " is damaged");
+                      std::to_string(index_of(t)) + " is corrupt");
   return *bytes;
 }
 
@@ -239,11 +240,10 @@ bool lmdb_state::install_chunk(const zab::snap_chunk& chunk) {
   auto refuse = [&](const std::string& why) {
     install_.reset();
     throw storage_error("checkpoint " + zxid_text(chunk.zxid) + " of the leader, chunk " + std::to_string(chunk.index) +
-                        ": " + why + "; the former checkpoint stays");
+                        ": " + why + "; the previous checkpoint is kept");
   };
   if (chunk.index != 0 && (!install_ || install_->next != chunk.index || install_->zxid != chunk.zxid))
-    refuse("expected was chunk " +
-           (install_ ? std::to_string(install_->next) + " of " + zxid_text(install_->zxid) : "0"));
+    refuse("expected chunk " + (install_ ? std::to_string(install_->next) + " of " + zxid_text(install_->zxid) : "0"));
   if (chunk.zxid <= 0) refuse("has no zxid");
   std::vector<stored_entry> entries;
   try {  // all of it before the first change

@@ -85,7 +85,7 @@ void require_readable(const std::filesystem::path& directory) {
   while (::waitpid(reader, &status, 0) < 0 && errno == EINTR) {
   }
   const bool died = WIFSIGNALED(status) && std::ranges::count(signals_of_damage, WTERMSIG(status)) != 0;
-  if (died) throw data_damage(file.string() + ": its pages are damaged so that LMDB cannot read it");
+  if (died) throw data_damage(file.string() + ": LMDB cannot read it, because the file has corrupt pages");
 }
 
 }  // namespace troupe::persistence

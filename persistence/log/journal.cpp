@@ -55,7 +55,9 @@ journal::journal(std::filesystem::path name, const journal_mark& m, medium& on)
       id_(m.id),
       sequence_(m.covered),
       size_(m.size_bytes) {
-  if (!file_) throw data_damage(name_.string() + ": missing, so that nobody knows whether the log is complete");
+  if (!file_)
+    throw data_damage(name_.string() +
+                      ": missing; without this file the transaction log cannot be verified as complete");
   if (auto found = file_->size(); found != size_)
     throw data_damage(name_.string() + ": has " + std::to_string(found) + " bytes instead of " + std::to_string(size_));
 }
@@ -80,7 +82,7 @@ void journal::take_records(std::string_view from, log_records& to) const {
   while (!from.empty()) {
     auto length = from.size() < record_header_bytes ? UINT32_MAX : number_at<std::uint32_t>(from, 8);
     if (length > from.size() - std::min(from.size(), record_header_bytes))
-      throw data_damage(place() + ": a block has a record that does not fit into it");
+      throw data_damage(place() + ": the block is corrupt: a record extends past its end");
     to.push_back({number_at<zxid_t>(from, 0), shared_bytes::copy_of(from.substr(record_header_bytes, length))});
     from.remove_prefix(record_header_bytes + length);
   }
@@ -137,8 +139,8 @@ void journal::refuse_later_blocks(std::size_t from) const {
     if (sequence_in(std::string_view(bytes).substr(at)) <= sequence_) continue;
     if (const auto later = read_block(from + at).sequence; later > sequence_)
       throw data_damage(place() + ": the block of sequence " + std::to_string(sequence_ + 1) +
-                        " is damaged: the one of sequence " + std::to_string(later) + ", at byte " +
-                        std::to_string(from + at) + ", was written when it was on disk");
+                        " is corrupt: the block of sequence " + std::to_string(later) + ", at byte " +
+                        std::to_string(from + at) + ", is intact, which rules out an interrupted write");
   }
 }
 

@@ -36,7 +36,7 @@ void journaled_log::recover() {
     place = journal_->place();
     for (auto& r : waiting_) {
       if (!follows(last, r.zxid))
-        throw data_damage(file_.string() + ": record " + zxid_text(r.zxid) + " does not follow on " + zxid_text(last));
+        throw data_damage(file_.string() + ": record " + zxid_text(r.zxid) + " does not follow " + zxid_text(last));
       last = r.zxid;
     }
   }

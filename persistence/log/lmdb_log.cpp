@@ -67,7 +67,7 @@ void lmdb_log::recover(table_txn& txn) {
     std::uint32_t crc;
     if (v->size() == epochs_bytes) std::memcpy(&crc, v->data(), 4);
     if (v->size() != epochs_bytes || crc != crc32c(v->substr(4)))
-      throw data_damage(env_->file().string() + ": the record of the epochs is damaged");
+      throw data_damage(env_->file().string() + ": the record of the epochs is corrupt");
     std::memcpy(&now_.state.accepted_epoch, v->data() + 4, 4);
     std::memcpy(&now_.state.current_epoch, v->data() + 8, 4);
     std::memcpy(&now_.state.base, v->data() + 16, 8);
@@ -76,14 +76,13 @@ void lmdb_log::recover(table_txn& txn) {
   read_journal_mark(txn);
   if (auto v = txn.get(table_epochs, key_members)) {
     auto kept = decode_members(*v);
-    if (!kept) throw data_damage(env_->file().string() + ": what it says of the ensemble's members is damaged");
+    if (!kept) throw data_damage(env_->file().string() + ": the membership record is corrupt");
     now_.state.members = std::move(*kept);
   }
   auto c = txn.cursor(table_records);
   now_.state.last = now_.state.base;
   if (c->last()) {
-    if (c->key() > INT64_MAX)
-      rotten(*env_, static_cast<zxid_t>(c->key()), "is damaged (of an epoch that nobody can reach)");
+    if (c->key() > INT64_MAX) rotten(*env_, static_cast<zxid_t>(c->key()), "is corrupt (its epoch is out of range)");
     if (!settings_.mendable) verified_payload(*env_, static_cast<zxid_t>(c->key()), c->value());
     now_.state.last = std::max(now_.state.base, static_cast<zxid_t>(c->key()));
     now_.leftovers = c->first() && static_cast<zxid_t>(c->key()) <= now_.state.base;
@@ -104,7 +103,7 @@ bool lmdb_log::walk(zxid_t from, const std::function<bool(const log_record&)>& f
   for (bool first = found; any; any = c->next(), first = false) {
     const auto zxid = static_cast<zxid_t>(c->key());
     if (!first && !follows(last, zxid))
-      rotten(*env_, zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
+      rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
     if (!f({zxid, shared_bytes::copy_of(verified_payload(*env_, zxid, c->value()))})) break;
     last = zxid;
   }
@@ -117,7 +116,7 @@ void lmdb_log::read_journal_mark(table_txn& txn) {
   std::uint32_t crc;
   if (v->size() == journal_mark_bytes) std::memcpy(&crc, v->data(), 4);
   if (v->size() != journal_mark_bytes || crc != crc32c(v->substr(4)))
-    throw data_damage(env_->file().string() + ": what it says of the journal is damaged");
+    throw data_damage(env_->file().string() + ": the record of the journal position is corrupt");
   std::memcpy(&journal_.id, v->data() + 8, 8);
   std::memcpy(&journal_.covered, v->data() + 16, 8);
   std::memcpy(&journal_.size_bytes, v->data() + 24, 8);
@@ -127,7 +126,7 @@ void lmdb_log::check_high_water(zxid_t last, const std::string& place) const {
   auto file = (settings_.directory / "high-water").string();
   auto used = last != 0 || now_.state.accepted_epoch != 0 || now_.install != 0;
   if (!high_water_.exists() && used)
-    throw data_damage(file + ": missing, so that nobody knows whether the log is complete");
+    throw data_damage(file + ": missing; without this file the transaction log cannot be verified as complete");
   auto mark = high_water_.value();
   if (mark.last > last) {
     auto lost = epoch_of(mark.last) == epoch_of(last)
@@ -288,7 +287,7 @@ void lmdb_log::visit(zxid_t after,
       // Within an epoch a hole tells what was in it.
       const bool hole = epoch_of(zxid) == epoch_of(last) && zxid - last <= most_missing;
       if (!follows(last, zxid) && !hole)
-        rotten(*env_, zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
+        rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
       if (hole)
         for (auto missing = last + 1; missing < zxid; ++missing) f(missing, std::nullopt);
       if (flaw_of(zxid, c->value()).empty())

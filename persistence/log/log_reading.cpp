@@ -40,13 +40,13 @@ void note_touched(table_store& env, std::atomic<std::size_t>& touched, std::size
 std::string flaw_of(zxid_t zxid, std::string_view value) {
   std::uint32_t crc = 0, length = 0;
   zxid_t own = 0;
-  if (value.size() < record_header_bytes) return "is damaged (too short)";
+  if (value.size() < record_header_bytes) return "is corrupt (too short)";
   std::memcpy(&crc, value.data(), 4);
   std::memcpy(&length, value.data() + 4, 4);
   std::memcpy(&own, value.data() + 8, 8);
   if (length != value.size() - record_header_bytes || crc != crc32c(value.substr(4)))
-    return "is damaged (wrong checksum)";
-  if (own != zxid) return "is damaged (it is the record of " + zxid_text(own) + ")";
+    return "is corrupt (wrong checksum)";
+  if (own != zxid) return "is corrupt (it is the record of " + zxid_text(own) + ")";
   return {};
 }
 
@@ -93,7 +93,7 @@ zab::zab_peer::log_read_result lmdb_log::reading::finish() {
   for (; any && (found.empty() || bytes < max_bytes_); any = cursor->next()) {
     const auto zxid = static_cast<zxid_t>(cursor->key());
     if (!follows(last, zxid))
-      rotten(*env_, zxid, "does not follow on " + zxid_text(last) + ": records between them are missing");
+      rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
     const auto payload = verified_payload(*env_, zxid, cursor->value());
     if (!found.empty() && bytes + payload.size() > max_bytes_) break;  // peers refuse a frame with two large ones
     found.emplace_back(zxid, payload);

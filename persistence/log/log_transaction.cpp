@@ -42,7 +42,7 @@ void lmdb_log::writer::operator()(const zab::append_records& op) {
     auto p = txn_.reserve(table_records, static_cast<std::uint64_t>(r.zxid), size, true);
     if (!p)
       throw storage_error(file_.string() + ": has records after " + zxid_text(at_.state.last) +
-                          ", which it says is the last; the file is damaged");
+                          ", which should be the last record; the file is corrupt");
     store(p, r);
     at_.state.last = r.zxid;
     ++appended_;

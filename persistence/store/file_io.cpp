@@ -25,20 +25,20 @@ std::string hint_of_ballast(const std::filesystem::path& file) {
 std::string advice(int error, const std::filesystem::path& file) {
   switch (error) {
     case EIO:  // LMDB reports a short write, which is what a full disk gives, as EIO
-      return "the disk fails or is full: see the kernel's log and the free space" + hint_of_ballast(file) +
+      return "the disk is failing or full: check the kernel log and the free space" + hint_of_ballast(file) +
              ", then start again";
     case ENOSPC:
     case EDQUOT:
       return "the disk or a quota is full: free space" + hint_of_ballast(file) + ", then start again";
     case EFBIG:
-      return "the file has reached the limit of a file's size: raise it (`ulimit -f`, LimitFSIZE), then start again";
+      return "the file has reached the file size limit: raise the limit (`ulimit -f`, LimitFSIZE), then start again";
     case EACCES:
     case EPERM:
     case EROFS:
-      return "make it readable and writable for the user that Troupe runs as";
+      return "make the path readable and writable for the user that Troupe runs as";
     case ENOTDIR:
     case EISDIR:
-      return "remove what is in the way, or configure another data directory";
+      return "remove the conflicting file or directory, or configure another data directory";
     case ENOENT:
       return "check the configured path";
     case EMFILE:
@@ -51,11 +51,11 @@ std::string advice(int error, const std::filesystem::path& file) {
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_PANIC:
-      return "the file is damaged: " + std::string(resynchronise_advice);
+      return "the file is corrupt: " + std::string(resynchronise_advice);
     case MDB_MAP_FULL:
-      return "configure a larger map";
+      return "configure a larger map-size";
     default:
-      return "see the kernel's log, then start again";
+      return "check the kernel log, then start again";
   }
 }
 

@@ -41,7 +41,7 @@ std::optional<slot> newest(const file& from, const std::filesystem::path& name) 
     auto other = parse(std::string_view(bytes).substr(slot_distance));
     if (other && (!best || other->serial > best->serial)) best = std::move(other), best->place = 1;
   }
-  if (!best) throw data_damage(name.string() + ": both copies are damaged");
+  if (!best) throw data_damage(name.string() + ": both copies are corrupt");
   return best;
 }
 

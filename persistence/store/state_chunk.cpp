@@ -79,7 +79,7 @@ void for_each_entry(const shared_bytes& chunk, const std::function<void(const st
                        e.getKey(),
                        {reinterpret_cast<const char*>(value.begin()), value.size()}};
       if (!unseal(out.where, out.key, out.stored))
-        refuse("entry " + std::to_string(out.key) + " of table " + std::to_string(e.getTable()) + " is damaged");
+        refuse("entry " + std::to_string(out.key) + " of table " + std::to_string(e.getTable()) + " is corrupt");
       f(out);
     }
   } catch (const kj::Exception& e) {

@@ -54,7 +54,7 @@ TEST_CASE("a client with a certificate of the authority is served, with more tha
 }
 
 TEST_CASE("whoever shows no good certificate, or asks a node by another name, is told so") {
-  check_refused(at("127.0.0.1", {.authorities = file("ca.pem")}), "it asks for a certificate, and we have none");
+  check_refused(at("127.0.0.1", {.authorities = file("ca.pem")}), "the server requires a client certificate");
   check_refused(at("127.0.0.1", {.authorities = file("foreign.pem"), .certificate = file("app.pem")}),
                 "its certificate is not accepted: ");
   check_refused(at("localhost", {.authorities = file("ca.pem"), .certificate = file("app.pem")}),

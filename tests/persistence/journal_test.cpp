@@ -149,7 +149,7 @@ TEST_CASE("a block that rotted in front of whole ones is refused with its place"
       spoilt.high_water.assign(image(dir.path).high_water);
       auto text = refused(spoilt);
       CHECK(has(text, "journal, byte " + std::to_string(block * journal::alignment)));
-      CHECK(has(text, "damaged"));
+      CHECK(has(text, "corrupt"));
       CHECK(has(text, "move the data directory away"));
     }
 }
@@ -169,7 +169,7 @@ TEST_CASE("a whole block is found however much was lost in front of it") {
     std::string bytes(left.journal.size(), '\0');
     bytes.replace(0, journal::alignment, left.journal, 0, journal::alignment);
     bytes.replace(at, journal::alignment, left.journal, at, journal::alignment);
-    CHECK(has(refused(image_with_journal(left, bytes)), "at byte " + std::to_string(at) + ", was written"));
+    CHECK(has(refused(image_with_journal(left, bytes)), "at byte " + std::to_string(at) + ", is intact"));
   }
 }
 
@@ -213,7 +213,7 @@ TEST_CASE("an LMDB file that went back is repaired from the journal where it can
   write(log, {records(1, 4, 4)});
   image later(dir.path);
   later.data.replace(0, 8192, meta_pages);
-  CHECK(has(refused(later), "journal, byte 0: the block of sequence 2 is damaged"));
+  CHECK(has(refused(later), "journal, byte 0: the block of sequence 2 is corrupt"));
 }
 
 TEST_CASE("a journal that is missing, cut off or another log's is refused") {

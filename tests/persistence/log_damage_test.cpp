@@ -122,7 +122,7 @@ TEST_CASE("a high-water mark that is missing or damaged twice is refused, damage
     overwrite(file, 0, good);
   }
   for (auto slot : slots) overwrite(file, slot + 20, "\xff\xff");
-  CHECK(has(refusal([&] { lmdb_log log(small_log(dir.path)); }), "both copies are damaged"));
+  CHECK(has(refusal([&] { lmdb_log log(small_log(dir.path)); }), "both copies are corrupt"));
   std::filesystem::remove(file);
   CHECK(has(refusal([&] { lmdb_log log(small_log(dir.path)); }), "high-water: missing"));
 }

@@ -216,7 +216,7 @@ TEST_CASE("a checkpoint entry in which one bit flipped is refused by its table a
   overwrite(file, at, "#");
   lmdb_state state(dir.path, 1 << 30);
   auto text = refusal([&] { state.load(); });
-  CHECK(has(text, "of table 1 is damaged"));
+  CHECK(has(text, "of table 1 is corrupt"));
   CHECK(has(text, file.string()));
 }
 
@@ -232,7 +232,7 @@ TEST_CASE("a checkpoint that lost a row that nothing refers to is refused, in ea
     });
     lmdb_state state(dir.path, 1 << 30);
     auto text = refusal([&] { state.load(); });
-    CHECK(has(text, "the rows of the checkpoint are"));
+    CHECK(has(text, "the checkpoint is corrupt: it has"));
     CHECK(has(text, (dir.path / "data.mdb").string()));
     CHECK(has(text, resynchronise_advice));
   }
@@ -246,7 +246,7 @@ TEST_CASE("a checkpoint in which a row is as it was before the last write is ref
   lmdb_state(dir.path, 1 << 30).write({.zxid = 6, .entries = {{tree::table::sessions, 7, session_row(5000)}}});
   behind_its_back(dir, [&](table_txn& txn) { txn.put(sessions, 7, old); });
   lmdb_state state(dir.path, 1 << 30);
-  CHECK(has(refusal([&] { state.load(); }), "are 1, as they should be, but not the same ones"));
+  CHECK(has(refusal([&] { state.load(); }), "1 rows with a wrong total checksum"));
 }
 
 TEST_CASE("a checkpoint in which an erased row is back is refused, and is not given to a learner") {
@@ -256,8 +256,8 @@ TEST_CASE("a checkpoint in which an erased row is back is refused, and is not gi
   behind_its_back(dir, [&](table_txn& txn) { old = *txn.get(sessions, 7); });
   lmdb_state(dir.path, 1 << 30).write({.zxid = 6, .entries = {{tree::table::sessions, 7, ""}}});
   behind_its_back(dir, [&](table_txn& txn) { txn.put(sessions, 7, old); });
-  CHECK(has(refusal([&] { lmdb_state(dir.path, 1 << 30).load(); }), "are 1, should be 0"));
-  CHECK(has(refusal([&] { lmdb_state(dir.path, 1 << 30).read_chunk(0, 1000); }), "are 1, should be 0"));
+  CHECK(has(refusal([&] { lmdb_state(dir.path, 1 << 30).load(); }), "1 rows instead of 0"));
+  CHECK(has(refusal([&] { lmdb_state(dir.path, 1 << 30).read_chunk(0, 1000); }), "1 rows instead of 0"));
 }
 
 TEST_CASE("a learner gets no last chunk of a checkpoint that lacks a row of an earlier one") {
@@ -265,14 +265,14 @@ TEST_CASE("a learner gets no last chunk of a checkpoint that lacks a row of an e
   write_one(dir);
   behind_its_back(dir, [&](table_txn& txn) { REQUIRE(txn.erase(static_cast<std::size_t>(tree::table::nodes), 33)); });
   lmdb_state state(dir.path, 1 << 30);
-  CHECK(has(refusal([&] { all_chunks(state, 1000); }), "the rows of the checkpoint are"));
+  CHECK(has(refusal([&] { all_chunks(state, 1000); }), "the checkpoint is corrupt: it has"));
 }
 
 TEST_CASE("rows of a checkpoint without the record of its zxid are refused") {
   scratch dir;
   write_one(dir);
   behind_its_back(dir, [&](table_txn& txn) { REQUIRE(txn.erase(table_count, 0)); });
-  CHECK(has(refusal([&] { lmdb_state(dir.path, 1 << 30); }), "not the record of its zxid"));
+  CHECK(has(refusal([&] { lmdb_state(dir.path, 1 << 30); }), "the record of its zxid is missing"));
 }
 
 TEST_CASE("an installed checkpoint that lost a row is refused") {
@@ -284,7 +284,7 @@ TEST_CASE("an installed checkpoint that lost a row is refused") {
   }
   CHECK_NOTHROW(lmdb_state(b.path, 1 << 30).load());
   behind_its_back(b, [&](table_txn& txn) { REQUIRE(txn.erase(sessions, 0x1234)); });
-  CHECK(has(refusal([&] { lmdb_state(b.path, 1 << 30).load(); }), "the rows of the checkpoint are"));
+  CHECK(has(refusal([&] { lmdb_state(b.path, 1 << 30).load(); }), "the checkpoint is corrupt: it has"));
 }
 
 TEST_CASE("a checkpoint of a release without the sum loads, and has one after the next write, loaded before or not") {
@@ -312,7 +312,7 @@ TEST_CASE("a checkpoint of a release without the sum loads, and has one after th
     }
     check_same(*lmdb_state(dir.path, 1 << 30).load(), db);
     behind_its_back(dir, [&](table_txn& txn) { REQUIRE(txn.erase(sessions, 0x1234)); });
-    CHECK(has(refusal([&] { lmdb_state(dir.path, 1 << 30).load(); }), "the rows of the checkpoint are"));
+    CHECK(has(refusal([&] { lmdb_state(dir.path, 1 << 30).load(); }), "the checkpoint is corrupt: it has"));
   }
 }
 

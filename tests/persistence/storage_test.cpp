@@ -89,7 +89,7 @@ TEST_CASE("an identity of which one copy rotted still counts, one that rotted tw
   overwrite(s.directory / "identity", 18, "\xff");
   open_storage(s);
   overwrite(s.directory / "identity", 4096 + 18, "\xff");
-  CHECK(has(refused(s), "both copies are damaged"));
+  CHECK(has(refused(s), "both copies are corrupt"));
 }
 
 TEST_CASE("a file of which a power failure in its first write left only zeros counts as new") {

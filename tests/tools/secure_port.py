@@ -239,7 +239,7 @@ tls-certificate = "{certificate}"
         self.assertEqual(said[1], f"Auth scheme: User\nip: 127.0.0.1\nx509: {ODD_NAME}\n", said)
         code, _, err = harness.run("cli", f"--server=127.0.0.1:{self.port}", tls, "ls", "/")
         self.assertNotEqual(code, 0)
-        self.assertIn("it asks for a certificate", err)
+        self.assertIn("the server requires a client certificate", err)
         for words in ("user=127.0.0.1,CN=owner\tip=127.0.0.1\toperation=create\tznode=/mine\t",
                       "operation=handshake\treason=peer did not return a certificate\tresult=failure"):
             self.wait_for_line(words, self.dir / "audit.log")

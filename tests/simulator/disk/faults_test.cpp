@@ -161,7 +161,7 @@ TEST_CASE("an error names the file, the reason and what to do") {
   establish(*s.log, 1);
   x.d.fail_sync(1);
   auto text = refusal([&] { write(*s.log, {records(1, 1, 1)}); });
-  CHECK(has(text, "node1/log/journal: cannot sync: Input/output error; the disk fails"));
+  CHECK(has(text, "node1/log/journal: cannot sync: Input/output error; the disk is failing"));
   CHECK(has(refusal([&] { write(*s.log, {records(1, 2, 2)}); }), "stopped after an error"));
   CHECK(x.d.fired().at("sync error") == 1);
   x.d.process_crash();
