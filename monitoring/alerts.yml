@@ -1,4 +1,4 @@
-# Alert rules for Prometheus, on the numbers that nodes give at http-port (/metrics). One ensemble is one job of Prometheus; with
+# Alert rules for Prometheus, on the metrics that nodes serve at http-port (/metrics). One ensemble is one job of Prometheus; with
 # several in one job, give each target a label and add it to every `by (job)`.
 groups:
   - name: troupe
@@ -17,7 +17,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No node of {{ $labels.job }} leads: nobody serves"
+          summary: "{{ $labels.job }} has no leader, so no node serves clients"
           action: "Run `troupe status`: it gives the reason and the remedies. See docs/troubleshooting.md, No leader."
       - alert: TroupeNodeWithoutLeader
         expr: troupe_serving == 0
@@ -31,7 +31,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} followers of {{ $labels.job }} have everything: one is missing"
+          summary: "Only {{ $value }} followers of {{ $labels.job }} are in sync"
           action: "A node is down, cut off, catching up or lagging: `troupe status` names it. The next failure may cost the quorum."
       - alert: TroupeZooKeeperIsBack
         expr: troupe_mirror_zookeeper_is_back == 1
@@ -43,7 +43,7 @@ groups:
         expr: troupe_disk_free_bytes < 2 * troupe_disk_reserve_bytes
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on the disk of its data"
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on its data disk"
           action: "The node stops when its disk is full, and writes are refused if it is needed for a quorum. See docs/resources.md, Full disks."
       - alert: TroupeDiskSlow
         expr: troupe_disk_speed_state == 2
@@ -60,7 +60,7 @@ groups:
           summary: "{{ $labels.instance }} uses more than 75% of its memory limit"
           action: "At 90% new znodes and watches are refused. See docs/resources.md, Memory."
       - alert: TroupeMemoryFull
-        expr: troupe_memory_state == 2 or increase(troupe_watches_refused[5m]) > 0
+        expr: troupe_memory_state == 2 or increase(troupe_watches_refused_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is at its memory limit: new znodes or watches are refused"
@@ -86,7 +86,7 @@ groups:
         annotations:
           summary: "The backup repository of {{ $labels.job }} is missing, unreadable, or belongs to another ensemble"
           action: "Check its mount or its credentials. If it is lost for good, run `troupe backup init`."
-      - alert: TroupeBackupNotProven
+      - alert: TroupeBackupUnverified
         expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0
         for: 3h
         labels: {severity: warning}
@@ -101,78 +101,93 @@ groups:
           summary: "The newest transactions of {{ $labels.job }} are in no backup"
           action: "The repository hangs, or is slow, full or gone. The server log of node troupe_backup_node says what failed."
       - alert: TroupeTreesDiffer
-        expr: increase(troupe_tree_differences[1h]) > 0
+        expr: increase(troupe_tree_differences_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A node of {{ $labels.job }} had another tree than the others"
-          action: "It takes the others' by itself, and keeps its own in data/damaged. Look at its memory and disk; tell us."
+          summary: "The tree of a node of {{ $labels.job }} differed from the trees of its peers"
+          action: "The node resynchronizes automatically, and keeps its old data in data/damaged. Check its memory and disk for corruption; if they are healthy, report a bug."
       - alert: TroupeLeadersLost
         expr: increase(looking_count[1h]) > 3
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lost its leader {{ $value | humanize }} times within an hour"
-          action: "Slow disks or links: see the alerts beside this one, and what the logs say at each end of a role."
+          action: "Check for slow disks or network problems. The server log has the reason for each election."
       - alert: TroupeLogSlow
         expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 50
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} needs {{ $value | humanize }} ms to write its log"
-          action: "Every write waits so long. Something else uses the disk, or it is failing."
+          summary: "{{ $labels.instance }} needs {{ $value | humanize }} ms to write its transaction log"
+          action: "Writes that need this node wait that long. Check whether another process uses the disk, or the disk is failing."
       - alert: TroupeWritesSlow
         expr: rate(updatelatency_sum[5m]) / rate(updatelatency_count[5m]) > 500
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Writes at {{ $labels.instance }} take {{ $value | humanize }} ms"
-          action: "`troupe why --slow` says in which stage the time goes."
+          action: "`troupe why --slow` shows which stage of the writes is slow."
       - alert: TroupeRequestsWait
         expr: outstanding_requests > 5000
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} requests wait at {{ $labels.instance }}"
-          action: "It is behind its clients: see who sends so many, in the console or by the four-letter word cons."
+          summary: "{{ $labels.instance }} has {{ $value }} outstanding requests"
+          action: "The node cannot keep up with its clients. Find the busiest clients with `troupe top` or in the console."
       - alert: TroupeDescriptorsRunOut
         expr: open_file_descriptor_count / max_file_descriptor_count > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its descriptors"
-          action: "Connections will be refused: raise the limit of open files, or find who keeps them."
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"
+          action: "At the limit, connections are refused. Raise the limit of open files, or find the clients with the most connections."
       - alert: TroupeConnectionsRefused
         expr: increase(connection_rejected[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} refused {{ $value | humanize }} connections"
-          action: "Its log names the bound and the address: max-client-connections, max-connections."
+          action: "The server log names the client address and the limit: max-client-connections or max-connections."
       - alert: TroupeSessionsExpire
         expr: increase(stale_sessions_expired[10m]) > 0
         labels: {severity: info}
         annotations:
           summary: "{{ $value | humanize }} sessions of {{ $labels.job }} expired: their locks and ephemeral znodes are gone"
-          action: "`troupe why` names them, and `troupe why SESSION` tells each one's story. A client that is killed causes this, too."
+          action: "`troupe why` lists the sessions, and `troupe why SESSION` shows the events of one session. Killing a client also expires its session."
       - alert: TroupeClientsCutOff
         expr: increase(connection_drop_count[10m]) > 0
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} closed {{ $value | humanize }} connections for a bound or a bad frame"
-          action: "`troupe why` names their sessions and the reason; its log also those that had none."
-      - alert: TroupeCertificateEnds
+          summary: "{{ $labels.instance }} closed {{ $value | humanize }} connections that exceeded a limit or sent a malformed frame"
+          action: "`troupe why` lists their sessions and the reasons. The server log also has the connections without a session."
+      - alert: TroupeCertificateExpiring
         expr: troupe_certificate_days_left < 14
         labels: {severity: warning}
         annotations:
-          summary: "A certificate of {{ $labels.instance }} ends in {{ $value }} days"
-          action: "Replace its files, by `troupe certs` for instance: the node takes them over without a restart. See docs/security.md."
+          summary: "A certificate of {{ $labels.instance }} expires in {{ $value }} days"
+          action: "Renew the certificate, for example with `troupe certs`. The node reloads the files without a restart. See docs/security.md."
       - alert: TroupeHandshakesRefused
-        expr: increase(troupe_handshakes_refused[10m]) > 20
+        expr: increase(troupe_handshakes_refused_total[10m]) > 20
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refused {{ $value | humanize }} clients that showed no good certificate"
-          action: "Its log names addresses and reasons: a certificate that has ended, another authority, or strangers."
+          summary: "{{ $labels.instance }} refused {{ $value | humanize }} TLS handshakes"
+          action: "The server log has the addresses and reasons, such as an expired certificate, an unknown CA, or a client without TLS."
       - alert: TroupeRequestTypeTimesOut
         expr: increase(troupe_request_type_timeouts_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "The request type {{ $labels.type }} takes too long at {{ $labels.instance }}"
-          action: "While it runs, all writes wait."
+          action: "All writes wait while a request type runs. Fix the plug-in, or send it smaller requests."
+      # The former names of TroupeBackupUnverified and TroupeCertificateExpiring. Remove these two rules unless a route or a
+      # silence of your Alertmanager uses the names.
+      - alert: TroupeBackupNotProven
+        expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0
+        for: 3h
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup of {{ $labels.job }} has passed a restore test for two days"
+          action: "Run `troupe backup verify`. If troupe_backup_verify_skipped is 1, the test does not fit into `memory`."
+      - alert: TroupeCertificateEnds
+        expr: troupe_certificate_days_left < 14
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires in {{ $value }} days"
+          action: "Renew the certificate, for example with `troupe certs`. The node reloads the files without a restart. See docs/security.md."

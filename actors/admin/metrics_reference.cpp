@@ -58,7 +58,9 @@ std::string reference_row(const request_type_metric& row) {
 
 std::string metrics_reference() {
   std::string text = "| metric | type | nodes | meaning |\n|---|---|---|---|\n";
-  for (const auto& row : metric_table()) text += reference_row(row);
+  // docs/configuration.md lists the former names.
+  for (const auto& row : metric_table())
+    if (!row.help.starts_with("Former name of ")) text += reference_row(row);
   for (const auto& row : total_metric_table())
     text += fmt::format("| `{}` | count and sum | all | {} |\n", row.name, row.help);
   text += "\n| metric of each [request type](request-types.md) | in `/metrics`, with the label `type` | meaning |\n";

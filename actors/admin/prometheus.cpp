@@ -46,7 +46,7 @@ std::string node_info(const std::vector<sample>& samples) {
     if (!labels.empty()) labels += ',';
     labels += fmt::format("{}=\"{}\"", row->name, escape_label(scalar_text(std::get<scalar>(value))));
   }
-  return help_and_type("troupe_node_info", "gauge", "What kind of node this is; always 1") +
+  return help_and_type("troupe_node_info", "gauge", "Version and role of this node, as labels; always 1") +
          fmt::format("troupe_node_info{{{}}} 1\n", labels);
 }
 

@@ -41,9 +41,9 @@ const std::vector<total_metric>& total_metric_table() {
        watches_fired_by(zk::event::node_children_changed)},
       {"ack_latency", "From a proposal to a learner's acknowledgement, as leader (ms); the label `key` is the learner",
        acks_by_node, us_per_ms},
-      {"sync_processor_batch_size", "Transactions in each write of the log",
+      {"sync_processor_batch_size", "Transactions in each write of the transaction log",
        [](stats in) { return without_key(in.log_batches); }},
-      {"startup_txns_loaded", "Transactions that it replayed from its log after the start",
+      {"startup_txns_loaded", "Transactions that this node replayed from its transaction log at startup",
        [](stats in) { return without_key(in.replayed); }},
   };
   return table;
