@@ -1,6 +1,7 @@
 /// The executable `troupe`: reads the command line, hands over to a subcommand, turns what it throws into exit codes.
 
 #include <CLI/CLI.hpp>
+#include <cstdlib>
 #include <exception>
 #include <map>
 #include <optional>
@@ -10,7 +11,7 @@
 #include "tools/commands/manual.hpp"
 
 /// The table of subcommands, in the order of the help. The row NAME stands for the function
-/// `run_command add_NAME(CLI::App&)` in tools/commands, which adds the subcommand NAME with its description and options.
+/// `run_command add_NAME(CLI::App&)` in tools/commands, which adds one subcommand with its description and options.
 #define TROUPE_SUBCOMMANDS(ROW) \
   ROW(node)                     \
   ROW(up)                       \
@@ -31,7 +32,7 @@
   ROW(recover)                  \
   ROW(certs)                    \
   ROW(member)                   \
-  ROW(lead)                     \
+  ROW(transfer_leader)          \
   ROW(limit)                    \
   ROW(top)                      \
   ROW(cli)
@@ -47,7 +48,13 @@ namespace tools = troupe::tools;
 
 std::map<std::string, tools::run_command> add_subcommands(CLI::App& app) {
   std::map<std::string, tools::run_command> by_name;
-#define TROUPE_ADD(name) by_name[#name] = tools::add_##name(app);
+  const auto add = [&](tools::run_command (*add_to)(CLI::App&)) {
+    const auto run = add_to(app);
+    const auto* added = app.get_subcommands([](CLI::App*) { return true; }).back();
+    by_name[added->get_name()] = run;
+    for (const auto& alias : added->get_aliases()) by_name[alias] = run;
+  };
+#define TROUPE_ADD(name) add(tools::add_##name);
   TROUPE_SUBCOMMANDS(TROUPE_ADD)
   return by_name;
 }
@@ -55,7 +62,7 @@ std::map<std::string, tools::run_command> add_subcommands(CLI::App& app) {
 int parse_and_run(int argc, char** argv) {
   CLI::App app{
       "Troupe: a coordination service for ZooKeeper's clients.\n"
-      "Exit codes: 0 done, 1 it did not work out, 2 the request or the configuration is wrong."};
+      "Exit codes: 0 success, 1 the operation failed, 2 invalid arguments or configuration."};
   app.name("troupe");
   app.set_version_flag("--version", "troupe " TROUPE_VERSION);
   app.require_subcommand(1);
@@ -72,7 +79,7 @@ int parse_and_run(int argc, char** argv) {
     std::string names;
     for (const auto* one : app.get_subcommands([](CLI::App*) { return true; }))
       names += (names.empty() ? "" : ", ") + one->get_name();
-    tools::complain("unknown subcommand '" + first + "': it is one of " + names + " (`troupe --help`)");
+    tools::complain("unknown subcommand '" + first + "': use one of " + names + " (`troupe --help`)");
     return 2;
   }
   try {
@@ -91,9 +98,15 @@ std::optional<int> run_shell(int argc, char** argv) {
   return tools::cli::cli_command({words.begin() + 1, words.end()}, false);
 }
 
+/// Keeps a released name of an environment variable working. The current name takes precedence.
+void adopt_former_variable(const char* name, const char* former_name) {
+  if (const char* value = std::getenv(former_name)) ::setenv(name, value, 0);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
+  adopt_former_variable("TROUPE_TLS_CA", "TROUPE_TLS_AUTHORITIES");
   try {
     if (const auto code = run_shell(argc, argv)) return *code;
     return parse_and_run(argc, argv);

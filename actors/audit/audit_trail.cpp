@@ -140,7 +140,7 @@ bool trail::append(const std::string& text) {
     if (n <= 0) {
       const auto why = std::generic_category().message(errno);
       [[maybe_unused]] const int cut = ::ftruncate(fd_.get(), before);
-      spdlog::error(fmt::format("the audit trail cannot be written: {}: {}", file_.string(), why));
+      spdlog::error(fmt::format("the audit log cannot be written: {}: {}", file_.string(), why));
       return false;
     }
     at += static_cast<std::size_t>(n);

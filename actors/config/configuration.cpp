@@ -40,7 +40,9 @@ std::string syntax_error(const caf::error& e, const std::string& name, const std
   std::string what = to_string(code);
   std::replace(what.begin(), what.end(), '_', ' ');
   return name + ":" + std::to_string(line) + ": syntax error at column " + std::to_string(column) + " (" + what + ")" +
-         (lacks_quotes(wrong) ? "; only numbers, times such as 500ms, true and false stand without double quotes" : "");
+         (lacks_quotes(wrong)
+              ? "; every value except numbers, durations such as 500ms, true and false needs double quotes"
+              : "");
 }
 
 }  // namespace

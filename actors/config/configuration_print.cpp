@@ -54,7 +54,7 @@ void print_configuration(std::ostream& out, const node_config& config, const nod
       if (printable(key, one)) {
         out << key << " = " << value_text(one) << "\n";
       } else {
-        out << "; " << key << (key == "passphrase" ? " is not shown\n" : " is not bounded\n");
+        out << "; " << key << (key == "passphrase" ? " is not shown\n" : " is unlimited\n");
       }
     }
   }

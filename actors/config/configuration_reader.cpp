@@ -69,7 +69,7 @@ class reader {
     for (const auto& [name, value] : content) {
       const auto* group = caf::get_if<dictionary>(&value);
       if (group == nullptr) {
-        wrong(name, "'" + name + "' stands before any group; keys of a node belong under [troupe]");
+        wrong(name, "'" + name + "' is outside any group; keys of a node belong under [troupe]");
       } else if (name == "troupe") {
         read_troupe(*group);
       } else {
@@ -94,10 +94,14 @@ class reader {
         std::set<std::string> known;
         for (const auto& other : keys::node_keys()) known.insert(other.name);
         wrong(full, "unknown key '" + key + "' in group 'troupe'" + did_you_mean(key, known));
+      } else if (row->name != key && group.count(row->name) != 0) {
+        wrong(full, "'" + key + "' is the former name of '" + row->name + "', and both are set; remove one of them");
       } else if (const auto complaint = row->parse(value, result_.config)) {
         wrong(full, "'" + key + "' must be " + *complaint + " (found " + value_text(value) + ")");
       } else {
-        set_.insert(key);
+        set_.insert(row->name);
+        // Later checks look up the place of a key by its current name.
+        if (row->name != key) lines_.places["troupe." + row->name] = lines_.place(file_, full);
       }
     }
   }
@@ -152,16 +156,16 @@ class reader {
                              : c.secure_actor_port != 0 ? "secure-actor-port"
                                                         : "http-tls";
     if (needs_certificate && c.tls.certificate.empty()) {
-      wrong("troupe." + port, "'tls-certificate' is missing: '" + port + "' needs one");
+      wrong("troupe." + port, "'tls-certificate' is missing: '" + port + "' needs a certificate");
     } else if (asks_clients && c.tls.of_clients != tls::demand::none && c.tls.authorities.empty()) {
       wrong("troupe." + port,
-            "'tls-authorities' is missing: say who signs the certificates of clients, or set "
-            "tls-client-certificates = \"none\"");
+            "'tls-ca' is missing: set it to the CA that signs client certificates, or set tls-client-certificates = "
+            "\"none\"");
     }
     if (!c.link_tls.certificate.empty() && c.link_tls.authorities.empty())
-      wrong("troupe.link-certificate", "'link-authorities' is missing: say who signs the certificates of nodes");
+      wrong("troupe.peer-tls-certificate", "'peer-tls-ca' is missing: set it to the CA that signs node certificates");
     if (c.link_tls.certificate.empty() && !c.link_tls.authorities.empty())
-      wrong("troupe.link-authorities", "'link-certificate' is missing: say which certificate this node shows");
+      wrong("troupe.peer-tls-ca", "'peer-tls-certificate' is missing: set it to the certificate of this node");
   }
 
   /// The HTTP port opens first, so an optional one would take the port from the listener that needs it.
@@ -178,7 +182,8 @@ class reader {
   /// What no key can tell alone. Only for a file whose keys are right, so that no error is a consequence of another.
   void cross_check() {
     auto& c = result_.config;
-    if (c.data_dir.empty()) wrong("", "'data-dir' is missing from group 'troupe': say where the node keeps its data");
+    if (c.data_dir.empty())
+      wrong("", "'data-dir' is missing from group 'troupe': set it to the directory for the node's data");
     if (c.min_session_timeout_ms > c.max_session_timeout_ms) {
       wrong("troupe.min-session-timeout", "'min-session-timeout' must not exceed 'max-session-timeout'");
     }
@@ -186,10 +191,11 @@ class reader {
       wrong("troupe.ping-interval", "'ping-interval' must be less than half of 'sync-timeout'");
     }
     if (c.link_heartbeat_ms * 2 >= c.link_timeout_ms) {
-      wrong("troupe.link-heartbeat", "'link-heartbeat' must be less than half of 'link-timeout'");
+      wrong("troupe.peer-heartbeat", "'peer-heartbeat' must be less than half of 'peer-timeout'");
     }
     if (c.client_port == 0 && c.secure_client_port == 0) {
-      wrong("troupe.client-port", "'client-port' is 0 and there is no 'secure-client-port': nobody could connect");
+      wrong("troupe.client-port",
+            "'client-port' is 0 and there is no 'secure-client-port': set one of them so that clients can connect");
     }
     check_tls();
     for (const auto& conflict : mirror_conflicts(c)) wrong("troupe.mirror", conflict);
@@ -204,13 +210,13 @@ class reader {
                                              endpoint{c.client_address, c.client_port}.text());
     }
     if (c.actor_port != 0 && c.actor_port == c.client_port && c.actor_address == c.client_address) {
-      wrong("troupe.actor-port",
-            "actor clients and others cannot share the address " + endpoint{c.client_address, c.client_port}.text());
+      wrong("troupe.actor-port", "actor clients and ZooKeeper clients cannot share the address " +
+                                     endpoint{c.client_address, c.client_port}.text());
     }
     if (c.secure_actor_port != 0 && (c.secure_actor_port == c.actor_port || c.secure_actor_port == c.client_port ||
                                      c.secure_actor_port == c.secure_client_port)) {
-      wrong("troupe.secure-actor-port", "actor clients that speak TLS need a port of their own: " +
-                                            std::to_string(c.secure_actor_port) + " is for others");
+      wrong("troupe.secure-actor-port", "'secure-actor-port' needs a port of its own: " +
+                                            std::to_string(c.secure_actor_port) + " is already used for other clients");
     }
     if (c.http_port != 0 && (c.http_port == c.client_port || c.http_port == c.actor_port)) {
       wrong("troupe.http-port", "HTTP needs a port of its own: " + std::to_string(c.http_port) + " is for clients");
@@ -218,12 +224,12 @@ class reader {
     if (c.metrics_port != 0 && (c.metrics_port == c.client_port || c.metrics_port == c.actor_port ||
                                 (c.metrics_port == c.http_port && c.metrics_address == c.http_address))) {
       wrong("troupe.metrics-port", "'metrics-port' needs a port of its own: " + std::to_string(c.metrics_port) +
-                                       " is already that of clients or 'http-port'");
+                                       " is already used for clients or as 'http-port'");
     }
     if (c.members.empty()) {
       if (set_.count("peer-address") != 0) {
         wrong("troupe.peer-address",
-              "'peer-address' is set but 'members' is missing: list the ensemble, this node too");
+              "'peer-address' is set but 'members' is missing: list all nodes of the ensemble, including this node");
       }
       return;
     }
@@ -233,7 +239,7 @@ class reader {
       return;
     }
     if (std::none_of(c.members.begin(), c.members.end(), [](const auto& m) { return !m.observer && m.weight > 0; })) {
-      wrong("troupe.members", "'members' has no voter with a weight above 0, so nobody could lead");
+      wrong("troupe.members", "'members' has no voter with a weight above 0, so no leader can be elected");
     }
     if (!c.peer_address) c.peer_address = self->address;
     if (c.peer_address && c.peer_address->port == c.client_port && c.peer_address->host == c.client_address) {
@@ -282,6 +288,12 @@ std::string in_file_syntax(const std::string& line) {
   return parse_setting(line) ? line : as_string;  // the reader explains what the key takes
 }
 
+std::string key_of_setting(const std::string& line) {
+  const auto name = line.substr(0, line.find_first_of(" ="));
+  const auto* row = keys::find_key(keys::node_keys(), name);
+  return row != nullptr ? row->name : name;
+}
+
 configuration_result read_settings(const caf::settings& content, const std::string& file, const key_lines& lines,
                                    const std::filesystem::path& directory, const caf::config_option_set& options) {
   return reader{file, lines, options}.read(content, directory);
@@ -297,7 +309,13 @@ std::vector<std::string> override_settings(const std::vector<std::string>& lines
       continue;
     }
     const auto& [key, value] = *setting;
-    content["troupe"].as_dictionary()[key] = value;
+    auto& group = content["troupe"].as_dictionary();
+    if (const auto* row = keys::find_key(keys::node_keys(), key); row != nullptr && row->former_name) {
+      // The override replaces the earlier value under either name.
+      group.container().erase(row->name);
+      group.container().erase(*row->former_name);
+    }
+    group[key] = value;
     places.places["troupe." + key] = "--set=" + key;
   }
   return errors;

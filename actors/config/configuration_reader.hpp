@@ -21,6 +21,9 @@ configuration_result read_settings(const caf::settings& content, const std::stri
 /// may be written as a,b,c.
 std::string in_file_syntax(const std::string& line);
 
+/// The current name of the key that a KEY=VALUE line sets, even if the line uses the former name.
+std::string key_of_setting(const std::string& line);
+
 /// Puts lines of group troupe, "KEY=VALUE" as the command line has them (--set), in the place of what `content` says. Returns what is
 /// wrong with them, one line each.
 std::vector<std::string> override_settings(const std::vector<std::string>& lines, caf::settings& content,

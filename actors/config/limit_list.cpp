@@ -11,18 +11,18 @@ problem read_limit_entry(const std::string& key, const caf::config_value& entry,
   const auto* text = caf::get_if<std::string>(&entry);
   const auto* number = caf::get_if<std::int64_t>(&entry);
   if (key == "tenant") {
-    if (text == nullptr) return "given a string for tenant, not " + value_text(entry);
+    if (text == nullptr) return "a list in which each tenant is a string, not " + value_text(entry);
     to.tenant = *text;
   } else if (key == "bytes") {
     const auto bytes = text != nullptr ? parse_size(*text) : std::nullopt;
-    if (!bytes) return "given a size such as \"1MiB\" for bytes, not " + value_text(entry);
+    if (!bytes) return "a list in which bytes is a size such as \"1MiB\", not " + value_text(entry);
     to.bytes = *bytes;
   } else if (key == "requests" || key == "watches" || key == "connections") {
-    if (number == nullptr || *number < 0) return "given 0 or more for " + key + ", not " + value_text(entry);
+    if (number == nullptr || *number < 0) return "a list with 0 or more for " + key + ", not " + value_text(entry);
     auto& field = key == "requests" ? to.requests : key == "watches" ? to.watches : to.connections;
     field = static_cast<std::uint64_t>(*number);
   } else {
-    return "given tenant, requests, bytes, watches and connections only; '" + key + "' is unknown";
+    return "a list with the keys tenant, requests, bytes, watches and connections only; '" + key + "' is unknown";
   }
   return {};
 }
@@ -44,9 +44,9 @@ problem limit_list::parse(const caf::config_value& value, commit::tenant_limits&
     for (const auto& [key, entry] : *map) {
       if (auto wrong = read_limit_entry(key, entry, limit)) return wrong;
     }
-    if (const auto wrong = commit::problem_of(limit); !wrong.empty()) return "given valid limits; " + wrong;
+    if (const auto wrong = commit::problem_of(limit); !wrong.empty()) return "a list of valid limits; " + wrong;
     if (std::any_of(limits.begin(), limits.end(), [&](const auto& other) { return other.tenant == limit.tenant; }))
-      return "given each tenant once; " + troupe::quoted(limit.tenant) + " is twice";
+      return "a list with each tenant once; " + troupe::quoted(limit.tenant) + " appears twice";
     limits.push_back(std::move(limit));
   }
   to = std::move(limits);

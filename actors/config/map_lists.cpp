@@ -17,39 +17,42 @@ problem read_member(const caf::config_value& value, std::vector<member_config>& 
     const auto* text = caf::get_if<std::string>(&entry);
     const auto* number = caf::get_if<std::int64_t>(&entry);
     if (key == "id") {
-      if (number == nullptr || *number < 1 || *number > 255) return "given ids from 1 to 255, not " + value_text(entry);
+      if (number == nullptr || *number < 1 || *number > 255)
+        return "a list with ids from 1 to 255, not " + value_text(entry);
       member.id = static_cast<node_id>(*number);
     } else if (key == "address") {
       const auto address = text != nullptr ? parse_endpoint(*text) : std::nullopt;
-      if (!address) return "given addresses such as \"10.0.0.1:3181\", not " + value_text(entry);
+      if (!address) return "a list with addresses such as \"10.0.0.1:3181\", not " + value_text(entry);
       member.address = *address;
     } else if (key == "role") {
       if (text == nullptr || (*text != "voter" && *text != "observer")) {
-        return "given the role \"voter\" or \"observer\", not " + value_text(entry);
+        return "a list with the role \"voter\" or \"observer\", not " + value_text(entry);
       }
       member.observer = *text == "observer";
     } else if (key == "weight") {
       if (number == nullptr || *number < 0 || *number > 1000)
-        return "given weights from 0 to 1000, not " + value_text(entry);
+        return "a list with weights from 0 to 1000, not " + value_text(entry);
       member.weight = static_cast<std::uint32_t>(*number);
     } else if (key == "group") {
       if (number == nullptr || *number < 1 || *number > 1000)
-        return "given groups from 1 to 1000, not " + value_text(entry);
+        return "a list with groups from 1 to 1000, not " + value_text(entry);
       member.group = static_cast<std::uint32_t>(*number);
     } else if (key == "election-port") {
       if (number == nullptr || *number < 1 || *number > UINT16_MAX)
-        return "given election ports from 1 to 65535, not " + value_text(entry);
+        return "a list with election ports from 1 to 65535, not " + value_text(entry);
       member.election_port = static_cast<std::uint16_t>(*number);
     } else if (key == "clients") {
       const auto address = text != nullptr ? parse_endpoint(*text) : std::nullopt;
-      if (!address) return "given client addresses such as \"10.0.0.1:2181\", not " + value_text(entry);
+      if (!address) return "a list with client addresses such as \"10.0.0.1:2181\", not " + value_text(entry);
       member.clients = *address;
     } else {
-      return "given id, address, role, weight, group, election-port and clients only; '" + key + "' is unknown";
+      return "a list with the keys id, address, role, weight, group, election-port and clients only; '" + key +
+             "' is unknown";
     }
   }
-  if (member.id == 0) return "given an id each; one has none: " + value_text(value);
-  if (member.address.port == 0) return "given an address each; member " + std::to_string(member.id) + " has none";
+  if (member.id == 0) return "a list with an id in each entry; this entry has none: " + value_text(value);
+  if (member.address.port == 0)
+    return "a list with an address in each entry; member " + std::to_string(member.id) + " has none";
   to.push_back(std::move(member));
   return {};
 }
@@ -70,7 +73,7 @@ problem read_request_type(const caf::config_value& value, std::vector<request_ty
     const auto* number = caf::get_if<std::int64_t>(&entry);
     const auto* span = caf::get_if<caf::timespan>(&entry);
     const auto bad = [&k = key, &o = entry](const std::string& wanted) {
-      return "given " + wanted + " for " + k + ", not " + value_text(o);
+      return "a list with " + wanted + " for " + k + ", not " + value_text(o);
     };
     if (key == "name") {
       if (text == nullptr || text->empty()) return bad("a string");
@@ -93,10 +96,11 @@ problem read_request_type(const caf::config_value& value, std::vector<request_ty
         return bad("a whole number, not negative");
       (key == "reads" ? limits.reads : limits.operations) = static_cast<std::size_t>(*number);
     } else {
-      return "given name, version, time, request, reply, operations and reads only; '" + key + "' is unknown";
+      return "a list with the keys name, version, time, request, reply, operations and reads only; '" + key +
+             "' is unknown";
     }
   }
-  if (limits.name.empty()) return "given a name each; one has none: " + value_text(value);
+  if (limits.name.empty()) return "a list with a name in each entry; this entry has none: " + value_text(value);
   to.push_back(std::move(limits));
   return {};
 }
@@ -117,15 +121,16 @@ problem read_actor(const caf::config_value& value, std::vector<named_actor_confi
     const auto* text = caf::get_if<std::string>(&entry);
     if (key == "name" || key == "type") {
       if (text == nullptr || !fits_name(*text))
-        return "given names and types of 1 to 64 letters, digits and '-_.', not " + value_text(entry);
+        return "a list with names and types of 1 to 64 letters, digits and '-_.', not " + value_text(entry);
       (key == "name" ? a.name : a.type) = *text;
     } else {
       a.options[key] = {text != nullptr ? *text : value_text(entry), value_text(entry)};
     }
   }
-  if (a.name.empty() || a.type.empty()) return "given a name and a type each; one lacks it: " + value_text(value);
+  if (a.name.empty() || a.type.empty())
+    return "a list with a name and a type in each entry; this entry is incomplete: " + value_text(value);
   for (const auto& other : to)
-    if (other.name == a.name) return "given each name once; " + troupe::quoted(a.name) + " is twice";
+    if (other.name == a.name) return "a list with each name once; " + troupe::quoted(a.name) + " appears twice";
   to.push_back(std::move(a));
   return {};
 }
@@ -142,16 +147,17 @@ problem member_list::parse(const caf::config_value& value, std::vector<member_co
   std::sort(members.begin(), members.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
   for (std::size_t i = 0; i < members.size(); ++i) {
     for (std::size_t j = 0; j < i; ++j) {
-      if (members[i].id == members[j].id) return "given each id once; " + std::to_string(members[i].id) + " is twice";
+      if (members[i].id == members[j].id)
+        return "a list with each id once; " + std::to_string(members[i].id) + " appears twice";
       if (members[i].address.text() == members[j].address.text()) {
-        return "given each address once; " + members[i].address.text() + " is twice";
+        return "a list with each address once; " + members[i].address.text() + " appears twice";
       }
     }
   }
   const auto in_group = [](const member_config& member) { return member.observer || member.group != 0; };
   const auto has_group = [](const member_config& member) { return member.group != 0; };
   if (std::any_of(members.begin(), members.end(), has_group) && !std::all_of(members.begin(), members.end(), in_group))
-    return "given groups for all voters, or for none";
+    return "a list with groups for all voters, or for none";
   to = std::move(members);
   return {};
 }

@@ -66,7 +66,7 @@ void check_port(const listening_place& place, std::chrono::steady_clock::time_po
   }
   if (failed == EADDRINUSE) {
     errors.push_back(where.text() + " ('" + key +
-                     "') is in use by another process: stop that one, or choose another port");
+                     "') is in use by another process: stop that process, or choose another port");
   } else if (failed != 0) {
     errors.push_back("cannot listen on " + where.text() + " ('" + key + "'): " + text_of(failed));
   }
@@ -84,10 +84,10 @@ void check_for_zookeeper(const std::filesystem::path& directory, std::vector<std
   for (const auto& entry : std::filesystem::directory_iterator(directory, failed)) {
     if (!is_of_zookeeper(entry.path())) continue;
     const auto data = entry.path().filename() == "version-2" ? directory : directory.parent_path();
-    errors.push_back("the data directory " + directory.string() + " holds data of ZooKeeper (" +
-                     entry.path().filename().string() + "), which are not served from there: give 'data-dir' another" +
-                     " directory, and bring them over with 'troupe import --zookeeper=" + data.string() +
-                     " --into=THAT-DIRECTORY'");
+    errors.push_back(
+        "the data directory " + directory.string() + " holds data of ZooKeeper (" + entry.path().filename().string() +
+        "), which Troupe cannot serve in place: set 'data-dir' to another" +
+        " directory, and import the data with 'troupe import --zookeeper=" + data.string() + " --into=THAT-DIRECTORY'");
     return;
   }
 }
@@ -165,8 +165,8 @@ void check_directory(const std::filesystem::path& directory, std::vector<std::st
     }
   }
   if (code != 0) {
-    const std::string advice = code == EACCES ? "; let the user that the node runs as in, there and above" : "";
-    errors.push_back("the data directory " + directory.string() + " cannot be made or written: " + text_of(code) +
+    const std::string advice = code == EACCES ? "; give the node's user access to this directory and its parents" : "";
+    errors.push_back("the data directory " + directory.string() + " cannot be created or written: " + text_of(code) +
                      advice);
   }
   for (auto p = directory; !topmost_missing.empty(); p = p.parent_path()) {

@@ -28,7 +28,7 @@ constexpr off_t block = 64 << 10;
 
 std::int64_t number_of(const std::string& text) {
   const auto number = parse_hex(text);
-  if (!number) throw std::runtime_error("'" + text + "' is no zxid");
+  if (!number) throw std::runtime_error("'" + text + "' is not a zxid");
   return *number;
 }
 
@@ -81,7 +81,7 @@ audit_file::audit_file(std::filesystem::path path, sync s) : path_(std::move(pat
   fd_.reset(::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, file_mode));
   if (fd_.get() < 0) throw std::runtime_error(path_.string() + ": " + std::generic_category().message(errno));
   if (::flock(fd_.get(), LOCK_EX | LOCK_NB) != 0)
-    throw std::runtime_error(path_.string() + ": is being written already");
+    throw std::runtime_error(path_.string() + ": is already in use by another writer");
   try {
     recover();
   } catch (const std::exception& e) {
@@ -106,7 +106,7 @@ void audit_file::recover() {
   auto end = tail.rfind('\n');
   auto whole = end == tail.npos ? off_t{0} : from + static_cast<off_t>(end) + 1;
   if (whole < size && ::ftruncate(fd_.get(), whole) != 0)
-    throw std::runtime_error("a torn line at its end cannot be cut off: " + std::generic_category().message(errno));
+    throw std::runtime_error("a torn line at its end cannot be truncated: " + std::generic_category().message(errno));
   if (whole == 0) return;
   tail.resize(end + 1);
   for (std::size_t lines = 0;; ++lines) {
@@ -164,7 +164,7 @@ void audit_file::write(const std::string& out) {
   auto why = path_.string() + ": " + std::generic_category().message(errno);
   // The lines can still be read, but may never come to the disk, and the next sync would not say so: who opens the file again
   // has to write them again.
-  if (::ftruncate(fd_.get(), before) != 0) why += "; what was written since the last sync cannot be cut off";
+  if (::ftruncate(fd_.get(), before) != 0) why += "; the data written since the last sync cannot be truncated";
   throw std::runtime_error(why);
 }
 

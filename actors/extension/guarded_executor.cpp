@@ -40,7 +40,7 @@ struct gate {
   template <class F>
   decltype(auto) access(F&& f) {
     std::lock_guard hold(j.lock);
-    if (j.context == nullptr) throw request_failed(err::request_timeout, "the time of this request is over");
+    if (j.context == nullptr) throw request_failed(err::request_timeout, "this request has exceeded its time limit");
     return f();
   }
 };
@@ -99,7 +99,8 @@ std::size_t guarded_executor::stuck() const {
 outcome guarded_executor::run(const extension::registered& type, std::string_view request, request_context& context) {
   auto& w = *workers_.at(type.position);
   if (*w.running)
-    return {err::system_error, "request type '" + type.about.name + "' is suspended: a request of it still runs"};
+    return {err::system_error,
+            "request type '" + type.about.name + "' is suspended: an earlier request is still running"};
   auto j = std::make_shared<job>();
   j->type = type, j->request = request, j->running = w.running, j->context = &context;
   *w.running = true;

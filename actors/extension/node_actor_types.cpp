@@ -20,12 +20,12 @@ node_actor_types::node_actor_types() { types_["troupe.change-feed"] = spawn_chan
 void node_actor_types::add(const std::string& name, node_actor_factory f) {
   constexpr std::size_t longest = 64;
   if (name.empty() || name.size() > longest || !std::all_of(name.begin(), name.end(), is_name_character))
-    throw std::invalid_argument("'" + name + "' is no name for a type of actors");
+    throw std::invalid_argument("'" + name + "' is not a valid name for an actor type");
   if (name.starts_with("troupe."))
-    throw std::invalid_argument("'" + name + "': names with troupe. are for those that ship");
+    throw std::invalid_argument("'" + name + "': the prefix 'troupe.' is reserved for built-in actor types");
   if (!f) throw std::invalid_argument("'" + name + "': no factory");
   if (!types_.emplace(name, std::move(f)).second)
-    throw std::invalid_argument("'" + name + "': there is a type of actors of that name");
+    throw std::invalid_argument("'" + name + "': an actor type of that name is already registered");
 }
 
 const node_actor_factory* node_actor_types::find(const std::string& name) const {

@@ -12,7 +12,7 @@ namespace {
 using again_atom = caf::atom_constant<caf::atom("again")>;
 
 std::string not_there(const std::string& name) {
-  return "actor '" + name + "' has ended and is not there at the moment";
+  return "actor '" + name + "' has ended and has not been restarted yet";
 }
 }  // namespace
 
@@ -23,7 +23,7 @@ node_actors::node_actors(caf::actor_config& cfg, caf::execution_unit* unit, cont
   for (auto& c : ctx_->config.actors) {
     auto& a = actors_[c.name];
     a.make = types.find(c.type);
-    if (!a.make) throw std::logic_error("no type of actors '" + c.type + "'");
+    if (!a.make) throw std::logic_error("unknown actor type '" + c.type + "'");
     a.setup.name = c.name, a.setup.node = ctx_->config.id, a.setup.directory = ctx_->config.directory;
     for (auto& [key, value] : c.options) a.setup.options[key] = value.text;
     a.setup.feed = ctx_->feed;
@@ -65,12 +65,12 @@ void node_actors::spawn_one(const std::string& name) {
   a.since = std::chrono::steady_clock::now();
   try {
     auto made = (*a.make)(home_system(), a.setup);
-    if (!made.handle) throw std::runtime_error("its factory returned none");
+    if (!made.handle) throw std::runtime_error("its factory returned no actor");
     a.handle = std::move(made.handle), a.may_be_asked = made.may_be_asked;
   } catch (const std::exception& e) {
     return ended(a, e.what());
   } catch (...) {
-    return ended(a, "an exception of a type of its own");
+    return ended(a, "an exception of an unknown type");
   }
   ++*alive_;
   a.handle->attach_functor([alive = alive_] { --*alive; });
@@ -82,7 +82,7 @@ void node_actors::ended(one& a, const std::string& why) {
   auto lived = std::chrono::steady_clock::now() - a.since;
   a.pause = lived >= settings_.healthy || a.pause.count() == 0 ? settings_.first_pause
                                                                : std::min(2 * a.pause, settings_.longest_pause);
-  spdlog::error(fmt::format("actor '{}' ended: {}; it is spawned again in {} ms", a.setup.name, why, a.pause.count()));
+  spdlog::error(fmt::format("actor '{}' ended: {}; restarting it in {} ms", a.setup.name, why, a.pause.count()));
   delayed_send(this, a.pause, again_atom::value, a.setup.name);
 }
 
@@ -94,11 +94,11 @@ void node_actors::ask(commit::question& q) {
   auto it = actors_.find(q.actor);
   // One that may not be asked looks as one that is not there.
   if (it == actors_.end() || (it->second.handle && !it->second.may_be_asked))
-    return settle(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node may be asked");
+    return settle(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node accepts requests");
   auto& a = it->second;
   if (!a.handle) return settle(q.id, zk::err::system_error, not_there(q.actor));
   if (a.questions >= settings_.max_questions)
-    return settle(q.id, zk::err::quota_exceeded, "too many questions to actor '" + q.actor + "' wait for an answer");
+    return settle(q.id, zk::err::quota_exceeded, "too many requests to actor '" + q.actor + "' wait for an answer");
   ++a.questions;
   request(a.handle, settings_.answer_time, asked{q.session, std::move(q.creds), std::move(q.message)})
       .then(

@@ -60,7 +60,7 @@ void node_executor::log_failure(const extension::registered& type, const extensi
     return;
   }
   const auto more = f.untold ? fmt::format(" ({} more failures since the last such line)", f.untold) : std::string();
-  spdlog::warn(fmt::format("/zookeeper/call/{}@{}, asked by session {:#x}: {}{}", type.about.name, type.about.version,
+  spdlog::warn(fmt::format("/zookeeper/call/{}@{}, called by session {:#x}: {}{}", type.about.name, type.about.version,
                            context.session(), out.text, more));
   f = {now_us, 0};
 }

@@ -53,8 +53,8 @@ node_types open_node_types(const node_config& config) {
       throw std::runtime_error("request-types: " + out.requests->known.missing(r.name, r.version));
   for (auto& a : config.actors)
     if (!out.actors.find(a.type))
-      throw std::runtime_error("actors: '" + a.name + "' is of type '" + a.type + "', which is unknown; known are " +
-                               out.actors.names());
+      throw std::runtime_error("actors: '" + a.name + "' is of type '" + a.type +
+                               "', which is unknown; the known types are " + out.actors.names());
   return out;
 }
 

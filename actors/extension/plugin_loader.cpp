@@ -33,12 +33,12 @@ void load_plugin(const std::filesystem::path& file, plugin_registry& registry) {
   if (object == nullptr) refuse(file, "cannot be loaded: " + last_error());
   const auto* tag = static_cast<const char*>(::dlsym(object, "troupe_plugin_abi"));
   if (tag == nullptr)
-    refuse(file, "is no plug-in of Troupe: it lacks the symbol troupe_plugin_abi (include <troupe/plugin.hpp>)");
+    refuse(file, "is not a Troupe plug-in: it lacks the symbol troupe_plugin_abi (include <troupe/plugin.hpp>)");
   const std::string theirs(tag, ::strnlen(tag, max_tag)), ours = TROUPE_PLUGIN_ABI;
   const bool older = TROUPE_PLUGIN_INTERFACE == 2 && theirs == TROUPE_PLUGIN_ABI_0_1;
   if (theirs != ours && !older)
     refuse(file, "was built for '" + theirs + "', but this node is '" + ours +
-                     "': build it anew, with these flags, against the headers of this node's version");
+                     "': rebuild it with these flags against the headers of this node's version");
   auto* entry = reinterpret_cast<void (*)(plugin_registry&)>(::dlsym(object, "troupe_plugin"));
   if (entry == nullptr) refuse(file, "lacks the function extern \"C\" void troupe_plugin(troupe::plugin_registry&)");
   try {
@@ -46,7 +46,7 @@ void load_plugin(const std::filesystem::path& file, plugin_registry& registry) {
   } catch (const std::exception& e) {
     refuse(file, e.what());
   } catch (...) {
-    refuse(file, "threw an exception of a type of its own");
+    refuse(file, "threw an exception of an unknown type");
   }
 }
 

@@ -29,8 +29,8 @@ caf::behavior election_actor::make_behavior() {
         for (auto& f : m->list) {
           zab::notification n;
           if (std::string why; !decoded(f.body, n, why)) {
-            spdlog::warn(
-                fmt::format("node {} sent a malformed election notification, closing the link: {}", f.from, why));
+            spdlog::warn(fmt::format("node {} sent a malformed election notification, closing the peer connection: {}",
+                                     f.from, why));
             send(ctx_->links, box(msg::drop_link{f.from}));
             continue;
           }

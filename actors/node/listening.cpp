@@ -26,9 +26,9 @@ std::string warning_of_loopback(const node_config& config, const std::vector<std
   if (!std::all_of(addresses.begin(), addresses.end(), is_loopback)) return {};
   if (std::none_of(config.members.begin(), config.members.end(), is_elsewhere)) return {};
   const auto& where = *config.peer_address;
-  return "peers of other machines cannot reach this node: it listens for them at " + addresses.front() +
+  return "peers on other machines cannot reach this node: it listens for them at " + addresses.front() +
          " only, which is what " + where.host +
-         " means on this machine; set peer-address = \"0.0.0.0:" + std::to_string(where.port) + "\"";
+         " resolves to on this machine; set peer-address = \"0.0.0.0:" + std::to_string(where.port) + "\"";
 }
 
 std::string warning_of_open_links(const node_config& config, const std::vector<std::string>& addresses) {
@@ -36,10 +36,12 @@ std::string warning_of_open_links(const node_config& config, const std::vector<s
   const bool has_certificate = !config.link_tls.certificate.empty();
   if ((has_secret && config.link_secret_required) || (has_certificate && config.link_tls_required)) return {};
   if (std::all_of(addresses.begin(), addresses.end(), is_loopback)) return {};
-  const std::string what = has_secret        ? "link-secret, then take out link-secret-required = false"
-                           : has_certificate ? "link-certificate, then take out link-tls-required = false"
-                                             : "link-secret or a link-certificate";
-  return "whoever reaches the port for peers may speak as a node of this ensemble: give all nodes a " + what;
+  const std::string what = has_secret        ? "peer-secret, then remove peer-secret-required = false"
+                           : has_certificate ? "peer-tls-certificate, then remove peer-tls-required = false"
+                                             : "peer-secret or a peer-tls-certificate";
+  return "the peer port is not authenticated, so anyone who reaches it can act as a node of this ensemble: give all "
+         "nodes a " +
+         what;
 }
 
 io::listener open_client_port(const node_config& config) {
@@ -61,15 +63,15 @@ node_ports open_ports(const node_config& config) {
   if (config.client_port != 0) ports.clients = open_client_port(config);
   if (config.secure_client_port != 0) {
     ports.secure_clients = io::listen_on(config.secure_client_address, config.secure_client_port, listen_backlog);
-    spdlog::info("listening for clients that speak TLS at " + text_of(ports.secure_clients));
+    spdlog::info("listening for TLS clients at " + text_of(ports.secure_clients));
   }
   if (config.actor_port != 0) {
     ports.actors = io::listen_on(config.actor_address, config.actor_port, listen_backlog);
-    spdlog::info("listening for clients that are actors at " + text_of(ports.actors));
+    spdlog::info("listening for actor clients at " + text_of(ports.actors));
   }
   if (config.secure_actor_port != 0) {
     ports.secure_actors = io::listen_on(config.actor_address, config.secure_actor_port, listen_backlog);
-    spdlog::info("listening for clients that are actors and speak TLS at " + text_of(ports.secure_actors));
+    spdlog::info("listening for TLS actor clients at " + text_of(ports.secure_actors));
   }
   if (config.peer_address) ports.peers = open_peer_port(config);
   return ports;

@@ -105,7 +105,7 @@ bool dials_names(const peer::options& o) {
 /// The actors are there, some on threads of their own, and only a supervisor that is told ends them: the actor system would wait
 /// for them for ever.
 void end_at_once(const std::exception& e) {
-  spdlog::critical(fmt::format("this node ends at once: {}", e.what()));
+  spdlog::critical(fmt::format("fatal error, exiting immediately: {}", e.what()));
   spdlog::shutdown();
   std::_Exit(1);
 }
@@ -285,7 +285,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   // Everybody else has ended, but the actor system would wait for these.
   if (runs_types->stuck() != 0 || *stragglers > 0) {
-    spdlog::warn("a request type, an actor of one's own or a look-up has not come to its end: ending without it");
+    spdlog::warn(
+        "shutdown: a custom request type, plug-in actor or DNS lookup is still running; exiting without waiting");
     spdlog::shutdown();
     std::_Exit(code == starts_again ? 1 : code);
   }

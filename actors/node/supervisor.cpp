@@ -44,8 +44,9 @@ caf::behavior supervisor::make_behavior() {
   set_down_handler([this](caf::down_msg& down) {
     if (ctx_->node_actors != down.source) --alive_;
     if (!stopping_) {
-      spdlog::critical(fmt::format("an actor of this node ended: {}; stopping, so that the ensemble goes on without us",
-                                   home_system().render(down.reason)));
+      spdlog::critical(
+          fmt::format("an actor of this node failed: {}; stopping the node, so that the ensemble continues without it",
+                      home_system().render(down.reason)));
       stop(1);
     }
     if (alive_ == 0) {

@@ -57,7 +57,7 @@ frame_reader::result frame_reader::next(std::size_t limit, kind& what, shared_by
 
 void frame_writer::push(kind what, shared_bytes body) {
   if (body.size() % 8 || body.size() > UINT32_MAX)
-    throw std::logic_error("a frame of " + std::to_string(body.size()) + " bytes is no Cap'n Proto message");
+    throw std::logic_error("a frame of " + std::to_string(body.size()) + " bytes is not a Cap'n Proto message");
   waiting_ += sizeof(header) + body.size();
   header h{static_cast<std::uint32_t>(body.size()), static_cast<std::uint16_t>(what), 0};
   frames_.push_back({h, std::move(body)});

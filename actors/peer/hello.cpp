@@ -105,13 +105,14 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     out.mark = mark_in(ensemble, o.ensemble);
     out.another_mark = out.mark != o.mark && (ensemble == o.ensemble || !out.mark.empty());
     if (h.getVersion() < first_level)
-      out.error = "knows no level";
+      out.error = "reports no feature level";
     else if (ensemble != full_name(o) && !(o.fresh && !out.mark.empty()))
-      out.error = fmt::format("belongs to ensemble '{}', we to '{}'", harmless(ensemble), full_name(o));
+      out.error =
+          fmt::format("belongs to ensemble '{}', but this node belongs to '{}'", harmless(ensemble), full_name(o));
     if (out.another_mark && !out.error.empty())
       out.error = fmt::format(
-          "ensemble id mismatch: node {} {}. After a restore or a recovery, each node needs the restored data with the "
-          "same mark, or an empty data directory",
+          "ensemble id mismatch: node {} {}. After a restore or a recovery, each node needs data that was restored "
+          "with the same --ensemble-id, or an empty data directory",
           h.getFrom(), out.error);
     if (out.error.empty() && o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
       out.another_ensemble = true;
@@ -120,13 +121,13 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     out.stranger = std::none_of(o.members.begin(), o.members.end(), [&](auto& m) { return m.id == h.getFrom(); });
     if (out.error.empty() && (h.getTo() != o.self || h.getFrom() == o.self)) {
       out.wrong_id = !out.stranger || h.getFrom() == o.self;
-      out.error = h.getFrom() == o.self ? fmt::format("has the id {}, as we have", o.self)
-                                        : fmt::format("looks for node {}, we are {}", h.getTo(), o.self);
+      out.error = h.getFrom() == o.self ? fmt::format("has the id {}, which is also the id of this node", o.self)
+                                        : fmt::format("expects node {}, but this is node {}", h.getTo(), o.self);
     }
     // A node without data does not know the ensemble's level, nor the members that were added after its file was written.
     const bool allows_strangers = std::max(level, h.getOldest()) >= strangers_since;
     if (out.error.empty() && (h.getFrom() == 0 || (out.stranger && !allows_strangers)))
-      out.error = fmt::format("says it is node {}, which is no other member", h.getFrom());
+      out.error = fmt::format("claims to be node {}, which is not a peer in `members`", h.getFrom());
     out.from = h.getFrom();
     out.clients = parse_endpoint(h.getClients()).value_or(endpoint{});
     out.says = {h.getVersion(), h.getHighest()};
@@ -137,8 +138,8 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     out.we_too_old = h.getOldest() > o.release.known;
     if (out.peer_too_old)
       out.error = fmt::format(
-          "node {} runs a release of Troupe that knows level {}, and the ensemble is at {}: start a "
-          "newer release there",
+          "node {} runs a release of Troupe that supports feature level {}, but the ensemble is at level {}: upgrade "
+          "that node",
           out.from, h.getVersion(), level);
     else if (out.we_too_old)
       out.error = too_old_for(h.getOldest(), o.release.known);

@@ -18,7 +18,7 @@ peer_links::peer_links(caf::actor_config& cfg, io::io_thread* loop, io::listener
       level_(options_.ensemble_level),
       random_(static_cast<std::uint32_t>(options_.boot) ^ (options_.self * 2654435761u)) {
   if (options_.heartbeat_ms <= 0 || options_.timeout_ms <= 2 * options_.heartbeat_ms)
-    throw std::logic_error("link timeout " + std::to_string(options_.timeout_ms) + " ms is not above 2 heartbeats of " +
+    throw std::logic_error("peer-timeout " + std::to_string(options_.timeout_ms) + " ms is not above 2 heartbeats of " +
                            std::to_string(options_.heartbeat_ms) + " ms");
   for (auto& m : options_.members)
     if (m.id != options_.self) peers_.push_back({m});
@@ -137,7 +137,7 @@ void peer_links::on_tick(std::int64_t now_ms) {
     auto& l = *links_[i];
     if (l.state == link::phase::up) {
       if (now_ms - l.heard_ms > options_.timeout_ms)
-        drop(l, fmt::format("nothing was received for {} ms (link-timeout)", now_ms - l.heard_ms));
+        drop(l, fmt::format("nothing was received for {} ms (peer-timeout)", now_ms - l.heard_ms));
       else if (now_ms - l.sent_ms >= options_.heartbeat_ms && l.out.empty())
         l.out.push(kind::heartbeat, {}), touch(l);
     } else if (now_ms - l.since_ms > options_.handshake_timeout_ms) {
@@ -202,7 +202,8 @@ void peer_links::on_level(level_t level) {
   for (std::size_t i = 0; i < links_.size();) {
     auto& l = *links_[i];
     if (l.state == link::phase::up && l.level < level)
-      drop(l, fmt::format("its release knows level {}, and the ensemble is at {} now", l.level, level));
+      drop(l,
+           fmt::format("its release supports feature level {}, but the ensemble is now at level {}", l.level, level));
     else
       ++i;  // drop takes it out of links_
   }

@@ -24,7 +24,7 @@ std::string own_address(const link& l, std::uint16_t port) {
 }
 
 std::string claimed_twice(node_id id, const std::string& one, const std::string& other) {
-  return fmt::format("{} and {} both say that they are node {}: give each node its own `id`", one, other, id);
+  return fmt::format("{} and {} both claim to be node {}: give each node its own `id`", one, other, id);
 }
 
 }  // namespace
@@ -115,10 +115,11 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
   const auto* known = find(from);
   if (said.wrong_id && from == options_.self) error = claimed_twice(from, l.address, own_address(l, listener_.port));
   if (error.empty() && accepted && from < options_.self && known && known->up)
-    error = fmt::format("node {} is linked already; if that goes on, {}", from,
+    error = fmt::format("node {} is already connected; if this recurs, {}", from,
                         claimed_twice(from, known->up->address, l.address));
   if (error.empty() && !accepted && from != l.peer)
-    error = fmt::format("we dialled node {}, and node {} answers: `members` here or `id` there is wrong", l.peer, from);
+    error = fmt::format("expected node {}, but node {} answered: correct `members` on this node or `id` on that node",
+                        l.peer, from);
   if (error.empty()) error = wrong_with_certificate(l, from);
   if (error.empty()) error = wrong_with_secret(l, said);
   if (said.we_too_old) tell_release(from, false, said);
@@ -159,16 +160,17 @@ std::string peer_links::wrong_with_secret(const link& l, const hello_result& sai
   const auto& [challenge, proof] = said.secret;
   if (options_.secret.empty()) return {};
   if (challenge.empty())
-    return options_.secret_required ? fmt::format("node {} has no secret, and we ask for one (link-secret)", said.from)
-                                    : "";
-  if (challenge.size() != challenge_bytes) return "sent a challenge of another length";
+    return options_.secret_required
+               ? fmt::format("node {} has no secret, but this node requires one (peer-secret)", said.from)
+               : "";
+  if (challenge.size() != challenge_bytes) return "sent a challenge of the wrong length";
   if (l.state == link::phase::accepted) return {};  // its proof is to come
   const auto expected = prove(options_.secret, {false, said.from, options_.self, l.challenge, challenge});
   return is_equal(proof, expected) ? "" : another_secret(said.from);
 }
 
 std::string peer_links::another_secret(node_id from) {
-  return fmt::format("node {} has another secret than we (link-secret)", from);
+  return fmt::format("node {} has a different secret than this node (peer-secret)", from);
 }
 
 /// False if the link is gone.

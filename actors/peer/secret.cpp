@@ -34,7 +34,7 @@ std::string mac_of(std::string_view secret, std::string_view text) {
 std::string draw_challenge() {
   std::string result(challenge_bytes, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(result.data()), static_cast<int>(result.size())) != 1)
-    throw std::runtime_error("OpenSSL has no random bytes");
+    throw std::runtime_error("OpenSSL cannot generate random bytes");
   return result;
 }
 
@@ -66,8 +66,8 @@ std::string read_secret(const std::filesystem::path& file) {
   const auto last = text.find_last_not_of(blanks);
   const auto size = first == std::string::npos ? 0 : last - first + 1;
   if (size < shortest_secret)
-    throw std::runtime_error(file.string() + ": a secret of links has at least " + std::to_string(shortest_secret) +
-                             " characters; `openssl rand -hex 32` makes one");
+    throw std::runtime_error(file.string() + ": the peer secret must have at least " + std::to_string(shortest_secret) +
+                             " characters; generate one with `openssl rand -hex 32`");
   return text.substr(first, size);
 }
 

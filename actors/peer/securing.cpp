@@ -26,9 +26,9 @@ bool peer_links::is_readable(link& l) {
   if (n <= 0) return true;  // how it ended, whoever reads says
   const bool tls = first == first_byte_of_tls;
   if (tls && options_.certificates) return secure(l), false;
-  if (tls) return drop(l, "it speaks TLS, and this node does not: it has no link-certificate"), false;
+  if (tls) return drop(l, "the peer uses TLS, but this node has no peer-tls-certificate"), false;
   if (options_.certificates && options_.tls_required)
-    return drop(l, "it does not speak TLS, and we ask for it (link-certificate)"), false;
+    return drop(l, "the peer does not use TLS, but this node requires it (peer-tls-certificate)"), false;
   l.first_is_known = true;
   return true;
 }
@@ -54,7 +54,7 @@ void peer_links::on_shaken(tls::shaken& s) {
     auto* p = find(l.peer);
     const bool may_be_open = dialled && p != nullptr && !s.was_answered && !options_.tls_required;
     if (may_be_open) p->dial_open = true;
-    return drop(l, may_be_open ? "it does not speak TLS yet: the next try is without" : s.error);
+    return drop(l, may_be_open ? "the peer does not use TLS yet: retrying without TLS" : s.error);
   }
   l.fd = std::move(s.fd);
   l.secured = std::move(s.secured);
@@ -71,13 +71,14 @@ std::string peer_links::wrong_with_certificate(const link& l, node_id from) cons
   if (who == options_.members.end()) {  // no list says whose certificate it has to have
     if (!options_.secret.empty() && options_.secret_required) return {};
     return fmt::format(
-        "node {} is no member; make it an observer first, by `troupe member add {} HOST:PORT --observer`", from, from);
+        "node {} is not a member; add it as an observer first, with `troupe member add {} HOST:PORT --observer`", from,
+        from);
   }
   if (l.secured->is_for(who->host)) return {};
   // The member may have moved while this node was down, and only the file knows its new host.
   const auto* configured = in_file(from);
   if (configured != nullptr && is_leaderless(loop_.now_ms()) && l.secured->is_for(configured->host)) return {};
-  return fmt::format("node {} is {} in members, and its certificate is for {} (link-certificate)", from, who->host,
+  return fmt::format("node {} is {} in members, and its certificate is for {} (peer-tls-certificate)", from, who->host,
                      l.secured->names_of_other_end());
 }
 

@@ -22,7 +22,8 @@ class barrier_actor final : public recipe_actor, gathering::port {
             entering_.push_back(promise);
             gathering_.enter();
           } else {
-            promise.deliver(client::make_error(static_cast<std::int32_t>(zk::err::bad_arguments), "it is in already"));
+            promise.deliver(client::make_error(static_cast<std::int32_t>(zk::err::bad_arguments),
+                                               "this participant has already entered the barrier"));
           }
         },
         [this](const depart&) {

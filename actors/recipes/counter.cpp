@@ -9,7 +9,7 @@ namespace {
 /// Where the counter's own logic has failed, the code's usual words would mislead.
 std::string reason_of(std::int32_t code) {
   if (code == counting::malformed) return "the znode holds something else than a whole number";
-  if (code == counting::out_of_range) return "the sum does not fit into 64 bits, or the node does not take this path";
+  if (code == counting::out_of_range) return "the sum does not fit into 64 bits, or the node rejects this path";
   return {};
 }
 

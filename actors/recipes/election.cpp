@@ -90,7 +90,7 @@ class candidate_actor final : public recipe_actor, contender::port {
 
 caf::actor spawn_candidate(caf::actor_system& system, const caf::actor& client, candidate_options o) {
   o.line.path = checked_path(std::move(o.line.path));
-  if (o.line.patience.count() < 0) throw std::invalid_argument("a patience below 0");
+  if (o.line.patience.count() < 0) throw std::invalid_argument("`patience` must not be negative");
   return system.spawn<candidate_actor>(client, std::move(o));
 }
 

@@ -24,13 +24,14 @@ class lock_actor final : public recipe_actor, contender::port {
     auto promise = owe();
     if (asked_ || holder_)
       return promise.deliver(client::make_error(static_cast<std::int32_t>(zk::err::bad_arguments),
-                                                "this lock actor has been asked before, and not released"));
+                                                "this lock actor already holds or awaits the lock; release it first"));
     asked_ = promise, holder_ = std::move(holder);
     if (holder_) monitor(holder_);
     if (a.wait.count() > 0)
       patience_ = after(a.wait, [this] {
         patience_ = 0;
-        give_up(client::code::deadline_passed, "others held it for all of this time, or no node took us");
+        give_up(client::code::deadline_passed,
+                "timed out: other clients held the lock, or no node accepted the connection");
       });
     if (releasing_.empty()) contender_.enter();
   }
@@ -102,7 +103,7 @@ class lock_actor final : public recipe_actor, contender::port {
 
 caf::actor spawn_lock(caf::actor_system& system, const caf::actor& client, lock_options o) {
   o.path = checked_path(std::move(o.path));
-  if (o.patience.count() < 0) throw std::invalid_argument("a patience below 0");
+  if (o.patience.count() < 0) throw std::invalid_argument("`patience` must not be negative");
   return system.spawn<lock_actor>(client, std::move(o));
 }
 

@@ -18,9 +18,9 @@ class membership_actor final : public recipe_actor, belonging::port {
           if (j.name.empty() || j.name.find('/') != j.name.npos)
             return promise.deliver(
                 client::make_error(static_cast<std::int32_t>(zk::err::bad_arguments),
-                                   "'" + j.name + "' is no name of a member: it is not empty, and has no '/'"));
-          deliver(joining_, client::make_error(client::code::cancelled, "another join follows"));
-          deliver(leaving_, client::make_error(client::code::cancelled, "a join follows"));
+                                   "'" + j.name + "' is no name of a member: it must not be empty or contain '/'"));
+          deliver(joining_, client::make_error(client::code::cancelled, "superseded by a later join"));
+          deliver(leaving_, client::make_error(client::code::cancelled, "superseded by a later join"));
           joining_.push_back(promise);
           belonging_.join(j.name, j.data);
         },

@@ -63,7 +63,7 @@ void recipe_actor::stop_now() {
   if (std::exchange(stopping_, true)) return;
   set_default_handler([this](caf::scheduled_actor*, caf::message_view&) -> caf::result<caf::message> {
     if (!current_message_id().is_request()) return caf::message{};
-    return client::make_error(client::code::cancelled, "the recipe was told to stop");
+    return client::make_error(client::code::cancelled, "the recipe was stopped");
   });
   become(caf::behavior{client_handlers()});
   end([this] {
@@ -178,7 +178,7 @@ std::string recipe_actor::token() {
 std::string checked_path(std::string path) {
   const bool whole =
       path.starts_with('/') && (path.size() == 1 || !path.ends_with('/')) && path.find("//") == path.npos;
-  if (!whole) throw std::invalid_argument("'" + path + "' is no path of a znode, such as /app/lock");
+  if (!whole) throw std::invalid_argument("'" + path + "' is not a znode path such as /app/lock");
   return path;
 }
 

@@ -72,7 +72,7 @@ client::client(client_options options) : options_(std::move(options)) {
     } catch (const connection_lost& e) {
       problems += (problems.empty() ? "" : "; ") + std::string(e.what());
     }
-  throw connection_lost(problems.empty() ? "no server is named" : problems);
+  throw connection_lost(problems.empty() ? "no server was specified" : problems);
 }
 
 client::client(io::descriptor socket, client_options options)
@@ -138,7 +138,7 @@ void client::lose(const std::string& why) {
 void client::connect(const std::string& server) {
   const auto colon = server.rfind(':');
   if (colon == std::string::npos || colon == 0 || colon + 1 == server.size())
-    throw std::runtime_error("'" + server + "' is no HOST:PORT");
+    throw std::runtime_error("'" + server + "' is not HOST:PORT");
   auto host = server.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);  // IPv6
   server_ = server;
@@ -175,7 +175,7 @@ void client::start_tls(const std::string& host) {
   secured_ = std::make_unique<io::tls_stream>(*context, socket_.get(), io::tls_stream::side::dials);
   const auto now = secured_->shake_hands();  // the socket waits as long as it may
   if (now == io::tls_stream::progress::failed) lose(std::string(secured_->trouble()));
-  if (now != io::tls_stream::progress::done) lose("does not answer: is this its port with TLS?");
+  if (now != io::tls_stream::progress::done) lose("does not answer: check that this is its TLS port");
   if (!secured_->is_for(host)) lose("its certificate is for " + secured_->names_of_other_end() + ", not for " + host);
 }
 
@@ -265,7 +265,7 @@ void client::receive_some() {
     leave();  // nobody takes the answers that are still to come
     throw interrupted();
   }
-  if (n == 0) lose("closed the connection: it does not serve, or refuses a request");
+  if (n == 0) lose("closed the connection: the server is not serving, or refused a request");
   if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
   if (n < 0)
     lose("does not answer: " +
@@ -312,14 +312,14 @@ void client::take_frame() {
     return;
   }
   if (xid == zk::xid_auth) return identity_answers_.push_back(error);
-  if (waiting_.empty()) lose("answers what nobody asked");
+  if (waiting_.empty()) lose("sent a reply that matches no request");
   const auto take = std::move(waiting_.front());
   waiting_.pop_front();
   take(error, in);
 }
 
 void client::send(zk::op op, const std::function<void(jute::writer&)>& body, answer then) {
-  if (!socket_) throw connection_lost(server_ + ": the connection is gone");
+  if (!socket_) throw connection_lost(server_ + ": the connection was lost");
   while (waiting_.size() >= most_waiting) take_frame();
   queue_request(++last_xid_, op, body);
   waiting_.push_back(std::move(then));
@@ -359,7 +359,7 @@ bool client::idle(std::chrono::milliseconds most, int other) {
     while (has_frame()) take_frame();
     if (std::exchange(had_event_, false)) return false;
     const auto now = clock::now();
-    if (now - last_heard_ > 2 * ping_after) lose("does not answer any more");
+    if (now - last_heard_ > 2 * ping_after) lose("stopped responding");
     if (now - last_sent_ >= ping_after) send_ping();
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(end, last_sent_ + ping_after) - now);
     std::array<pollfd, 2> waited{{{socket_.get(), POLLIN, 0}, {other, POLLIN, 0}}};
@@ -376,11 +376,11 @@ std::string text_of(zk::err e) {
     case zk::err::no_auth:
       return "not allowed by its ACL (--auth=USER:PASSWORD gives an identity)";
     case zk::err::no_node:
-      return "it, or its parent, does not exist";
+      return "the znode or its parent does not exist";
     case zk::err::bad_version:
-      return "somebody else changed it meanwhile";
+      return "another client changed the znode concurrently";
     case zk::err::node_exists:
-      return "somebody else created it meanwhile";
+      return "another client created the znode concurrently";
     case zk::err::invalid_acl:
       return "its ACL is refused";
     case zk::err::no_children_for_ephemerals:

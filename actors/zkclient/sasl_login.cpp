@@ -14,7 +14,7 @@ void log_in(const sasl_login& login, const std::string& host,
   if (login.user.empty()) return;
   std::string seed(32, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(seed.data()), static_cast<int>(seed.size())) != 1)
-    throw std::runtime_error("OpenSSL has no random bytes for SASL");
+    throw std::runtime_error("OpenSSL cannot generate random bytes for SASL");
   const auto response =
       tree::respond_by_digest_md5(round_trip({}), login.user, login.password, tree::nonce_of(seed, 0));
   if (!response) throw std::runtime_error("the server at " + host + " does not accept logins by SASL DIGEST-MD5");

@@ -34,7 +34,7 @@ err sane(err code) {
 }
 
 std::string too_much(const char* what, std::size_t size, std::size_t bound) {
-  return std::string("the ") + what + " has " + std::to_string(size) + " bytes; this type's bound is " +
+  return std::string("the ") + what + " has " + std::to_string(size) + " bytes; the limit of this request type is " +
          std::to_string(bound);
 }
 
@@ -79,7 +79,7 @@ outcome perform(request_type& type, const limits& bounds, std::string_view reque
   } catch (const std::exception& e) {
     return {err::system_error, shortened(std::string("the handler failed: ") + e.what())};
   } catch (...) {
-    return {err::system_error, "the handler failed with an exception of a type of its own"};
+    return {err::system_error, "the handler failed with an exception of an unknown type"};
   }
 }
 

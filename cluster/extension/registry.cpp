@@ -22,13 +22,13 @@ bool good_name(std::string_view name) {
 }  // namespace
 
 void registry::add(std::shared_ptr<request_type> type, bool ours) {
-  if (!type) throw std::invalid_argument("a request type that is null");
+  if (!type) throw std::invalid_argument("cannot register a null request type");
   auto about = type->about();
   auto who = "request type '" + about.name + "'";
   if (!good_name(about.name))
     throw std::invalid_argument(who + ": a name is 1 to 64 letters, digits, '-', '_' and '.', and not a path");
   if (!ours && about.name.starts_with(our_prefix))
-    throw std::invalid_argument(who + ": names that begin with 'troupe.' are for those that ship with Troupe");
+    throw std::invalid_argument(who + ": the prefix 'troupe.' is reserved for built-in request types");
   if (about.version == 0) throw std::invalid_argument(who + ": versions begin with 1");
   auto& versions = by_name_[about.name];
   if (versions.contains(about.version))

@@ -35,10 +35,10 @@ std::string leave(std::vector<member>& list, std::string_view ids) {
     node_id id = 0;
     const auto [rest, failed] = std::from_chars(text.data(), text.data() + text.size(), id);
     if (failed != std::errc{} || rest != text.data() + text.size())
-      return "'" + std::string(text) + "' is no id: list those who leave as 4,5";
+      return "'" + std::string(text) + "' is not a node id: list the leaving nodes as in 4,5";
     if (id == 0) id = node_of_server_zero;
     if (std::erase_if(list, [&](auto& m) { return m.id == id; }) == 0)
-      return "node " + std::to_string(id) + " is no member";
+      return "node " + std::to_string(id) + " is not a member";
   }
   return {};
 }
@@ -63,7 +63,7 @@ std::string repeats_address(const std::vector<member>& list) {
   std::set<std::string> seen;
   for (auto& m : list)
     if (!seen.insert(m.address.text()).second)
-      return "two nodes have the address " + m.address.text() + ": each listens at its own";
+      return "two nodes have the address " + m.address.text() + ": give each node its own address";
   return {};
 }
 
@@ -75,7 +75,7 @@ std::string lacks_own_address(const std::vector<member>& list) {
   const auto& one = *std::find_if(list.begin(), list.end(), is_anywhere);
   const auto id = std::to_string(one.id);
   return "node " + id + " would have the address " + one.address.text() +
-         ", at which no other reaches it: first `troupe member address " + id +
+         ", which other nodes cannot reach: first run `troupe member address " + id +
          " HOST:" + std::to_string(one.address.port) + "`";
 }
 
@@ -85,7 +85,7 @@ change changed(const zab::membership& now, const change_request& wanted) {
   change out;
   if (!wanted.members.empty()) {
     if (!wanted.joining.empty() || !wanted.leaving.empty())
-      return bad("either all members are listed, or those who join and leave");
+      return bad("list either all members, or the joining and leaving nodes, but not both");
     auto all = parse_lines(wanted.members);
     if (!all.error.empty()) return bad(all.error);
     out.members = std::move(all.members);
@@ -93,7 +93,7 @@ change changed(const zab::membership& now, const change_request& wanted) {
     for (auto& one : out.members)
       if (const auto* known = now.find(one.id); known && one.clients.port == 0) one.clients = known->clients;
   } else {
-    if (wanted.joining.empty() && wanted.leaving.empty()) return bad("it names nobody who joins or leaves");
+    if (wanted.joining.empty() && wanted.leaving.empty()) return bad("the request names no joining or leaving node");
     out.members = staying(now);
     const auto has_group = [](auto& m) { return m.group != 0; };
     if (std::any_of(out.members.begin(), out.members.end(), has_group))
@@ -118,11 +118,11 @@ change checked(const zab::membership& now, change next, const std::vector<node_i
       late += (late.empty() ? "node " : ", node ") + std::to_string(m.id);
   if (!late.empty())
     return refused(zk::err::new_config_no_quorum,
-                   late + " is to vote, but is not in step: start it, and wait until it serves");
+                   late + " would become a voter, but is not in sync: start it, and wait until it serves");
   if (!after.quorum(in_step))
-    return refused(
-        zk::err::new_config_no_quorum,
-        "those who would vote from then on and are in step now are no majority: bring back who is missing first");
+    return refused(zk::err::new_config_no_quorum,
+                   "the voters of the new configuration that are in sync do not form a quorum: start the missing "
+                   "nodes, then retry");
   return next;
 }
 

@@ -63,11 +63,12 @@ class reader {
     const auto dot = key.find('.');
     const auto kind = key.substr(0, dot);
     const auto number = dot == key.npos ? std::nullopt : number_in<std::uint32_t>(key.substr(dot + 1));
-    if (!number || equals == line.npos) return fail(line, "is no line server.N=HOST:PORT:PORT[:ROLE][;CLIENTPORT]");
+    if (!number || equals == line.npos)
+      return fail(line, "does not have the form server.N=HOST:PORT:PORT[:ROLE][;CLIENTPORT]");
     if (kind == "server") return take_server(line, *number, std::string(value));
     if (kind == "weight") return take_weight(line, *number, value);
     if (kind == "group") return take_group(line, *number, value);
-    fail(line, "is neither of a server nor of a weight nor of a group");
+    fail(line, "is not a server, weight or group line");
   }
 
   parsed finish() {
@@ -103,7 +104,7 @@ class reader {
     if (id == 0) id = node_of_server_zero;
     if (id > 255) return fail(line, "has an id that is not 0 to 255");
     const auto server = parse_server_line(value);
-    if (!server) return fail(line, "is no line server.N=HOST:PORT:PORT[:ROLE][;CLIENTPORT]");
+    if (!server) return fail(line, "does not have the form server.N=HOST:PORT:PORT[:ROLE][;CLIENTPORT]");
     member one;
     one.id = static_cast<node_id>(id);
     one.observer = server->observer;

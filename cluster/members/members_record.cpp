@@ -31,7 +31,7 @@ zab::membership list_in(zxid_t zxid, std::string_view text) {
   auto list = parse_lines(text);
   if (!list.error.empty())
     throw std::runtime_error("transaction " + std::to_string(zxid) +
-                             " says who belongs to the ensemble, but can't be understood: " + list.error);
+                             " holds a membership that cannot be parsed: " + list.error);
   return {std::move(list.members), {}, list.version};
 }
 
@@ -83,7 +83,7 @@ std::optional<members_record> read_members(const log_record& record) {
   const auto next = read_members({record.zxid, out.end});
   if (!next || !next->end.empty())
     throw std::runtime_error("transaction " + std::to_string(record.zxid) +
-                             " begins a change of the ensemble's members that has no end");
+                             " begins a membership change that is incomplete");
   out.members = zab::between(list_in(record.zxid, wire::view(begin.getFormer())), next->members.members);
   out.members.identity = next->members.identity;
   return out;

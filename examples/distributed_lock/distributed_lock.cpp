@@ -35,7 +35,7 @@ caf::behavior worker(caf::event_based_actor* self, caf::actor client, caf::actor
         });
       },
       [=](const recipes::lock_lost&) {
-        std::cerr << "the lock is lost: whatever I do now, others do too\n";
+        std::cerr << "the lock is lost: my work is no longer exclusive\n";
         self->quit(caf::exit_reason::unhandled_exception);
       },
   };

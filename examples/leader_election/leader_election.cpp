@@ -21,7 +21,7 @@ caf::behavior worker(caf::event_based_actor* self, caf::actor client, int number
         caf::aout(self) << name << " leads, number " << e.fencing << std::endl;
         self->delayed_send(self, 100ms, caf::exit_msg{self->address(), caf::exit_reason::user_shutdown});
       },
-      [=](const recipes::resigned&) { caf::aout(self) << name << " does not lead any more" << std::endl; },
+      [=](const recipes::resigned&) { caf::aout(self) << name << " is no longer the leader" << std::endl; },
       [=](const recipes::not_eligible& n) { self->quit(client::make_error(n.code)); },
   };
 }

@@ -18,7 +18,7 @@ class transfer final : public typed_request_type<bank::TransferRequest, bank::Tr
               request_context& tree) override {
     const std::string from = request.getFrom(), to = request.getTo();
     const auto amount = request.getAmount();
-    if (amount <= 0 || from == to) throw request_failed(err::bad_arguments, "this is no transfer");
+    if (amount <= 0 || from == to) throw request_failed(err::bad_arguments, "this is not a valid transfer");
     const auto has = balance(tree, from), had = balance(tree, to);
     if (has < amount) throw request_failed(err::bad_arguments, from + " has only " + std::to_string(has));
     tree.set_data(from, std::to_string(has - amount));

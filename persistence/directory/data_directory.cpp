@@ -67,7 +67,7 @@ bool check_identity(const std::filesystem::path& directory, const std::string& e
   bool data = false;
   for (auto part : {"log", "state"}) data |= on.exists(directory / part / "data.mdb");
   if (!found) {
-    if (data) throw data_damage(file.string() + ": missing, although there is data beside it");
+    if (data) throw data_damage(file.string() + ": missing, although the directory contains data");
     return false;
   }
   if (found->size() < 3 || (*found)[0] == 0) throw storage_error(file.string() + ": has an unknown format");
@@ -106,7 +106,8 @@ std::shared_ptr<void> lock_directory(const std::filesystem::path& directory) {
     if (errno != EAGAIN && errno != EACCES) fail_file(file, "lock", errno);
     whole.l_type = F_WRLCK;
     if (::fcntl(fd.get(), F_OFD_GETLK, &whole) == 0 && whole.l_type == F_RDLCK)
-      throw storage_error(directory.string() + ": another command reads it, such as `troupe log`; wait for its end");
+      throw storage_error(directory.string() +
+                          ": another command, such as `troupe log`, is reading it; wait until that command finishes");
     auto holder = read_at(fd, file, 32, 0);
     while (!holder.empty() && holder.back() == '\n') holder.pop_back();
     throw storage_error(directory.string() + ": in use by process " + (holder.empty() ? "(unknown)" : holder) +
@@ -130,7 +131,7 @@ std::string foreign_part(const std::filesystem::path& directory) {
   if (ours.empty()) return {};
   for (const auto* part : {"log", "state"})
     if (const auto its = owner_of(directory / part); !its.empty() && its != ours)
-      return (directory / part).string().append(": is that of ").append(its).append(", this is ").append(ours);
+      return (directory / part).string().append(": belongs to ").append(its).append(", this is ").append(ours);
   return {};
 }
 
@@ -145,7 +146,7 @@ void identify_parts(const std::filesystem::path& directory, const std::string& e
 void mark_level(const std::filesystem::path& directory, level_t level, medium& on) {
   auto file = directory / "identity";
   auto identity = slot_file::peek(file, on);
-  if (!identity || identity->size() < 3) throw storage_error(file.string() + ": missing or damaged while in use");
+  if (!identity || identity->size() < 3) throw storage_error(file.string() + ": missing or corrupt while in use");
   if (level_of(*identity) >= level) return;
   (*identity)[0] = static_cast<char>(level);
   slot_file both(file, on);
@@ -199,22 +200,24 @@ std::string warn_of_network(const std::filesystem::path& directory) {
   const auto name = network_file_system(static_cast<std::uint32_t>(s.f_type));
   if (name.empty()) return {};
   return directory.string() + ": is on a network file system (" + std::string(name) +
-         "), where the database may be damaged without a word; give this node a disk of its own machine";
+         "), where the database can be silently corrupted; give this node a local disk";
 }
 
 std::uint64_t free_bytes(const std::filesystem::path& directory) {
   struct statvfs s;
-  if (::statvfs(directory.c_str(), &s) != 0) fail_file(directory, "see the free space of", errno);
+  if (::statvfs(directory.c_str(), &s) != 0) fail_file(directory, "read its free space", errno);
   return static_cast<std::uint64_t>(s.f_bavail) * s.f_frsize;
 }
 
 std::string check_free_space(const std::filesystem::path& directory, std::uint64_t have, std::uint64_t min_free,
                              bool has_data) {
   if (have >= min_free) return {};
-  auto text = directory.string() + ": only " + std::to_string(have >> 20) + " MiB are free on its disk, needed are " +
-              std::to_string(min_free >> 20) + " MiB; ";
+  auto text = directory.string() + ": only " + std::to_string(have >> 20) +
+              " MiB are free on its disk, but min-free-space is " + std::to_string(min_free >> 20) + " MiB; ";
   if (!has_data) throw storage_error(text + advice(ENOSPC));
-  return text + "the node starts, and trims its log; unless that makes room, free space (removing the file `ballast` " +
+  return text +
+         "the node starts and trims its transaction log; if that is not enough, free some space (removing the file "
+         "`ballast` " +
          "of the data directory frees 64 MiB)";
 }
 

@@ -35,7 +35,7 @@ void require_empty(const fs::path& directory) {
     if (name.starts_with(set_aside_prefix)) continue;
     if (std::find(parts.begin(), parts.end(), name) != parts.end() && fs::exists(directory / unfinished)) continue;
     throw storage_error(directory.string() + ": is not empty, it has '" + name +
-                        "'; name an empty data directory, or move away what is there");
+                        "'; use an empty data directory, or move its contents away");
   }
   if (ec) fail_file(directory, "read", ec.value());
 }
@@ -50,7 +50,7 @@ level_t write_stores(const fs::path& where, epoch_t epoch, const std::function<v
     lmdb_state state(where / "state", usual.map_size_bytes);
     fill(state);
     checkpoint = state.zxid();
-    if (checkpoint == 0) throw storage_error("there is no transaction in what is to be the beginning of a node");
+    if (checkpoint == 0) throw storage_error("cannot create a data directory from a source that has no transaction");
     // All of it is read, and verified.
     state.for_each_row([&](const stored_entry& row) { level = level_in(row).value_or(level); });
   }
@@ -72,7 +72,7 @@ void give_to_owner_of(const fs::path& directory, const fs::path& made) {
   struct stat st {};
   if (::geteuid() != 0 || ::stat(directory.c_str(), &st) != 0 || st.st_uid == 0) return;
   const auto give = [&](const fs::path& file) {
-    if (::lchown(file.c_str(), st.st_uid, st.st_gid) != 0) fail_file(file, "give to the directory's owner", errno);
+    if (::lchown(file.c_str(), st.st_uid, st.st_gid) != 0) fail_file(file, "change its owner", errno);
   };
   give(made);
   for (const auto& entry : fs::recursive_directory_iterator(made)) give(entry.path());
@@ -115,9 +115,9 @@ void refuse_unfinished(const fs::path& directory) {
                         ": holds a restore or recovery that did not finish. Its earlier data is in " + aside.string() +
                         "; run the restore again, or `troupe recover --data=" + aside.string() +
                         " --into=" + directory.string() + "`");
-  throw storage_error(directory.string() +
-                      ": holds an import or a restoration that did not come to its end; run it again, or remove the "
-                      "directory's content");
+  throw storage_error(
+      directory.string() +
+      ": holds an import or restore that did not finish; run it again, or remove the directory's content");
 }
 
 void require_foundable(const fs::path& directory) {

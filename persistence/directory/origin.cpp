@@ -18,8 +18,8 @@ void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alon
   const auto name = directory / origin_file;
   if (!decides_alone || !on.exists(name) || read_known_members(directory, on)) return;
   throw storage_error(name.string() +
-                      ": this data belongs to an ensemble of several voters, but `members` lets this node "
-                      "decide alone: correct `members`; if the others are gone for good, use `troupe recover`");
+                      ": this data belongs to an ensemble of several voters, but `members` makes this node a quorum by "
+                      "itself: correct `members`; if the other nodes are permanently lost, use `troupe recover`");
 }
 
 zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last, medium& on) {

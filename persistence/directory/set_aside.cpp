@@ -44,7 +44,7 @@ fs::path make_aside_directory(const fs::path& directory) {
   struct stat owner {};
   if (::geteuid() == 0 && ::stat(directory.c_str(), &owner) == 0 && owner.st_uid != 0 &&
       ::chown(aside.c_str(), owner.st_uid, owner.st_gid) != 0)
-    fail_file(aside, "give to the directory's owner", errno);
+    fail_file(aside, "change its owner", errno);
   return aside;
 }
 

@@ -26,7 +26,7 @@ std::filesystem::path require_data(std::filesystem::path directory) {
   refuse_unfinished(directory);
   require_known_level(directory);
   if (!std::filesystem::exists(directory / "log" / "data.mdb", ignored))
-    throw storage_error(directory.string() + ": holds no data of a node; name its data-dir" +
+    throw storage_error(directory.string() + ": is not the data directory of a node; specify the node's data-dir" +
                         (std::filesystem::exists(directory / "node-1", ignored) ? ", such as node-1/data in it" : ""));
   return directory;
 }
@@ -42,8 +42,8 @@ std::shared_ptr<void> lock_for_reading(const std::filesystem::path& directory) {
     if (errno != EAGAIN && errno != EACCES) fail_file(file, "lock", errno);
     auto holder = read_at(fd, file, 32, 0);
     while (!holder.empty() && holder.back() == '\n') holder.pop_back();
-    throw storage_error(directory.string() + ": a node uses it (process " + (holder.empty() ? "unknown" : holder) +
-                        "); stop the node first");
+    throw storage_error(directory.string() + ": in use by a running node (process " +
+                        (holder.empty() ? "unknown" : holder) + "); stop the node first");
   }
   return std::make_shared<unique_fd>(std::move(fd));
 }
@@ -70,7 +70,7 @@ stopped_directory::stopped_directory(std::filesystem::path directory)
   }
   for (const auto& r : journal_) {
     if (!follows(last_, r.zxid))
-      throw data_damage(place + ": record " + zxid_text(r.zxid) + " does not follow on " + zxid_text(last_));
+      throw data_damage(place + ": record " + zxid_text(r.zxid) + " does not follow " + zxid_text(last_));
     last_ = r.zxid;
   }
   log_.check_high_water(last_, place);
@@ -95,8 +95,8 @@ void stopped_directory::for_each_record(zxid_t after, const std::function<bool(c
 
 std::unique_ptr<tree::database> stopped_directory::tree_at(zxid_t zxid, const progress& told) {
   if (zxid < checkpoint() || zxid > last_)
-    throw storage_error(directory_.string() + ": the tree can be seen as of " + zxid_text(checkpoint()) + " to " +
-                        zxid_text(last_) + ", not of " + zxid_text(zxid));
+    throw storage_error(directory_.string() + ": the tree is available from zxid " + zxid_text(checkpoint()) + " to " +
+                        zxid_text(last_) + ", not at " + zxid_text(zxid));
   const auto all = state_.rows() + records_between(checkpoint(), zxid);
   auto tree = state_.load([&](std::uint64_t rows, std::uint64_t) { told(rows, all); });
   auto done = state_.rows();

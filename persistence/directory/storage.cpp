@@ -32,7 +32,7 @@ void settle_install(log_store& log, const lmdb_state& state) {
 // epoch (the order whose reverse is ZOOKEEPER-4643). The accepted epoch is on disk before either.
 void check_consistency(const std::filesystem::path& directory, const zab::log_state& log, zxid_t checkpoint) {
   auto refuse = [&](const std::string& what) {
-    throw data_damage(directory.string() + ": " + what + "; the files are of different times or nodes");
+    throw data_damage(directory.string() + ": " + what + "; the files come from different times or nodes");
   };
   if (log.current_epoch > log.accepted_epoch)
     refuse("the current epoch " + std::to_string(log.current_epoch) + " is above the accepted epoch " +
@@ -41,9 +41,9 @@ void check_consistency(const std::filesystem::path& directory, const zab::log_st
     refuse("the log ends at " + zxid_text(log.last) + ", above the accepted epoch " +
            std::to_string(log.accepted_epoch));
   if (checkpoint > log.last)
-    refuse("the checkpoint is of " + zxid_text(checkpoint) + ", but the log ends at " + zxid_text(log.last));
+    refuse("the checkpoint is at " + zxid_text(checkpoint) + ", but the log ends at " + zxid_text(log.last));
   if (checkpoint < log.base)
-    refuse("the checkpoint is of " + zxid_text(checkpoint) + ", but the log begins after " + zxid_text(log.base));
+    refuse("the checkpoint is at " + zxid_text(checkpoint) + ", but the log begins after " + zxid_text(log.base));
 }
 
 }  // namespace

@@ -54,7 +54,7 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
     refuse_unfinished(directory);
     std::error_code ignored;
     if (!std::filesystem::exists(directory / "log", ignored) && !std::filesystem::exists(directory / "state", ignored))
-      throw storage_error(directory.string() + ": holds no data of a node; name its data-dir");
+      throw storage_error(directory.string() + ": is not the data directory of a node; specify the node's data-dir");
     require_known_level(directory);
     auto& from = *opened_.emplace_back(std::make_unique<opened>());
     auto& about = list_.emplace_back();
@@ -94,7 +94,7 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
       if (from.log->journal().id == 0) return;
       journal newest(directory / "log" / "journal", from.log->journal(), read_only_medium());
       for (auto& r : newest.recover()) {
-        if (!follows(about.last, r.zxid)) throw data_damage(newest.place() + ": does not fit the log");
+        if (!follows(about.last, r.zxid)) throw data_damage(newest.place() + ": does not match the transaction log");
         about.last = r.zxid;
         from.journal.push_back(std::move(r));
       }
@@ -104,7 +104,7 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
       const auto damaged = from.log->damaged(about.first);
       if (!damaged.empty())
         throw data_damage((directory / "log").string() + ": " + std::to_string(damaged.size()) +
-                          " records are damaged, the first is " + zxid_text(damaged.front()));
+                          " records are corrupt, the first is " + zxid_text(damaged.front()));
     });
   }
 }
@@ -116,7 +116,7 @@ const survivor& survivors::newest() const {
   auto rank = [](const survivor& s) { return std::tuple(s.has_log, s.current_epoch, s.last, s.trouble.empty()); };
   auto found = std::max_element(list_.begin(), list_.end(), [&](auto& a, auto& b) { return rank(a) < rank(b); });
   if (found == list_.end() || !found->has_log)
-    throw storage_error("none of these directories has a log that can be read");
+    throw storage_error("none of these directories has a readable transaction log");
   return *found;
 }
 
@@ -133,10 +133,11 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
     if (one.get() == &from) break;
   }
   if (base == nullptr)
-    throw storage_error(best.directory.string() + ": its checkpoint can't be read, and no other fits its log");
+    throw storage_error(best.directory.string() +
+                        ": its checkpoint cannot be read, and no other checkpoint matches its transaction log");
   result out;
   if (base != &from)
-    out.notes.push_back("the checkpoint of " + best.directory.string() + " is damaged: taken from another directory");
+    out.notes.push_back("the checkpoint of " + best.directory.string() + " is corrupt: taken from another directory");
   const auto copied = part_of(told, 0, 2);
   const auto applied = part_of(told, 1, 2);
   if (base->state->zxid() != 0)
@@ -169,8 +170,8 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
   for (const auto& r : from.journal)
     if (r.zxid > out.tree->zxid()) apply(r.zxid, r.payload);
   if (mended != 0)
-    out.notes.push_back(std::to_string(mended) + (mended == 1 ? " damaged record was" : " damaged records were") +
-                        " taken from the others");
+    out.notes.push_back(std::to_string(mended) + (mended == 1 ? " corrupt record was" : " corrupt records were") +
+                        " taken from the other directories");
   if (out.tree->zxid() == 0) throw storage_error(best.directory.string() + ": no transaction can be read");
   into.write(out.tree->take_delta());
   return out;

@@ -280,11 +280,11 @@ TEST_CASE("a node that finds a wrong id at a member's address says so, and names
   auto theirs = any_port();
   const std::vector<peer::member> members{{1, "127.0.0.1", theirs.port}, {2, "127.0.0.1", 1}, {3, "127.0.0.1", 2}};
   node_id their_id = 3;
-  std::string why = "we dialled node 1, and node 3 answers";
+  std::string why = "expected node 1, but node 3 answered";
   SUBCASE("another member's") {}
   SUBCASE("its own") {
     their_id = 2;
-    why = fmt::format("127.0.0.1:{} and 127.0.0.1:{} both say that they are node 2", theirs.port, ours.port);
+    why = fmt::format("127.0.0.1:{} and 127.0.0.1:{} both claim to be node 2", theirs.port, ours.port);
   }
   auto o = options_of(2, members);
   node_end other(f, options_of(their_id, {{2, "127.0.0.1", ours.port}}), std::move(theirs));
@@ -598,10 +598,12 @@ TEST_CASE("a restored ensemble and the one that was backed up refuse each other,
   auto old = options_of(1, {{1, "", 0}, {2, "", 0}});
   auto restored = options_of(2, {{1, "", 0}, {2, "", 0}});
   restored.mark = "1a2b";
-  CHECK(says(old, restored).error.find("belongs to ensemble 'e', we to 'e restored 1a2b'. After a restore") !=
+  CHECK(says(old, restored)
+            .error.find("belongs to ensemble 'e', but this node belongs to 'e restored 1a2b'. After a restore") !=
         std::string::npos);
   CHECK(says(old, restored).another_mark);
-  CHECK(says(restored, old).error.find("belongs to ensemble 'e restored 1a2b', we to 'e'. After a restore") !=
+  CHECK(says(restored, old)
+            .error.find("belongs to ensemble 'e restored 1a2b', but this node belongs to 'e'. After a restore") !=
         std::string::npos);
   auto same = old;
   same.mark = "1a2b";

@@ -11,7 +11,7 @@ from harness import wait_until
 SETTINGS = {
     "actors": '[{name = "audit", type = "troupe.change-feed", file = "audit.jsonl"}]',
     # Who is killed is noticed at once; a machine that stands still for some seconds must not look like it.
-    "link-timeout": "30s",
+    "peer-timeout": "30s",
     "sync-timeout": "30s",
 }
 
@@ -119,7 +119,7 @@ class ChangeFeed(harness.EnsembleTest):
         self.ensemble.down()
         for node in self.ensemble.nodes:
             with open(self.ensemble.path(node, "log"), errors="replace") as f:
-                self.assertNotIn("has not come to its end", f.read())
+                self.assertNotIn("exiting without waiting", f.read())
         self.ensemble.up()
         self.ensemble.wait_for_all()
 
@@ -128,7 +128,7 @@ class ChangeFeed(harness.EnsembleTest):
         self.ensemble.kill(node)
         self.ensemble.configure(node, {"actors": '[{name = "a", type = "none"}]'})
         said = self.ensemble.tool("node", "--config-file=" + self.ensemble.path(node, "node.conf"), check=False)
-        self.assertIn("actors: 'a' is of type 'none', which is unknown; known are troupe.change-feed", said)
+        self.assertIn("actors: 'a' is of type 'none', which is unknown; the known types are troupe.change-feed", said)
         self.ensemble.configure(node, SETTINGS)
         self.ensemble.restart(node)
         self.ensemble.wait_for_all()

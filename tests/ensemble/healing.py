@@ -97,8 +97,8 @@ class Healing(harness.EnsembleTest):
             self.ensemble.restart(one)
         self.ensemble.wait_for_all()
         self.check_values(node)
-        self.assertIn("log: is that of node %d" % other, checked.stdout)
-        self.assertRegex(self.log_of(node), "log: is that of node %d .* has set its log and checkpoint aside" % other)
+        self.assertIn("log: belongs to node %d" % other, checked.stdout)
+        self.assertRegex(self.log_of(node), "log: belongs to node %d .* has set its log and checkpoint aside" % other)
 
     def leave_older_copy_with_one_that_lags(self, before_start):
         """A write is on the leader and on one follower, which is then started on a copy from before it, without the leader."""
@@ -222,7 +222,7 @@ class Healing(harness.EnsembleTest):
         self.assertIn("Nothing was changed", self.ensemble.tool("recover", *named))
         new = os.path.join(self.ensemble.directory, "new")
         made = self.ensemble.tool("recover", *named, "--into=" + new)
-        self.assertIn("1 damaged record", made)
+        self.assertIn("1 corrupt record", made)
         self.assertNotIn("lost:", made)
         tree = self.ensemble.tool("tree", "--data=" + new)
         for name in self.values:

@@ -19,7 +19,7 @@ class LinkSecret(harness.EnsembleTest):
         for node in self.ensemble.nodes:  # as the release before wrote it
             name = self.ensemble.path(node, "node.conf")
             with open(name) as f:
-                text, found = re.subn(r"(?m)^link-secret = .*\n", "", f.read())
+                text, found = re.subn(r"(?m)^peer-secret = .*\n", "", f.read())
             self.assertEqual(found, 1)
             with open(name, "w") as f:
                 f.write(text)
@@ -28,8 +28,8 @@ class LinkSecret(harness.EnsembleTest):
         session = client.client_id[0]
         with Workload(self.ensemble, self.client(), self.place(client)) as work:
             work.wait_for_progress()
-            work.restart_each({"link-secret": '"../link-secret"', "link-secret-required": "false"})
-            work.restart_each({"link-secret-required": "true"})
+            work.restart_each({"peer-secret": '"../link-secret"', "peer-secret-required": "false"})
+            work.restart_each({"peer-secret-required": "true"})
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)
@@ -37,10 +37,10 @@ class LinkSecret(harness.EnsembleTest):
         stranger = self.ensemble.followers()[0]
         with open(os.path.join(self.ensemble.directory, "another"), "w") as f:
             f.write("the secret of another ensemble\n")
-        self.ensemble.configure(stranger, {"link-secret": '"../another"'})
+        self.ensemble.configure(stranger, {"peer-secret": '"../another"'})
         self.ensemble.kill(stranger)
         self.ensemble.restart(stranger)
-        harness.wait_until(lambda: any(" has another secret than we (link-secret)" in self.log_of(n) for n in self.ensemble.nodes),
+        harness.wait_until(lambda: any(" has a different secret than this node (peer-secret)" in self.log_of(n) for n in self.ensemble.nodes),
                            "a node says what is wrong")
         self.assertEqual(self.ensemble.mode(stranger), "")
         client.sync("/")

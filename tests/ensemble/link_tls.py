@@ -27,11 +27,11 @@ class LinkTls(harness.EnsembleTest):
         self.certificates("foreign", "127.0.0.1")
         client = self.client()
         session = client.client_id[0]
-        ours = {"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../certs/ca.pem"'}
+        ours = {"peer-tls-certificate": '"../certs/127.0.0.1.pem"', "peer-tls-ca": '"../certs/ca.pem"'}
         with Workload(self.ensemble, self.client(), self.place(client)) as work:
             work.wait_for_progress()
-            work.restart_each({**ours, "link-tls-required": "false"})
-            work.restart_each({"link-tls-required": "true"})
+            work.restart_each({**ours, "peer-tls-required": "false"})
+            work.restart_each({"peer-tls-required": "true"})
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)
@@ -40,9 +40,9 @@ class LinkTls(harness.EnsembleTest):
 
         stranger = self.ensemble.followers()[0]
         for settings, why in (
-                ({"link-certificate": '"../certs/app.pem"'}, "and its certificate is for app (link-certificate)"),
-                ({"link-certificate": '"../foreign/127.0.0.1.pem"'}, "its certificate is not accepted: "),
-                ({"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../foreign/ca.pem"'},
+                ({"peer-tls-certificate": '"../certs/app.pem"'}, "and its certificate is for app (peer-tls-certificate)"),
+                ({"peer-tls-certificate": '"../foreign/127.0.0.1.pem"'}, "its certificate is not accepted: "),
+                ({"peer-tls-certificate": '"../certs/127.0.0.1.pem"', "peer-tls-ca": '"../foreign/ca.pem"'},
                  "it does not accept our certificate: ")):
             self.restart_with(stranger, settings)
             self.wait_for_refusal(why)
@@ -54,10 +54,10 @@ class LinkTls(harness.EnsembleTest):
         with open(name) as f:
             lines = f.readlines()
         with open(name, "w") as f:
-            f.writelines(line for line in lines if not line.startswith(("link-certificate", "link-authorities")))
+            f.writelines(line for line in lines if not line.startswith(("peer-tls-certificate", "peer-tls-ca")))
         self.restart_with(stranger, {})
-        self.wait_for_refusal("it does not speak TLS, and we ask for it (link-certificate)" if stranger == 3 else
-                              "it speaks TLS, and this node does not: it has no link-certificate")
+        self.wait_for_refusal("the peer does not use TLS, but this node requires it (peer-tls-certificate)" if stranger == 3 else
+                              "the peer uses TLS, but this node has no peer-tls-certificate")
         self.assertEqual(self.ensemble.mode(stranger), "")
         client.sync("/")
 

@@ -48,7 +48,7 @@ class Members(unittest.TestCase):
 
             gone = []
             for leader in (3, 2):  # leaders go, and nobody notices
-                e.tool("lead", "--node=%d" % leader, "--dir=" + e.directory)
+                e.tool("transfer-leader", "--node=%d" % leader, "--dir=" + e.directory)
                 self.assertEqual(e.mode(leader), "leader")
                 e.member("remove", str(leader))
                 gone.append(leader)
@@ -121,7 +121,7 @@ class Members(unittest.TestCase):
         with Workload(e, client, self.place(client)) as work:
             work.wait_for_progress()
             for node in (1, 2, 3):
-                e.tool("lead", "--node=%d" % node, "--dir=" + e.directory)
+                e.tool("transfer-leader", "--node=%d" % node, "--dir=" + e.directory)
                 self.assertEqual(e.mode(node), "leader")
                 work.wait_for_progress()
             e.stop(3)
@@ -137,11 +137,11 @@ class Members(unittest.TestCase):
         e = self.ensemble
         harness.wait_until(lambda: all(e.mode(n) for n in (1, 2, 3)), "all serve")
         said = e.member("list")
-        for words, why in ((("add", "1", "127.0.0.1:1"), "is a member"), (("remove", "7"), "no member"),
-                           (("add", "4", "nowhere"), "is no address"), (("promote", "1"), "has a vote already"),
+        for words, why in ((("add", "1", "127.0.0.1:1"), "is already a member"), (("remove", "7"), "not a member"),
+                           (("add", "4", "nowhere"), "is not a valid address"), (("promote", "1"), "is already a voter"),
                            (("add", "4", "127.0.0.1:%d" % e.peer_port(2)), "two nodes have the address"),
                            (("add", "4", "127.0.0.1:%d" % e.peer_port(4), "--wait=1"), "nothing was changed"),
-                           (("add", "4", "127.0.0.1:%d" % e.peer_port(4), "--group=1"), "are in no groups")):
+                           (("add", "4", "127.0.0.1:%d" % e.peer_port(4), "--group=1"), "has no groups")):
             self.assertIn(why, e.member(*words, check=False), words)
         e.stop(3)
         self.wait_for_leader_among((1, 2))
@@ -161,7 +161,7 @@ class Members(unittest.TestCase):
         address = "127.0.0.1:%d" % e.peer_port(4)
         self.assertIn("--group=N", e.member("add", "4", address, check=False))
         e.member("add", "4", address, "--observer")
-        self.assertIn("node 4 has no vote", e.tool("lead", "--node=4", "--dir=" + e.directory, check=False))
+        self.assertIn("node 4 has no vote", e.tool("transfer-leader", "--node=4", "--dir=" + e.directory, check=False))
         self.assertRegex(e.member("promote", "4", "--group=3", "--weight=2"), r"(?m)^4  voter .* weight: 2  group: 3$")
         e.member("remove", "3")
         self.assertEqual(self.ids(), [1, 2, 4])

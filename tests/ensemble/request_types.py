@@ -201,7 +201,7 @@ class Plugins(harness.EnsembleTest):
 
     def test_the_log_says_what_went_wrong_in_a_handler(self):
         client = self.client()
-        wanted = "warning /zookeeper/call/test.throws@1, asked by session 0x%x: the handler failed: as it was meant to" % client.client_id[0]
+        wanted = "warning /zookeeper/call/test.throws@1, called by session 0x%x: the handler failed: as it was meant to" % client.client_id[0]
 
         def said():  # once a second: other failures of the type may have been faster
             self.assertRaises(SystemZookeeperError, raw_call, client, "test.throws", b"{}")
@@ -280,7 +280,7 @@ class Start(unittest.TestCase):
     def test_a_plugin_that_cannot_be_used_is_one_line_and_exit_code_2(self):
         plugin = lambda name: 'plugins = ["%s"]' % os.path.join(FAULTY, name)
         self.assertIn("none.so: cannot be loaded", self.start('plugins = ["none.so"]'))
-        self.assertIn("is no plug-in of Troupe", self.start(plugin("no_plugin.so")))
+        self.assertIn("is not a Troupe plug-in", self.start(plugin("no_plugin.so")))
         self.assertIn("was built for 'troupe 0.0.1 revision 1, compiler 1.0, C++ 199711L', but this node is 'plug-in interface ",
                       self.start(plugin("wrong_abi.so")))
         self.assertIn("refused.so: it has no licence", self.start(plugin("refused.so")))

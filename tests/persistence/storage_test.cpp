@@ -142,7 +142,7 @@ TEST_CASE("a disk with less room than the watermark is refused with both numbers
   s.min_free_bytes = std::size_t{1} << 60;
   for (int i = 0; i < 2; ++i) {
     auto text = refused(s);
-    CHECK(has(text, "needed are 1099511627776 MiB"));
+    CHECK(has(text, "min-free-space is 1099511627776 MiB"));
     CHECK(has(text, s.directory.string()));
     CHECK_FALSE(std::filesystem::exists(s.directory / "identity"));
   }
@@ -162,7 +162,7 @@ TEST_CASE(
   s.min_free_bytes = std::size_t{1} << 60;
   auto st = open_storage(s);
   CHECK(st.log->state().last == make_zxid(1, 3));
-  CHECK(has(st.warning, "needed are 1099511627776 MiB"));
+  CHECK(has(st.warning, "min-free-space is 1099511627776 MiB"));
   CHECK(has(st.warning, "`ballast`"));
   CHECK(has(st.warning, s.directory.string()));
 }
@@ -242,7 +242,7 @@ TEST_CASE("a checkpoint that does not fit the log is refused") {
       st.log->trim(make_zxid(1, 4));
       write(*st.log, {});
     }
-    CHECK(has(refused(s), "the checkpoint is of " + zxid_text(zxid)));
+    CHECK(has(refused(s), "the checkpoint is at " + zxid_text(zxid)));
   }
 }
 

@@ -34,7 +34,7 @@ members = [{id = 1, address = "one.example:3181"}, {id = 2, address = "127.0.0.1
             time.sleep(0.02)
         node.send_signal(signal.SIGTERM)
         self.assertEqual(node.wait(30), 0)  # `troupe down` waits no longer
-        self.assertIn("a look-up has not come to its end", log.read_text())
+        self.assertIn("DNS lookup is still running", log.read_text())
 
 
 if __name__ == "__main__":

@@ -74,7 +74,7 @@ class Running(OneNode):
 
     def test_lines_that_are_no_znodes_are_named_before_anything_is_written(self):
         file = self.write('{"path":"/x","data":"1"}\n{"path":"/y/","data":"2"}\n', "lines")
-        self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 2", "'/y/' is no valid path")
+        self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 2", "'/y/' is not a valid path")
         self.assertIsNone(self.client.exists("/x"))
 
     def test_containers_and_times_to_live_keep_their_kind_through_import_restore_and_export(self):
@@ -159,7 +159,7 @@ class Running(OneNode):
         said = self.output_of("restore", f"--from={backups}", f"--to-time={time}", f"--into={self.dir}/new")
         self.assertIn(f"as of {last.mzxid:#x}", said)
         self.assertEqual(harness.run("diff", backups / first, backups)[:2], (1, '~ /app "third" -> "fourth"\n'))
-        self.assert_refused(harness.run("log", f"--backup={backups}", "--path=/app/"), "'/app/' is no path")
+        self.assert_refused(harness.run("log", f"--backup={backups}", "--path=/app/"), "'/app/' is not a znode path")
 
     def test_a_second_restoration_begins_behind_the_first_and_another_ensemble_is_refused(self):
         backups, _ = self.backed_up()
@@ -229,17 +229,17 @@ class Stopped(OneNode):
         self.assertEqual(code, 1)
         self.assertIn('~ /app "second" -> "third"', out)
         self.assertEqual(harness.run("diff", self.data, self.data), (0, "", ""))
-        self.assert_refused(harness.run("tree", f"--data={self.data}", "--at=12"), "'12' is no zxid")
+        self.assert_refused(harness.run("tree", f"--data={self.data}", "--at=12"), "'12' is not a zxid")
 
     def test_check_tells_whole_files_from_damaged_ones(self):
-        self.assertIn("A node starts on it.", self.output_of("check", f"--data={self.data}"))
+        self.assertIn("A node can start on this data.", self.output_of("check", f"--data={self.data}"))
         copy = self.dir / "copy"
         shutil.copytree(self.data, copy)
         log = copy / "log" / "data.mdb"
         log.write_bytes(log.read_bytes().replace(b"third", b"thirt"))
         code, out, _ = harness.run("check", f"--data={copy}")
         self.assertEqual(code, 1)
-        self.assertRegex(out, r"^checkpoint: whole.*\nlog: damaged.*\nStart the node: it takes what is damaged from the others")
+        self.assertRegex(out, r"^checkpoint: intact.*\nlog: corrupt.*\nStart the node: it repairs the corruption from its peers")
         self.assertIn("wrong checksum", out)
 
     def test_a_stopped_nodes_subtree_is_exported(self):

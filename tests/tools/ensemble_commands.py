@@ -118,7 +118,7 @@ class EnsembleCommands(harness.CommandTest):
 
     def test_settings_that_each_node_has_for_itself_are_refused_with_what_to_do(self):
         for setting in ("id=4", "client-port=7", 'data-dir="d"'):
-            self.assert_refused(harness.run("up", f"--dir={self.ensemble}", f"--set={setting}"), "each node has its own; --base-port")
+            self.assert_refused(harness.run("up", f"--dir={self.ensemble}", f"--set={setting}"), "this key differs for each node; --base-port")
         self.assert_refused(harness.run("up", f"--dir={self.ensemble}", "--set=actor-port=x"), "'actor-port' must be")
         self.assert_refused(harness.run("up", f"--dir={self.ensemble}", "--set=tik=1s"), "troupe: --set: unknown key 'tik'")
         self.assertFalse(self.ensemble.exists())
@@ -174,7 +174,7 @@ class EnsembleCommands(harness.CommandTest):
             child = subprocess.Popen([harness.EXECUTABLE, "node", f"--config-file={node}/node.conf"], stderr=subprocess.PIPE, text=True)
             self.addCleanup(child.communicate)
             self.addCleanup(child.kill)
-            self.assertIn(f"waiting for the end of process {former.pid}", child.stderr.readline())
+            self.assertIn(f"waiting for the exit of process {former.pid}", child.stderr.readline())
         self.wait_until_serves(self.base)
 
     def test_a_second_start_by_hand_hides_no_node_from_status_and_down(self):

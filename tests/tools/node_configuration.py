@@ -52,7 +52,7 @@ class NodeConfiguration(harness.CommandTest):
         port = harness.free_ports(1)
         for where in ("/proc/troupe", str(self.dir / "node.conf" / "data")):
             result = self.node(f'[troupe]\ndata-dir = "{where}"\nclient-port = {port}\n')
-            self.assert_refused(result, "cannot be made or written")
+            self.assert_refused(result, "cannot be created or written")
             self.assertEqual(len(result[2].splitlines()), 1)
         self.assert_only_the_file()
 
@@ -79,7 +79,7 @@ class NodeConfiguration(harness.CommandTest):
 
     def test_the_reference_in_the_manual_is_current(self):
         committed = (harness.SOURCE / "docs/configuration.md").read_text()
-        page = self.write(re.sub(r"(?m)^\|.*\n", "", committed), "configuration.md")
+        page = self.write(re.sub(r"(?s)(<!-- generated .*?\n).*?(?=<!-- end)", r"\1", committed), "configuration.md")
         self.assertEqual(harness.run(f"--update-reference={page}"), (0, "", ""))
         self.assertEqual(committed, page.read_text(), "run: troupe --update-reference=docs/configuration.md")
 

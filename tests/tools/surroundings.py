@@ -71,7 +71,7 @@ class Surroundings(NodeTest):
         members = f'members = [{{id = 1, address = "pod-0.late:{base + 2}"}}, {{id = 2, address = "pod-1.late:{base + 3}"}}]'
         for n in 1, 2:
             node = self.start(f'[troupe]\nid = {n}\ndata-dir = "data{n}"\nballast = false\nclient-port = {base + n - 1}\n{members}\n'
-                              'link-certificate = "*.late.pem"\nlink-authorities = "ca.pem"\n',
+                              'peer-tls-certificate = "*.late.pem"\npeer-tls-ca = "ca.pem"\n',
                               env=dict(os.environ, LD_PRELOAD=NAME_SERVER, LATE_NAMES=str(self.dir)))
             self.wait_for_line(node, "listening for peers at ")
             if n == 1:
@@ -89,10 +89,10 @@ http-address = "me.late"
 http-port = {base + 1000}
 members = [{{id = 1, address = "me.late:{base + 500}"}}, {{id = 2, address = "other.late:{base + 501}", role = "observer"}}]
 ''', env=dict(os.environ, LD_PRELOAD=NAME_SERVER, LATE_NAMES=str(known)))
-        self.wait_for_line(node, "the host of 'peer-address' (me.late) is unknown", "waiting until it is known")
+        self.wait_for_line(node, "the host of 'peer-address' (me.late) is unknown", "waiting until the name resolves")
         known.touch()
         self.wait_for_line(node, "listening for peers at ", "127.0.0.1")
-        self.wait_for_line(node, "peers of other machines cannot reach this node", "which is what me.late means")
+        self.wait_for_line(node, "peers on other machines cannot reach this node", "which is what me.late resolves to")
         for address in ("127.0.0.1", "::1") if has_ipv6() else ("127.0.0.1",):
             socket.create_connection((address, base + 500), timeout=10).close()
             self.assertEqual(health(f"[{address}]" if ":" in address else address, base + 1000), b"ok\n")

@@ -143,7 +143,7 @@ class ZooKeeperImport(harness.CommandTest):
         (self.target / "unfinished" / "state").mkdir(parents=True)
         (self.target / "log").mkdir()
         config = self.write(f'[troupe]\ndata-dir = "{self.target}"\nclient-port = {harness.free_ports(1)}\n')
-        self.assertIn("did not come to its end", harness.run("node", f"--config-file={config}")[2])
+        self.assertIn("did not finish", harness.run("node", f"--config-file={config}")[2])
         self.assertEqual(self.run_import()[0], 0)
         self.assertEqual(sorted(p.name for p in self.target.iterdir()), ["identity", "lock", "log", "state"])
 
@@ -174,7 +174,7 @@ class ZooKeeperImport(harness.CommandTest):
         self.assertFalse(self.target.exists())
 
     def test_export_refuses_what_is_no_stopped_node(self):
-        self.assert_failed(harness.run("export", f"--data={self.dir}", f"--zookeeper={self.target}"), "holds no data of a node")
+        self.assert_failed(harness.run("export", f"--data={self.dir}", f"--zookeeper={self.target}"), "is not the data directory of a node")
         self.assertFalse(self.target.exists())
 
 

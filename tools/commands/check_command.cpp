@@ -22,8 +22,8 @@ namespace {
 using persistence::zxid_text;
 
 constexpr auto what_is_done =
-    "Start the node: it takes what is damaged from the others of its ensemble, and has no vote until it is whole.\n"
-    "One that is alone refuses damaged data: `troupe recover` says what can be saved.";
+    "Start the node: it repairs the corruption from its peers, and does not vote until its data is intact.\n"
+    "A standalone node refuses corrupt data: `troupe recover` shows what can be saved.";
 
 /// One line for a part. Nothing is thrown: the others are looked at as well.
 bool report(const std::string& part, const std::function<std::string(const persistence::progress&)>& look) {
@@ -32,10 +32,10 @@ bool report(const std::string& part, const std::function<std::string(const persi
     std::cout << part << ": " << found << "\n";
     return true;
   } catch (const persistence::data_damage& e) {
-    std::cout << part << ": damaged: " << e.found() << "\n";
+    std::cout << part << ": corrupt: " << e.found() << "\n";
     return false;
   } catch (const std::exception& e) {
-    std::cout << part << ": damaged: " << e.what() << "\n";
+    std::cout << part << ": corrupt: " << e.what() << "\n";
     return false;
   }
 }
@@ -49,7 +49,7 @@ int check_command(const std::filesystem::path& data) {
     persistence::lmdb_state state(data / "state", persistence::storage_settings().map_size_bytes,
                                   persistence::read_only_medium());
     const auto tree = state.load(told);
-    return "whole, " + counted(tree->node_count(), "znode") + " as of " + zxid_text(state.zxid());
+    return "intact, " + counted(tree->node_count(), "znode") + " as of " + zxid_text(state.zxid());
   });
   std::optional<persistence::stopped_directory> directory;
   whole &= report("log", [&](const auto& told) {
@@ -60,7 +60,7 @@ int check_command(const std::filesystem::path& data) {
       told(std::min<std::uint64_t>(++records, expected), expected);
       return true;
     });
-    return "whole, " + counted(records, "transaction") + " behind " + zxid_text(directory->first()) + " up to " +
+    return "intact, " + counted(records, "transaction") + " after " + zxid_text(directory->first()) + " up to " +
            zxid_text(directory->last());
   });
   if (whole)
@@ -68,12 +68,12 @@ int check_command(const std::filesystem::path& data) {
       if (const auto foreign = persistence::foreign_part(data); !foreign.empty())
         throw persistence::data_damage(foreign);
       const auto tree = directory->tree_at(directory->last(), told);
-      return "the log fits the checkpoint, " + counted(tree->node_count(), "znode") + ", " +
+      return "the transaction log matches the checkpoint, " + counted(tree->node_count(), "znode") + ", " +
              counted(tree->session_count(), "session") + "; the data of " + directory->owner();
     });
   if (whole && persistence::is_copy(data))
-    std::cout << "These files are a copy: their node serves once every other voter of its ensemble is there.\n";
-  std::cout << (whole ? "A node starts on it." : what_is_done) << std::endl;
+    std::cout << "These files are a copy: their node serves once every other voter of its ensemble is present.\n";
+  std::cout << (whole ? "A node can start on this data." : what_is_done) << std::endl;
   return whole ? 0 : 1;
 }
 
@@ -82,8 +82,8 @@ int check_command(const std::filesystem::path& data) {
 run_command add_check(CLI::App& app) {
   auto data = std::make_shared<std::filesystem::path>();
   auto* command = app.add_subcommand("check",
-                                     "Reads all files of a stopped node and says whether they are whole, or what to\n"
-                                     "do. Exit code 1 if not.");
+                                     "Checks all files of a stopped node for corruption, and prints the remedy.\n"
+                                     "Exit code 1 if a file is corrupt.");
   add_data_option(*command, *data);
   return [data] { return check_command(*data); };
 }

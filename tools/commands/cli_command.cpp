@@ -27,7 +27,7 @@ class command_line_options {
       const char* text = std::getenv(name);
       return std::string(text != nullptr ? text : "");
     };
-    shell.session.tls = {said("TROUPE_TLS_AUTHORITIES"), said("TROUPE_TLS_CERTIFICATE")};
+    shell.session.tls = {said("TROUPE_TLS_CA"), said("TROUPE_TLS_CERTIFICATE")};
     if (!said("TROUPE_SASL").empty()) set_sasl_user(said("TROUPE_SASL"));
     if (like_zkcli) properties_ = client_flags();
     while (at_ < given_.size() && given_[at_].size() > 1 && given_[at_][0] == '-') read(given_[at_++]);
@@ -73,7 +73,7 @@ class command_line_options {
       shell.session.patient = true;
     } else if (name == "auth") {
       shell.session.identities.push_back({"digest", value()});
-    } else if (name == "tls-authorities") {
+    } else if (name == "tls-ca" || name == "tls-authorities") {  // the second is the former name
       shell.session.tls.authorities = value();
     } else if (name == "tls-certificate") {
       shell.session.tls.certificate = value();
@@ -169,25 +169,26 @@ namespace troupe::tools {
 run_command add_cli(CLI::App& program) {
   static std::string ignored;
   static bool flag = false;
-  auto* app = program.add_subcommand(
-      "cli",
-      "A shell for the znodes of an ensemble, of Troupe or of ZooKeeper, with the commands of zkCli.\n"
-      "Behind the options stands a command; without one, they are typed, or come from standard input.");
-  app->add_option("--server", ignored, "where (localhost:2181)")->type_name("HOST:PORT,...");
-  app->add_option("--timeout", ignored, "of the session (30000)")->type_name("MS");
-  app->add_option("--auth", ignored, "an identity of scheme digest; repeatable")->type_name("USER:PASSWORD");
-  app->add_option("--sasl", ignored, "logs in by SASL DIGEST-MD5. Or in the environment: TROUPE_SASL")
+  auto* app =
+      program.add_subcommand("cli",
+                             "A shell for the znodes of a Troupe or ZooKeeper ensemble, with the commands of zkCli.\n"
+                             "A command may follow the options; otherwise commands are read from standard input.");
+  app->add_option("--server", ignored, "servers to connect to (default: localhost:2181)")->type_name("HOST:PORT,...");
+  app->add_option("--timeout", ignored, "session timeout (default: 30000)")->type_name("MS");
+  app->add_option("--auth", ignored, "credentials for the digest scheme; repeatable")->type_name("USER:PASSWORD");
+  app->add_option("--sasl", ignored, "logs in with SASL DIGEST-MD5 (environment variable: TROUPE_SASL)")
       ->type_name("USER:PASSWORD");
   app->add_flag("--kerberos", flag,
                 "logs in with the ticket from kinit; --kerberos=SERVICE if it is not \"zookeeper\"");
-  app->add_option("--jaas", ignored, "logs in as the section Client of this JAAS file says")->type_name("FILE");
-  app->add_option("--tls-authorities", ignored, "the servers speak TLS: who signs their certificates")
+  app->add_option("--jaas", ignored, "logs in with SASL, using the Client section of this JAAS file")
       ->type_name("FILE");
-  app->add_option("--tls-certificate", ignored, "to show them, with its key")->type_name("FILE");
-  app->add_flag("--json", flag, "one line of JSON for each command");
+  app->add_option("--tls-ca,--tls-authorities", ignored, "uses TLS, and trusts these CA certificates")
+      ->type_name("FILE");
+  app->add_option("--tls-certificate", ignored, "the client certificate, with its key")->type_name("FILE");
+  app->add_flag("--json", flag, "prints one line of JSON for each command");
   app->add_flag("--stop-at-error", flag, "a script ends at the first command that fails, with its exit code");
-  app->add_flag("--waitforconnection", flag, "waits for a server as long as the session's timeout");
-  app->add_flag("-r", flag, "a server without a quorum will do, which only reads");
+  app->add_flag("--waitforconnection", flag, "waits for a server for up to the session timeout");
+  app->add_flag("-r", flag, "allows a read-only connection to a server without a quorum");
   std::string text = "Commands:\n";
   for (const auto& one : cli::commands())
     text += std::string("  ") + one.name + " " + one.usage + "\n      " + one.help + "\n";

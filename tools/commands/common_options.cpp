@@ -16,25 +16,25 @@ void add_data_option(CLI::App& command, std::filesystem::path& to) {
 
 CLI::Option* add_path_option(CLI::App& command, std::string& to, const std::string& says) {
   const auto what_is_wrong = [](const std::string& path) {
-    return tree::valid_path(path) ? "" : "'" + path + "' is no path of a znode; one looks like /app/config";
+    return tree::valid_path(path) ? "" : "'" + path + "' is not a znode path such as /app/config";
   };
   return command.add_option("--path", to, says)->type_name("PATH")->check(what_is_wrong);
 }
 
 void add_server_options(CLI::App& command, server_options& to) {
-  command.add_option("--server", to.servers, "a running ensemble: its client ports")->type_name("HOST:PORT,...");
+  command.add_option("--server", to.servers, "client addresses of a running ensemble")->type_name("HOST:PORT,...");
   command
       .add_option("--auth", to.identities,
-                  "who to be there, of scheme digest; repeatable. Or in the environment: TROUPE_AUTH")
+                  "credentials for the digest scheme; repeatable (environment variable: TROUPE_AUTH)")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")
       ->allow_extra_args(false);
-  command.add_option("--jaas", to.jaas, "logs in by SASL as the section Client of this JAAS file says")
+  command.add_option("--jaas", to.jaas, "logs in with SASL, using the Client section of this JAAS file")
       ->type_name("FILE");
-  command.add_option("--tls-authorities", to.tls.authorities, "its ports speak TLS: who signs its certificates")
+  command.add_option("--tls-ca,--tls-authorities", to.tls.authorities, "uses TLS, and trusts these CA certificates")
       ->type_name("FILE")
-      ->envname("TROUPE_TLS_AUTHORITIES");
-  command.add_option("--tls-certificate", to.tls.certificate, "to show there, with its key")
+      ->envname("TROUPE_TLS_CA");
+  command.add_option("--tls-certificate", to.tls.certificate, "the client certificate, with its key")
       ->type_name("FILE")
       ->envname("TROUPE_TLS_CERTIFICATE");
 }
@@ -50,7 +50,7 @@ client_options connection_options(const server_options& server) {
 
 zxid_t parse_zxid(const std::string& text) {
   const auto zxid = parse_hex(text);
-  if (!zxid || *zxid < 0) throw usage_error("'" + text + "' is no zxid; one looks like 0x100000001");
+  if (!zxid || *zxid < 0) throw usage_error("'" + text + "' is not a zxid such as 0x100000001");
   return *zxid;
 }
 

@@ -41,7 +41,7 @@ void on_signal(int signal) {
 /// In the place of the library's own, which waits for whoever reads, in one thread, while all others go on.
 [[noreturn]] void on_terminate() {
   auto say = [](std::string_view what) {
-    for (auto piece : {std::string_view("troupe: ended by an exception: "), what, std::string_view("\n")})
+    for (auto piece : {std::string_view("troupe: uncaught exception: "), what, std::string_view("\n")})
       if (!write_patiently(STDERR_FILENO, piece)) break;
   };
   try {

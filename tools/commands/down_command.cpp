@@ -57,7 +57,7 @@ int down_command(const std::filesystem::path& directory, int only_node) {
   if (!wait_until_gone(nodes, graceful_patience)) {
     tell(nodes, SIGKILL);
     if (!wait_until_gone(nodes, kill_patience)) {
-      complain("some processes do not end even by SIGKILL: a disk or a network file system hangs");
+      complain("some processes did not exit after SIGKILL: check for a hung disk or network file system");
       return 1;
     }
   }
@@ -69,7 +69,7 @@ int down_command(const std::filesystem::path& directory, int only_node) {
 
 run_command add_down(CLI::App& app) {
   auto directory = std::make_shared<std::filesystem::path>();
-  auto* command = app.add_subcommand("down", "Stops the nodes of a directory, gracefully.");
+  auto* command = app.add_subcommand("down", "Gracefully stops the nodes that `troupe up` started.");
   add_ensemble_directory_option(*command, *directory);
   auto node = std::make_shared<int>(0);
   command->add_option("--node", *node, "stops only this node")

@@ -60,7 +60,7 @@ int http_port(const ensemble_plan& plan, int id) {
 
 bool sets(const ensemble_plan& plan, const std::string& key) {
   return std::any_of(plan.settings.begin(), plan.settings.end(),
-                     [&](const auto& setting) { return setting.starts_with(key + " "); });
+                     [&](const auto& setting) { return key_of_setting(setting) == key; });
 }
 
 std::string node_conf(const ensemble_plan& plan, int id) {
@@ -70,7 +70,7 @@ std::string node_conf(const ensemble_plan& plan, int id) {
         "  {id = " + std::to_string(i) + ", address = \"127.0.0.1:" + std::to_string(peer_port(plan, i)) + "\"},\n";
   }
   std::string text =
-      "; Written by `troupe up`, once: yours to edit. `troupe node --print-config` shows every key with its default.\n"
+      "; Written once by `troupe up`; you may edit it. `troupe node --print-config` shows every key with its default.\n"
       "[troupe]\n"
       "id = " +
       std::to_string(id) +
@@ -86,11 +86,11 @@ std::string node_conf(const ensemble_plan& plan, int id) {
       std::to_string(http_port(plan, id)) +
       "\n"
       "members = [\n" +
-      members + "]\n" + (sets(plan, "link-secret") ? "" : std::string("link-secret = \"../") + secret_name + "\"\n") +
+      members + "]\n" + (sets(plan, "peer-secret") ? "" : std::string("peer-secret = \"../") + secret_name + "\"\n") +
       "pid-file = \"pid\"\n";
   if (!sets(plan, "max-client-connections")) {
     text +=
-        "; All clients of an ensemble on one machine come from one address, so it has no bound of its own.\n"
+        "; All clients of a local ensemble come from one address, so connections per address are not limited.\n"
         "max-client-connections = 0\n";
   }
   for (const auto& setting : plan.settings) text += in_file_syntax(setting) + "\n";
@@ -131,7 +131,7 @@ ensemble plan_ensemble(const fs::path& directory, const ensemble_plan& plan) {
     auto read = parse_configuration(node_conf(plan, id), file, at, caf);
     for (auto& error : read.errors) error = without_place(error, file);
     if (!read.errors.empty()) throw usage_error(lines(read.errors));
-    if (!sets(plan, "link-secret")) read.config.link_secret.clear();  // is made with the ensemble
+    if (!sets(plan, "peer-secret")) read.config.link_secret.clear();  // is made with the ensemble
     result.push_back({at, std::move(read.config)});
   }
   return result;
@@ -161,7 +161,7 @@ bool holds_ensemble(const fs::path& directory) { return fs::exists(node_director
 ensemble read_ensemble(const fs::path& directory) {
   if (!holds_ensemble(directory)) {
     throw usage_error(directory.string() + " holds no ensemble (no node-1/node.conf): `troupe up --dir=" +
-                      directory.string() + "` makes one");
+                      directory.string() + "` creates one");
   }
   ensemble result;
   for (int id = 1; fs::exists(node_directory(directory, id) / "node.conf"); ++id) {

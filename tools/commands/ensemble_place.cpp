@@ -31,9 +31,9 @@ void aim_at_node(const node_config& c, client_options& to) {
 }  // namespace
 
 void add_place(CLI::App& command, ensemble_place& to) {
-  command.add_option("--dir", to.directory, "the ensemble of this directory of `troupe up`")->type_name("DIR");
-  add_node_source_options(
-      command, to.node, "the ensemble of the node with this configuration, whose link-secret shows that you may do it");
+  command.add_option("--dir", to.directory, "the directory that was given to `troupe up`")->type_name("DIR");
+  add_node_source_options(command, to.node,
+                          "configuration file of a node of the ensemble; its peer-secret authorizes the command");
   add_server_options(command, to.server);
 }
 
@@ -50,7 +50,8 @@ client_options connection_to(const ensemble_place& p) {
   }
   if (out.servers.empty())
     throw usage_error(
-        "which ensemble? --config-file=FILE of one of its nodes, --dir=DIR of `troupe up`, or --server=HOST:PORT");
+        "no ensemble was specified: use --config-file=FILE of one of its nodes, --dir=DIR of `troupe up`, or "
+        "--server=HOST:PORT");
   return out;
 }
 

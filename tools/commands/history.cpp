@@ -81,13 +81,14 @@ void kept_history::for_each_record(zxid_t first, const std::function<bool(const 
     return backup::for_each_record(from, all, first, f);
   }
   persistence::stopped_directory directory(path);
-  if (first != 0 && first <= directory.first()) complain("the log begins behind " + zxid_text(directory.first()));
+  if (first != 0 && first <= directory.first())
+    complain("the transaction log begins after " + zxid_text(directory.first()));
   directory.for_each_record(first == 0 ? 0 : first - 1, f);
 }
 
 void add_history_options(CLI::App& command, kept_history& to) {
   add_place_options(command, to.repository, "--backup");
-  command.add_option("--data", to.place, "or the data-dir of a stopped node")
+  command.add_option("--data", to.place, "the data-dir of a stopped node, instead of a backup repository")
       ->type_name("DATA-DIR")
       ->excludes("--repository")
       ->excludes("--config-file")

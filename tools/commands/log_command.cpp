@@ -74,14 +74,13 @@ int log_command(const log_options& o) {
 
 run_command add_log(CLI::App& app) {
   auto options = std::make_shared<log_options>();
-  auto* command =
-      app.add_subcommand("log",
-                         "Prints the transactions in the log of a stopped node, or in backups: who changed what,\n"
-                         "when.");
+  auto* command = app.add_subcommand("log", "Prints the transaction log of a stopped node or of a backup repository.");
   add_history_options(*command, options->of);
-  command->add_option("--from", options->from, "the first, such as 0x100000001")->type_name("ZXID");
-  add_path_option(*command, options->path, "only what happened to this znode and below it");
-  command->add_flag("--json", options->json, "a line of JSON for each change, as troupe.change-feed writes them");
+  command->add_option("--from", options->from, "the first transaction to print, such as 0x100000001")
+      ->type_name("ZXID");
+  add_path_option(*command, options->path, "prints only changes to this znode and its descendants");
+  command->add_flag("--json", options->json,
+                    "prints one line of JSON for each change, in the format of troupe.change-feed");
   return [options] { return log_command(*options); };
 }
 

@@ -70,7 +70,7 @@ void add_keys(std::ostream& out, const std::vector<keys::key_help>& rows) {
 
 constexpr const char* exit_codes =
     ".SH EXIT STATUS\n"
-    "0: done. 1: it did not work out. 2: the request, the configuration or the machine does not allow it.\n";
+    "0: success. 1: the operation failed. 2: invalid arguments, configuration or environment.\n";
 
 }  // namespace
 
@@ -103,17 +103,18 @@ std::string manual_page(const CLI::App& app, const CLI::App& subcommand) {
 
 std::string configuration_page() {
   std::ostringstream out;
-  out << heading("troupe-node.conf", 5, "configuration of a node of Troupe")
+  out << heading("troupe-node.conf", 5, "configuration file of a Troupe node")
       << ".SH DESCRIPTION\n"
-         "What \\fBtroupe node \\-\\-config\\-file=\\fIFILE\\fR reads: lines of \\fIkey\\fR = \\fIvalue\\fR in the "
+         "\\fBtroupe node \\-\\-config\\-file=\\fIFILE\\fR reads lines of \\fIkey\\fR = \\fIvalue\\fR in the "
          "group "
          "[troupe], beside the groups of CAF's own configuration (scheduler, ...). A comment begins with ; or #. "
          "Strings are "
-         "quoted, durations carry a unit (500ms, 2s, 1min, 1h), sizes are strings (\"64MiB\"), lists stand in [...], "
-         "maps in "
+         "quoted, durations carry a unit (500ms, 2s, 1min, 1h), sizes are strings (\"64MiB\"), lists are written in "
+         "[...], maps in "
          "{key = value}. Relative paths are relative to the directory of the file. "
          "Unknown keys and wrong values are refused.\n"
-         ".PP\n\\fBtroupe node \\-\\-config\\-file=\\fIFILE\\fB \\-\\-print\\-config\\fR shows what holds.\n.SH KEYS\n";
+         ".PP\n\\fBtroupe node \\-\\-config\\-file=\\fIFILE\\fB \\-\\-print\\-config\\fR shows the effective "
+         "values.\n.SH KEYS\n";
   add_keys(out, keys::node_key_help());
   out << ".SH KEYS OF BACKUP\n";
   add_keys(out, keys::backup_key_help());

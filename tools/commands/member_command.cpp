@@ -1,4 +1,4 @@
-/// `troupe member`, `troupe lead`: who belongs to a running ensemble, and who leads it.
+/// `troupe member`, `troupe transfer-leader`: who belongs to a running ensemble, and who leads it.
 
 #include <algorithm>
 #include <chrono>
@@ -58,11 +58,11 @@ zab::membership members_of(client& of) {
       of, zk::op::get_data, [](jute::writer& w) { w.ustring(members::config_path), w.boolean(false); }, true);
   auto list = members::parse_lines(found.text);
   if (found.error != zk::err::ok || !list.error.empty())
-    throw std::runtime_error("who belongs to the ensemble can't be read: " +
+    throw std::runtime_error("cannot read the membership of the ensemble: " +
                              (list.error.empty() ? text_of(found.error) : list.error));
   if (list.members.empty())
     throw std::runtime_error(
-        "the ensemble is a single node that has no address for others: give it one in `members`, and start it again");
+        "the node is standalone and has no peer address: add its address to `members`, and restart it");
   // A leader of an earlier release knows the initial version only as 0.
   return {std::move(list.members), {}, list.version == members::initial_config_version ? 0 : list.version};
 }
@@ -72,19 +72,19 @@ std::string why_refused(zk::err e) {
     return "reconfiguration is disabled: set reconfigEnabled=true in zoo.cfg, or reconfig = true in node.conf";
   switch (e) {
     case zk::err::no_auth:
-      return "it takes the super user: --auth=super:PASSWORD, or --config-file=FILE of a node whose link-secret you "
-             "can read";
+      return "only a superuser may do this: use --auth=super:PASSWORD, or --config-file=FILE of a node whose "
+             "peer-secret you can read";
     case zk::err::reconfig_in_progress:
-      return "another change is under way: try again when it is done";
+      return "another membership change is in progress: retry when it has finished";
     case zk::err::bad_version:
-      return "somebody else changed the members meanwhile: look at `troupe member list`, and try again";
+      return "the membership was changed concurrently: check `troupe member list`, then retry";
     case zk::err::unimplemented:
-      return "a node runs a release that knows no changes of members, or none of the nodes has an address for others: "
-             "the leader's log says which";
+      return "a node runs a release that does not support membership changes, or no node has a peer address: see the "
+             "leader's server log";
     case zk::err::new_config_no_quorum:
-      return "those who would vote are no majority that is in step: the leader's log says who is missing";
+      return "the voters that are in sync would not form a quorum: the leader's server log names the missing nodes";
     case zk::err::bad_arguments:
-      return "the leader refuses it, and its log says why";
+      return "the leader rejected the request; its server log has the reason";
     default:
       return text_of(e);
   }
@@ -134,25 +134,24 @@ int change_members(const member_options& o, bool awaited, const std::function<vo
     if (steady::now() > deadline)
       throw std::runtime_error(
           "nothing was changed: node " + std::to_string(o.id) +
-          ", or a majority of those who would vote, is not in step: the leader's log says who is missing");
+          ", or a quorum of the new voters, is not in sync: the leader's server log names the missing nodes");
     if (!told)
       std::cerr << "waiting until node " << o.id
-                << " is in step: start it, with the ensemble's members and itself in `members`" << std::endl;
+                << " is in sync: start it with `members` listing the current members and itself" << std::endl;
     to.idle(ask_again_after);
   }
 }
 
 member_list::iterator known_member(member_list& all, int id) {
   const auto m = std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.id == id; });
-  if (m == all.end())
-    throw usage_error("node " + std::to_string(id) + " is no member: `troupe member list` shows who is");
+  if (m == all.end()) throw usage_error("node " + std::to_string(id) + " is not a member: see `troupe member list`");
   return m;
 }
 
 void set_addresses(zab::member& m, const member_options& o) {
   const auto read = [](const std::string& text, const char* what) {
     const auto where = parse_endpoint(text);
-    if (!where) throw usage_error("'" + text + "' is no " + what + ": HOST:PORT, or [IPV6]:PORT");
+    if (!where) throw usage_error("'" + text + "' is not a valid " + what + ": use HOST:PORT, or [IPV6]:PORT");
     return *where;
   };
   m.address = read(o.address, "address");
@@ -166,16 +165,18 @@ void set_vote(zab::member& m, const member_list& all, const member_options& o) {
   const bool in_groups =
       std::any_of(all.begin(), all.end(), [&](const auto& one) { return one.id != m.id && one.group != 0; });
   if (in_groups && m.group == 0 && !m.observer)
-    throw usage_error("the voters are in groups: --group=N says which node " + std::to_string(m.id) + " belongs to");
+    throw usage_error("the voters are in groups: use --group=N to specify the group that node " + std::to_string(m.id) +
+                      " belongs to");
   if (!in_groups && m.group != 0)
-    throw usage_error("the voters are in no groups: a reconfig that lists all members puts them into some");
+    throw usage_error("the ensemble has no groups: to create groups, use a reconfig that lists all members");
 }
 
 int add_node(const member_options& o) {
-  if (o.id < 1 || o.id > 255) throw usage_error("an id is 1 to 255");
+  if (o.id < 1 || o.id > 255) throw usage_error("a node id must be from 1 to 255");
   return change_members(o, true, [&](member_list& all) {
     if (std::any_of(all.begin(), all.end(), [&](const auto& m) { return m.id == o.id; }))
-      throw usage_error("node " + std::to_string(o.id) + " is a member: `promote` gives it a vote, `address` moves it");
+      throw usage_error("node " + std::to_string(o.id) +
+                        " is already a member: `promote` makes it a voter, and `address` changes its address");
     zab::member one;
     one.id = static_cast<node_id>(o.id);
     set_addresses(one, o);
@@ -191,7 +192,7 @@ int remove_node(const member_options& o) {
 int promote(const member_options& o) {
   return change_members(o, true, [&](member_list& all) {
     auto& one = *known_member(all, o.id);
-    if (!one.observer) throw usage_error("node " + std::to_string(o.id) + " has a vote already");
+    if (!one.observer) throw usage_error("node " + std::to_string(o.id) + " is already a voter");
     set_vote(one, all, o);
   });
 }
@@ -210,13 +211,14 @@ int lead(const member_options& o) {
   client to(connection_to(o.where));
   auto now = members_of(to);
   const auto& one = *known_member(now.members, o.id);
-  if (!now.votes(one.id)) throw usage_error("node " + std::to_string(o.id) + " has no vote, and can't lead");
+  if (!now.votes(one.id))
+    throw usage_error("node " + std::to_string(o.id) + " has no vote, so it cannot become the leader");
   const auto done = ask_ensemble(
       to, zk::op::hand_over, [&](jute::writer& w) { w.i32(o.id); }, false);
   if (done.error == zk::err::new_config_no_quorum)
-    throw std::runtime_error("the lead stays where it is: node " + std::to_string(o.id) +
-                             " is not in step; wait until it serves");
-  if (done.error != zk::err::ok) throw std::runtime_error("the lead stays where it is: " + why_refused(done.error));
+    throw std::runtime_error("leadership was not transferred: node " + std::to_string(o.id) +
+                             " is not in sync; wait until it serves");
+  if (done.error != zk::err::ok) throw std::runtime_error("leadership was not transferred: " + why_refused(done.error));
   std::cout << "node " << o.id << " leads" << std::endl;
   return std::cout ? 0 : 1;
 }
@@ -225,34 +227,36 @@ int lead(const member_options& o) {
 
 run_command add_member(CLI::App& app) {
   auto options = std::make_shared<member_options>();
-  auto* command = app.add_subcommand("member", "Who belongs to a running ensemble.");
+  auto* command = app.add_subcommand("member", "Lists or changes the membership of a running ensemble.");
   command->require_subcommand(1);
   const auto add_one = [&](const char* name, const char* says, bool of_one) {
     auto* one = command->add_subcommand(name, says);
-    if (of_one) one->add_option("id", options->id, "of the node")->type_name("ID")->required();
+    if (of_one) one->add_option("id", options->id, "id of the node")->type_name("ID")->required();
     add_place(*one, options->where);
     return one;
   };
   const auto add_address = [&](CLI::App* to) {
-    to->add_option("address", options->address, "where the other nodes reach it")->type_name("HOST:PORT")->required();
-    to->add_option("--clients", options->clients, "where it serves clients from now on (default: as before)")
+    to->add_option("address", options->address, "peer address of the node")->type_name("HOST:PORT")->required();
+    to->add_option("--clients", options->clients, "new client address of the node (default: unchanged)")
         ->type_name("HOST:PORT");
   };
   const auto add_vote = [&](CLI::App* to) {
-    to->add_option("--weight", options->weight, "what its vote counts (1)")->type_name("N");
-    to->add_option("--group", options->group, "that it votes in, if the voters are in groups")->type_name("N");
-    to->add_option("--wait", options->patience_s, "so long for the node to be in step (60)")->type_name("SECONDS");
+    to->add_option("--weight", options->weight, "weight of the node's vote (default: 1)")->type_name("N");
+    to->add_option("--group", options->group, "group of the node, if the voters are in groups")->type_name("N");
+    to->add_option("--wait", options->patience_s, "how long to wait for the node to be in sync (default: 60)")
+        ->type_name("SECONDS");
   };
-  auto* listing = add_one("list", "Prints them.", false);
-  auto* adding = add_one("add",
-                         "Makes a node a member; a voter only once it is in step: start it before, or meanwhile,\n"
-                         "with the others and itself in its `members`.",
-                         true);
+  auto* listing = add_one("list", "Lists the members.", false);
+  auto* adding =
+      add_one("add",
+              "Adds a node to the ensemble. A voter is added only once it is in sync, so start it before or\n"
+              "during this command, with `members` listing the current members and itself.",
+              true);
   add_address(adding);
-  adding->add_flag("--observer", options->observer, "it learns, and has no vote");
+  adding->add_flag("--observer", options->observer, "adds an observer, which replicates the data but does not vote");
   add_vote(adding);
-  auto* removing = add_one("remove", "Takes a node out. It may be stopped then.", true);
-  auto* promoting = add_one("promote", "Gives an observer a vote.", true);
+  auto* removing = add_one("remove", "Removes a node from the ensemble. The node can then be stopped.", true);
+  auto* promoting = add_one("promote", "Promotes an observer to a voter.", true);
   add_vote(promoting);
   auto* moving = add_one("address",
                          "Changes the address of a node. A running node moves to another port by itself. For another\n"
@@ -267,10 +271,12 @@ run_command add_member(CLI::App& app) {
   };
 }
 
-run_command add_lead(CLI::App& app) {
+run_command add_transfer_leader(CLI::App& app) {
   auto options = std::make_shared<member_options>();
-  auto* command = app.add_subcommand("lead", "Hands the lead to a node. Clients notice no more than one slow reply.");
-  command->add_option("--node", options->id, "its id")->type_name("ID")->required();
+  auto* command =
+      app.add_subcommand("transfer-leader", "Transfers leadership to a node. Clients notice at most one slow reply.");
+  command->alias("lead");  // the former name
+  command->add_option("--node", options->id, "id of the new leader")->type_name("ID")->required();
   add_place(*command, options->where);
   return [=] { return lead(*options); };
 }

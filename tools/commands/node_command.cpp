@@ -112,12 +112,12 @@ void wait_for_own_names(const node_config& config) {
   std::vector<std::string> said;
   for (auto missing = unresolved_names(config); !missing.empty(); missing = unresolved_names(config)) {
     if (missing != said) {
-      for (const auto& one : missing) complain(one + "; waiting until it is known");
+      for (const auto& one : missing) complain(one + "; waiting until the name resolves");
       said = missing;
     }
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
-  if (!said.empty()) complain("all names are known now");
+  if (!said.empty()) complain("all host names resolve now");
 }
 
 /// A node that was killed keeps its ports and its lock until its last thread is back from the disk, which can take seconds.
@@ -132,7 +132,7 @@ void wait_for_predecessor(const node_config& config) {
     return true;
   };
   if (ends_within(std::chrono::seconds(1))) return;
-  complain(fmt::format("waiting for the end of process {}, which had {}", former, config.data_dir.string()));
+  complain(fmt::format("waiting for the exit of process {}, which was using {}", former, config.data_dir.string()));
   ends_within(std::chrono::seconds(60));  // if it does not, the port or the lock that it holds is named next
 }
 
@@ -184,7 +184,7 @@ int node_command(const node_options& options) {
     for (const auto& remark : translated.remarks) complain(remark);
     loaded = std::move(translated.loaded);
   } else if (!options.print_config || !options.source.settings.empty()) {
-    complain("node: --config-file=FILE is missing; docs/configuration.md has every key, and --print-config");
+    complain("node: --config-file=FILE is missing; docs/configuration.md and --print-config list all keys");
     return 2;
   }
   for (const auto& e : loaded.errors) complain(e);
@@ -218,13 +218,14 @@ run_command add_node(CLI::App& app) {
   auto options = std::make_shared<node_options>();
   auto* command =
       app.add_subcommand("node", "Runs one node in the foreground until SIGTERM or SIGINT. SIGHUP reloads it.");
-  add_node_source_options(*command, options->source, "its configuration: an INI file with a group [troupe]");
+  add_node_source_options(*command, options->source,
+                          "configuration file of the node: an INI file with a group [troupe]");
   command->add_flag("--print-config", options->print_config,
-                    "prints every key with the value that holds (without a file: the defaults), and exits");
+                    "prints every key with its effective value (without a file: the defaults), and exits");
 
   command->add_flag("--new", options->is_new,
-                    "this ensemble has never run: a majority of its nodes begins it, once each is started with this\n"
-                    "flag. Without it the first start needs all voters, since one without data may have lost them");
+                    "bootstraps a new ensemble once a majority of its nodes is started with this flag. Without\n"
+                    "the flag, the first start needs all voters, because an empty node may have lost its data");
   return [options] { return node_command(*options); };
 }
 

@@ -103,7 +103,7 @@ progress_bar::caught_signals::~caught_signals() {
 }
 
 void progress_bar::operator()(std::uint64_t done, std::uint64_t of) {
-  if (told_to_stop) throw persistence::storage_error(line_.what() + ": interrupted; nothing half-done is left");
+  if (told_to_stop) throw persistence::storage_error(line_.what() + ": interrupted; no partial result is left");
   line_.tell(done, of);
 }
 

@@ -97,9 +97,11 @@ run_command add_tree(CLI::App& app) {
   auto options = std::make_shared<tree_options>();
   auto* command = app.add_subcommand("tree", "Prints the znodes of a stopped node, or of a backup.");
   add_history_options(*command, options->of);
-  command->add_option("--at", options->at, "as it was right after this transaction (the last one)")->type_name("ZXID");
-  add_path_option(*command, options->path, "only this znode and what is below it");
-  command->add_flag("--json", options->json, "a line of JSON for each znode, with its Stat");
+  command
+      ->add_option("--at", options->at, "shows the tree right after this transaction (default: the last transaction)")
+      ->type_name("ZXID");
+  add_path_option(*command, options->path, "only this znode and its descendants");
+  command->add_flag("--json", options->json, "prints one line of JSON for each znode, with its Stat");
   return [options] { return tree_command(*options); };
 }
 
@@ -107,14 +109,14 @@ run_command add_diff(CLI::App& app) {
   auto options = std::make_shared<diff_options>();
   auto* command =
       app.add_subcommand("diff",
-                         "Compares the znodes of two stopped nodes or directories of backups, or of one at two\n"
-                         "times: DIR@ZXID. Exit code 1 if they differ.");
+                         "Compares the znodes of two stopped nodes or backup repositories, or of two points in time\n"
+                         "(DIR@ZXID). Exit code 1 if they differ.");
   command
       ->add_option("before", options->before,
-                   "a data-dir, or what `troupe tree --repository` takes; DIR@0xZXID: as it was then")
+                   "a data-dir or a backup repository; append @0xZXID for an earlier point in time")
       ->required();
-  command->add_option("after", options->after, "another one")->required();
-  add_path_option(*command, options->path, "only this znode and what is below it");
+  command->add_option("after", options->after, "the data to compare with, in the same form")->required();
+  add_path_option(*command, options->path, "only this znode and its descendants");
   add_access_options(*command, options->access.config);
   return [options] { return diff_command(*options); };
 }

@@ -79,8 +79,9 @@ void take_setting(const std::string& setting, ensemble_plan& plan) {
   const std::string key = setting.substr(0, equals);
   const std::string value = setting.substr(equals + 1);
   if (std::find(keys_of_up.begin(), keys_of_up.end(), key) != keys_of_up.end()) {
-    throw usage_error("--set=" + key +
-                      ": each node has its own; --base-port, --peer-base-port and --actor-base-port choose ports");
+    throw usage_error(
+        "--set=" + key +
+        ": this key differs for each node; --base-port, --peer-base-port and --actor-base-port choose ports");
   }
   if (key != "actor-port" && key != "http-port") {
     plan.settings.push_back(key + " = " + value);
@@ -152,7 +153,7 @@ std::string last_words(const std::filesystem::path& log) {
   line = first == std::string::npos ? "" : line.substr(first, line.find('\n') - first);
   const std::string program = "troupe: ";
   if (line.starts_with(program)) line.erase(0, program.size());
-  return line.empty() ? "it said nothing" : line;
+  return line.empty() ? "its server log is empty" : line;
 }
 
 class starter {
@@ -279,7 +280,7 @@ int up_command(const up_options& options) {
   const bool any_failed = s.report_failed();
   if (!good) {
     s.report_all();
-    complain("no quorum serves; `troupe down --dir=" + options.directory.string() + "` stops what runs");
+    complain("no quorum serves; `troupe down --dir=" + options.directory.string() + "` stops the running nodes");
     return 1;
   }
   print_other_ports(std::cout, nodes);
@@ -294,28 +295,31 @@ run_command add_up(CLI::App& app) {
   auto* command =
       app.add_subcommand("up",
                          "Starts an ensemble on this machine in the background, waits until it serves, and\n"
-                         "prints its connect string as the last line. On an existing directory: starts what\n"
-                         "does not run, with the data that is there.");
-  command->add_option("--dir", options->directory, "where configuration, data, log and pid of each node are kept")
+                         "prints its connect string as the last line. In an existing directory, restarts the\n"
+                         "stopped nodes with their data.");
+  command
+      ->add_option("--dir", options->directory,
+                   "directory for the configuration, data, server log and pid file of each node")
       ->type_name("DIR")
       ->required();
-  command->add_option("--nodes", options->nodes, "how many (a new ensemble: 3)")->type_name("N");
+  command->add_option("--nodes", options->nodes, "number of nodes (default for a new ensemble: 3)")->type_name("N");
   command
-      ->add_option("--base-port", options->base_port, "client port of node 1; the others follow (a new ensemble: 2181)")
+      ->add_option("--base-port", options->base_port,
+                   "client port of node 1; the other nodes use the next ports (default for a new ensemble: 2181)")
       ->type_name("P");
   command
       ->add_option("--actor-base-port", options->actor_base_port,
-                   "likewise for clients that are actors (a new ensemble: 1000 above --base-port; 0: they have none)")
+                   "actor port of node 1 in a new ensemble (default: --base-port + 1000; 0 disables actor ports)")
       ->type_name("P");
   command
       ->add_option("--peer-base-port", options->peer_base_port,
-                   "likewise for peers (a new ensemble: 500 above --base-port)")
+                   "peer port of node 1 in a new ensemble (default: --base-port + 500)")
       ->type_name("P");
   command->add_flag("--next-free", options->next_free,
                     "a new ensemble takes the next base port whose ports are all free");
   command
       ->add_option("--set", options->settings,
-                   "for a new ensemble: a line of group [troupe], such as tick=500ms; repeatable")
+                   "sets a configuration key of a new ensemble, such as tick=500ms; repeatable")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
   return [options] {

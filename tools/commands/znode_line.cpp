@@ -27,7 +27,7 @@ std::int32_t permissions_of(const std::string& text) {
   std::int32_t out = 0;
   for (const char letter : text) {
     const auto bit = zk::parse_permission(letter);
-    if (!bit) throw std::runtime_error("perms has '" + std::string(1, letter) + "'; known are cdrwa");
+    if (!bit) throw std::runtime_error("perms has '" + std::string(1, letter) + "'; the valid letters are cdrwa");
     out |= *bit;
   }
   return out;
@@ -60,7 +60,7 @@ znode_line parse_znode(std::string_view text) {
     const auto in = json::parse(text);
     znode_line out;
     out.path = in.at("path").get<std::string>();
-    if (!tree::valid_path(out.path)) throw std::runtime_error("'" + out.path + "' is no valid path");
+    if (!tree::valid_path(out.path)) throw std::runtime_error("'" + out.path + "' is not a valid path");
     if (in.contains("base64"))
       out.data = decoded_data(in.at("base64").get<std::string>());
     else if (!in.at("data").is_null())
@@ -73,7 +73,7 @@ znode_line parse_znode(std::string_view text) {
     out.sequence = sequence_of(in);
     return out;
   } catch (const json::exception& e) {
-    throw std::runtime_error(std::string("is no znode in JSON: ") + e.what());
+    throw std::runtime_error(std::string("is not a znode in JSON: ") + e.what());
   }
 }
 

@@ -30,7 +30,7 @@ std::string what_is_there(const std::string& path, znodes& nodes) {
         return first + parent + " has " + std::to_string(stat->num_children) + " other children";
       const auto found = nodes.list(parent);
       if (std::binary_search(found.names.begin(), found.names.end(), name_of(missing))) return "";
-      return first + parent + (found.names.empty() ? " is there, and has no children" : " has " + some_of(found.names));
+      return first + parent + (found.names.empty() ? " exists, and has no children" : " has " + some_of(found.names));
     } catch (const refusal& e) {
       if (e.code != zk::err::no_node || parent == "/") return "";
       missing = parent;
@@ -47,7 +47,7 @@ std::string who_may(const std::string& path, znodes& nodes) {
                    zk::permissions_text(entry.perms);
       return "ACL of " + place + ": " + entries + ". " + text;
     } catch (const refusal& e) {  // of what is not there yet, the parent decides
-      if (e.code != zk::err::no_node) return "Its ACL may not be seen either. " + text;
+      if (e.code != zk::err::no_node) return "This session may not read its ACL either. " + text;
     }
   return text;
 }
@@ -64,7 +64,7 @@ std::string advice_for(const refusal& refused, znodes& nodes) try {
       return who_may(path, nodes);
     case zk::err::bad_version:
       if (const auto stat = nodes.exists(path))
-        return "Its data have version " + std::to_string(stat->version) + " now, its ACL " +
+        return "Its data has version " + std::to_string(stat->version) + " now, its ACL " +
                std::to_string(stat->aversion);
       return "";
     case zk::err::not_empty:
@@ -74,11 +74,11 @@ std::string advice_for(const refusal& refused, znodes& nodes) try {
     case zk::err::node_exists:
       return "set " + path + " changes its data";
     case zk::err::not_read_only:
-      return "This server has lost its quorum: it only reads until enough of the others are back";
+      return "This server has lost its quorum: it is read-only until a quorum is back";
     case zk::err::system_error:
-      return "Troupe answers so when the ensemble lacks disk space or memory: `troupe why` tells which";
+      return "Troupe returns this error when the ensemble lacks disk space or memory: see `troupe why`";
     case zk::err::unimplemented:
-      return "This server does not know the request";
+      return "This server does not support the request";
     default:
       return "";
   }
@@ -88,14 +88,13 @@ std::string advice_for(const refusal& refused, znodes& nodes) try {
 
 std::string advice_for(const connection_lost& lost) {
   const std::string text = lost.what();
-  if (text == "Not connected") return "connect begins another session";
+  if (text == "Not connected") return "connect starts a new session";
   if (text.ends_with(unknown_outcome))
-    return "Look before you repeat it: get, stat and ls work as soon as a server is there";
+    return "Check the outcome before you retry: get, stat and ls work as soon as a server is available";
   if (text.find("closed the connection") != std::string::npos)
-    return "A server that closes at once has no quorum yet, or any more: are enough of the others up? Its answer to "
-           "srvr tells "
-           "(echo srvr | nc HOST PORT)";
-  return "Does a node run there? -server HOST:PORT,... names others";
+    return "A server that closes the connection immediately has no quorum. Check that enough nodes are running (echo "
+           "srvr | nc HOST PORT)";
+  return "Check that a node runs at this address, or choose other servers with -server HOST:PORT,...";
 }
 
 }  // namespace troupe::tools::cli

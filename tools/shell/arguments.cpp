@@ -100,7 +100,7 @@ arguments::arguments(const words& command, std::string_view options) {
         at < name.size() && at + 1 < name.size() && takes_value(options, name.substr(at, 1)) == true;
     if (at < name.size() && !last_has_value) {
       if (!is_number(word))
-        throw command_error("Unrecognized option: " + word, "Data that begin with - stand behind --");
+        throw command_error("Unrecognized option: " + word, "Put -- before data that begins with -");
       given_.push_back(word);
       continue;
     }

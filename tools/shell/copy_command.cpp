@@ -20,8 +20,8 @@ void copy_one(shell& in, const std::string& from, const std::string& to) {
   auto found = in.nodes().get(from);
   auto acl = in.nodes().acl(from).first;
   if (!is_complete(acl))
-    throw command_error("Insufficient permission : " + from + ": its ACL cannot be read whole",
-                        "addauth with an identity that may administer it");
+    throw command_error("Insufficient permission : " + from + ": its complete ACL cannot be read",
+                        "Use addauth with an identity that has the ADMIN permission");
   std::optional<std::string> data;
   if (!found.null) data = std::move(found.data);
   in.nodes().create({.path = to, .data = std::move(data), .acl = std::move(acl)});

@@ -26,7 +26,7 @@ void delete_paths(znodes& nodes, const std::vector<std::string>& parents_first, 
 
 void delete_subtree(shell& in, const std::string& path, std::size_t at_once) {
   check_path(path);
-  if (path == "/") throw command_error("the root cannot be deleted", "Name what is below it: ls /");
+  if (path == "/") throw command_error("the root cannot be deleted", "Delete its children instead; ls / lists them");
   const auto paths = paths_of(in.nodes(), path);
   try {
     delete_paths(in.nodes(), paths, at_once);
@@ -59,8 +59,8 @@ void rm(shell& in, const arguments& given) {
       const auto below = paths_of(in.nodes(), path).size() - 1;
       const auto what = path + (below == 0 ? "" : " and " + std::to_string(below) + " znodes below it");
       if (!in.options().terminal)
-        throw command_error("rm -r asks first, and nobody is there to answer: " + what,
-                            "-f deletes without a question");
+        throw command_error("rm -r needs confirmation, but the input is not a terminal: " + what,
+                            "-f deletes without confirmation");
       if (!in.confirm("Delete " + what + "?")) throw command_error(path + " stays");
     }
     delete_subtree(in, path, 1'000);

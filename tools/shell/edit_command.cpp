@@ -51,7 +51,7 @@ void run_editor(shell& in, const std::string& file) {
       ::usleep(50'000);
     }
   if (status != 0)
-    throw command_error("the editor failed: " + editor(), "EDITOR names another one. The text is in " + file);
+    throw command_error("the editor failed: " + editor(), "Set EDITOR to use another editor. The text is in " + file);
 }
 
 }  // namespace
@@ -76,7 +76,7 @@ void edit(shell& in, const arguments& given) {
   if (!before.ends_with('\n') && after.ends_with('\n')) after.pop_back();
   if (after == before) {
     ::unlink(file.c_str());
-    return in.json() ? in.say_json({{"path", path}, {"changed", false}}) : in.warn(path + " stays as it is");
+    return in.json() ? in.say_json({{"path", path}, {"changed", false}}) : in.warn(path + " is unchanged");
   }
   try {
     if (version) {

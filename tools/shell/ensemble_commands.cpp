@@ -43,7 +43,8 @@ std::string members_of(const std::string& file) {
     if (begin == std::string::npos || line.find_first_not_of(" \t\xEF\xBB\xBF") != begin) continue;
     members += (members.empty() ? "" : ",") + line.substr(begin);
   }
-  if (members.empty()) throw command_error(file + " names no servers", "A line for each: server.1=HOST:2888:3888;2181");
+  if (members.empty())
+    throw command_error(file + " names no servers", "Write one line for each server: server.1=HOST:2888:3888;2181");
   return members;
 }
 

@@ -79,7 +79,7 @@ void get(shell& in, const arguments& given) {
   } else if (in.options().terminal && !is_text(found.data)) {
     // As it is, it might turn the terminal into something else.
     in.say(hex_dump(found.data));
-    in.advise("no text: -o FILE saves it");
+    in.advise("binary data: -o FILE saves it");
   } else {
     in.say(found.data);
   }

@@ -59,7 +59,7 @@ void quit(shell& in, const arguments&) {
 void help(shell& in, const arguments& given) {
   if (given.count() > 0) {
     const auto* found = find_command(given[0]);
-    if (found == nullptr) throw command_error("Command not found: " + given[0], "help names all commands", 127);
+    if (found == nullptr) throw command_error("Command not found: " + given[0], "help lists all commands", 127);
     in.say(std::string(found->name) + " " + found->usage + "\n  " + found->help);
     return;
   }

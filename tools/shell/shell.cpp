@@ -73,7 +73,7 @@ void shell::run(const words& given) {
   try {
     const auto* found = find_command(command[0]);
     if (options_.like_zkcli && (found == nullptr || found->run == help)) warn(zkcli_usage());
-    if (found == nullptr) throw command_error("Command not found: " + command[0], "help names all commands", 127);
+    if (found == nullptr) throw command_error("Command not found: " + command[0], "help lists all commands", 127);
     if (found->run == quit) exit_code_ = before;  // of the command before
     arguments with(command, found->options);
     if (!options_.like_zkcli && found->run != create) with.forgive_slash();  // there, a number may stand behind it

@@ -107,7 +107,8 @@ void find(shell& in, const arguments& given) {
     left.erase(left.begin(), left.begin() + static_cast<std::ptrdiff_t>(count));
     read_data();
   }
-  if (hidden > 0) in.advise(std::to_string(hidden) + " znodes may not be read, nor what is below them");
+  if (hidden > 0)
+    in.advise(std::to_string(hidden) + " znodes may not be read, and were skipped with their descendants");
 }
 
 }  // namespace troupe::tools::cli

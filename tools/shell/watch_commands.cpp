@@ -25,7 +25,8 @@ class standing_watch {
       stays_ = false;
     }
     if (!stays_ && recursive)
-      throw command_error("this server tells only of single znodes", "Without -r it works: watch " + path);
+      throw command_error("this server does not support recursive watches",
+                          "Watch a single znode instead: watch " + path);
     if (!stays_) set_again();
     in.take_events = [this](const watch_event& event) { events.push_back(event); };
   }

@@ -79,7 +79,7 @@ void set(shell& in, const arguments& given) {
       version = static_cast<std::int32_t>(to_number(given[version_at], "the version", -1, most));
     } catch (const command_error& e) {
       throw command_error(e.what(),
-                          "Data with spaces need quotes: set " + path + " \"" + data + " " + given[version_at] + "\"");
+                          "Data with spaces needs quotes: set " + path + " \"" + data + " " + given[version_at] + "\"");
     }
   }
   const auto stat = in.nodes().set(path, data, version);

@@ -29,8 +29,8 @@ void check(const item& i, std::uint32_t number) {
   };
   if (i.getAction() > action::DELETE) wrong("this action is unknown");
   if (i.getAbsent() && (i.getAction() == action::SET || i.getAction() == action::DELETE))
-    wrong("what is absent cannot be set or deleted");
-  if (i.hasData() && i.hasText()) wrong("data and text at once");
+    wrong("a znode that is expected to be absent cannot be set or deleted");
+  if (i.hasData() && i.hasText()) wrong("data and text cannot both be set");
 }
 
 class bulk_update final : public typed_request_type<wire::BulkUpdateRequest, wire::BulkUpdateReply> {

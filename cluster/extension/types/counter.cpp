@@ -20,7 +20,7 @@ std::int64_t parse(CounterRequest::Form form, const std::string& path, std::stri
   std::int64_t value = 0;
   auto [end, code] = std::from_chars(data.data(), data.data() + data.size(), value);
   if (code == std::errc{} && end == data.data() + data.size()) return value;
-  throw request_failed(err::bad_arguments, path + " does not hold a whole number of 64 bits");
+  throw request_failed(err::bad_arguments, path + " does not hold a 64-bit integer");
 }
 
 std::string print(CounterRequest::Form form, std::int64_t value) {
@@ -43,7 +43,7 @@ class counter final : public typed_request_type<CounterRequest, wire::CounterRep
     bool sets = true;
     if (request.isAdd()) {
       if (__builtin_add_overflow(before, request.getAdd(), &after))
-        throw request_failed(err::bad_arguments, path + " would leave the range of 64 bits");
+        throw request_failed(err::bad_arguments, path + " would overflow 64 bits");
     } else if (auto wanted = request.getCompareAndSet(); wanted.getExpected() == before) {
       after = wanted.getValue();
     } else {

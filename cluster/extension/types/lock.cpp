@@ -50,7 +50,7 @@ class lock final : public typed_request_type<wire::LockRequest, wire::LockReply>
   void handle(wire::LockRequest::Reader request, wire::LockReply::Builder reply, request_context& tree) override {
     std::string path = request.getPath(), name = request.getName();
     if (name.empty() || name.find('/') != name.npos)
-      throw request_failed(err::bad_arguments, "'" + name + "' is no beginning of an entry's name");
+      throw request_failed(err::bad_arguments, "'" + name + "' is not a valid prefix for an entry's name");
     std::vector<contender> line;
     bool there = tree.exists(path);
     if (there) line = line_at(tree, path);

@@ -105,11 +105,12 @@ TEST_CASE("actors of one's own are read with what their types want to know, and 
 TEST_CASE("actors that are not named, not of a type, or named alike are refused") {
   CHECK(contains(complaint("actors = \"audit\""), "'actors' must be a list of maps"));
   CHECK(contains(complaint("actors = [\"audit\"]"), "one entry is \"audit\""));
-  CHECK(contains(complaint("actors = [{name = \"a\"}]"), "one lacks it"));
-  CHECK(contains(complaint("actors = [{type = \"a\"}]"), "one lacks it"));
+  CHECK(contains(complaint("actors = [{name = \"a\"}]"), "this entry is incomplete"));
+  CHECK(contains(complaint("actors = [{type = \"a\"}]"), "this entry is incomplete"));
   CHECK(contains(complaint("actors = [{name = \"a b\", type = \"t\"}]"), "not \"a b\""));
   CHECK(contains(complaint("actors = [{name = 7, type = \"t\"}]"), "not 7"));
-  CHECK(contains(complaint("actors = [{name = \"a\", type = \"t\"}, {name = \"a\", type = \"u\"}]"), "\"a\" is twice"));
+  CHECK(contains(complaint("actors = [{name = \"a\", type = \"t\"}, {name = \"a\", type = \"u\"}]"),
+                 "\"a\" appears twice"));
 }
 
 TEST_CASE("members are read with their roles and weights, and our own address among them is where we listen") {
@@ -153,11 +154,12 @@ TEST_CASE("a value of the wrong type is refused whatever the type of the key") {
 
 TEST_CASE("members that make no ensemble are refused") {
   CHECK(contains(complaint("members = [{id = 1}]"), "member 1 has none"));
-  CHECK(contains(complaint("members = [{address = \"a:1\"}]"), "one has none"));
+  CHECK(contains(complaint("members = [{address = \"a:1\"}]"), "this entry has none"));
   CHECK(contains(complaint("members = [{id = 1, address = \"a\"}]"), "not \"a\""));
   CHECK(contains(complaint("members = [{id = 1, address = \"a:1\", rank = 1}]"), "'rank' is unknown"));
-  CHECK(contains(complaint("members = [{id = 1, address = \"a:1\"}, {id = 1, address = \"b:1\"}]"), "1 is twice"));
-  CHECK(contains(complaint("members = [{id = 1, address = \"a:1\"}, {id = 2, address = \"a:1\"}]"), "a:1 is twice"));
+  CHECK(contains(complaint("members = [{id = 1, address = \"a:1\"}, {id = 1, address = \"b:1\"}]"), "1 appears twice"));
+  CHECK(
+      contains(complaint("members = [{id = 1, address = \"a:1\"}, {id = 2, address = \"a:1\"}]"), "a:1 appears twice"));
   CHECK(contains(complaint("members = [{id = 2, address = \"a:1\"}]"), "lacks this node's own id 1"));
   CHECK(contains(complaint("members = [{id = 1, address = \"a:1\", role = \"observer\"}]"), "no voter"));
   CHECK(contains(complaint("peer-address = \"127.0.0.1:3181\""), "'members' is missing"));
@@ -166,8 +168,9 @@ TEST_CASE("members that make no ensemble are refused") {
 TEST_CASE("keys that contradict each other are refused") {
   CHECK(contains(complaint("min-session-timeout = 50s"), "must not exceed"));
   CHECK(contains(complaint("ping-interval = 4s"), "less than half of 'sync-timeout'"));
-  CHECK(contains(complaint("link-timeout = 1s"), "less than half of 'link-timeout'"));
-  CHECK(contains(complaint("client-port = 5\nactor-port = 5"), "actor clients and others cannot share the address"));
+  CHECK(contains(complaint("peer-timeout = 1s"), "less than half of 'peer-timeout'"));
+  CHECK(contains(complaint("client-port = 5\nactor-port = 5"),
+                 "actor clients and ZooKeeper clients cannot share the address"));
   CHECK(contains(complaint("actor-port = 5\nactor-address = \"a\"\n"
                            "members = [{id = 1, address = \"a:5\"}, {id = 2, address = \"b:1\"}]"),
                  "actor clients and peers cannot share the address a:5"));
@@ -193,7 +196,8 @@ TEST_CASE("a syntax error is told with its line") {
   CHECK(contains(complaint("tick = = 1"), "node.conf:3: syntax error at column"));
   for (const auto* line : {"min-free-space = 50GiB", "pid-file = /run/x", "console = yes\ntick = 1s"}) {
     CHECK(contains(complaint(line), "node.conf:3: syntax error at column"));
-    CHECK(contains(complaint(line), "; only numbers, times such as 500ms, true and false stand without double quotes"));
+    CHECK(contains(complaint(line),
+                   "; every value except numbers, durations such as 500ms, true and false needs double quotes"));
   }
 }
 
@@ -383,7 +387,7 @@ TEST_CASE("preflight names a data directory that cannot be made, and every other
   const auto errors = preflight(c, 0);
   REQUIRE(errors.size() == 2);
   CHECK(contains(errors[0], "no-such-host.invalid"));
-  CHECK(contains(errors[1], "cannot be made or written: Not a directory"));
+  CHECK(contains(errors[1], "cannot be created or written: Not a directory"));
 
   c.client_address = "127.0.0.1";
   c.client_port = 0;  // any

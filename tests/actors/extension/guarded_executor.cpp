@@ -120,7 +120,7 @@ TEST_CASE_FIXTURE(fixture, "a handler that loops without a look at the tree cost
   for (int i = 0; i < 3; ++i) {
     auto out = run("loops");
     CHECK(out.error == err::system_error);
-    CHECK(out.text == "request type 'loops' is suspended: a request of it still runs");
+    CHECK(out.text == "request type 'loops' is suspended: an earlier request is still running");
     CHECK(run("other").text == "fine");
   }
   CHECK(executor->stuck() == 1);

@@ -78,7 +78,7 @@ struct fixture : feed_fixture {
   /// Asks until it is there again.
   msg::outcome ask_until_there(const std::string& message) {
     for (;;)
-      if (auto o = ask(message); o.body != "actor 'it' has ended and is not there at the moment") return o;
+      if (auto o = ask(message); o.body != "actor 'it' has ended and has not been restarted yet") return o;
   }
 
   node_actor_types types;
@@ -143,10 +143,10 @@ TEST_CASE_FIXTURE(fixture,
   start("silent");
   auto o = ask("x");
   CHECK(o.error == zk::err::no_node);
-  CHECK(o.body == "no actor 'it' of this node may be asked");
+  CHECK(o.body == "no actor 'it' of this node accepts requests");
   o = ask("x", "other");
   CHECK(o.error == zk::err::no_node);
-  CHECK(o.body == "no actor 'other' of this node may be asked");
+  CHECK(o.body == "no actor 'other' of this node accepts requests");
 }
 
 TEST_CASE_FIXTURE(fixture, "an error of the actor is its caller's, with its text") {

@@ -14,7 +14,7 @@ node_config node_1_of(const std::string& other_host) {
 
 TEST_CASE("a node whose own name means loopback is told that members on other machines cannot reach it") {
   const auto warning = warning_of_loopback(node_1_of("zoo2"), {"127.0.1.1"});
-  CHECK(warning.find("listens for them at 127.0.1.1 only, which is what zoo1 means") != std::string::npos);
+  CHECK(warning.find("listens for them at 127.0.1.1 only, which is what zoo1 resolves to") != std::string::npos);
   CHECK(warning.find("set peer-address = \"0.0.0.0:2681\"") != std::string::npos);
   CHECK_FALSE(warning_of_loopback(node_1_of("10.0.0.2"), {"::1", "127.0.0.1"}).empty());
 }
@@ -30,9 +30,9 @@ TEST_CASE("loopback is right where all members are on one machine, and beside an
 TEST_CASE("a port for peers that others reach is warned of until every node must show the ensemble's secret") {
   auto c = node_1_of("zoo2");
   CHECK(warning_of_open_links(c, {"127.0.0.1", "::1"}).empty());
-  CHECK(warning_of_open_links(c, {"::"}).find("give all nodes a link-secret") != std::string::npos);
+  CHECK(warning_of_open_links(c, {"::"}).find("give all nodes a peer-secret") != std::string::npos);
   c.link_secret = "file", c.link_secret_required = false;
-  CHECK(warning_of_open_links(c, {"::"}).find("take out link-secret-required") != std::string::npos);
+  CHECK(warning_of_open_links(c, {"::"}).find("remove peer-secret-required") != std::string::npos);
   c.link_secret_required = true;
   CHECK(warning_of_open_links(c, {"::"}).empty());
 }

@@ -67,8 +67,8 @@ TEST_CASE_FIXTURE(fixture, "a counter that was not as expected is not made eithe
 
 TEST_CASE_FIXTURE(fixture, "the counter leaves alone what is no number, and does not wrap") {
   make("/c", "x"), make("/max", "9223372036854775807"), make("/i", "1234567"), make("/empty");
-  CHECK(why("counter", "{'path':'/c','add':1}") == "/c does not hold a whole number of 64 bits");
-  CHECK(why("counter", "{'path':'/max','add':1}") == "/max would leave the range of 64 bits");
+  CHECK(why("counter", "{'path':'/c','add':1}") == "/c does not hold a 64-bit integer");
+  CHECK(why("counter", "{'path':'/max','add':1}") == "/max would overflow 64 bits");
   CHECK(why("counter", "{'path':'/i','add':1,'form':'i64'}") == "/i holds 7 bytes, not 8");
   CHECK(ask("counter", "{'path':'/max','add':'-9223372036854775807'}").starts_with("{'value':'0'"));
   CHECK(ask("counter", "{'path':'/empty','add':3,'form':'i64'}").starts_with("{'value':'3'"));

@@ -52,7 +52,7 @@ TEST_CASE("lines as people type them are understood") {
 }
 
 TEST_CASE("a line that is wrong is named") {
-  for (auto& wrong : {std::pair{"server.1=a", "is no line server.N="},
+  for (auto& wrong : {std::pair{"server.1=a", "does not have the form server.N="},
                       {"server.0=a:1:2,server.254=b:1:2", "repeats an id"},
                       {"server.300=a:1:2", "has an id that is not 0 to 255"},
                       {"server.1=a:1:2,server.1=b:1:2", "repeats an id"},
@@ -62,7 +62,7 @@ TEST_CASE("a line that is wrong is named") {
                       {"server.1=a:1:2,group.1=1,group.2=1", "has a server that is in another group"},
                       {"server.1=a:1:2,group.1=2", "there is no server 2"},
                       {"version=xyz", "has no hexadecimal number"},
-                      {"hello", "is no line server.N="}}) {
+                      {"hello", "does not have the form server.N="}}) {
     CAPTURE(wrong.first);
     CHECK(parse_lines(wrong.first).error.find(wrong.second) != std::string::npos);
   }
@@ -93,12 +93,12 @@ TEST_CASE("a line without a client address keeps the client address of the membe
 }
 
 TEST_CASE("a change that makes no sense is refused with the reason") {
-  for (auto& [wanted, why] : {std::pair<change_request, const char*>{{"", "9", ""}, "node 9 is no member"},
-                              {{"", "x", ""}, "is no id"},
-                              {{"", "", ""}, "names nobody"},
+  for (auto& [wanted, why] : {std::pair<change_request, const char*>{{"", "9", ""}, "node 9 is not a member"},
+                              {{"", "x", ""}, "is not a node id"},
+                              {{"", "", ""}, "names no joining or leaving node"},
                               {{"server.4=a:2888:1", "", ""}, "two nodes have the address a:2888"},
                               {{"", "1,2,3", ""}, "no voter would be left"},
-                              {{"server.4=d:1:1", "", "server.4=d:1:1"}, "either all members are listed"}}) {
+                              {{"server.4=d:1:1", "", "server.4=d:1:1"}, "list either all members"}}) {
     const auto next = changed(three(), wanted);
     CHECK(next.error == zk::err::bad_arguments);
     CHECK(next.why.find(why) != std::string::npos);
@@ -110,7 +110,7 @@ TEST_CASE("a leader that calls itself 0.0.0.0 is given an address before its lis
   now.members[1].address.host = "0.0.0.0";
   const auto next = changed(now, {"server.4=d:1:1", "", ""});
   CHECK(next.error == zk::err::bad_arguments);
-  CHECK(next.why.ends_with("first `troupe member address 2 HOST:2888`"));
+  CHECK(next.why.ends_with("first run `troupe member address 2 HOST:2888`"));
   CHECK(changed(now, {"server.2=b:2888:3888", "", ""}).error == zk::err::ok);
 }
 
