@@ -8,6 +8,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/config/configuration_reader.hpp"
 #include "actors/config/java_properties.hpp"
 #include "actors/config/key_reference.hpp"
 #include "actors/config/zoo_cfg_keys.hpp"
@@ -217,7 +218,7 @@ void translation::copy_flag(const std::string& from, const std::string& key) {
 
 bool translation::is_overridden(const std::string& key) const {
   return std::any_of(overrides_.begin(), overrides_.end(),
-                     [&](const std::string& line) { return line.substr(0, line.find_first_of(" =")) == key; });
+                     [&](const std::string& line) { return key_of_setting(line) == key; });
 }
 
 std::optional<std::int64_t> translation::overridden_number(const std::string& key) const {
@@ -231,7 +232,7 @@ std::optional<std::int64_t> translation::overridden_number(const std::string& ke
 bool translation::guards_closed_port(const std::string& key) const {
   const auto is_set = [&](const std::string& ours) { return settings.count(ours) != 0 || is_overridden(ours); };
   if (key.starts_with("admin.")) return !is_set("http-port");
-  return key.starts_with("ssl.") && !is_set("tls-certificate") && !is_set("link-certificate") &&
+  return key.starts_with("ssl.") && !is_set("tls-certificate") && !is_set("peer-tls-certificate") &&
          !is_set("http-certificate");
 }
 

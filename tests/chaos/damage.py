@@ -15,7 +15,7 @@ class Breach(Exception):
 FAILED_DISK = re.compile(r"Input/output error|No space left|MDB_PANIC|cannot be trusted|the disk", re.I)
 # How a node that ends in order begins its last words: the critical line of the log, or what `troupe` complains of. What
 # an exception that nobody caught makes of it is no order.
-PARTING = re.compile(r"critical stopping: |^troupe: (?!ended by an exception|SIG)")
+PARTING = re.compile(r"critical stopping: |^troupe: (?!uncaught exception|SIG)")
 # The executable's documented exit codes, but for 0.
 ORDERLY = (1, 2)
 ADVICE = "logs any corruption"
@@ -43,7 +43,7 @@ def refuses(rig, node):
     if code in ORDERLY:
         return bool(parting_words(rig, node)) or rig.logs[node].blocked_since_start
     return (-code in (signal.SIGSEGV, signal.SIGBUS, signal.SIGABRT) and ADVICE in words and rig.data(node) in words
-            and "ended by an exception" not in words)
+            and "uncaught exception" not in words)
 
 
 def spoil(rig, random, how, kind):

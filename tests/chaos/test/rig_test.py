@@ -121,7 +121,7 @@ class Ends(unittest.TestCase):
                     (False, "echo 'info node 1 looks into %s'; exit 2" % self.file),
                     (False, "echo 'troupe: %s: is damaged'; exit 66" % self.file),
                     (False, "echo 'troupe: SIGSEGV: logs any corruption'; kill -SEGV $$"),
-                    (False, "echo 'troupe: ended by an exception: %s'; echo 'troupe: SIGABRT: a file of %s, logs any "
+                    (False, "echo 'troupe: uncaught exception: %s'; echo 'troupe: SIGABRT: a file of %s, logs any "
                             "corruption'; kill -ABRT $$" % (self.file, self.rig.data(1)))]
         self.rig.spoiled.add(1)
         for good, script in refusals:

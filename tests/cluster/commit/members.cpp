@@ -93,7 +93,7 @@ TEST_CASE_FIXTURE(
   CHECK(reconfigure("", "3") == err::no_auth);
   CHECK(sign_in("token") == err::ok);
   CHECK(reconfigure("", "9") == err::bad_arguments);
-  CHECK(e.warnings.back().find("node 9 is no member") != std::string::npos);
+  CHECK(e.warnings.back().find("node 9 is not a member") != std::string::npos);
   CHECK(reconfigure("", "3", 77) == err::bad_version);
   CHECK(reconfigure("server.4=d:1:1", "") == err::new_config_no_quorum);
   client d(e);
