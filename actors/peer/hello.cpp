@@ -47,7 +47,7 @@ class first_message {
 
 /// What a stranger sent, for a line of the log: short, and nothing in it that ends the line or moves the cursor.
 std::string harmless(std::string text) {
-  if (text.size() > 64) text.resize(64);
+  if (text.size() > 128) text.resize(128);
   for (auto& c : text)
     if (c < ' ' || c > '~') c = '?';
   return text;

@@ -119,11 +119,13 @@ change checked(const zab::membership& now, change next, const std::vector<node_i
   if (!late.empty())
     return refused(zk::err::new_config_no_quorum,
                    late + " would become a voter, but is not in sync: start it, and wait until it serves");
-  if (!after.quorum(in_step))
-    return refused(zk::err::new_config_no_quorum,
-                   "the voters of the new configuration that are in sync do not form a quorum: start the missing "
-                   "nodes, then retry");
-  return next;
+  if (after.quorum(in_step)) return next;
+  std::string missing;
+  for (const auto& member : next.members)
+    if (after.votes(member.id) && !is_in_step(member.id)) missing += "node " + std::to_string(member.id) + ", ";
+  return refused(
+      zk::err::new_config_no_quorum,
+      "the voters of the new configuration that are in sync do not form a quorum: start " + missing + "then retry");
 }
 
 }  // namespace troupe::members

@@ -53,6 +53,8 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
 }
 
 stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
+  if (!view.is_serving() && view.is_mirroring())
+    return {false, "the nodes mirror ZooKeeper, and a cut-over may be in progress; check `troupe migrate status`"};
   if (!view.is_serving()) return {false, "the ensemble has no leader"};
   if (view.members.voters() == 1 && view.members.votes(id)) return {false, "it is the only voter"};
   auto others = view.voters_in_sync();

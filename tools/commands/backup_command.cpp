@@ -228,7 +228,9 @@ run_command add_backup(CLI::App& app) {
   auto* verifying = add("verify", "Runs a restore test: loads a base backup and its archived log into memory.");
   verifying->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");
   auto* pruning = add("prune", "Removes old base backups, and the archived log that only they need.");
-  pruning->add_option("--keep", options->keep, "the number of newest base backups to retain")->type_name("N");
+  pruning->add_option("--keep", options->keep, "the number of newest base backups to retain")
+      ->type_name("N")
+      ->check(CLI::Range(1, 1'000'000));
   pruning->add_option("--keep-days", options->keep_days, "also retains the base backups that are younger than this")
       ->type_name("DAYS");
   auto* initializing = add("init", "Starts a new repository in the place of one that is lost for good.");

@@ -89,6 +89,14 @@ TEST_CASE("a voter that is down costs three nodes their fault tolerance, but not
   CHECK(safe_to_stop(five.view, 1).safe);
 }
 
+TEST_CASE("during a live migration, the refusal of a stop names the command that knows more") {
+  scene s;
+  for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
+  const auto [safe, reason] = safe_to_stop(s.view, 1);
+  CHECK_FALSE(safe);
+  CHECK(reason.find("troupe migrate status") != std::string::npos);
+}
+
 TEST_CASE("a node that only the viewing node cannot reach is not down") {
   scene s;
   *s.view.find(2) = {.id = 2};
