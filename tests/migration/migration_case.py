@@ -55,11 +55,19 @@ class MigrationCase(harness.CommandTest):
                 self.assertEqual((port.server, port.connections), (server, count), "client %d has reconnected" % port.number)
 
     def assert_same_trees(self):
-        trees = []
-        for node in self.troupe.nodes:
-            client = clients.connect(self.troupe.host(node))
-            self.addCleanup(harness.close_client, client)
-            trees.append(harness.tree_through(client))
+        readers = [clients.connect(self.troupe.host(node)) for node in self.troupe.nodes]
+        for reader in readers:
+            self.addCleanup(harness.close_client, reader)
+
+        def read_without_a_write_between():
+            """The leader may still be deleting Curator's empty containers."""
+            readers[0].sync("/")
+            before = readers[0].last_zxid
+            trees = [harness.tree_through(reader) for reader in readers]
+            readers[0].sync("/")
+            return trees if readers[0].last_zxid == before else None
+
+        trees = harness.wait_until(read_without_a_write_between, "the tree is at rest")
         self.assertEqual(trees[0], trees[1])
         self.assertEqual(trees[0], trees[2])
 
@@ -78,7 +86,9 @@ class MigrationCase(harness.CommandTest):
         kinds = collections.Counter(entry["entry"] for entry in self.recorder.entries)
         self.assertEqual(kinds["expired"], 0)
         self.assertGreater(kinds["event"], 20)
-        verdict = history.judge(self.recorder.entries, map(self.zookeeper.data, self.zookeeper.nodes),
+        # A ZooKeeper server may answer a sync before it has applied a write that another server has already shown.
+        entries = self.recorder.entries_without_syncs_at(self.zookeeper.addresses)
+        verdict = history.judge(entries, map(self.zookeeper.data, self.zookeeper.nodes),
                                 map(self.troupe.data, self.troupe.nodes),
                                 os.environ.get("MIGRATION_HISTORY", self.dir / "history.jsonl"))
         print(re.sub(r"^\S+ ", "", verdict), flush=True)

@@ -151,6 +151,8 @@ class Port:
         call = next(self._recorder.calls)
         self._pending.append((call, xid, asked))
         self._record("call", call=call, asked=asked)
+        if asked["op"] == SYNC:
+            self._recorder.sync_servers[call] = self._target
 
     def _on_handshake(self, frame):
         call, _, asked = self._pending.popleft()
@@ -185,6 +187,7 @@ class Recorder:
         self.selector = selectors.DefaultSelector()
         self.calls = itertools.count(1)
         self.entries = []
+        self.sync_servers = {}  # call -> address
         self.ports = []
         self.failure = None
         self._running = True
@@ -200,6 +203,9 @@ class Recorder:
 
     def record(self, kind, client, **fields):
         self.entries.append({"entry": kind, "at_us": time.monotonic_ns() // 1000, "client": client, **fields})
+
+    def entries_without_syncs_at(self, servers):
+        return [entry for entry in self.entries if self.sync_servers.get(entry.get("call")) not in servers]
 
     def _serve(self):
         try:
