@@ -99,6 +99,7 @@ struct NodeReport {
   certificateExpiresS @43 :Int64;
 
   backups @44 :BackupStatus;  # absent: it lacks the key `backup`
+  mirrorProblem @45 :UInt8;
 }
 
 struct StatusMember {

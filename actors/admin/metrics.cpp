@@ -478,8 +478,7 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.mirror.digest_differs); }},
       {"mirror_in_doubt", kind::gauge, troupe, mirrors, "1 if the outcome of the seal is unknown",
        [](input in) { return value_of(in.stats.mirror.in_doubt); }},
-      {"mirror_zookeeper_is_back", kind::gauge, troupe, mirrors,
-       "1 if ZooKeeper has had a leader since the guided cut-over",
+      {"mirror_zookeeper_is_back", kind::gauge, troupe, mirrors, "1 if ZooKeeper has had a leader since the cut-over",
        [](input in) { return value_of(in.stats.mirror.zookeeper_is_back); }},
       // Leader
       {"leader_uptime", kind::gauge, zookeeper, leader, "Time since this node became the leader (ms)",

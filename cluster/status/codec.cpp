@@ -194,6 +194,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setHttpAddress(address_text(from.http_address).c_str());
   to.setHttpTls(from.http_tls);
   to.setUptimeMs(from.uptime_ms);
+  to.setMirrorProblem(static_cast<std::uint8_t>(from.mirror));
   write_replication(to, from);
   write_load(to, from);
   to.setCertificateExpiresS(from.certificate_expires_s);
@@ -213,6 +214,7 @@ node_report read(wire::NodeReport::Reader from) {
   to.http_address = read_address(from.getHttpAddress());
   to.http_tls = from.getHttpTls();
   to.uptime_ms = read_amount(from.getUptimeMs());
+  to.mirror = read_enum(from.getMirrorProblem(), mirror_problem::zookeeper_is_back);
   read_replication(from, to);
   read_load(from, to);
   to.certificate_expires_s = std::min(read_amount(from.getCertificateExpiresS()), year_10000_s);

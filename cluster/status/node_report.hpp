@@ -17,6 +17,9 @@ namespace troupe::status {
 /// The numbers of the enumerations in this file are those of schema/status.capnp.
 enum class node_role : std::uint8_t { unknown, looking, leader, follower, observer, standalone, read_only, mirror };
 
+/// The gravest problem of a node's live migration from ZooKeeper.
+enum class mirror_problem : std::uint8_t { none, not_in_sync, digest_differs, zookeeper_is_back };
+
 /// A learner as its leader sees it.
 enum class sync_state : std::uint8_t { unknown, catching_up, copying, in_sync, lagging };
 
@@ -71,7 +74,7 @@ struct node_report {
   std::string
       release{};  ///< "0.3.0"; empty: the report was made from `srvr` and `mntr`, and has only role, zxid and sessions
   level_t known_level = first_level;
-  level_t max_level = 0;  ///< the key max-level; 0: not set
+  level_t max_level = 0;  ///< the key max-feature-level; 0: not set
   level_t ensemble_level = first_level;
   deployment deployed{};
   endpoint client_address{};
@@ -91,6 +94,7 @@ struct node_report {
   std::vector<learner_report> learners{};  ///< of a leader
   zxid_t learners_compared_to = 0;         ///< the end of the leader's log when `learners` was taken
   bool members_file_differs = false;       ///< `members` in its configuration file is not the ensemble's membership
+  mirror_problem mirror = mirror_problem::none;
 
   // ---- load and resources
   std::uint64_t connections = 0;

@@ -10,6 +10,7 @@ namespace troupe::status {
 void diagnose_quorum(const ensemble_view&, std::vector<finding>&);
 void diagnose_resources(const ensemble_view&, std::vector<finding>&);
 void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
+void diagnose_mirror(const ensemble_view&, std::vector<finding>&);
 void diagnose_backups(const ensemble_view&, std::vector<finding>&);
 
 /// A node on which commands for the whole ensemble can run: the viewing node, or else one that has reported.

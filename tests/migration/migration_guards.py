@@ -50,6 +50,7 @@ class Guards(MigrationCase):
         writer.create("/mirrored")
         self.troupe.start()
         self.troupe.wait_until_ready()
+        self.troupe.wait_for_finding("mirror-not-in-sync", exit_code=0, present=False)
         self.assertIn("session 0x%x" % writer.client_id[0], self.troupe.migrate("status", "--zookeeper=" + self.zookeeper.connect))
         self.assert_fails(harness.run("migrate", "check", "--zookeeper=" + self.troupe.connect), 1, "is a Troupe node")
 
@@ -80,6 +81,7 @@ class Guards(MigrationCase):
                           "Do not start ZooKeeper again")
         self.troupe.start()
         self.troupe.wait_for_status("searching  ", count=3)
+        self.troupe.wait_for_finding("mirror-not-in-sync", exit_code=1)
         self.assert_fails(self.troupe.attempt("cutover", "--guided", "--wait=0"), 1, "stopped already, add --zookeeper-data")
         self.assert_fails(self.guided(data(leader)), 2, "1 of ZooKeeper's 3 voters")
         no_voter = shutil.copytree(data(lagging), self.dir / "no-voter")
@@ -96,6 +98,7 @@ class Guards(MigrationCase):
 
         self.zookeeper.start(leader, follower)
         self.troupe.wait_for_status("ZooKeeper has had a leader since the cut-over")
+        self.troupe.wait_for_finding("zookeeper-is-back", exit_code=0)
         self.passed = True
 
     def make_certificates(self):

@@ -49,5 +49,12 @@ class MirrorNodes(harness.Ensemble):
         """They are in sync, or have all taken over."""
         return self.migrate("status", "--wait=%d" % seconds)
 
+    def wait_for_finding(self, finding, exit_code, present=True):
+        def is_reported():
+            code, out, _ = harness.run("status", "--json", "--server=" + self.connect)
+            return code == exit_code and (finding in out) == present
+
+        harness.wait_until(is_reported, "troupe status %s %s" % ("lists" if present else "drops", finding), pause_s=0.2)
+
     def wait_for_status(self, text, count=1):
         harness.wait_until(lambda: self.attempt("status")[1].count(text) >= count, "the status shows " + text, pause_s=0.1)

@@ -36,8 +36,10 @@ constexpr auto watch_interval = std::chrono::seconds(2);
 /// A leader that has just lost its followers still reports that it leads.
 bool quorum_serves(const status::ensemble_view& view) {
   std::vector<node_id> serving;
-  for (const auto& node : view.nodes)
+  for (const auto& node : view.nodes) {
+    if (node.report && node.report->mirror == status::mirror_problem::not_in_sync) continue;
     if (!view.is_down(node.id) && view.role_of(node.id) != status::node_role::looking) serving.push_back(node.id);
+  }
   return (view.is_serving() || view.is_mirroring()) && view.members.quorum(serving);
 }
 

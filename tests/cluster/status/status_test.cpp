@@ -89,6 +89,16 @@ TEST_CASE("a voter that is down costs three nodes their fault tolerance, but not
   CHECK(safe_to_stop(five.view, 1).safe);
 }
 
+TEST_CASE("each problem of a live migration is a finding") {
+  scene s;
+  s.report(2).mirror = mirror_problem::zookeeper_is_back;
+  CHECK(s.ids() == names{"zookeeper-is-back"});
+  for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
+  s.report(2).mirror = mirror_problem::not_in_sync;
+  s.report(3).mirror = mirror_problem::digest_differs;
+  CHECK(s.ids() == names{"mirror-differs", "mirror-not-in-sync"});
+}
+
 TEST_CASE("during a live migration, the refusal of a stop names the command that knows more") {
   scene s;
   for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
