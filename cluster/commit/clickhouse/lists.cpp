@@ -59,7 +59,8 @@ err collect_children(const reading& asked, const list_request& request, const tr
     jute::writer stats(out.stats);
     if (request.with_stats) zk::write(stats, stat);
     if (request.with_data) jute::writer(out.data).buffer(data);
-    if (out.names.size() + out.stats.size() + out.data.size() > max_multi_read_bytes) error = err::quota_exceeded;
+    if (out.names.size() + out.stats.size() + out.data.size() > asked.who.multi_read_limit_bytes)
+      error = err::quota_exceeded;
   });
   return error;
 }
@@ -117,7 +118,7 @@ err read_list_recursive(reading& asked, jute::reader& body) {
   std::vector<const tree::znode*> parents{top};
   std::string paths;
   std::uint32_t count = 0;
-  const auto is_full = [&] { return count == limit || paths.size() > max_multi_read_bytes; };
+  const auto is_full = [&] { return count == limit || paths.size() > asked.who.multi_read_limit_bytes; };
   for (std::size_t next = 0; next < parents.size() && !is_full(); ++next) {
     auto child_path = prefix_of_children(asked.db.path_of(*parents[next]));
     const auto prefix_size = child_path.size();
@@ -131,7 +132,7 @@ err read_list_recursive(reading& asked, jute::reader& body) {
       if (asked.db.child_count(*child) != 0) parents.push_back(child);
     });
   }
-  if (paths.size() > max_multi_read_bytes) return err::quota_exceeded;
+  if (paths.size() > asked.who.multi_read_limit_bytes) return err::quota_exceeded;
   write_vector(asked.out, static_cast<std::int32_t>(count), paths);
   return err::ok;
 }

@@ -56,6 +56,7 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
     if (op == zk::op::add_watch || op == zk::op::set_watches2) connections_.mark_persistent_watcher(client);
     reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
     reader.traffic = &replica_.traffic();
+    reader.multi_read_limit_bytes = std::min(max_multi_read_bytes, settings_.max_step_bytes);
     if (settings_.clickhouse_keeper) {
       if (op == zk::op::get_data && is_keeper_path(jute::reader(body).ustring())) client.is_clickhouse = true;
       reader.keeper = &keeper_.at_level(replica_.db().level());

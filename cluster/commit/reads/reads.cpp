@@ -195,7 +195,7 @@ err multi_read(reading& asked, jute::reader& body) {
       asked.stream.bytes.resize(begin);
       write_failed_read(asked, op, error);
     }
-    if (asked.stream.bytes.size() - asked.frame > max_multi_read_bytes) return err::quota_exceeded;
+    if (asked.stream.bytes.size() - asked.frame > asked.who.multi_read_limit_bytes) return err::quota_exceeded;
   }
   write_multi_header(asked.out, -1, true, -1);
   return err::ok;

@@ -11,6 +11,9 @@
 
 namespace troupe::commit {
 
+/// A multiRead whose reply grows past this is refused (QUOTAEXCEEDED): a request of a megabyte could ask for terabytes.
+inline constexpr std::size_t max_multi_read_bytes = std::size_t{64} << 20;
+
 struct reader_of_znodes {
   conn_id conn = 0;
   std::span<const zk::id> creds;
@@ -20,6 +23,7 @@ struct reader_of_znodes {
       nullptr;  ///< has the znodes below /keeper; null: ClickHouse's extensions are not announced
   bool is_clickhouse = false;
   namespace_traffic* traffic = nullptr;
+  std::size_t multi_read_limit_bytes = max_multi_read_bytes;  ///< lower on a node with little memory
 };
 
 /// One read in progress: its reply is written behind the frame's header, and cut back to an error if it fails.
@@ -52,9 +56,6 @@ zk::err who_am_i(reading&, jute::reader& body);
 /// Several getData and getChildren at one state. Each has its own result or error. With ClickHouse's extensions also
 /// exists and the other lists, and with watches.
 zk::err multi_read(reading&, jute::reader& body);
-
-/// A multiRead whose reply grows past this is refused (QUOTAEXCEEDED): a request of a megabyte could ask for terabytes.
-inline constexpr std::size_t max_multi_read_bytes = std::size_t{64} << 20;
 
 /// Answers one request: appends the watches that it leaves, then its reply, so that the stream holds both at the same
 /// position in the order of changes. A read leaves a watch only if it succeeds; exists of a missing znode, which waits
