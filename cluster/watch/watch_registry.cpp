@@ -101,9 +101,17 @@ void watch_registry::identify(conn_id id, std::shared_ptr<const tree::credential
   auto& c = connections_[number_of(id)];
   c.creds = std::move(creds);
   if (tenants_.empty()) return;
-  count_for_tenants(c, -1);
-  c.tenants = tenants_.membership_of(c.creds.get());
-  count_for_tenants(c, 1);
+  auto next = tenants_.membership_of(c.creds.get());
+  // The counts of subtrees take a pass over all watches, and change only if the client becomes a superuser.
+  const bool changes_subtrees = next.is_exempt != c.tenants.is_exempt;
+  const auto watches = std::int64_t{c.watches[0].size()} + c.watches[lasting].size();
+  const auto count_watches = [&](std::int64_t sign) {
+    if (changes_subtrees) return count_for_tenants(c, sign);
+    tenants_.count(c.tenants, {}, sign * watches);
+  };
+  count_watches(-1);
+  c.tenants = std::move(next);
+  count_watches(1);
 }
 
 void watch_registry::set_tenant_limits(const commit::tenant_limits& limits) {
@@ -118,6 +126,7 @@ void watch_registry::set_tenant_limits(const commit::tenant_limits& limits) {
 void watch_registry::count_for_tenants(const connection& c, std::int64_t sign) {
   for (std::size_t kind = 0; kind < 2; ++kind) {
     if (tenants_.has_subtrees()) {
+      count_work(c.watches[kind].size());
       c.watches[kind].for_each([&](std::uint32_t k) { tenants_.count(c.tenants, paths_[kind][k / 2].path(), sign); });
     } else {
       tenants_.count(c.tenants, {}, sign * static_cast<std::int64_t>(c.watches[kind].size()));

@@ -8,7 +8,8 @@ import urllib.request
 import harness
 from kazoo.security import make_digest_acl, make_digest_acl_credential
 from raw_client import (
-    AUTH, AUTH_XID, CREATE, EXISTS, GET_DATA, PING, PING_XID, SET_DATA, Closed, RawClient, create_body, path_and_watch, string)
+    AUTH, AUTH_XID, CREATE, EXISTS, GET_DATA, PING, PING_XID, SET_DATA, SET_WATCHES, SET_WATCHES_XID, Closed, RawClient,
+    create_body, path_and_watch, string, strings)
 
 SUPERUSER = "super:secret"
 NO_AUTH = -102
@@ -99,6 +100,40 @@ class TenantLimits(harness.EnsembleTest):
 
         self.assertEqual(self.limit("remove", "digest:slow")[0], 0)
         self.assertEqual(self.replies(slow, 1000), [(xid, 0) for xid in xids[1:]])
+
+    def test_a_request_of_two_busy_tenants_gets_its_turn(self):
+        owner = self.connect()
+        owner.request(CREATE, create_body("/of-user", bytes(70_000)))
+        owner.request(CREATE, create_body("/of-subtree", bytes(70_000)))
+        self.set_limit("digest:busy", "--bytes=100000B")
+        self.set_limit("/of-subtree", "--bytes=100000B")
+        user, anybody, both = self.connect("busy:x"), self.connect(), self.connect("busy:x")
+        # Both tenants get tokens every 0.7 s. This request puts half of that time between them.
+        user.request(EXISTS, path_and_watch("/" + "x" * 35_000))
+        for _ in range(50):
+            user.send_request(GET_DATA, path_and_watch("/of-user"))
+            anybody.send_request(GET_DATA, path_and_watch("/of-subtree"))
+        self.ensemble.wait_for(lambda: self.metric("throttled_connections") == 2, "both tenants are over their rates")
+        error, _, served_at = both.reply(both.send_request(EXISTS, path_and_watch("/of-subtree")))
+        self.assertEqual(error, 0)
+        for tenant in ("digest:busy", "/of-subtree"):
+            self.assertEqual(self.limit("remove", tenant)[0], 0)
+        for flooder in (user, anybody):
+            last_zxid = next(zxid for xid, zxid, _, _ in iter(flooder.receive, None) if xid == flooder.xid)
+            self.assertGreater(last_zxid, served_at, "the request waited for the end of a flood")
+
+    def test_logins_move_the_watches_of_a_connection_to_its_new_tenants_in_constant_work(self):
+        self.set_limit("/many", "--watches=10000")
+        self.set_limit("digest:late", "--watches=5001")
+        client = self.connect()
+        paths = ["/many/%d" % i for i in range(5000)]
+        client.request(SET_WATCHES, bytes(8) + strings([]) + strings(paths) + strings([]), SET_WATCHES_XID)
+        harness.four_letter_word(self.ensemble.address(1), "srst")
+        for login in ("late:x", "other:x"):
+            client.request(AUTH, bytes(4) + string("digest") + string(login), AUTH_XID)
+        client.request(EXISTS, path_and_watch("/last", True))
+        self.assertLess(self.metric("largest_step_work"), len(paths))
+        self.assertRaises(Closed, client.request, EXISTS, path_and_watch("/too-many", True))
 
     def test_throttled_requests_do_not_fill_max_outstanding(self):
         self.set_limit("/throttled", "--requests=1")

@@ -72,6 +72,16 @@ void tenant_accounts::charge(const connection& client, zk::op op, std::string_vi
   take(tenants_of(client, op, body), requests, bytes);
 }
 
+void tenant_accounts::charge_available(tenant_numbers& unpaid, std::uint64_t bytes, std::int64_t now_ms) {
+  std::erase_if(unpaid, [&](std::uint16_t tenant) {
+    auto& payer = accounts_[tenant];
+    if (!payer.has_tokens(now_ms)) return false;
+    payer.requests.take(1);
+    payer.bytes.take(bytes);
+    return true;
+  });
+}
+
 void tenant_accounts::count_delay(const connection& client, zk::op op, std::string_view body, std::int64_t now_ms) {
   for (const auto tenant : tenants_of(client, op, body)) {
     if (!accounts_[tenant].has_tokens(now_ms)) ++accounts_[tenant].status.delayed_requests;

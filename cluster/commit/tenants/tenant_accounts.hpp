@@ -29,6 +29,11 @@ class tenant_accounts {
   /// Charges the request to all its tenants, unless one of them is over a rate.
   bool try_charge(const connection&, zk::op, std::string_view body, std::int64_t now_ms);
   void charge(const connection&, zk::op, std::string_view body, std::uint64_t requests, std::uint64_t bytes);
+  /// The result is valid until the next call, and its numbers until set_limits.
+  const tenant_numbers& tenants_of(const connection&, zk::op, std::string_view body);
+  void take(const tenant_numbers&, std::uint64_t requests, std::uint64_t bytes);
+  /// Charges one request to those of the tenants that are within their rates, and removes them from the list.
+  void charge_available(tenant_numbers& unpaid, std::uint64_t bytes, std::int64_t now_ms);
   /// Counts the request as delayed for each of its tenants that is over a rate.
   void count_delay(const connection&, zk::op, std::string_view body, std::int64_t now_ms);
 
@@ -47,10 +52,6 @@ class tenant_accounts {
     tenant_numbers tenants;
     bool is_exempt = false;
   };
-
-  /// Valid until the next call.
-  const tenant_numbers& tenants_of(const connection&, zk::op, std::string_view body);
-  void take(const tenant_numbers&, std::uint64_t requests, std::uint64_t bytes);
 
   tenant_matcher matcher_;
   std::vector<account> accounts_;

@@ -35,21 +35,34 @@ framed_request request_in(std::string_view frame) {
 bool throttle::admit_limited(connection& client, std::string_view frame, effects& fx) {
   const bool is_throttled = held_.contains(client.id);
   if (is_throttled && request_in(frame).op == zk::op::ping) return true;
-  const auto result = is_throttled ? verdict::wait : judge(client, frame, false, fx);
+  const auto result = is_throttled ? verdict::wait : judge(client, frame, nullptr, fx);
   if (result == verdict::wait) hold(client, frame, fx);
   return result == verdict::pass;
 }
 
-throttle::verdict throttle::judge(connection& client, std::string_view frame, bool is_overdue, effects& fx) {
+throttle::verdict throttle::judge(connection& client, std::string_view frame, held_frames* held, effects& fx) {
   auto& accounts = meters_.accounts;
   const auto [op, body] = request_in(frame);
   // A client logs in before it is judged, so that a superuser gets in from an address that is at its limit.
   if (accounts.empty() || op == zk::op::auth || op == zk::op::sasl || op == zk::op::close_session) return verdict::pass;
   if (!enroll(client, fx)) return verdict::closed;
-  if (op == zk::op::ping || accounts.try_charge(client, op, body, clock_.wall_ms())) return verdict::pass;
-  if (!is_overdue) return verdict::wait;
-  accounts.charge(client, op, body, 1, body.size());
-  return verdict::pass;
+  if (op == zk::op::ping) return verdict::pass;
+  const bool is_charged = held ? charge_held(client, *held) : accounts.try_charge(client, op, body, clock_.wall_ms());
+  return is_charged ? verdict::pass : verdict::wait;
+}
+
+/// Each tenant is charged as soon as its rate allows, because two busy tenants may never have tokens at the same time.
+/// The list also saves parsing a large multi again in every round.
+bool throttle::charge_held(const connection& client, held_frames& held) {
+  auto& accounts = meters_.accounts;
+  const auto [op, body] = request_in(held.frames.front());
+  auto& unpaid = held.unpaid ? *held.unpaid : held.unpaid.emplace(accounts.tenants_of(client, op, body));
+  accounts.charge_available(unpaid, body.size(), clock_.wall_ms());
+  const bool is_overdue = on_actor_port(client.id) && clock_.uptime_ms() - held.waits_since_ms >=
+                                                          sessions_.timeout_ms_of(client) / actor_reply_divisor;
+  if (!is_overdue) return unpaid.empty();
+  accounts.take(unpaid, 1, body.size());
+  return true;
 }
 
 bool throttle::enroll(connection& client, effects& fx) {
@@ -103,14 +116,12 @@ throttle::verdict throttle::release_one(conn_id id, effects& fx) {
   if (entry == held_.end()) return verdict::closed;
   auto& held = entry->second;
   auto* client = connections_.find(id);
-  const bool is_overdue =
-      client && on_actor_port(id) &&
-      clock_.uptime_ms() - held.waits_since_ms >= sessions_.timeout_ms_of(*client) / actor_reply_divisor;
-  const auto result = client ? judge(*client, held.frames.front(), is_overdue, fx) : verdict::closed;
+  const auto result = client ? judge(*client, held.frames.front(), &held, fx) : verdict::closed;
   if (result == verdict::closed) held_.erase(entry);
   if (result != verdict::pass) return result;
   const auto frame = std::move(held.frames.front());
   held.frames.pop_front();
+  held.unpaid.reset();
   held.bytes -= frame.size();
   held.waits_since_ms = clock_.uptime_ms();
   if (held.frames.empty()) {
@@ -145,6 +156,7 @@ void throttle::update_limits(effects& fx) {
   auto limits = source_.poll(replica_.db(), fx.log);
   if (!limits) return;
   meters_.accounts.set_limits(*limits, clock_.wall_ms());
+  for (auto& [id, held] : held_) held.unpaid.reset();
   fx.limits = std::move(limits);
   if (meters_.accounts.empty()) return;
   // Connections that are open already stay, even beyond a new limit.

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -54,11 +55,15 @@ class throttle {
   struct held_frames {
     std::deque<std::string> frames;
     std::size_t bytes = 0;
-    std::int64_t waits_since_ms = 0;  ///< uptime, for the first frame
+    std::int64_t waits_since_ms = 0;       ///< uptime, for the first frame
+    std::optional<tenant_numbers> unpaid;  ///< tenants not yet charged for the first frame; unset before its first turn
   };
 
   bool admit_limited(connection&, std::string_view frame, effects&);
-  verdict judge(connection&, std::string_view frame, bool is_overdue, effects&);
+  /// `held` is null for a frame that has just arrived.
+  verdict judge(connection&, std::string_view frame, held_frames* held, effects&);
+  /// True if all tenants of the first held frame have now been charged.
+  bool charge_held(const connection&, held_frames&);
   bool enroll(connection&, effects&);
   void hold(connection&, std::string_view frame, effects&);
   void release_due(effects&);
