@@ -81,6 +81,17 @@ class flow_control {
     if (others_.waits && !port_is_full(without_reserve())) load_->wake_waiting(thread_);
   }
 
+  // ---- The node's memory
+
+  /// Input and output may each take a third of the memory that everything else leaves, and always two full frames.
+  void fit_to_free_memory(std::size_t free_bytes) {
+    const auto fitted = [&](std::size_t configured, std::size_t held) {
+      return std::min(configured, std::max(free_bytes / 3 + held / 3, 2 * opts_.max_frame));
+    };
+    input_limit_ = fitted(opts_.max_partial_total, input_bytes() + others_.partial);
+    output_limit_ = fitted(opts_.max_output_total, total_output());
+  }
+
   // ---- Decisions
 
   /// A part of the limits over all connections is reserved for connections with few requests, so that these are still
@@ -111,7 +122,7 @@ class flow_control {
            conn.unsent() <= opts_.pause_output / 2 && conn.expected_output() <= opts_.max_expected_output / 2;
   }
 
-  bool exceeds_input_limit() const { return input_bytes() + others_.partial > opts_.max_partial_total; }
+  bool exceeds_input_limit() const { return input_bytes() + others_.partial > input_limit_; }
 
   /// Whether the other threads hold less unfinished input than this one does, on average.
   bool has_most_input() const { return !load_ || input_bytes() * (load_->threads() - 1) >= others_.partial; }
@@ -123,15 +134,37 @@ class flow_control {
     return throttled_bytes_ > own_.partial ? 0 : conn.in.size();
   }
 
-  bool exceeds_output_limit(const connection& conn) const {
-    const auto one_reply = std::min(conn.largest, conn.unsent());
-    if (conn.unsent() - one_reply > opts_.max_output) return true;
-    const auto total = own_.unsent - one_reply + others_.unsent;
-    if (total <= opts_.max_output_total) return false;
-    // Thousands of connections may each keep one large reply and stay below pause_output.
-    const bool is_far_past = total > opts_.max_output_total + opts_.max_output_total / 2;
-    return conn.unsent() > (is_far_past ? opts_.pause_output / 16 : opts_.pause_output);
+  /// The limits on output do not count one reply, which may have any size.
+  static std::size_t largest_unsent_reply(const connection& conn) { return std::min(conn.largest, conn.unsent()); }
+
+  bool exceeds_own_output_limit(const connection& conn) const {
+    return conn.unsent() - largest_unsent_reply(conn) > opts_.max_output;
   }
+
+  bool exceeds_total_output_limit(std::size_t exempt_bytes) const {
+    return total_output() > output_limit_ + exempt_bytes;
+  }
+
+  /// Whether this connection or others have to be closed, now that its output has grown.
+  bool exceeds_output_limit(const connection& conn) const {
+    if (exceeds_own_output_limit(conn)) return true;
+    const auto one_reply = largest_unsent_reply(conn);
+    if (!exceeds_total_output_limit(one_reply)) return false;
+    // Thousands of connections may each keep one large reply and stay below pause_output.
+    const bool is_far_past = exceeds_total_output_limit(one_reply + output_limit_ / 2);
+    return conn.unsent() > (is_far_past ? negligible_output() : opts_.pause_output);
+  }
+
+  /// Connections are closed until the output is a little below its limit, so that the next reply does not pass it again.
+  bool has_room_for_output(std::size_t exempt_bytes) const {
+    return total_output() + output_limit_ / reserve_divisor <= output_limit_ + exempt_bytes;
+  }
+
+  /// Whether the other threads hold less output than this one does, on average.
+  bool has_most_output() const { return !load_ || own_.unsent * (load_->threads() - 1) >= others_.unsent; }
+
+  /// A connection with no more output than this is never closed for the limit over all connections.
+  std::size_t negligible_output() const { return opts_.pause_output / 16; }
 
  private:
   static constexpr std::size_t reserve_divisor = 16;
@@ -146,6 +179,7 @@ class flow_control {
     return conn.throttled ? throttled_bytes_ : own_.outstanding_bytes;
   }
   std::size_t input_bytes() const { return own_.partial + throttled_bytes_; }
+  std::size_t total_output() const { return own_.unsent + others_.unsent; }
 
   request_limit limit_of(const connection& conn) const {
     if (conn.throttled) return {opts_.max_throttled, opts_.max_throttled_bytes};
@@ -176,6 +210,8 @@ class flow_control {
   client_numbers& counters_;
   const std::size_t thread_;
   const std::shared_ptr<port_load> load_;
+  std::size_t input_limit_ = opts_.max_partial_total;
+  std::size_t output_limit_ = opts_.max_output_total;
   held_for_clients own_;
   held_for_clients others_;  ///< as they last reported
   std::size_t throttled_bytes_ = 0;

@@ -115,6 +115,15 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     connections_.expire(now_ms);
     answer_unread_pings(reader_.keep_paused_sessions_alive());
     connections_.release_idle_buffers();
+    flow_.fit_to_free_memory(free_memory_bytes());
+    writer_.close_stalled_readers();
+  }
+
+  /// Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
+  std::size_t free_memory_bytes() const {
+    const std::uint64_t limit = port_.stats.resources.restored_watch_limit_bytes;
+    const std::uint64_t used = port_.stats.resources.watch_bytes;
+    return limit > used ? limit - used : 0;
   }
 
   /// A throttled connection may get no reply for a long time, and its client would take the node for dead. ZooKeeper's

@@ -1,5 +1,7 @@
 #include "actors/gateway/reply_writer.hpp"
 
+#include <spdlog/fmt/fmt.h>
+
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <cerrno>
@@ -12,7 +14,7 @@ namespace {
 using phase = connection::phase;
 
 constexpr std::size_t kept_output = 256 << 10;  ///< an empty buffer with more capacity than this is released
-constexpr const char* too_much_output = "does not read its replies";
+constexpr std::int64_t stalled_after_ms = 2'000;
 
 }  // namespace
 
@@ -59,9 +61,7 @@ void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const 
     if (item.close) {
       connections_.close_after_flush(*conn);
     } else if (flow_.exceeds_output_limit(*conn)) {
-      flush(*conn);  // the socket may have room
-      conn = connections_.find(item.conn);
-      if (conn && flow_.exceeds_output_limit(*conn)) connections_.refuse(*conn, too_much_output);
+      enforce_output_limits(item.conn);
     }
   }
 }
@@ -102,12 +102,49 @@ void reply_writer::write_collected_frames(connection& conn) {
     conn.translator->write_frame(conn.out);
     on_output_added(conn, conn.out.size() - size_before);
     if (!flow_.exceeds_output_limit(conn)) continue;
-    flush(conn);  // the socket may have room
+    enforce_output_limits(id);
     if (!connections_.find(id)) return;
-    if (conn.state == phase::open && flow_.exceeds_output_limit(conn))
-      return connections_.refuse(conn, too_much_output);
   }
   conn.translator->forget_collected();  // those are views into a delivery that is about to be freed
+}
+
+/// The connection whose output has grown past the limit over all connections is often not the cause.
+void reply_writer::enforce_output_limits(conn_id grown) {
+  flush_scheduled();  // the sockets may have room
+  auto* conn = connections_.find(grown);
+  if (!conn || conn->state != phase::open || !flow_.exceeds_output_limit(*conn)) return;
+  if (flow_.exceeds_own_output_limit(*conn))
+    return connections_.refuse(
+        *conn, fmt::format("the client does not read its replies: {} KiB are unread, and the limit is {} KiB",
+                           conn->unsent() >> 10, port_.opts.max_output >> 10));
+  if (!flow_.has_most_output()) return close_for_total_output(*conn);
+  const auto exempt_bytes = flow_control::largest_unsent_reply(*conn);
+  for (const auto id : backlogs_.worst_first(connections_.table(), port_.loop.now_ms())) {
+    if (id == grown || flow_.has_room_for_output(exempt_bytes)) break;
+    close_for_total_output(*connections_.find(id));
+  }
+  if (flow_.exceeds_output_limit(*conn)) close_for_total_output(*conn);
+}
+
+void reply_writer::close_stalled_readers() {
+  backlogs_.forget_closed(connections_.table());
+  if (!flow_.exceeds_total_output_limit(0)) return;
+  const auto now_ms = port_.loop.now_ms();
+  for (const auto id : backlogs_.worst_first(connections_.table(), now_ms)) {
+    if (backlogs_.stalled_for_ms(id, now_ms) < stalled_after_ms) continue;
+    auto* conn = connections_.find(id);
+    if (!conn || flow_.has_room_for_output(flow_control::largest_unsent_reply(*conn))) continue;
+    flush(*conn);  // on a slow link, the socket has room long before epoll reports it
+    conn = connections_.find(id);
+    if (conn && backlogs_.stalled_for_ms(id, now_ms) >= stalled_after_ms) close_for_total_output(*conn);
+  }
+}
+
+void reply_writer::close_for_total_output(connection& conn) {
+  connections_.refuse(conn,
+                      fmt::format("the client does not read its replies: {} KiB are unread, and the memory for all "
+                                  "unread replies is full; check the client, or raise `memory`",
+                                  conn.unsent() >> 10));
 }
 
 void reply_writer::flush_scheduled() {
@@ -122,6 +159,7 @@ void reply_writer::flush_scheduled() {
 }
 
 void reply_writer::flush(connection& conn) {
+  const auto unsent_before = conn.unsent();
   while (conn.unsent() != 0) {
     const auto sent = conn.send_some();
     if (sent < 0) {
@@ -133,6 +171,7 @@ void reply_writer::flush(connection& conn) {
     flow_.remove_output(static_cast<std::size_t>(sent));
     port_.counters.bytes_sent = port_.counters.bytes_sent + static_cast<std::uint64_t>(sent);
   }
+  backlogs_.on_flushed(conn, conn.unsent() != unsent_before, port_.loop.now_ms());
   if (conn.unsent() == 0) {
     conn.out.clear();
     conn.out_at = 0;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/gateway/connection_manager.hpp"
+#include "actors/gateway/output_backlogs.hpp"
 #include "actors/gateway/request_reader.hpp"
 #include "actors/gateway/request_tracker.hpp"
 
@@ -22,12 +23,16 @@ class reply_writer {
   void deliver(const std::string& bytes, const items&);
   void flush(connection&);
   void flush_scheduled();
+  /// At each tick. Output can pass its limit without a reply on this thread: the limit shrinks, or another thread adds.
+  void close_stalled_readers();
 
  private:
   void deliver_to_zookeeper_clients(const std::string& bytes, const items&);
   void deliver_to_actor_clients(const std::string& bytes, const items&);
   void write_collected_frames(connection&);
   void on_output_added(connection&, std::size_t bytes);
+  void enforce_output_limits(conn_id grown);
+  void close_for_total_output(connection&);
   void count_sent(connection&);
 
   port_context& port_;
@@ -35,6 +40,7 @@ class reply_writer {
   connection_manager& connections_;
   request_reader& reader_;
   request_tracker tracker_;
+  output_backlogs backlogs_{flow_.negligible_output()};
   // These are members only to keep their capacity.
   std::vector<conn_id> flushing_;
   std::vector<conn_id> collecting_;  ///< actor clients whose translators hold items of the current delivery

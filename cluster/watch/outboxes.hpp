@@ -30,6 +30,8 @@ class outboxes {
   /// Takes the items of connections that have an outbox out of the batch, from item number `first` on.
   /// `in_burst`: every connection that gets an event gets an outbox.
   void divert(delivery_batch&, std::size_t first, bool in_burst);
+  /// Closes the connections that lag most until the outboxes fit their limit, and the node's free memory.
+  void enforce_limit(std::size_t free_memory_bytes, delivery_batch&);
   bool can_send() const { return !ready_.empty(); }
   /// Gives the next frames to connections whose gateway has passed on the last ones.
   void send(const work_budget&, delivery_batch&);

@@ -26,7 +26,7 @@ constexpr std::ptrdiff_t max_shared_recent = 4'096;
 
 void push(delivery_batch& out, conn_id conn, std::size_t at, std::size_t size, bool is_reply) {
   if (at + size > std::numeric_limits<std::uint32_t>::max())
-    throw std::logic_error("a delivery batch of " + std::to_string(at + size) + " bytes; 4 GiB is the most");
+    throw std::logic_error("a delivery batch of " + std::to_string(at + size) + " bytes; the limit is 4 GiB");
   out.items.push_back({conn, static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(size), is_reply});
   out.items.back().was_held = is_reply;
   count_work(1 + work_of_bytes(size));

@@ -92,7 +92,7 @@ struct watch_notifier::impl {
       append_event(out_.bytes, what_, zxid_, path_);
       if (out_.bytes.size() > std::numeric_limits<std::uint32_t>::max())
         throw std::logic_error("a delivery batch of " + std::to_string(out_.bytes.size()) +
-                               " bytes; 4 GiB is the most");
+                               " bytes; the limit is 4 GiB");
       at_ = static_cast<std::uint32_t>(at);
       size_ = static_cast<std::uint32_t>(out_.bytes.size() - at);
     }
@@ -231,11 +231,19 @@ struct watch_notifier::impl {
     if (backlog.empty()) steps_behind = 0;
   }
 
+  /// Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
+  std::size_t free_memory_bytes() const {
+    return memory.restored_bytes - std::min(memory.restored_bytes, registry.memory_bytes());
+  }
+
   /// The last stage for the items from number `first` on.
   void pass_on(delivery_batch& out, std::size_t first) {
     refuse_overflown();
     const bool in_burst = steps_behind > limits.steps_before_burst;
-    if (first < out.items.size() && (in_burst || !bursts.empty())) bursts.divert(out, first, in_burst);
+    if (first < out.items.size() && (in_burst || !bursts.empty())) {
+      bursts.divert(out, first, in_burst);
+      bursts.enforce_limit(free_memory_bytes(), out);
+    }
     for (const auto conn : ended) bursts.drop(conn);
     ended.clear();
   }
@@ -315,7 +323,7 @@ void watch_notifier::step(stream_batch&& in, delivery_batch& out) {
       out.bytes.append(in.bytes);
     }
     if (out.bytes.size() > std::numeric_limits<std::uint32_t>::max())
-      throw std::logic_error("a delivery batch of " + std::to_string(out.bytes.size()) + " bytes; 4 GiB is the most");
+      throw std::logic_error("a delivery batch of " + std::to_string(out.bytes.size()) + " bytes; the limit is 4 GiB");
     if (out.items.capacity() < out.items.size() + in.items.size())
       out.items.reserve(std::max(out.items.size() + in.items.size(), out.items.capacity() * 2));
     for (; next < in.items.size() && !m.budget.is_spent(); ++next)

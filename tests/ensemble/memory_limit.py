@@ -1,6 +1,9 @@
-"""Znodes and watches cannot grow past `memory`, while reads, deletes and sessions go on. Only one follower has a small limit."""
+"""Znodes and watches cannot grow past `memory`, while reads, deletes and sessions go on. Nor can the buffers of clients."""
 
 import re
+import select
+import socket
+import struct
 
 import harness
 import raw_client as raw
@@ -9,10 +12,14 @@ from kazoo.exceptions import SystemZookeeperError
 
 MIB = 1 << 20
 LIMIT = 64 * MIB
-SYSTEM_ERROR, NO_NODE = -1, -101
+SYSTEM_ERROR, NO_NODE, QUOTA_EXCEEDED = -1, -101, -125
+MULTI_READ, ADD_WATCH = 22, 106
+EPHEMERAL, RECURSIVE = 1, 1
 
 
 class MemoryLimit(harness.EnsembleTest):
+    """Only one follower has a small limit."""
+
     processes = True
     settings = {"ballast": "false"}
 
@@ -88,6 +95,71 @@ class MemoryLimit(harness.EnsembleTest):
         self.assertEqual(set(removal.commit()), {True})
         client.create("/again", value)
         wait_until(lambda: self.metric("memory_state") == 0, "the warning ends")
+
+
+def multi_body(op, bodies):
+    return b"".join(struct.pack(">i?i", op, False, -1) + body for body in bodies) + struct.pack(">i?i", -1, True, -1)
+
+
+class ClientBuffers(harness.EnsembleTest):
+    """The client port of this node may hold 12.8 MiB of unread replies."""
+
+    processes = True
+    size = 1
+    settings = {"ballast": "false", "memory": '"128MiB"', "max-session-timeout": "600s", "io-threads": "1"}
+
+    def setUp(self):
+        self.writer = self.connect()
+        self.writer.request(raw.CREATE, raw.create_body("/megabyte", bytes(1_000_000)))
+
+    def connect(self):
+        client = raw.RawClient(self.ensemble.address(1), timeout_s=harness.PATIENCE_S)
+        self.addCleanup(client.socket.close)
+        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 64 << 10)
+        client.connect(timeout_ms=600_000)
+        return client
+
+    def is_connected(self, client):
+        return "sid=%#x," % client.session in harness.four_letter_word(self.ensemble.address(1), "cons", harness.PATIENCE_S)
+
+    def ask_for(self, megabytes):
+        """A new client whose reply has begun to arrive. The kernel's buffers take up to 4 MiB of it."""
+        client = self.connect()
+        client.send_request(MULTI_READ, multi_body(raw.GET_DATA, [raw.path_and_watch("/megabyte")] * megabytes))
+        select.select([client.socket], [], [], harness.PATIENCE_S)
+        return client
+
+    def test_1_a_multi_read_may_take_an_eighth_of_the_memory(self):
+        self.assertEqual(self.ask_for(17).reply(1)[0], QUOTA_EXCEEDED)
+        self.assertEqual(self.ask_for(16).reply(1)[0], 0)
+
+    def test_2_clients_that_do_not_read_are_closed_instead_of_one_that_reads(self):
+        stalled = [self.ask_for(8) for _ in range(6)]
+        self.assertEqual(self.ask_for(7).reply(1)[0], 0)
+        self.assertFalse(self.is_connected(stalled[0]))
+
+    def test_3_stalled_watchers_are_closed_before_their_events_fill_the_memory(self):
+        owner = self.connect()
+        owner.request(raw.CREATE, raw.create_body("/burst"))
+        paths = ["/burst/%d%s" % (i, "x" * 10_000) for i in range(600)]
+        for first in range(0, len(paths), 50):
+            creates = [raw.create_body(path, flags=EPHEMERAL) for path in paths[first:first + 50]]
+            owner.request(raw.MULTI, multi_body(raw.CREATE, creates))
+        watchers = [self.connect() for _ in range(30)]
+        for watcher in watchers:
+            watcher.request(ADD_WATCH, raw.string("/burst") + struct.pack(">i", RECURSIVE))
+        owner.request(raw.CLOSE)
+        path = "/burst/" + "y" * 500_000
+        for _ in range(50):
+            self.assertEqual(self.writer.request(raw.CREATE, raw.create_body(path))[0], 0)
+            self.assertEqual(self.writer.request(raw.DELETE, raw.string(path) + bytes(4))[0], 0)
+        wait_until(lambda: not self.is_connected(watchers[0]), "the watchers are closed")
+
+    def test_4_unread_replies_make_room_as_the_tree_grows(self):
+        stalled = [self.ask_for(6) for _ in range(6)]
+        while self.writer.request(raw.CREATE, raw.create_body("/n-", bytes(500_000), flags=2))[0] == 0:
+            pass
+        wait_until(lambda: not all(map(self.is_connected, stalled)), "a stalled client is closed")
 
 
 if __name__ == "__main__":
