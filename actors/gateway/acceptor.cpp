@@ -62,7 +62,7 @@ void acceptor::accept_pending() {
       const std::string reason = std::strerror(errno);
       pause_until_tick();
       if (port_.may_log_refusal())
-        spdlog::error(fmt::format("{}: cannot take connections: {}", port_.opts.port_name(), reason));
+        spdlog::error(fmt::format("{}: cannot accept connections: {}", port_.opts.port_name(), reason));
     }
     return;  // the queue is empty, or the error concerns a connection that is gone
   }

@@ -32,7 +32,7 @@ void append_frame(std::string& out, std::size_t size, F&& build) {
   out.resize(at + (header_words + segment) * word_bytes);  // zeros, as a builder wants them
   auto* begin = out.data() + at;
   if (reinterpret_cast<std::uintptr_t>(begin) % alignof(std::uint64_t))
-    throw std::logic_error("what waits for an actor client does not consist of whole words");
+    throw std::logic_error("the output for an actor client is not a multiple of 8 bytes");
   const std::uint32_t head[] = {static_cast<std::uint32_t>((1 + segment) * word_bytes), 5, 0,
                                 static_cast<std::uint32_t>(segment)};
   static_assert(sizeof head == header_words * word_bytes);
@@ -135,7 +135,7 @@ void actor_translator::write_welcome(const piece& p, std::string& out) const {
   auto session = r.i64();
   auto password = r.buffer();
   const bool read_only = !r.at_end() && r.boolean();
-  if (!r.ok()) throw std::logic_error("the answer to an actor client's Hello is no ConnectResponse");
+  if (!r.ok()) throw std::logic_error("the answer to an actor client's Hello is not a ConnectResponse");
   auto size = capnp::sizeInWords<wire::ToClient>() + capnp::sizeInWords<wire::Welcome>() + words(password.size());
   append_frame(out, size, [&](wire::ToClient::Builder to) {
     auto w = to.initWelcome();

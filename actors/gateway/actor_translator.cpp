@@ -79,14 +79,15 @@ std::string_view actor_translator::first_frame(std::string_view bytes) {
   header h;
   if (bytes.size() < sizeof h) return {};
   std::memcpy(&h, bytes.data(), sizeof h);
-  if (h.what != frame_kind || h.zero) return refuse("sent what is no frame of an actor client"), std::string_view{};
+  if (h.what != frame_kind || h.zero)
+    return refuse("sent data that is not a frame of the actor protocol"), std::string_view{};
   understood_ = true;
   // A frame with several requests may be larger than one request may be in this node.
   auto most = greeted_ ? std::max<std::size_t>(limits_.max_request, wire::MAX_BATCH_BYTES) + framing_bytes
                        : limits_.max_first_frame;
   if (h.size > most || h.size % sizeof(capnp::word)) {
-    return refuse(fmt::format("sent a frame of {} bytes: they must be whole words, at most {} bytes{}", h.size, most,
-                              greeted_ ? "" : " for the first")),
+    return refuse(fmt::format("sent a frame of {} bytes: the size must be a multiple of 8, and at most {} bytes{}",
+                              h.size, most, greeted_ ? "" : " for the first frame")),
            std::string_view{};
   }
   return bytes.size() < sizeof h + h.size ? std::string_view{} : bytes.substr(0, sizeof h + h.size);
@@ -99,7 +100,7 @@ bool actor_translator::take(std::string_view frame, conn_id conn, request_batch&
     options.traversalLimitInWords = words.get().size() + spare_words, options.nestingLimit = nesting;
     capnp::FlatArrayMessageReader reader(words.get(), options);
     auto message = reader.getRoot<wire::FromClient>();
-    if (reader.getEnd() != words.get().end()) return void(refuse("sent a frame that goes on behind its message"));
+    if (reader.getEnd() != words.get().end()) return void(refuse("sent a frame with extra bytes after its message"));
     switch (message.which()) {
       case wire::FromClient::HELLO:
         take_hello(message.getHello(), conn, out);
@@ -119,7 +120,7 @@ bool actor_translator::take(std::string_view frame, conn_id conn, request_batch&
 
 template <class Hello>
 bool actor_translator::take_hello(Hello hello, conn_id conn, request_batch& out) {
-  if (greeted_) return refuse("said Hello twice");
+  if (greeted_) return refuse("sent Hello twice");
   auto newest = hello.getVersion(), oldest = hello.getOldest();
   auto versions = [&](const char* which_side) {
     return fmt::format("{} is too old: the client speaks versions {} to {}, this node {} to {}", which_side, oldest,
@@ -146,14 +147,14 @@ template <class Requests>
 bool actor_translator::take_requests(Requests list, conn_id conn, request_batch& out) {
   if (!greeted_) return refuse("did not begin with Hello");
   if (list.size() > wire::MAX_BATCH_REQUESTS)
-    return refuse(fmt::format("sent {} requests in a frame; {} is the most", list.size(), wire::MAX_BATCH_REQUESTS));
+    return refuse(fmt::format("sent {} requests in a frame; the limit is {}", list.size(), wire::MAX_BATCH_REQUESTS));
   for (auto r : list) {
     auto call = r.getCall(), op = r.getOp();
     auto body = r.getBody();
     if (call < 1) return refuse(fmt::format("numbered a request {}: calls are from 1 to 2^31 - 1", call));
     if (!may_ask(op)) return refuse(fmt::format("asked for operation {}, which is not for clients", op));
     if (body.size() + request_header_bytes > limits_.max_request)
-      return refuse(fmt::format("sent a request of {} bytes; {} is the most that this node takes",
+      return refuse(fmt::format("sent a request of {} bytes; max-request-size is {}",
                                 body.size() + request_header_bytes, limits_.max_request));
     append(out, conn, [&](auto& w) {
       w.i32(call), w.i32(op);

@@ -6,11 +6,11 @@ namespace troupe::gateway {
 
 std::string connection_limits::refusal(const std::string& address) const {
   if (count_ >= opts_.max_connections)
-    return fmt::format("all {} connections are taken (max-connections)", opts_.max_connections);
+    return fmt::format("the port is at its limit of {} connections (max-connections)", opts_.max_connections);
   const auto found = per_address_.find(address);
   const auto from_address = found == per_address_.end() ? 0 : found->second;
   if (opts_.max_connections_per_address == 0 || from_address < opts_.max_connections_per_address) return {};
-  return fmt::format("it has {} already (max-client-connections)", from_address);
+  return fmt::format("that address already has {} connections (max-client-connections)", from_address);
 }
 
 bool connection_limits::has_room_for_word() const {

@@ -68,7 +68,8 @@ connection* connection_manager::admit(io::descriptor fd, io::peer_name peer, std
   conn->heard_ms = port_.loop.now_ms();
   if (!port_.loop.try_watch(conn->fd.get(), conn->events, conn.get())) {
     const std::string error = std::strerror(errno);
-    record_rejection(conn->peer, "the kernel cannot watch one more (" + error + "; see fs.epoll.max_user_watches)");
+    record_rejection(conn->peer,
+                     "the kernel cannot watch one more connection (" + error + "; see fs.epoll.max_user_watches)");
     return nullptr;
   }
   if (group_.is_first()) limits_.add(conn->peer.address, conn->only_word);
@@ -227,10 +228,10 @@ void connection_manager::expire(deadline_queue& queue, std::int64_t now_ms) {
     } else if (!in_handshake) {
       drop(*conn);
     } else if (conn->translator) {
-      refuse_with_reply(*conn, "sent no whole Hello in time");
+      refuse_with_reply(*conn, "did not send a complete Hello in time");
     } else {
       ++port_.stats.dashboard.handshake_timeouts;
-      refuse(*conn, "sent no whole ConnectRequest in time");
+      refuse(*conn, "did not send a complete ConnectRequest in time");
     }
   }
 }

@@ -48,7 +48,7 @@ keeper_framing::taken keeper_framing::take_handshake(std::string_view bytes, std
   jute::reader in(bytes.substr(version_size));
   has_long_xids_ = version_ != version_with_tracing || in.boolean();
   if (version_ == version_with_compression || in.boolean())
-    return {.refusal = "asked for ClickHouse's compression, which is not served: turn off use_compression"};
+    return {.refusal = "asked for ClickHouse's compression, which is not supported: turn off use_compression"};
   frame_.assign(version_size, '\0').append(bytes.substr(version_size + flags, size - version_size));
   handshake_taken_ = true;
   return {size + flags, frame_};

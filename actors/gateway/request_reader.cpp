@@ -13,7 +13,9 @@ using phase = connection::phase;
 
 constexpr std::size_t length_size = 4;        ///< of the field that precedes a frame
 constexpr std::size_t kept_input = 64 << 10;  ///< an empty buffer with more capacity than this is released
-constexpr const char* too_much_input = "all connections together sent too much that is not a whole frame";
+constexpr const char* too_much_input =
+    "the memory for unfinished requests is full, and this connection holds the most; check the client, or raise "
+    "`memory`";
 constexpr const char* too_much_throttled =
     "the requests that wait for tenants' rates take too much memory; see `troupe limit`, or raise `memory`";
 
@@ -206,7 +208,7 @@ void request_reader::count_received(connection& conn, std::size_t requests, std:
 
 void request_reader::refuse_frame(connection& conn, std::size_t frame_size) {
   if (conn.state == phase::fresh && frame_size > port_.opts.max_first_frame)
-    return connections_.refuse(conn, "its first frame is no ConnectRequest");
+    return connections_.refuse(conn, "its first frame is not a ConnectRequest");
   if (frame_size > std::numeric_limits<std::int32_t>::max())
     return connections_.refuse(conn, "sent a frame of negative length");
   connections_.refuse(
@@ -268,11 +270,10 @@ void request_reader::resume(connection& conn) {
     conn.paused = false;
     const auto paused_for_ms = port_.loop.now_ms() - conn.paused_ms;
     if (paused_for_ms >= port_.opts.slow_request_ms)
-      port_.stats.events.add(
-          recent_event::kind::session, conn.session,
-          fmt::format("was not read for {} ms: too many requests without an answer, a tenant's rate, or "
-                      "replies that its client had not taken",
-                      paused_for_ms));
+      port_.stats.events.add(recent_event::kind::session, conn.session,
+                             fmt::format("was not read for {} ms: too many outstanding requests, a tenant's rate, or "
+                                         "unread replies",
+                                         paused_for_ms));
   }
   if (!conn.in.empty()) {
     const auto id = conn.id;

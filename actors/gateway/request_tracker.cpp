@@ -108,12 +108,12 @@ void request_tracker::on_connect_response(connection& conn, jute::reader& respon
   const auto from = fmt::format("{}:{}", conn.peer.address, conn.peer.port);
   auto& events = port_.stats.events;
   if (conn.timeout_ms > 0) {
-    const char* verb = conn.asked_session != 0 ? "came back" : "began";
+    const char* verb = conn.asked_session != 0 ? "reconnected" : "began";
     events.add(recent_event::kind::session, conn.session,
                fmt::format("{} from {}, timeout {} ms", verb, from, conn.timeout_ms));
   } else if (conn.asked_session != 0) {
     events.add(recent_event::kind::session, conn.asked_session,
-               "its client came back from " + from + " and was told that the session has expired");
+               "its client reconnected from " + from + " after the session had expired");
   }
 }
 

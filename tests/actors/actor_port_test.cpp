@@ -265,7 +265,7 @@ TEST_CASE("an actor client that sends no whole Hello in time is told so") {
   auto said = half.read_all();
   auto frames = take_frames(said);
   REQUIRE(frames.size() == 1);
-  CHECK(text((*frames[0]).getRefused().getWhy()) == "sent no whole Hello in time");
+  CHECK(text((*frames[0]).getRefused().getWhy()) == "did not send a complete Hello in time");
 }
 
 TEST_CASE("an actor client with too many requests outstanding is not read until they are answered") {

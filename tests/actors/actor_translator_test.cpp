@@ -139,7 +139,7 @@ TEST_CASE("a frame that is not whole is waited for, and no longer than it may be
   }
   CHECK(f.t.first_frame(bytes + "more").size() == bytes.size());
   CHECK(fixture({1'000, 64}).take(actor_frame(std::string(72, '\0'))) ==
-        "sent a frame of 72 bytes: they must be whole words, at most 64 bytes for the first");
+        "sent a frame of 72 bytes: the size must be a multiple of 8, and at most 64 bytes for the first frame");
   auto header = [](std::uint32_t size) {
     auto out = actor_frame("");
     std::memcpy(out.data(), &size, 4);
@@ -147,7 +147,7 @@ TEST_CASE("a frame that is not whole is waited for, and no longer than it may be
   };
   CHECK(greeted(header(0xfffff + 4'096 - 7)) == "is not whole");
   CHECK(greeted(header(0xfffff + 4'096 + 1)) ==
-        "sent a frame of 1052672 bytes: they must be whole words, at most 1052671 bytes");
+        "sent a frame of 1052672 bytes: the size must be a multiple of 8, and at most 1052671 bytes");
   CHECK(greeted(header(0xffffffff)).starts_with("sent a frame of 4294967295 bytes"));
   CHECK(greeted(header(1'001)).starts_with("sent a frame of 1001 bytes"));
 }
@@ -160,20 +160,20 @@ TEST_CASE("a batch has its size even where requests must be small") {
   CHECK(f.take(requests_frame(list)).empty());
   CHECK(f.take(requests_frame({{1, get_data, std::string(1'016, 'x')}})).empty());
   CHECK(f.take(requests_frame({{1, get_data, std::string(1'017, 'x')}})) ==
-        "sent a request of 1025 bytes; 1024 is the most that this node takes");
+        "sent a request of 1025 bytes; max-request-size is 1024");
 }
 
 TEST_CASE("what does not look like a frame of an actor client is not answered") {
   for (const auto& bytes : {actor_frame("", 4), actor_frame("", 6), actor_frame("", 5, 1),
                             std::string("GET / HTTP/1.1\r\n"), std::string("\0\0\0\x2d\0\0\0\0", 8)}) {
     fixture f;
-    CHECK(f.take(bytes) == "sent what is no frame of an actor client");
+    CHECK(f.take(bytes) == "sent data that is not a frame of the actor protocol");
     CHECK_FALSE(f.t.understood());
   }
   fixture f;
   f.take(actor_frame(std::string(8, '\xff')));
   CHECK(f.t.understood());
-  CHECK(greeted(actor_frame("", 4)) == "sent what is no frame of an actor client");
+  CHECK(greeted(actor_frame("", 4)) == "sent data that is not a frame of the actor protocol");
 }
 
 TEST_CASE("of two versions that do not meet, the refusal says whose is too old") {
@@ -194,7 +194,7 @@ TEST_CASE("of two versions that do not meet, the refusal says whose is too old")
 TEST_CASE("Hello comes first and once") {
   CHECK(fixture().take(requests_frame({{1, get_data, ""}})) == "did not begin with Hello");
   CHECK(fixture().take(keep_alive_frame()) == "did not begin with Hello");
-  CHECK(greeted(hello_frame()) == "said Hello twice");
+  CHECK(greeted(hello_frame()) == "sent Hello twice");
 }
 
 TEST_CASE("calls are numbered from 1, and operations are those of clients") {
@@ -209,7 +209,7 @@ TEST_CASE("a frame has at most so many requests") {
   std::vector<asked> list(4'096, asked{1, get_data, ""});
   CHECK(greeted(requests_frame(list)).empty());
   list.push_back({1, get_data, ""});
-  CHECK(greeted(requests_frame(list)) == "sent 4097 requests in a frame; 4096 is the most");
+  CHECK(greeted(requests_frame(list)) == "sent 4097 requests in a frame; the limit is 4096");
 }
 
 TEST_CASE("requests that share one body, to become more than what was sent, are malformed") {
@@ -229,7 +229,7 @@ TEST_CASE("requests that share one body, to become more than what was sent, are 
 TEST_CASE("a message that is none is malformed, whatever is wrong with it") {
   auto good = requests_frame({{1, get_data, std::string(100, 'x')}}).substr(8);
   CHECK(greeted(actor_frame("")) == "sent a malformed message");
-  CHECK(greeted(actor_frame(good + std::string(8, '\0'))) == "sent a frame that goes on behind its message");
+  CHECK(greeted(actor_frame(good + std::string(8, '\0'))) == "sent a frame with extra bytes after its message");
   for (std::size_t cut = 8; cut < good.size(); cut += 8)
     CHECK(greeted(actor_frame(good.substr(0, cut))) == "sent a malformed message");
   auto many_segments = good;
