@@ -30,6 +30,7 @@ client::client(world& w, ports& p, history::history& h, history::client_id id, s
   hooks_.ended = [this](conn_id c) { on_ended(c); };
   wanted_timeout_ms_ = static_cast<std::int32_t>(chance_.between(200, reader_ ? 4000 : 2500));
   content_to_read_ = w.set.read_only_mode && !chance_.one_in(4);
+  linearizable_ = w.set.linearizable_clients && id_ % 2 == 1;
   if (w.set.sasl && !chance_.one_in(3)) user_ = &sasl_users[chance_.draw(sasl_users.size())];
 }
 
@@ -264,6 +265,7 @@ void client::on_connect_response(std::string_view frame) {
 }
 
 void client::begin_service() {
+  if (linearizable_) send(history::ask_for_linearizable_reads(), zk::xid_auth);
   for (auto& who : identities_) prove(who);
   set_watches_again();
 }
@@ -305,7 +307,7 @@ void client::on_reply(std::string_view frame) {
 }
 
 void client::remember_watch(const call& c, zk::err error) {
-  if (!c.asked.watch) return;
+  if (!c.asked.watch || error == zk::err::not_read_only) return;
   bool ok = error == zk::err::ok;
   if (c.asked.op == zk::op::exists)
     (ok ? data_watches_ : exist_watches_).insert(c.asked.path);

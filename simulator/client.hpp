@@ -103,6 +103,7 @@ class client {
   random_stream chance_;
   const bool reader_;
   bool content_to_read_ = false;     ///< a node without a quorum will do
+  bool linearizable_ = false;        ///< it asks for such reads on each connection
   const sasl_user* user_ = nullptr;  ///< as whom it logs in
   ports::client_side hooks_;
 

@@ -330,6 +330,7 @@ node_config ensemble::config_of(node_id id) const {
   }
   c.scrub_bytes = 4096;  // a whole log takes some seconds
   c.enforces_quotas = o.enforces_quotas;
+  c.linearizable_reads = o.linearizable_reads;
   c.local_sessions = o.local_sessions;
   c.read_only_mode = o.read_only_mode;
   c.super_digest = super_digest(o);

@@ -115,6 +115,8 @@ options random_options(std::uint64_t seed) {
   o.rare_operations = of("rare operations").one_in(3);
   o.enforces_quotas = o.rare_operations && of("enforced quotas").one_in(2);
   o.local_sessions = of("local sessions").one_in(8);
+  o.linearizable_reads = of("linearizable reads").one_in(8);
+  o.linearizable_clients = of("linearizable clients").one_in(3);
   if (of("orphans").one_in(5)) o.closing_bytes = r.between<std::size_t>(1, 200);
   if (of("step work").one_in(2))
     o.step_work = r.one_in(2) ? r.between<std::uint64_t>(1, 8) : r.between<std::uint64_t>(9, 100);

@@ -38,6 +38,8 @@ struct options {
   bool rare_operations = false;   ///< clients ask them too, and set a quota
   bool enforces_quotas = false;
   bool local_sessions = false;
+  bool linearizable_reads = false;        ///< of the nodes
+  bool linearizable_clients = false;      ///< some clients ask for such reads on their connections
   std::size_t closing_bytes = 0;          ///< a session with more of ephemerals leaves orphans; 0: as it ships
   std::uint64_t step_work = 0;            ///< the budget of one step (base/work.hpp); 0: as it ships
   std::size_t write_window_bytes = 0;     ///< beyond it the leader queues writes by session; 0: as it ships

@@ -210,6 +210,7 @@ class run_of_one_seed {
     seen_.set.orphans = world_.set.closing_bytes != 0;
     seen_.set.local_sessions = world_.set.local_sessions;
     seen_.set.enforces_quotas = world_.set.enforces_quotas;
+    seen_.set.linearizable_reads = world_.set.linearizable_reads;
     seen_.set.super_digest = super_digest(world_.set);
     claim_expiry_times();
     for (auto& r : nodes_.watch().committed()) seen_.log.push_back(history::read_transaction(r.zxid, r.payload.view()));

@@ -79,7 +79,8 @@ std::string client::any_path() {
 
 history::request client::choose() {
   if (reader_) {
-    if (chance_.one_in(3)) return choose_read();
+    // A sync before a linearizable read would hide a stale answer.
+    if (linearizable_ || world_.set.linearizable_reads || chance_.one_in(3)) return choose_read();
     history::request r;
     r.op = op::sync, r.path = any_path();
     return r;

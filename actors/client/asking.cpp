@@ -7,6 +7,7 @@
 
 #include "actors/client/codec.hpp"
 #include "actors/client/machine.hpp"
+#include "schema/linearizable_reads.hpp"
 
 namespace troupe::client {
 
@@ -49,6 +50,15 @@ request machine::make_request(std::int64_t now_ms, ticket who, kind what, zk::op
   if (!deadline_ms) deadline_ms = options_.deadline_ms;
   if (deadline_ms > 0) r.deadline_ms = now_ms + deadline_ms;
   return r;
+}
+
+/// If the connection breaks between the two replies, only the read is repeated. That is enough, because no node accepts
+/// a client that has seen a later zxid than its own.
+std::int64_t machine::add_confirmed_sync(std::int64_t now_ms, std::int64_t deadline_ms) {
+  ++last_sync_;
+  queue_.add(make_request(now_ms, nobody, kind::read, zk::op::sync, deadline_ms, last_sync_),
+             [](jute::writer& out) { out.ustring(confirmed_sync_path); });
+  return last_sync_;
 }
 
 void machine::authenticate(std::int64_t now_ms, ticket who, std::int64_t deadline_ms, add_auth a) {

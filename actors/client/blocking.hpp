@@ -19,6 +19,7 @@
 #include <variant>
 
 #include "actors/client/connections.hpp"
+#include "actors/client/replies.hpp"
 
 namespace troupe::client {
 
@@ -86,6 +87,11 @@ class blocking_client {
   /// All as of one transaction. A read that fails is returned, not thrown.
   multi_read_result read(std::vector<multi_read::operation>);
   done sync(std::string path = "/");
+  /// Sees every write that was acknowledged to any client before: `read_linearizable(client::get_data{"/a"})`.
+  template <class Read>
+  reply_to<linearizable<Read>> read_linearizable(Read what) {
+    return request<reply_to<Read>>(linearizable<Read>{std::move(what)});
+  }
 
   // ---- request types of one's own, actors inside a node
   reply call(client::call);

@@ -93,7 +93,9 @@ caf::behavior client_actor::make_behavior() {
   machine_.start(now_ms());
   return behavior_for<get_data, set_data, create, exists, get_children, remove, multi, call, ask, sync, get_acl,
                       set_acl, subscribe, unsubscribe, multi_read, count_descendants, get_ephemerals, who_am_i,
-                      add_auth, close>();
+                      add_auth, close, linearizable<get_data>, linearizable<exists>, linearizable<get_children>,
+                      linearizable<get_acl>, linearizable<count_descendants>, linearizable<get_ephemerals>,
+                      linearizable<multi_read>>();
 }
 
 void client_actor::on_exit() {
@@ -160,6 +162,12 @@ void client_actor::begin(const R& r, ticket who, std::int64_t deadline_ms) {
   } else {
     machine_.ask(now, who, kind_of(r), op_of(r), deadline_ms, [&](jute::writer& w) { encode(w, r); });
   }
+}
+
+template <class R>
+void client_actor::begin(const linearizable<R>& read, ticket who, std::int64_t deadline_ms) {
+  machine_.read_linearizable(now_ms(), who, op_of(read.request), deadline_ms,
+                             [&](jute::writer& out) { encode(out, read.request); });
 }
 
 void client_actor::on_cancel(const cancel& c) {

@@ -86,6 +86,8 @@ class client_actor final : public io::pinned_actor, public io::turn_hook, public
   void take(const R&, ticket, std::int64_t deadline_ms);
   template <class R>
   void begin(const R&, ticket, std::int64_t deadline_ms);
+  template <class R>
+  void begin(const linearizable<R>&, ticket, std::int64_t deadline_ms);
   template <class... Rs>
   caf::behavior behavior_for();
   void on_batch(const batch&, std::int64_t deadline_ms, std::uint64_t tag);

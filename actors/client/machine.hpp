@@ -65,6 +65,15 @@ class machine {
     check_size(queue_[queue_.size() - 1]);
     out_.output_waits();
   }
+  /// Sends a sync and the read together. The read fails unless the sync has succeeded.
+  template <class F>
+  void read_linearizable(std::int64_t now_ms, ticket who, zk::op op, std::int64_t deadline_ms, F&& encode) {
+    const auto reference = add_confirmed_sync(now_ms, deadline_ms);
+    queue_.add(make_request(now_ms, who, kind::read, op, deadline_ms, reference), encode);
+    if (phase_ != phase::up) return;
+    check_size(queue_[queue_.size() - 1]);
+    out_.output_waits();
+  }
   void authenticate(std::int64_t now_ms, ticket, std::int64_t deadline_ms, add_auth);
   std::int64_t subscribe(std::int64_t now_ms, ticket, std::int64_t deadline_ms, std::string path, scope, bool with_data,
                          zxid_t since);
@@ -131,6 +140,7 @@ class machine {
 
   // ---- asking.cpp: requests
   request make_request(std::int64_t now_ms, ticket, kind, zk::op, std::int64_t deadline_ms, std::int64_t reference);
+  std::int64_t add_confirmed_sync(std::int64_t now_ms, std::int64_t deadline_ms);
   void answer(request&, std::int32_t code, std::string_view why);
   void check_size(request&);
   std::string path_of(const request&) const;
@@ -175,6 +185,9 @@ class machine {
   std::vector<add_auth> auth_;                   ///< that hold
   std::map<std::int64_t, add_auth> asked_auth_;  ///< by the reference of its request
   std::int64_t last_auth_ = 0;
+  std::int64_t last_sync_ = 0;      ///< the reference that the last linearizable read shares with its sync
+  std::int64_t answered_sync_ = 0;  ///< of the last such sync that a node has answered
+  std::int32_t sync_error_ = 0;     ///< in that answer
   std::uint64_t nonces_ = 0;
   std::string nodes_proof_;  ///< that ends the login. Empty: its challenge is still to come
   ring<opening> openings_;

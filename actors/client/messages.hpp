@@ -149,4 +149,6 @@ template <>
 struct allowed_unsafe_message_type<troupe::client::update> : std::true_type {};
 template <class R>
 struct allowed_unsafe_message_type<troupe::client::limited<R>> : std::true_type {};
+template <class R>
+struct allowed_unsafe_message_type<troupe::client::linearizable<R>> : std::true_type {};
 }  // namespace caf

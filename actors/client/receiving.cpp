@@ -163,6 +163,14 @@ void machine::settle(request& q, wire::Response::Reader r) {
   // As where no node can be told: the session ends by its timeout.
   if (q.what == kind::close && without_quorum_) error = 0;
   auto body = view(r.getBody());  // first: what is malformed throws, and then nothing was answered
+  const bool is_linearizable = q.what == kind::read && q.reference != 0;
+  if (is_linearizable && q.op == zk::op::sync) {
+    answered_sync_ = q.reference;
+    sync_error_ = error;
+  } else if (is_linearizable && (answered_sync_ != q.reference || sync_error_ != 0)) {
+    error = answered_sync_ == q.reference ? sync_error_ : code::connection_loss;
+    body = "the node could not confirm with a quorum that its data is current";
+  }
   const auto path = error ? path_of(q) : std::string();
   q.answered = true;
   switch (q.what) {

@@ -32,6 +32,13 @@ batch_result reply_type(const batch&);
 changed reply_type(const upsert&);
 done reply_type(const ensure_path&);
 changed reply_type(const update&);
+data reply_type(const linearizable<get_data>&);
+existing reply_type(const linearizable<exists>&);
+children reply_type(const linearizable<get_children>&);
+acl_of reply_type(const linearizable<get_acl>&);
+descendants reply_type(const linearizable<count_descendants>&);
+ephemerals reply_type(const linearizable<get_ephemerals>&);
+multi_read_result reply_type(const linearizable<multi_read>&);
 
 template <class Request>
 using reply_to = decltype(reply_type(std::declval<const Request&>()));

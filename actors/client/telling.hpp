@@ -68,6 +68,9 @@ void client_actor::send_to(const caf::actor& who, T&& value) {
 }
 
 template <class R>
+struct traits<linearizable<R>> : traits<R> {};
+
+template <class R>
 client_actor::asker::teller client_actor::teller_of() {
   if constexpr (std::is_same_v<R, subscribe>)
     return &client_actor::tell_reply<subscribed>;

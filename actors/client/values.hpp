@@ -146,6 +146,13 @@ struct multi_read_result {
 struct sync {
   std::string path = "/";
 };
+/// The read R sees every write that was acknowledged to any client before, or it fails:
+///     client::perform(self, zk, 5s, client::linearizable<client::get_data>{{"/a"}})
+/// R is get_data, exists, get_children, get_acl, count_descendants, get_ephemerals or multi_read. The reply is that of R.
+template <class R>
+struct linearizable {
+  R request;
+};
 
 // ---- the session
 struct add_auth {

@@ -171,6 +171,7 @@ struct node_config {
 
   // ---- sessions and upgrades
   bool read_only_mode{};
+  bool linearizable_reads{};
   bool local_sessions{};
   bool upgrades_local_sessions{};
   bool clickhouse_keeper{};

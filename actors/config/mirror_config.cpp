@@ -29,6 +29,7 @@ std::vector<std::string> mirror_conflicts(const node_config& config) {
   };
   exclude(config.local_sessions, "'local-sessions'");
   exclude(config.read_only_mode, "'read-only-mode'");
+  exclude(config.linearizable_reads, "'linearizable-reads'");
   exclude(config.clickhouse_keeper, "'clickhouse-keeper'");
   exclude(config.max_level != 0 && config.max_level < level_since("StateMeta.nextSerial: local"),
           "'max-level' below 5");

@@ -360,6 +360,9 @@ table<node_config> make_node_keys() {
       {"read-only-mode", &c::read_only_mode, boolean{}, false,
        "If true, a node that has had no leader for one tick, and at least 2 seconds, serves "
        "[read-only clients](clients.md#without-a-quorum)."},
+      {"linearizable-reads", &c::linearizable_reads, boolean{}, false,
+       "If true, all reads at this node are [linearizable](guarantees.md#linearizable-reads): they see every write that was "
+       "acknowledged before, at any node."},
       {"local-sessions", &c::local_sessions, boolean{}, false,
        "If true, a new session is known only to the node that it connects to."},
       {"upgrade-local-sessions", &c::upgrades_local_sessions, boolean{}, true,

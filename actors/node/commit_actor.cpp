@@ -77,6 +77,7 @@ commit::settings commit_settings_of(const node_config& c, zxid_t committed) {
   read_accounts(c, s);
   s.nonce_secret = random_bytes();
   if (c.read_only_mode) s.read_only_after_ms = std::max(c.tick_ms, shortest_search_ms);
+  s.linearizable_reads = c.linearizable_reads;
   s.local_sessions = c.local_sessions;
   s.upgrades_local_sessions = c.upgrades_local_sessions;
   s.known = c.known_level;
@@ -322,7 +323,7 @@ bool commit_actor::apply(zab::local_op& op) {
   } else if (auto* r = std::get_if<zab::role_change>(&op)) {
     role_ = r->mirrors() ? commit::role::looking : r->role;  // Backups begin when the history is the ensemble's own.
     epoch_ = r->epoch;
-    processor_.on_role(r->role, effects_, r->epoch);
+    processor_.on_role(r->role, effects_, r->epoch, r->mirrors());
     raise_level();
   }
   return true;

@@ -77,15 +77,16 @@ struct commit_processor::impl {
   actor_questions questions{state, connections, pending, replies};
   write_submitter writes{config, service, clock, connections, pending, preparer};
   session_opener opener{config, service, state, connections, sessions, writes};
+  read_barrier barrier{config, service, connections, writes};
   request_router router{service,
                         state,
                         connections,
                         sessions,
                         audit,
                         preparer.budget,
-                        {opener, authentication, reads, replies, writes, questions}};
+                        {opener, authentication, reads, replies, writes, questions, barrier}};
   throttle tenants{config, clock, state, connections, sessions, meters, router};
-  write_completer completer{state, connections, pending, audit, opener, replies, router};
+  write_completer completer{state, connections, pending, audit, opener, replies, router, barrier};
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
@@ -109,7 +110,9 @@ void commit_processor::begin_step(std::uint64_t work) { impl_->preparer.budget.b
 
 bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.is_spent(); }
 
-bool commit_processor::wants_turn() const { return is_budget_spent() || impl_->connections.any_scheduled(); }
+bool commit_processor::wants_turn() const {
+  return is_budget_spent() || impl_->connections.any_scheduled() || impl_->barrier.is_round_due();
+}
 
 void commit_processor::resume(std::int64_t now_ms, effects& fx) {
   auto& parts = *impl_;
@@ -124,6 +127,7 @@ void commit_processor::resume(std::int64_t now_ms, effects& fx) {
     if (task == 1) parts.writes.drain_backlog(fx);
     if (task == 2) parts.clean_up(fx);
   }
+  parts.barrier.start_round_if_due(fx);
 }
 
 void commit_processor::on_requests(const request_batch& batch, std::int64_t now_ms, effects& fx) {
@@ -161,6 +165,7 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
         break;
     }
   }
+  parts.barrier.start_round_if_due(fx);
 }
 
 void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_request>& requests, std::int64_t now_ms,
@@ -285,7 +290,11 @@ void commit_processor::replace_accounts(const settings& fresh) {
   config.x509_super_user = fresh.x509_super_user;
 }
 
-void commit_processor::on_role(role next, effects& fx, epoch_t epoch) { impl_->roles.on_role(next, epoch, fx); }
+void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirrors) {
+  auto& parts = *impl_;
+  parts.barrier.on_role_change();
+  parts.roles.on_role(next, epoch, mirrors, fx);
+}
 
 void commit_processor::on_database(std::unique_ptr<tree::database> database, effects& fx) {
   auto& parts = *impl_;

@@ -80,6 +80,7 @@ struct settings {
   std::size_t write_window_bytes = std::size_t{256} << 10;  ///< the narrow window of pipeline/write_scheduler.hpp
   std::size_t max_queued_write_bytes = std::size_t{1} << 30;
   bool takes_mirror_orders = false;  ///< somebody answers effects.mirror_orders
+  bool linearizable_reads = false;   ///< for all connections (pipeline/read_barrier.hpp)
 };
 
 /// A tenant's rate has begun or ceased to hold the requests of a connection.
@@ -169,8 +170,8 @@ class commit_processor {
   /// Takes the SASL users and the superusers from `fresh`, for logins from now on.
   void replace_accounts(const settings& fresh);
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The
-  /// epoch is that in which we serve; 0: one that is new for us.
-  void on_role(role, effects&, epoch_t = 0);
+  /// epoch is that in which we serve; 0: one that is new for us. `mirrors`: the leader is ZooKeeper's.
+  void on_role(role, effects&, epoch_t = 0, bool mirrors = false);
   /// The ensemble lacks disk space, or not any more: while leading, requests that need space are refused (SYSTEMERROR).
   void on_space(bool low);
   /// While leading, writes that would make the tree larger than `node` has room for are refused (SYSTEMERROR).

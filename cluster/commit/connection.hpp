@@ -33,6 +33,16 @@ inline constexpr std::size_t max_step_bytes_per_connection = std::size_t{96} << 
 
 using credentials_pointer = std::shared_ptr<const tree::credentials>;
 
+/// When a frame arrived. A read waits for nothing that began later, so pipelined reads wait together.
+struct frame_arrival {
+  std::uint64_t round = 0;  ///< read_barrier::next_round
+};
+
+struct deferred_frame {
+  std::string bytes;
+  frame_arrival arrival;
+};
+
 struct connection {
   enum class state : std::uint8_t {
     fresh,       ///< its ConnectRequest is awaited
@@ -66,9 +76,10 @@ struct connection {
 
   // ---- requests
   request_queue queue;
-  std::uint64_t last_committed_request = 0;  ///< queue number of the last request that became a transaction
-  std::list<std::string> deferred_frames;    ///< not looked at yet (pipeline/request_router.hpp)
+  std::uint64_t last_committed_request = 0;   ///< queue number of the last request that became a transaction
+  std::list<deferred_frame> deferred_frames;  ///< not looked at yet (pipeline/request_router.hpp)
   std::size_t deferred_bytes = 0;
+  bool is_held = false;                ///< its first deferred frame is a read that waits for a fresher tree
   bool is_scheduled = false;           ///< it waits for a turn to go on with its deferred frames
   std::uint64_t queued_read_work = 0;  ///< estimated, of the reads that wait in `queue` behind a write
 
@@ -78,6 +89,7 @@ struct connection {
   std::unordered_map<std::int64_t, subscription> subscriptions;  ///< by their numbers
   std::size_t subscription_path_bytes = 0;
   bool may_have_persistent_watch = false;
+  bool linearizable_reads = false;
   bool is_clickhouse = false;  ///< it has asked for the znodes that announce Keeper's extensions
 };
 

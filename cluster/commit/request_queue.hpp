@@ -95,6 +95,12 @@ class pending_requests {
     ++outstanding_;
     return first_ + entries_.size() - 1;
   }
+  /// An id for a request that no connection waits for.
+  std::uint64_t reserve_id() {
+    if (entries_.empty()) return first_++;
+    entries_.push_back({0, 0, true});
+    return first_ + entries_.size() - 1;
+  }
   /// The request, without taking it out.
   entry peek(std::uint64_t id) const {
     if (id < first_ || id - first_ >= entries_.size() || entries_[id - first_].settled) return {};

@@ -36,6 +36,8 @@ const std::vector<rule>& rules() {
        "what was called after something had been seen by anyone takes effect after it: writes, refusals and the "
        "opening of sessions are linearizable"},
       {"sync", "a sync is answered as of a zxid that is not below any seen by anyone before it was called"},
+      {"linearizable_read",
+       "a linearizable read is answered as of a zxid that is not below any seen by anyone before it was called"},
       {"single_image",
        "the zxids that a session sees never fall, also over reconnects, nor below its opening or a connection's "
        "events"},

@@ -36,6 +36,11 @@ void write_data(jute::writer& w, const request& r) {
 void write_body(jute::writer& w, const request& r) {
   switch (r.op) {
     case op::auth:
+      if (r.path == "troupe") {
+        w.i32(0);
+        w.ustring(r.path);
+        return w.buffer(r.data);
+      }
       return w.i32(0), w.ustring(r.path), w.buffer(users().at(r.data));
     case op::call:
       return w.ustring(call_path(r)), w.buffer(call_text(r)), write_acl(w, {}), w.i32(0);
@@ -195,6 +200,14 @@ request prove(const std::string& user) {
   request r;
   r.op = op::auth, r.path = "digest", r.data = user;
   return r;
+}
+
+request ask_for_linearizable_reads() {
+  request option;
+  option.op = op::auth;
+  option.path = "troupe";
+  option.data = "linearizable-reads";
+  return option;
 }
 
 std::string encode(const request& r) {

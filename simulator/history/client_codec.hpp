@@ -23,5 +23,7 @@ bool decode(const request& asked, zk::err, std::string_view body, result&);
 const std::map<std::string, std::string>& users();
 /// The request that proves it.
 request prove(const std::string& user);
+/// The auth packet that makes the later reads of its connection linearizable.
+request ask_for_linearizable_reads();
 
 }  // namespace troupe::history

@@ -38,6 +38,7 @@ using call_id = std::uint64_t;
 ///   set_watches     zxid (the relative one), data_watches, exist_watches, child_watches
 ///   auth            path: the scheme, data: the id that it gives ("user:BASE64(SHA1(user:password))" for digest).
 ///                   Scheme "sasl" stands for the response of a SASL exchange. flags: wrong_password
+///                   Scheme "troupe" with the data "linearizable-reads" makes the later reads of its connection so
 ///   call            path, version, data: which of the request types that ship, with a plain create that stands for it.
 ///                   "add": troupe.counter adds `version`, and makes the znode if need be; "take": troupe.queue-take of at
 ///                   most `version` items; "delete": troupe.delete-recursive. Their replies are text, in result.data
@@ -158,7 +159,8 @@ struct settings {
   /// A session is in the log only from its first ephemeral on; what it writes before is on behalf of session 0.
   bool local_sessions = false;
   bool enforces_quotas = false;
-  std::string super_digest;  ///< the id of scheme digest that may do everything
+  bool linearizable_reads = false;  ///< on all connections
+  std::string super_digest;         ///< the id of scheme digest that may do everything
 };
 
 struct history {

@@ -20,6 +20,12 @@ bool gives_identity(const request& r) {
   return r.op == zk::op::auth && (r.path == "digest" || r.path == "sasl") && !(r.flags & request::wrong_password);
 }
 
+bool returns_znodes(zk::op op) {
+  return op == zk::op::get_data || op == zk::op::exists || op == zk::op::get_children || op == zk::op::get_children2 ||
+         op == zk::op::get_acl || op == zk::op::get_all_children_number || op == zk::op::get_ephemerals ||
+         op == zk::op::multi_read;
+}
+
 class builder {
  public:
   builder(const history& h, findings& f) : found_(f), out_{h, {}, {}, {}, {}, {}} {
@@ -78,6 +84,9 @@ class builder {
     auto& conn = out_.connections[client.connection];
     c.connection = client.connection, c.session = conn.session;
     c.read_only = conn.read_only;
+    if (e.asked.op == zk::op::auth && e.asked.path == "troupe" && e.asked.data == "linearizable-reads")
+      conn.linearizable_reads = true;
+    c.is_linearizable_read = returns_znodes(e.asked.op) && (conn.linearizable_reads || out_.h.set.linearizable_reads);
     const bool may_be_local = out_.h.set.local_sessions || conn.read_only;
     c.ends_local_session = may_be_local && e.asked.op == zk::op::close_session && !opened_.contains(c.session);
     c.ids = static_cast<std::uint32_t>(conn.ids.size());

@@ -28,6 +28,7 @@ struct call {
   std::uint32_t place = 0;          ///< in the session's order of calls
   bool ends_local_session = false;  ///< which the leader never hears of
   bool read_only = false;           ///< on a connection to a node without a quorum: nothing of it reaches a leader
+  bool is_linearizable_read = false;
 
   bool replied() const { return how == outcome::replied; }
   bool overtakes() const { return asked->op == zk::op::ping || asked->op == zk::op::auth; }
@@ -43,6 +44,7 @@ struct connection {
   std::size_t begin = none, end = none;  ///< entries: connected, disconnected (none: still there)
   zxid_t asked_zxid = 0;                 ///< the last one its client had seen, as it said when it connected
   bool read_only = false;
+  bool linearizable_reads = false;      ///< from the last call so far on
   std::vector<std::uint32_t> calls;     ///< in order
   std::vector<std::uint32_t> arrivals;  ///< entries that came from the server: replies and events
   std::vector<zk::id> ids;              ///< what auth gave

@@ -213,6 +213,7 @@ void add_line(const json& j, history& h) {
     get(j, "orphans", h.set.orphans);
     get(j, "local_sessions", h.set.local_sessions);
     get(j, "enforces_quotas", h.set.enforces_quotas);
+    get(j, "linearizable_reads", h.set.linearizable_reads);
     get(j, "super_digest", h.set.super_digest);
   } else if (j.contains("base")) {
     h.base.zxid = j.at("base");
@@ -259,6 +260,7 @@ std::string to_line(const settings& s) {
   put(j, "orphans", s.orphans);
   put(j, "local_sessions", s.local_sessions);
   put(j, "enforces_quotas", s.enforces_quotas);
+  put(j, "linearizable_reads", s.linearizable_reads);
   put(j, "super_digest", s.super_digest);
   return j.dump();
 }

@@ -66,8 +66,10 @@ void check_real_time(const index& x, findings& f) {
             {c.at}, {c.done, c.known});
     } else if (c.replied() && !c.done && c.zxid < c.known) {
       bool sync = c.asked->op == zk::op::sync;
-      if (!c.reaches_leader()) continue;
-      f.add(sync && c.succeeded() ? "sync" : "real_time",
+      const bool is_served_linearizable = c.is_linearizable_read && !c.read_only;
+      if (!c.reaches_leader() && !is_served_linearizable) continue;
+      const auto* rule_of_leader = sync && c.succeeded() ? "sync" : "real_time";
+      f.add(is_served_linearizable ? "linearizable_read" : rule_of_leader,
             name(c.asked->op) + " " + c.asked->path + " was answered as of zxid " + hex(c.zxid) + ", but " +
                 hex(c.known) + " had been seen before it was called",
             {c.at, c.end}, {c.zxid, c.known});

@@ -90,6 +90,7 @@ class player {
   }
 
   std::string fault_of(const call& c, const caller& who) const {
+    if (c.is_linearizable_read && c.read_only) return fault_without_quorum(*c.got);
     if (!c.needs_leader()) return fault_of_read(model_, who, *c.asked, *c.got);
     return c.read_only ? fault_without_quorum(*c.got) : fault_of_refusal(model_, who, *c.asked, *c.got);
   }

@@ -159,7 +159,8 @@ class watcher {
   void on_reply(std::size_t i, const entry& e) {
     auto& c = x_.calls[x_.call_of[i]];
     if (c.asked->op == zk::op::auth) {
-      if (c.got->error == zk::err::ok) ids_ = std::min<std::size_t>(c.ids + 1, conn_.ids.size());
+      if (c.got->error == zk::err::ok && c.asked->path != "troupe")
+        ids_ = std::min<std::size_t>(c.ids + 1, conn_.ids.size());
       return;
     }
     overdue(e.zxid, i);

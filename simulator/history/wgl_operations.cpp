@@ -98,14 +98,17 @@ class cutter {
   }
 
   void add_reads(const connection& conn) {
-    for (std::size_t i = 0; i + 1 < conn.calls.size(); ++i) {
-      auto &sync = x_.calls[conn.calls[i]], &read = x_.calls[conn.calls[i + 1]];
+    for (std::size_t i = 0; i < conn.calls.size(); ++i) {
+      auto& read = x_.calls[conn.calls[i]];
       auto& r = *read.asked;
-      if (sync.asked->op != zk::op::sync || !sync.succeeded() || !read.replied()) continue;
+      auto& before = x_.calls[conn.calls[i == 0 ? 0 : i - 1]];
+      const bool follows_sync = before.asked->op == zk::op::sync && before.succeeded();
+      if (!read.replied() || (!read.is_linearizable_read && !follows_sync)) continue;
       if (r.op != zk::op::get_data && r.op != zk::op::exists) continue;
       if (read.got->error != zk::err::ok && read.got->error != zk::err::no_node) continue;
       operation o;
-      o.begin = sync.at, o.end = read.end, o.entry = read.at, o.error = read.got->error, o.what = op_kind::read;
+      o.begin = read.is_linearizable_read ? read.at : before.at;
+      o.end = read.end, o.entry = read.at, o.error = read.got->error, o.what = op_kind::read;
       o.value = r.op == zk::op::get_data ? number_of(read.got->data) : -1;
       if (read.got->stat) o.version = read.got->stat->version;
       keys_[r.path].push_back(o);

@@ -18,7 +18,9 @@ namespace troupe::chaos {
 
 namespace {
 constexpr std::int64_t min_pause_us = 10'000, max_pause_us = 300'000;
-}
+/// One in so many clients asks for linearizable reads.
+constexpr history::client_id linearizable_every = 3;
+}  // namespace
 
 client_session::client_session(int epoll, listener& to, recorder& r, history::client_id client, std::uint64_t seed,
                                std::vector<server> servers, std::int32_t timeout_ms)
@@ -195,6 +197,7 @@ void client_session::on_hello(std::string_view bytes) {
   auto e = entry(kind::connected, std::exchange(hello_call_, 0));
   e.timeout_ms = timeout, e.reattached = reattached;
   recorder_.record(e);
+  if (client_ % linearizable_every == 0) send(zk::xid_auth, history::ask_for_linearizable_reads());
   for (auto& who : proved_) send(zk::xid_auth, who);
   if (watches() > 0) send_set_watches();
   to_.on_open(*this, reattached);

@@ -21,6 +21,7 @@ if(TARGET troupe)
   troupe_python_test(ensemble replacing.py)
   troupe_python_test(ensemble status_command.py)
   troupe_python_test(ensemble work_budgets.py)
+  troupe_python_test(ensemble linearizable_reads.py)
   if(NOT TROUPE_SANITIZE)  # a sanitizer must be the first library of a process, and it multiplies the memory
     troupe_python_test(ensemble memory_limit.py)
     troupe_python_test(ensemble bad_disks.py $<TARGET_FILE:chaos_fault_shim>)

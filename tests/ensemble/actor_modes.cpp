@@ -44,7 +44,8 @@ TEST_CASE("without a quorum a client that is content to read does so, and goes o
   const auto path = fresh_path("read-only");
   former.create(path, "kept", client::create_mode::ephemeral);
   const auto session = former.session().session;
-  strict.sync();
+  CHECK(strict.read_linearizable(client::get_data{path}).bytes == "kept");
+  CHECK_FALSE(strict.read_linearizable(client::exists{path + "-absent"}).stat);
   all.kill(2);
   all.kill(3);
 
@@ -56,6 +57,7 @@ TEST_CASE("without a quorum a client that is content to read does so, and goes o
   CHECK(newcomer.session().read_only);
   CHECK(newcomer.session().session == 0);
   CHECK_THROWS_WITH(newcomer.set_data(path, "no"), doctest::Contains("only reads are served"));
+  CHECK_THROWS_WITH(newcomer.read_linearizable(client::get_data{path}), doctest::Contains("could not confirm"));
   auto feed = newcomer.subscribe(path, client::scope::node, 0);
   CHECK(std::get<client::state>(feed.next(patience).value()).list.at(0).data == "kept");
   CHECK_THROWS_WITH(strict.request<client::data>(client::limited<client::get_data>{{path}, 300ms}),

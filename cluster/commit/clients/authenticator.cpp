@@ -7,6 +7,7 @@
 
 #include "base/hex.hpp"
 #include "cluster/tree/digest_md5.hpp"
+#include "schema/linearizable_reads.hpp"
 #include "schema/mirror_order.hpp"
 
 namespace troupe::commit {
@@ -32,6 +33,13 @@ void authenticator::on_auth(connection& client, std::int32_t xid, std::string_vi
   const auto secret = in.buffer();
   // Without a reply, as in ZooKeeper: the client then tries the next server, which may be the right one.
   if (scheme == "ensemble" && !is_for_this_ensemble(client, secret, fx)) return connections_.close(client, fx);
+  if (scheme == option_scheme && secret == linearizable_reads_option) {
+    client.linearizable_reads = true;
+    return connections_.send_status(client, xid, 0, zk::err::ok, after_reply::keep_open, fx);
+  }
+  if (scheme == option_scheme)
+    fx.log.push_back("refused an unknown option of session " + to_hex(client.session) +
+                     ": the auth scheme 'troupe' accepts only 'linearizable-reads'");
   const bool succeeded = in.ok() && authenticate(client, scheme, secret, fx);
   audit_.record_login(client, scheme, succeeded, fx);
   // ZooKeeper's replies to auth carry zxid 0.

@@ -72,6 +72,13 @@ class connection_table {
   void schedule(connection& client) {
     if (!std::exchange(client.is_scheduled, true)) scheduled_.push_back(client.id);
   }
+  /// Ends the hold on the connection's next read, if the connection is still open.
+  void release(conn_id id) {
+    auto* client = find(id);
+    if (!client) return;
+    client->is_held = false;
+    schedule(*client);
+  }
   bool any_scheduled() const { return !scheduled_.empty(); }
   /// Takes the first connection out of that line. Null if it has been closed.
   connection* take_scheduled();

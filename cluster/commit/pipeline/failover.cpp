@@ -10,7 +10,7 @@ constexpr std::int32_t actor_wait_divisor = 10;
 
 }  // namespace
 
-void failover::on_role(role next, epoch_t epoch, effects& fx) {
+void failover::on_role(role next, epoch_t epoch, bool mirrors, effects& fx) {
   const bool serves = next != role::looking;
   const bool begins_to_wait =
       !serves && service_.current_role != role::looking && settings_.patience_without_leader_ms > 0;
@@ -19,6 +19,7 @@ void failover::on_role(role next, epoch_t epoch, effects& fx) {
   service_.current_role = next;
   service_.awaits_leader = begins_to_wait;
   service_.read_only = false;
+  service_.mirrors = mirrors;
   role_since_ms_ = clock_.uptime_ms();
   completer_.drop_outcomes();
   writes_.restart(replica_.db(), fx);

@@ -34,7 +34,7 @@ class failover {
         router_(router) {}
 
   /// As commit_processor::on_role.
-  void on_role(role, epoch_t, effects&);
+  void on_role(role, epoch_t, bool mirrors, effects&);
   /// Ends the wait for a leader at its timeout, and starts read-only mode.
   void on_tick(effects&);
   /// Whether a new connection may stay.

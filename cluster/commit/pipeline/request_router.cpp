@@ -6,6 +6,7 @@
 #include "cluster/commit/call.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/extension/form.hpp"
+#include "schema/linearizable_reads.hpp"
 
 namespace troupe::commit {
 
@@ -23,17 +24,50 @@ bool is_ping_request(std::string_view frame) {
   return static_cast<zk::op>(in.i32()) == zk::op::ping && in.ok();
 }
 
+/// The other local requests concern only the connection's watches and identities.
+bool reads_tree(zk::op op) {
+  return about(op).by == service::read && op != zk::op::who_am_i && op != zk::op::set_watches &&
+         op != zk::op::set_watches2 && op != zk::op::add_watch && op != zk::op::check_watches &&
+         op != zk::op::remove_watches;
+}
+
 }  // namespace
 
 bool request_router::is_blocked(const connection& client) const {
   return service_.awaits_leader || client.phase == connection::state::connecting || client.awaits_kerberos ||
-         client.queued_read_work > budget_.units() / queued_reads_divisor;
+         client.is_held || client.queued_read_work > budget_.units() / queued_reads_divisor;
+}
+
+bool request_router::is_linearizable_read(const connection& client, zk::op op, std::string_view body) const {
+  if (!to_.barrier.applies_to(client)) return false;
+  if (op == zk::op::create_container) op = zk::op::create2;  // as in on_request
+  return is_call(client, op, body) ? to_.reads.is_read_only(decode_call(op, body)) : reads_tree(op);
+}
+
+bool request_router::hold_read(connection& client, std::string_view frame, frame_arrival arrival) {
+  if (!to_.barrier.applies_to(client)) return false;
+  if (client.phase != connection::state::open || !to_.authentication.is_authenticated(client)) return false;
+  jute::reader in(frame);
+  in.i32();  // xid
+  const auto op = static_cast<zk::op>(in.i32());
+  if (!in.ok()) return false;
+  const auto body = in.rest();
+  if (is_linearizable_read(client, op, body))
+    return to_.barrier.refusal() == zk::err::ok && to_.barrier.hold(client, arrival.round);
+  return false;
+}
+
+void request_router::refuse_linearizable_read(connection& client, std::int32_t xid, effects& fx) {
+  if (service_.mirrors)
+    fx.log.emplace_back("refused a linearizable read (UNIMPLEMENTED): not available until the cut-over from ZooKeeper");
+  to_.replies.reject(client, xid, replica_.zxid(), to_.barrier.refusal(), fx);
 }
 
 void request_router::on_frame(connection& client, std::string_view frame, effects& fx) {
   const bool overtakes = !client.deferred_frames.empty();
   if (client.phase == connection::state::closing) return;
-  if (!overtakes && !budget_.is_spent() && !is_blocked(client)) return route(client, frame, fx);
+  if (!overtakes && !budget_.is_spent() && !is_blocked(client) && !hold_read(client, frame, arrival_now()))
+    return route(client, frame, fx);
   if (client.phase == connection::state::fresh && !overtakes && to_.authentication.take_mirror_order(client, frame, fx))
     return;  // it does not wait for a leader
   if (client.phase != connection::state::open) return defer(client, frame, fx);
@@ -73,6 +107,10 @@ void request_router::on_request(connection& client, std::int32_t xid, zk::op op,
     return to_.replies.serve_locally(client, xid, op, {}, fx);
   }
   if (op == zk::op::create_container) op = zk::op::create2;  // the same reply; the flags say that it is a container
+  if (to_.barrier.refusal() != zk::err::ok) {
+    const bool is_confirmed_sync = op == zk::op::sync && jute::reader(body).ustring() == confirmed_sync_path;
+    if (is_confirmed_sync || is_linearizable_read(client, op, body)) return refuse_linearizable_read(client, xid, fx);
+  }
   if (is_call(client, op, body)) return on_call(client, xid, op, body, fx);
   if (op == zk::op::ask && on_actor_port(client.id)) return to_.questions.ask(client, xid, body, fx);
   const bool is_lone_check = op == zk::op::check && client.is_clickhouse;
@@ -113,7 +151,7 @@ void request_router::defer(connection& client, std::string_view frame, effects& 
   if ((waits_for_leader && count >= max_waiting_requests) ||
       client.deferred_bytes + count * deferred_frame_overhead_bytes > max_waiting_bytes)
     return connections_.close(client, fx);
-  client.deferred_frames.emplace_back(frame);
+  client.deferred_frames.push_back({std::string(frame), arrival_now()});
   if (!is_blocked(client)) connections_.schedule(client);
 }
 
@@ -125,7 +163,9 @@ void request_router::resume(connection& client, effects& fx) {
        open = connections_.find(id)) {
     const bool had_its_turn = work_done() - work_before > budget_.units() / turns_per_step;
     if (had_its_turn || budget_.is_spent()) return connections_.schedule(*open);
-    const auto frame = std::move(open->deferred_frames.front());
+    auto& next = open->deferred_frames.front();
+    if (hold_read(*open, next.bytes, next.arrival)) return;
+    const auto frame = std::move(next.bytes);
     open->deferred_frames.pop_front();
     open->deferred_bytes -= frame.size();
     route(*open, frame, fx);

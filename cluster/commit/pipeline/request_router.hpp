@@ -4,6 +4,7 @@
 /// A frame is deferred, and every later frame of its connection with it, during the handshake, between two leaders, when
 /// the step's budget of work is spent, and while many reads wait behind a write of that connection. Such reads must all
 /// be answered in the step that applies the write, because they must not see the next one. Pings overtake.
+/// A read that needs a fresher tree is deferred too, so that no later write of its connection can be applied before it.
 
 #include <cstdint>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "cluster/commit/clients/authenticator.hpp"
 #include "cluster/commit/clients/session_opener.hpp"
 #include "cluster/commit/pipeline/actor_questions.hpp"
+#include "cluster/commit/pipeline/read_barrier.hpp"
 #include "cluster/commit/pipeline/reply_sequencer.hpp"
 #include "cluster/commit/pipeline/write_submitter.hpp"
 
@@ -26,6 +28,7 @@ class request_router {
     reply_sequencer& replies;
     write_submitter& writes;
     actor_questions& questions;
+    read_barrier& barrier;
   };
 
   request_router(const service_state& service, const replica& state, connection_table& connections,
@@ -47,6 +50,11 @@ class request_router {
  private:
   /// Whether its next frame has to wait for another event, and not only for a turn.
   bool is_blocked(const connection&) const;
+  frame_arrival arrival_now() const { return {to_.barrier.next_round()}; }
+  /// Holds the connection and returns true if the frame is a read that has to wait for a fresher tree.
+  bool hold_read(connection&, std::string_view frame, frame_arrival);
+  bool is_linearizable_read(const connection&, zk::op, std::string_view body) const;
+  void refuse_linearizable_read(connection&, std::int32_t xid, effects&);
   void route(connection&, std::string_view frame, effects&);
   void defer(connection&, std::string_view frame, effects&);
   void on_request(connection&, std::int32_t xid, zk::op, std::string_view body, effects&);

@@ -9,6 +9,7 @@ struct service_state {
   role current_role = role::looking;
   bool awaits_leader = false;  ///< the leader is gone; clients stay connected, and their requests wait for the next
   bool read_only = false;      ///< there is no leader, and read-only clients are served
+  bool mirrors = false;        ///< the leader is ZooKeeper's
 
   bool leads() const { return current_role == role::leading; }
 };

@@ -56,6 +56,7 @@ void write_completer::on_outcomes(std::vector<reply_only> outcomes, effects& fx)
 void write_completer::release_first_outcome(effects& fx) {
   const auto outcome = std::move(outcomes_.front());
   outcomes_.pop_front();
+  barrier_.on_outcome(outcome.id);
   const auto entry = pending_.settle(outcome.id);
   auto* client = entry.conn ? connections_.find(entry.conn) : nullptr;
   if (!client) return;  // disconnected meanwhile

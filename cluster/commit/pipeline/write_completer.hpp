@@ -17,14 +17,16 @@ namespace troupe::commit {
 class write_completer {
  public:
   write_completer(const replica& state, connection_table& connections, pending_requests& pending,
-                  const audit_recorder& audit, session_opener& opener, reply_sequencer& replies, request_router& router)
+                  const audit_recorder& audit, session_opener& opener, reply_sequencer& replies, request_router& router,
+                  read_barrier& barrier)
       : replica_(state),
         connections_(connections),
         pending_(pending),
         audit_(audit),
         opener_(opener),
         replies_(replies),
-        router_(router) {}
+        router_(router),
+        barrier_(barrier) {}
 
   /// The replica has just applied the transaction of request `id`. `result`: the reply of a request type.
   void on_applied(std::uint64_t id, std::string_view result, effects&);
@@ -48,6 +50,7 @@ class write_completer {
   session_opener& opener_;
   reply_sequencer& replies_;
   request_router& router_;
+  read_barrier& barrier_;
   std::deque<reply_only> outcomes_;
 };
 

@@ -23,6 +23,15 @@ bool write_submitter::submit(connection& client, waiting&& request, std::string_
   return true;
 }
 
+std::uint64_t write_submitter::submit_own_sync(effects& fx) {
+  const auto id = pending_.reserve_id();
+  const auto nobody = std::make_shared<const tree::credentials>();
+  std::string body;
+  jute::writer(body).ustring("/");
+  send_to_leader({settings_.self, id, 0, zk::op::sync, body, *nobody}, 0, nobody, fx);
+  return id;
+}
+
 void write_submitter::resend(std::uint64_t id, session_id session, const waiting& request, effects& fx) {
   send_to_leader({settings_.self, id, session, request.op, request.request, *request.creds}, request.xid, request.creds,
                  fx);

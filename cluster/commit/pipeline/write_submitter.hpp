@@ -27,6 +27,8 @@ class write_submitter {
 
   /// Queues the write on its connection and sends it to the leader. False if the queue is full: the connection is closed.
   bool submit(connection&, waiting&& request, std::string_view body, effects&);
+  /// Sends a sync that belongs to no connection, and returns its id. It is not resent to a new leader.
+  std::uint64_t submit_own_sync(effects&);
   /// Sends a queued write to a new leader under its old id.
   void resend(std::uint64_t id, session_id, const waiting& request, effects&);
   /// Leading: a follower has forwarded a write.

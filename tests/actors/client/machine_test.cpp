@@ -39,6 +39,25 @@ TEST_SUITE("client machine") {
     CHECK(f.m.last_zxid() == 6);
   }
 
+  TEST_CASE("a linearizable read succeeds only if its sync has succeeded") {
+    machine_fixture f;
+    f.connect();
+    const auto read = f.next++;
+    f.m.read_linearizable(f.now, read, zk::op::get_data, 0, [](jute::writer& out) { out.ustring("/a"); });
+    auto said = f.listen();
+    REQUIRE(said.size() == 2);
+    std::int32_t error = 0;
+    SUBCASE("confirmed") {}
+    SUBCASE("refused") { error = static_cast<std::int32_t>(zk::err::not_read_only); }
+    f.hears(response(said[0].call, 5, error));
+    f.lose();
+    CHECK(f.connect().last_zxid == 5);
+    said = f.listen();
+    REQUIRE(said.size() == 1);
+    f.hears(response(said[0].call, 5, 0, "body"));
+    CHECK(f.code(read) == error);
+  }
+
   TEST_CASE("every node is tried once before there is a pause, and pauses grow") {
     machine_fixture f;
     for (int i = 0; i < 2; ++i) f.lose();

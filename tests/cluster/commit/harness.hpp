@@ -152,6 +152,12 @@ class ensemble {
     route(n, fx);
     return result;
   }
+  /// The turn that the commit actor takes when its processor wants one.
+  void take_turn(node_id n) {
+    commit::effects fx;
+    if (at(n).wants_turn()) at(n).resume(now_ms, fx);
+    route(n, fx);
+  }
   void kerberos_result(node_id n, commit::kerberos_step step) {
     commit::effects fx;
     at(n).on_kerberos_result(std::move(step), fx);

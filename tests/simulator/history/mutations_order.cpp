@@ -45,21 +45,28 @@ bool write_in_the_past(history& h, dice& d) {
   return true;
 }
 
-bool stale_sync(history& h, dice& d) {
+bool stale_reply(history& h, dice& d, zk::op op) {
   view v(h);
   zxid_t seen = 0;
   std::map<call_id, zxid_t> before;
-  std::vector<std::pair<entry*, zxid_t>> syncs;
+  std::vector<std::pair<entry*, zxid_t>> replies;
   for (auto& e : h.entries) {
     if (e.what == kind::call) before[e.call] = seen;
-    if (e.what == kind::reply && v.asked(e).op == zk::op::sync && v.granted(e) && before[e.call] > 1)
-      syncs.emplace_back(&e, before[e.call]);
+    if (e.what == kind::reply && v.asked(e).op == op && v.granted(e) && before[e.call] > 1)
+      replies.emplace_back(&e, before[e.call]);
     if (e.what == kind::reply || e.what == kind::event) seen = std::max(seen, e.zxid);
   }
-  if (syncs.empty()) return false;
-  auto [e, known] = syncs[d.below(syncs.size())];
+  if (replies.empty()) return false;
+  auto [e, known] = replies[d.below(replies.size())];
   e->zxid = known - 1;
   return true;
+}
+
+bool stale_sync(history& h, dice& d) { return stale_reply(h, d, zk::op::sync); }
+
+bool stale_linearizable_read(history& h, dice& d) {
+  h.set.linearizable_reads = true;
+  return stale_reply(h, d, zk::op::get_data);
 }
 
 /// A read is answered from before what its session had seen.
@@ -161,6 +168,7 @@ std::vector<mutation> order_mutations() {
       {"a write takes effect before what was seen when it was called", "real_time", write_in_the_past},
       {"a write is refused as of before what was seen when it was called", "real_time", refused_in_the_past},
       {"a sync is stale", "sync", stale_sync},
+      {"a linearizable read is stale", "linearizable_read", stale_linearizable_read},
       {"a session goes back in time", "single_image", session_goes_back},
       {"a connection goes back behind an event that it brought", "single_image", event_forgotten},
       {"a read shows a later write of its own connection", "own_writes", sees_the_future},
