@@ -127,7 +127,8 @@ struct forwards {
 };
 struct local {
   std::vector<zab::local_op> ops;
-};  ///< broadcast -> commit: in order
+  log_records proposed{};  ///< zab::effects::proposed
+};                         ///< broadcast -> commit: in order
 struct replaced {
   zxid_t zxid;
   std::unique_ptr<tree::database> database;

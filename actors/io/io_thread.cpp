@@ -153,6 +153,8 @@ void io_thread::defer(std::function<void()> what) { deferred_.push_back(std::mov
 
 void io_thread::add_hook(turn_hook* hook) { hooks_.push_back(hook); }
 
+void io_thread::add_first_hook(turn_hook* hook) { hooks_.insert(hooks_.begin(), hook); }
+
 void io_thread::remove_hook(turn_hook* hook) { std::replace(hooks_.begin(), hooks_.end(), hook, (turn_hook*)nullptr); }
 
 /// Moves what other threads left into the local queue. False if there was nothing.

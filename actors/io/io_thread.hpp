@@ -82,6 +82,7 @@ class io_thread final : public caf::execution_unit {
   /// message to itself would be run again and again before they are looked at.
   void defer(std::function<void()> what);
   void add_hook(turn_hook*);
+  void add_first_hook(turn_hook*);  ///< it is called before all others; not from within a hook
   void remove_hook(turn_hook*);
 
   /// Monotonic; read once a wake-up.

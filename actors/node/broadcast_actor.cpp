@@ -221,12 +221,12 @@ void broadcast_actor::dispatch() {
           {s.to, msg::channel::zab, s.same ? out.frames.back().body : shared_bytes::take(zab::encode(s.what))});
     send(ctx_->links, box(std::move(out)));
   }
-  if (!e.local.empty()) {
+  if (!e.local.empty() || !e.proposed.empty()) {
     if (ctx_->config.read_only_mode) record_commit_point();
     if (!tail_answers_.empty()) tail_answers_.insert_into(e.local);
     for (auto& op : e.local)
       if (auto* r = std::get_if<zab::role_change>(&op)) announce(*r);
-    send(ctx_->commit, box(msg::local{std::move(e.local)}));
+    send(ctx_->commit, box(msg::local{std::move(e.local), std::move(e.proposed)}));
   }
   for (auto& r : e.log_reads) send(ctx_->log_writer, box(msg::log_read{r}));
   for (auto& f : e.finds) send(ctx_->log_writer, box(msg::find_records{std::move(f)}));

@@ -18,6 +18,8 @@ namespace troupe::actors {
 
 namespace {
 
+using requeued_atom = caf::atom_constant<caf::atom("requeued")>;
+
 /// A checkpoint is also due when so many entries changed: collecting them is done in one turn of the I/O thread.
 constexpr std::size_t max_delta_entries = 20'000;
 /// A disk takes so much in some milliseconds.
@@ -145,9 +147,10 @@ caf::behavior commit_actor::make_behavior() {
   announce_level();
   update_stats();
   return {
-      [this](boxed<request_batch>& batch) {
-        unless_role_changes(batch->bytes.size(),
-                            [this, batch] { processor_.on_requests(*batch, ctx_->wall_ms(), effects_); });
+      [this](boxed<request_batch>& batch) { on_requests(std::move(batch)); },
+      [this](requeued_atom, boxed<request_batch>& batch) {
+        --requeued_batches_;
+        run_requests(batch);
       },
       [this](boxed<msg::local>& m) { on_local(m); },
       [this](turn_atom) { take_turn(); },
@@ -267,9 +270,26 @@ void commit_actor::take_turn() {
   dispatch();
 }
 
+// ---- requests
+
+/// The leader's frames pass through the broadcast actor, so they arrive here after the requests that were read in the same
+/// turn of the I/O thread. A follower therefore sends requests to the end of its mailbox once, and reads see those frames.
+void commit_actor::on_requests(boxed<request_batch> batch) {
+  if (role_ != commit::role::following && requeued_batches_ == 0) return run_requests(batch);
+  ++requeued_batches_;
+  send(this, requeued_atom::value, std::move(batch));
+}
+
+void commit_actor::run_requests(const boxed<request_batch>& batch) {
+  unless_role_changes(batch->bytes.size(),
+                      [this, batch] { processor_.on_requests(*batch, ctx_->wall_ms(), effects_); });
+}
+
 // ---- what the broadcast actor delivers
 
 void commit_actor::on_local(const boxed<msg::local>& m) {
+  processor_.on_proposed(std::move(m->proposed));  // at once, because requests overtake the inputs that wait
+  if (m->ops.empty()) return;
   ordered_inputs::input input;
   for (const auto& op : m->ops) {
     input.is_barrier |= std::holds_alternative<zab::role_change>(op);

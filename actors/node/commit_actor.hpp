@@ -65,6 +65,8 @@ class commit_actor : public io::pinned_actor {
   void add_input(ordered_inputs::input);
   void run_inputs();
   void take_turn();
+  void on_requests(boxed<request_batch>);
+  void run_requests(const boxed<request_batch>&);
   void on_local(const boxed<msg::local>&);
   /// Both return false if the budget was spent before they finished.
   bool run_local(std::vector<zab::local_op>&, std::size_t& next);
@@ -91,7 +93,8 @@ class commit_actor : public io::pinned_actor {
   commit::commit_processor processor_;
   commit::effects effects_;
   ordered_inputs inputs_;
-  std::size_t next_item_ = 0;  ///< of the local_op that is being applied
+  std::size_t next_item_ = 0;         ///< of the local_op that is being applied
+  std::size_t requeued_batches_ = 0;  ///< see on_requests
   bool inputs_go_first_ = false;
   next_turn turn_;
   std::deque<dump> dumps_;

@@ -28,7 +28,8 @@ peer_links::peer_links(caf::actor_config& cfg, io::io_thread* loop, io::listener
 
 caf::behavior peer_links::make_behavior() {
   self_ = caf::actor_cast<caf::strong_actor_ptr>(this);
-  loop_.add_hook(this);
+  // Before the gateway, so that a commit leaves for the followers before its reply leaves for the client.
+  loop_.add_first_hook(this);
   // Fine enough for the shortest back-off and for a heartbeat to be at most a quarter late.
   auto tick_ms = std::clamp<std::int64_t>(std::min(options_.heartbeat_ms / 4, options_.min_backoff_ms), 1, 50);
   loop_.subscribe_tick(caf::actor_cast<caf::actor>(this), tick_ms);

@@ -78,13 +78,14 @@ struct commit_processor::impl {
   write_submitter writes{config, service, clock, connections, pending, preparer};
   session_opener opener{config, service, state, connections, sessions, writes};
   read_barrier barrier{config, service, connections, writes};
+  proposal_wait proposals{connections, preparer.budget};
   request_router router{service,
                         state,
                         connections,
                         sessions,
                         audit,
                         preparer.budget,
-                        {opener, authentication, reads, replies, writes, questions, barrier}};
+                        {opener, authentication, reads, replies, writes, questions, barrier, proposals}};
   throttle tenants{config, clock, state, connections, sessions, meters, router};
   write_completer completer{state, connections, pending, audit, opener, replies, router, barrier};
   change_publisher publisher{config, state, connections, subscriptions};
@@ -217,6 +218,7 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.reads.begin_step();
   parts.tenants.on_tick(fx);
   parts.writes.on_tick();
+  parts.proposals.on_tick();
   if (parts.service.leads()) {
     parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, fx.proposals);
     parts.preparer.delete_orphans(now_ms, fx.proposals);
@@ -244,11 +246,14 @@ std::size_t commit_processor::on_committed(const log_records& records, effects& 
     look_ahead(parts.state.db(), records, record, [](auto& next) { return likely_path(next.payload); });
     parts.applier.apply(record, fx);
   }
+  parts.proposals.release_up_to(parts.state.zxid());
   parts.tenants.update_limits(fx);
   parts.writes.drain_backlog(fx);
   parts.clean_up(fx);
   return applied;
 }
+
+void commit_processor::on_proposed(log_records records) { impl_->proposals.on_proposed(std::move(records)); }
 
 void commit_processor::on_replies(std::vector<reply_only> outcomes, effects& fx) {
   impl_->reads.begin_step();
@@ -292,6 +297,11 @@ void commit_processor::replace_accounts(const settings& fresh) {
 
 void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirrors) {
   auto& parts = *impl_;
+  // Reads that wait for a proposal are answered now, or they would have to wait for the election too.
+  if (parts.proposals.release_up_to(parts.proposals.last_proposed())) {
+    parts.reads.begin_step();
+    parts.router.resume_scheduled(fx);
+  }
   parts.barrier.on_role_change();
   parts.roles.on_role(next, epoch, mirrors, fx);
 }

@@ -4,7 +4,8 @@
 /// machine, because all three need the one copy of the tree.
 ///
 /// Order: the replies of a connection leave in the order of its requests. Writes are handed on at once (the pipeline
-/// never waits); a read behind a write of its own connection waits for it; reads of other connections don't.
+/// never waits); a read behind a write of its own connection waits for it; reads of other connections don't,
+/// except for freshness (pipeline/proposal_wait.hpp, pipeline/read_barrier.hpp).
 /// A request that fails preparation costs a reply, not a transaction; because it may depend on proposals that are
 /// still pending, it goes through the leader's order like a write (`prepared` without a transaction) and its reply is
 /// given only when everything before it is applied.
@@ -155,6 +156,8 @@ class commit_processor {
   /// that waited for their session. Applies the records from number `first` on until the budget is spent, and returns
   /// the number of the first one that it did not apply.
   std::size_t on_committed(const log_records&, effects&, std::size_t first = 0);
+  /// Following: the leader has proposed these. Reads of the znodes that they change wait a short time for their commit.
+  void on_proposed(log_records);
   /// Outcomes of our requests that left no transaction. Each waits until its `after` is applied.
   void on_replies(std::vector<reply_only>, effects&);
   /// The log does not reach back to where a subscription goes on from: it begins anew, with the state as it is now.

@@ -36,6 +36,7 @@ using credentials_pointer = std::shared_ptr<const tree::credentials>;
 /// When a frame arrived. A read waits for nothing that began later, so pipelined reads wait together.
 struct frame_arrival {
   std::uint64_t round = 0;  ///< read_barrier::next_round
+  zxid_t last_proposed = 0;
 };
 
 struct deferred_frame {

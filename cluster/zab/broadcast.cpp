@@ -219,6 +219,9 @@ void learner::on_proposals(proposals body, std::int64_t now_ms, effects& fx) {
   in_order_ = true;
   self_.append(body.records, now_ms, fx);
   on_commit(body.commit, fx);
+  if (at_ != stage::following) return;
+  fx.proposed.insert(fx.proposed.end(), std::make_move_iterator(body.records.begin()),
+                     std::make_move_iterator(body.records.end()));
 }
 
 void learner::on_commit(zxid_t up_to, effects& fx) {

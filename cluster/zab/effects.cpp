@@ -8,6 +8,7 @@ void effects::clear() {
   persist.clear();
   persist_token = 0;
   local.clear();
+  proposed.clear();
   log_reads.clear();
   snapshot_reads.clear();
   installs.clear();

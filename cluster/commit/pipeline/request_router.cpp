@@ -45,7 +45,9 @@ bool request_router::is_linearizable_read(const connection& client, zk::op op, s
 }
 
 bool request_router::hold_read(connection& client, std::string_view frame, frame_arrival arrival) {
-  if (!to_.barrier.applies_to(client)) return false;
+  // A read behind a write of its own connection waits for a commit anyway. Holding it would stall the writes after it.
+  const bool may_await_proposal = to_.proposals.is_pending(arrival.last_proposed) && client.queue.empty();
+  if (!may_await_proposal && !to_.barrier.applies_to(client)) return false;
   if (client.phase != connection::state::open || !to_.authentication.is_authenticated(client)) return false;
   jute::reader in(frame);
   in.i32();  // xid
@@ -54,7 +56,7 @@ bool request_router::hold_read(connection& client, std::string_view frame, frame
   const auto body = in.rest();
   if (is_linearizable_read(client, op, body))
     return to_.barrier.refusal() == zk::err::ok && to_.barrier.hold(client, arrival.round);
-  return false;
+  return may_await_proposal && reads_tree(op) && to_.proposals.hold(client, op, body, arrival.last_proposed);
 }
 
 void request_router::refuse_linearizable_read(connection& client, std::int32_t xid, effects& fx) {

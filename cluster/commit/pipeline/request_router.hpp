@@ -13,6 +13,7 @@
 #include "cluster/commit/clients/authenticator.hpp"
 #include "cluster/commit/clients/session_opener.hpp"
 #include "cluster/commit/pipeline/actor_questions.hpp"
+#include "cluster/commit/pipeline/proposal_wait.hpp"
 #include "cluster/commit/pipeline/read_barrier.hpp"
 #include "cluster/commit/pipeline/reply_sequencer.hpp"
 #include "cluster/commit/pipeline/write_submitter.hpp"
@@ -29,6 +30,7 @@ class request_router {
     write_submitter& writes;
     actor_questions& questions;
     read_barrier& barrier;
+    proposal_wait& proposals;
   };
 
   request_router(const service_state& service, const replica& state, connection_table& connections,
@@ -50,7 +52,7 @@ class request_router {
  private:
   /// Whether its next frame has to wait for another event, and not only for a turn.
   bool is_blocked(const connection&) const;
-  frame_arrival arrival_now() const { return {to_.barrier.next_round()}; }
+  frame_arrival arrival_now() const { return {to_.barrier.next_round(), to_.proposals.last_proposed()}; }
   /// Holds the connection and returns true if the frame is a read that has to wait for a fresher tree.
   bool hold_read(connection&, std::string_view frame, frame_arrival);
   bool is_linearizable_read(const connection&, zk::op, std::string_view body) const;

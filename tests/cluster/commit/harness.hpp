@@ -195,6 +195,11 @@ class ensemble {
     }
     commit();
   }
+  /// The follower receives the proposals that are in flight.
+  void propose_to(node_id follower) {
+    for (const auto& one : in_flight_)
+      if (one.record.zxid != 0) at(follower).on_proposed({one.record});
+  }
   std::size_t in_flight() const { return in_flight_.size(); }
   zxid_t last_assigned() const { return make_zxid(1, counter_); }
 
