@@ -162,7 +162,7 @@ void machine::pass_deadlines(std::int64_t now_ms) {
       bool subscribes = r.what == kind::subscribe && r.call;
       answer(r, code::deadline_passed,
              std::string(r.call ? "no answer came in its time"
-                                : "its time passed before it could be sent, so it was not done") +
+                                : "the deadline passed before the request could be sent, so it was not done") +
                  unreachable);
       if (subscribes)  // the node has it, or will
         queue_.add(make_request(now_ms, nobody, kind::unsubscribe, zk::op::unsubscribe, 0, r.reference),

@@ -151,7 +151,8 @@ changed blocking_client::update(const std::string& path,
   const auto time_left = [&] {
     if (impl_->deadline.count() == 0) return impl_->deadline;
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - clock::now());
-    if (left.count() <= 0) throw failure(code::deadline_passed, "update", path, "its time passed between two attempts");
+    if (left.count() <= 0)
+      throw failure(code::deadline_passed, "update", path, "the deadline passed between two attempts");
     return left;
   };
   for (;;) {

@@ -105,7 +105,7 @@ caf::actor connections::spawn(options o) {
   for (auto& n : o.nodes) s.nodes.push_back(parse(n));
   if (o.session_timeout.count() < 1 || o.session_timeout.count() > INT32_MAX || o.connect_timeout.count() < 1)
     throw std::invalid_argument("a client's timeouts must be above 0");
-  if (!o.max_requests || !o.max_bytes) throw std::invalid_argument("a client that may ask nothing is of no use");
+  if (!o.max_requests || !o.max_bytes) throw std::invalid_argument("max_requests and max_bytes must be above 0");
   if (o.sasl && o.sasl->name.empty()) throw std::invalid_argument("a user of SASL needs a name");
   if (o.tls) {
     try {

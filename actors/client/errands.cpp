@@ -45,7 +45,8 @@ class errand final : public io::event_based_actor {
   template <class Request, class F, class G>
   void step(Request r, F done, G failed) {
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(end_ - clock::now());
-    if (left.count() <= 0) return deliver(make_error(code::deadline_passed, "its time passed between two attempts"));
+    if (left.count() <= 0)
+      return deliver(make_error(code::deadline_passed, "the deadline passed between two attempts"));
     request(client_, caf::infinite, limited<Request>{std::move(r), left, 0})
         .then([done = std::move(done)](const reply_to<Request>& r) mutable { done(r); },
               [failed = std::move(failed)](caf::error& e) mutable { failed(e); });

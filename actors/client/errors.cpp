@@ -26,13 +26,14 @@ constexpr std::int32_t ephemeral_on_local_session = -120;
 
 /// Names as in ZooKeeper's KeeperException; `cancelled` is ours alone.
 constexpr explanation explanations[] = {
-    {number(zk::err::system_error), "SYSTEMERROR", "the node failed at it; its log says why"},
+    {number(zk::err::system_error), "SYSTEMERROR", "the request failed at the node; see the server log"},
     {number(zk::err::runtime_inconsistency), "RUNTIMEINCONSISTENCY",
      "another operation of the same transaction failed"},
     {code::connection_loss, "CONNECTIONLOSS", "the connection broke while it was on its way: it may have been done"},
     {number(zk::err::marshalling_error), "MARSHALLINGERROR", "the request cannot be read"},
     {number(zk::err::unimplemented), "UNIMPLEMENTED", "the node does not offer this"},
-    {code::deadline_passed, "OPERATIONTIMEOUT", "its time passed before it could be sent; nothing was done"},
+    {code::deadline_passed, "OPERATIONTIMEOUT",
+     "the deadline passed before the request could be sent; nothing was done"},
     {number(zk::err::bad_arguments), "BADARGUMENTS", "the node does not take these arguments"},
     {code::closed, "INVALIDSTATE", "the client is closed"},
     {number(zk::err::no_node), "NONODE", "there is no such znode"},
@@ -54,7 +55,7 @@ constexpr explanation explanations[] = {
     {not_authenticated, "SESSIONCLOSEDREQUIRESASLAUTH",
      "the node serves only clients that have authenticated (enforce-auth-schemes): give options::auth, "
      "options::sasl or a certificate"},
-    {number(zk::err::quota_exceeded), "QUOTAEXCEEDED", "it passes a limit"},
+    {number(zk::err::quota_exceeded), "QUOTAEXCEEDED", "the request exceeds a quota or limit"},
     {code::cancelled, "CANCELLED", "it was cancelled; nothing was done"},
     {code::too_many, "THROTTLEDOP", "too many requests wait for their answers; nothing was done"},
 };

@@ -28,7 +28,7 @@ void machine::send_token(std::string_view token) {
 /// A node that can't do it is like one that is down: another may. A password that is wrong stays so.
 void machine::take_login_step(std::int64_t now_ms, wire::Response::Reader response) {
   if (!openings_sent_ || response.getCall() != openings_.front().call)
-    return lose(now_ms, "the node answers what was not asked");
+    return lose(now_ms, "the node sent a reply that matches no request");
   const bool is_challenge = nodes_proof_.empty();
   if (response.getError() && is_challenge) return lose(now_ms, "its release has no SASL at the actor port: upgrade it");
   if (response.getError())
@@ -49,7 +49,7 @@ void machine::take_challenge(std::int64_t now_ms, std::string_view challenge) {
   } catch (const std::runtime_error& refusal) {
     return end(refusal.what());
   }
-  if (!response) return lose(now_ms, "its challenge is none of SASL DIGEST-MD5");
+  if (!response) return lose(now_ms, "the node's challenge is not valid SASL DIGEST-MD5");
   nodes_proof_ = std::move(response->proof);
   send_token(response->token);
 }

@@ -45,21 +45,21 @@ void machine::on_message(std::int64_t now_ms, std::span<const std::uint64_t> mes
 void machine::take_message(std::int64_t now_ms, wire::ToClient::Reader m) {
   switch (m.which()) {
     case wire::ToClient::WELCOME:
-      if (phase_ != phase::greeting) return lose(now_ms, "the node welcomed us twice");
+      if (phase_ != phase::greeting) return lose(now_ms, "the node sent a second handshake reply");
       return take_welcome(now_ms, m.getWelcome());
     case wire::ToClient::REFUSED:
       return take_refused(now_ms, m.getRefused());
     case wire::ToClient::ITEMS:
       if (phase_ == phase::logging_in && m.getItems().size() == 1 && m.getItems()[0].isResponse())
         return take_login_step(now_ms, m.getItems()[0].getResponse());
-      if (phase_ != phase::up) return lose(now_ms, "the node answers before it welcomed us");
+      if (phase_ != phase::up) return lose(now_ms, "the node sent a reply before the handshake");
       proven_ = true;
       choice_.served();
       for (auto i : m.getItems())
         if (!take_item(now_ms, i)) return;
       return;
   }
-  lose(now_ms, "the node says what this version does not have");
+  lose(now_ms, "the node sent a message of an unknown type");
 }
 
 void machine::take_welcome(std::int64_t now_ms, wire::Welcome::Reader w) {
@@ -95,11 +95,11 @@ void machine::take_refused(std::int64_t now_ms, wire::Refused::Reader r) {
   std::string why(r.getWhy().begin(), r.getWhy().size());
   if (phase_ == phase::greeting && (r.getNewest() < 1 || r.getOldest() > wire::CLIENT_VERSION)) {
     refused_by_.insert(choice_.current());
-    if (refused_by_.size() == options_.nodes) return end("no node speaks our version: " + why);
+    if (refused_by_.size() == options_.nodes) return end("no node supports this client's protocol version: " + why);
   }
   out_.note("refused: " + why);
   if (phase_ == phase::up) refuse_on_their_way(why);
-  lose(now_ms, "it refuses us: " + why);
+  lose(now_ms, "the node refused the connection: " + why);
 }
 
 /// One of them is what the node does not take: none of them is to be asked again.
@@ -130,7 +130,7 @@ bool machine::take_item(std::int64_t now_ms, wire::Item::Reader i) {
       auto n = reader.getRoot<wire::Notification>();
       saw(n.getZxid());
       if (subscriptions_.on_notification(n, out_)) return true;
-      lose(now_ms, "the node tells changes in the middle of a state");
+      lose(now_ms, "the node sent changes in the middle of a subscription's initial state");
       return false;
     }
   }
@@ -146,7 +146,7 @@ bool machine::take_response(std::int64_t now_ms, wire::Response::Reader r) {
   std::size_t at = 0;
   if (!sent || queue_.front().call != call) {  // only the answer to `auth` may overtake others
     while (at < sent && (queue_[at].call != call || queue_[at].what != kind::auth)) ++at;
-    if (at >= sent) return lose(now_ms, "the node answers what was not asked"), false;
+    if (at >= sent) return lose(now_ms, "the node sent a reply that matches no request"), false;
   }
   auto& q = queue_[at];
   if (!q.answered) settle(q, r);

@@ -414,7 +414,7 @@ void commit_actor::announce_level() {
     return send(ctx_->supervisor, box(msg::fatal{too_old_for(level, known)}));
   if (announced_level_ != 0 && level > announced_level_)
     spdlog::info(
-        fmt::format("the ensemble is at level {} now: releases that know less can't take part any more", level));
+        fmt::format("the ensemble is at level {} now: releases without this feature level can no longer join", level));
   announced_level_ = level;
   ctx_->stats.ensemble_level = level;
   send(ctx_->checkpointer, box(msg::ensemble_level{level}));

@@ -56,7 +56,7 @@ call_request decode_create(std::string_view body) {
     auto number = name.substr(at + 1);
     auto [end, code] = std::from_chars(number.data(), number.data() + number.size(), out.version);
     if (code != std::errc{} || end != number.data() + number.size() || out.version == 0)
-      return wrong(err::bad_arguments, "'" + std::string(number) + "' is no version: 1 to 65535");
+      return wrong(err::bad_arguments, "'" + std::string(number) + "' is not a version: use 1 to 65535");
     name = name.substr(0, at);
   }
   out.name = name;

@@ -32,7 +32,7 @@ const char* sentence(err code) {
     case err::marshalling_error:
       return "the ACL is too large";
     case err::bad_arguments:
-      return "this cannot be";
+      return "the arguments are not valid";
     case err::quota_exceeded:
       return "the session has too many ephemerals";
     default:

@@ -49,12 +49,14 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   const auto lacks_address = [](const zab::member& m) { return m.address.port == 0; };
   if (std::any_of(now.members.begin(), now.members.end(), lacks_address))
     return refuse(request, err::unimplemented,
-                  "this node is alone and has no address for others: list it in `members`, and start it again", out);
+                  "this node is standalone and has no peer address: list it in `members`, and restart it", out);
   if (ensemble.changing || !now.former.empty() || (ensemble.founding && now.identity.id == 0))
-    return refuse(request, err::reconfig_in_progress, "another one is under way", out);
+    return refuse(request, err::reconfig_in_progress,
+                  "another membership change is in progress; retry when it is complete", out);
   const bool is_initial = now.version == 0 && version == members::initial_config_version;
   if (version != -1 && version != now.version && !is_initial)
-    return refuse(request, err::bad_version, "it is made for another version of the list than that of now", out);
+    return refuse(request, err::bad_version,
+                  "the membership version in the request is not the current one; read it again and retry", out);
   auto next = members::changed(ensemble.shown(), wanted);
   if (next.error != err::ok) return refuse(request, next.error, next.why, out);
   // ZooKeeper checks the permission last, after the arguments and the quorum of the new members.
@@ -123,7 +125,7 @@ void preparation::hand_over(const request_view& request, std::vector<prepared>& 
     return refuse(request, err::bad_arguments, "node " + std::to_string(to) + " has no vote, and can't lead", out);
   if (!is_in_step(id))
     return refuse(request, err::new_config_no_quorum,
-                  "node " + std::to_string(to) + " is not in step, and can't lead now", out);
+                  "node " + std::to_string(to) + " is not in sync; retry when it has caught up", out);
   auto& next = out.emplace_back();
   next.origin = request.origin;
   next.reply.id = request.id;

@@ -98,7 +98,8 @@ void leader::propose(log_records records, std::int64_t now_ms, effects& fx) {
 // ---- leader: ACK and COMMIT
 
 void leader::on_ack(learner_progress& learner, zxid_t zxid, std::int64_t now_ms, effects& fx) {
-  if (learner.at < stage::streaming) return drop(learner.id, "it acks what we would send it anew", fx);
+  if (learner.at < stage::streaming)
+    return drop(learner.id, "it sent an acknowledgement before synchronization began", fx);
   if (zxid > learner.sent) return accuse(learner.id, "it acks " + std::to_string(zxid) + ", which it was not sent", fx);
   if (zxid < learner.acked) return;
   learner.progress_ms = now_ms;  // also by one that comes again: a long proposal is arriving
@@ -209,7 +210,8 @@ void leader::release_overtaken(effects& fx) {
 
 /// PROPOSE, and the DIFF of phase 2, which comes in the same form.
 void learner::on_proposals(proposals body, std::int64_t now_ms, effects& fx) {
-  if (at_ == stage::truncating || at_ == stage::installing) return refuse("its Proposals come before their time", fx);
+  if (at_ == stage::truncating || at_ == stage::installing)
+    return refuse("it sent proposals during a truncation or a checkpoint transfer", fx);
   auto last = self_.log.last();
   for (auto& record : body.records) {
     if (!follows(last, record.zxid) || epoch_of(record.zxid) > epoch_ || record.payload.empty())

@@ -148,7 +148,7 @@ void leader::announce_epoch(effects& fx) {
 }
 
 void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, std::int64_t now_ms, effects& fx) {
-  if (learner.at != stage::epoch_sent) return accuse(learner.id, "its AckEpoch fits no LeaderInfo", fx);
+  if (learner.at != stage::epoch_sent) return accuse(learner.id, "it sent an unexpected AckEpoch", fx);
   learner.at = stage::epoch_acked;
   learner.last = answer.last;
   const auto reached = self_.reached.of(learner.id);
@@ -221,8 +221,7 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
 
 /// NEWEPOCH. We promise the epoch on disk before we say so.
 void learner::on_leader_info(epoch_t epoch, bool votes, std::int64_t now_ms, effects& fx) {
-  if (at_ != stage::informed || epoch == 0 || epoch > max_epoch)
-    return leave("its LeaderInfo fits no FollowerInfo", fx);
+  if (at_ != stage::informed || epoch == 0 || epoch > max_epoch) return leave("it sent an unexpected LeaderInfo", fx);
   // An observer's promise is part of no quorum, so it may go back to an older leader than one it once met; but not to
   // one that lacks what is committed here, which may be of an epoch whose synchronisation never came to its end.
   auto oldest = votes ? self_.accepted_epoch : std::max(self_.current_epoch, epoch_of(self_.log.committed()));

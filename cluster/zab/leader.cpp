@@ -48,7 +48,7 @@ std::size_t leader::lagging_learners() const {
 
 void leader::on_message(node_id from, message said, std::int64_t now_ms, effects& fx) {
   if (auto* info = std::get_if<follower_info>(&said.body)) {
-    if (find(from)) return drop(from, "it spoke FollowerInfo twice", fx);
+    if (find(from)) return drop(from, "it sent FollowerInfo twice", fx);
     return on_follower_info(from, *info, now_ms, fx);
   }
   auto* learner = find(from);
@@ -87,10 +87,10 @@ void leader::compare_trees(effects& fx) {
   if (phase_ != phase::serving) return;
   const auto found = trees_.judge(self_.id(), self_.sums, self_.ensemble());
   for (auto id : found.news)
-    fx.alarms.push_back("the tree of node " + std::to_string(id) + " is not that of this node, at " +
+    fx.alarms.push_back("the tree of node " + std::to_string(id) + " differs from the tree of this node at zxid " +
                         to_hex(trees_.differs_at(id)));
   if (found.ours_is_wrong) {
-    fx.fatal = "the tree of this node is not that of a majority";
+    fx.fatal = "the tree of this node differs from the tree of the majority";
     fx.set_aside = true;
     return;
   }
@@ -190,9 +190,9 @@ std::int64_t leader::gives_up_ms() const {
 
 void leader::tick(std::int64_t now_ms, effects& fx) {
   if (phase_ == phase::gathering && now_ms - started_ms_ > self_.gather_patience_ms)
-    return self_.end_for_lack_of_patience(self_.gather_patience_ms, "no quorum of followers came");
+    return self_.end_for_lack_of_patience(self_.gather_patience_ms, "a quorum of followers did not connect in time");
   if (!established_ && now_ms > gives_up_ms())
-    return self_.end("discovery and synchronisation made no progress within init_timeout_ms");
+    return self_.end("discovery and synchronization made no progress within init-timeout");
   if (auto ms = self_.disk_hangs_for_ms(now_ms))
     return self_.end("our own disk has not answered for " + std::to_string(*ms) + " ms");
   if (reported_ == discovery_verdict::waits_for_callers) check_ack_epochs(now_ms, fx);
@@ -211,13 +211,13 @@ void leader::drop_the_stuck(std::int64_t now_ms, effects& fx) {
     bool waits_for_us = learner.at == stage::informed || learner.at == stage::epoch_acked ||
                         (synced && learner.acked >= learner.sent) || (learner.witness_ping && !learner.witnessed);
     if (now_ms - learner.heard_ms > sync_timeout_ms)
-      stuck.emplace_back(id, "silent for longer than sync_timeout_ms");
+      stuck.emplace_back(id, "silent for longer than sync-timeout");
     else if (waits_for_us)
       continue;
     else if (synced && now_ms - learner.progress_ms > sync_timeout_ms)
-      stuck.emplace_back(id, "no ack within sync_timeout_ms");
+      stuck.emplace_back(id, "no acknowledgement within sync-timeout");
     else if (!synced && now_ms - learner.progress_ms > patience_ms(learner))
-      stuck.emplace_back(id, "no progress within init_timeout_ms");
+      stuck.emplace_back(id, "no progress within init-timeout");
   }
   for (auto& [id, why] : stuck) drop(id, why, fx);
 }

@@ -55,13 +55,14 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
     return;
   }
   if (auto* body = std::get_if<differs>(&said.body)) {
-    fx.fatal = "the tree of this node is not that of a majority, at " + to_hex(body->zxid);
+    fx.fatal = "the tree of this node differs from the tree of the majority, at " + to_hex(body->zxid);
     fx.set_aside = true;
     return;
   }
   if (auto* body = std::get_if<successor>(&said.body)) {
     self_.heir = *body;
-    return self_.end("node " + std::to_string(body->node) + " takes over the lead from " + std::to_string(leader_));
+    return self_.end("node " + std::to_string(body->node) + " takes over leadership from node " +
+                     std::to_string(leader_));
   }
   if (auto* body = std::get_if<trunc>(&said.body)) return on_trunc(body->to, now_ms, fx);
   if (auto* body = std::get_if<snap_chunk>(&said.body)) return on_snap_chunk(std::move(*body), now_ms, fx);
@@ -131,7 +132,7 @@ void learner::tick(std::int64_t now_ms, effects& fx) {
   if (!answered_ && now_ms - started_ms_ > self_.answer_patience_ms)
     return self_.end_for_lack_of_patience(self_.answer_patience_ms, "the elected leader does not answer");
   if (now_ms - heard_ms_ > settings.sync_timeout_ms)
-    return self_.end("the leader is silent for longer than sync_timeout_ms");
+    return self_.end("the leader is silent for longer than sync-timeout");
   maybe_ack_epoch(now_ms, fx);
   if (at_ == stage::following && self_.log.lag_bytes() > settings.max_unsynced_bytes)
     return self_.end("our disk is " + std::to_string(self_.log.lag_bytes() >> 20) +

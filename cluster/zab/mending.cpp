@@ -78,10 +78,10 @@ void mending::consider(std::int64_t now_ms, effects& fx) {
 }
 
 std::string mending::describe() const {
-  auto out = "this node has no vote: records " + text_of(wanted_) + " of its log are damaged";
+  auto out = "this node has no vote: records " + text_of(wanted_) + " of its transaction log are corrupt";
   for (auto& [id, told] : without_)
     out += "; node " + std::to_string(id) + " lacks " + (told.missing.empty() ? "none" : text_of(told.missing));
-  return out + "; whoever has them has to come back (`troupe recover` if nobody can)";
+  return out + "; start a node that has these records, or run `troupe recover` if there is none";
 }
 
 void mending::on_durable(effects& fx) {

@@ -30,28 +30,29 @@ bool leader::hand_over(node_id to, effects& fx) {
     }
   if (!best) return false;
   heir_ = best->id;
-  fx.log.push_back("handing the lead over to node " + std::to_string(heir_));
+  fx.log.push_back("transferring leadership to node " + std::to_string(heir_));
   return true;
 }
 
 void leader::finish_handing_over(effects& fx) {
   if (heir_ == 0 || self_.ended) return;
   const auto* heir = find(heir_);
-  if (!heir) return self_.end("node " + std::to_string(heir_) + ", which was to take over the lead, is gone");
+  if (!heir)
+    return self_.end("node " + std::to_string(heir_) + ", the target of the leadership transfer, has disconnected");
   const auto last = self_.log.last();
   if (heir->acked != last || self_.log.committed() != last) return;
   const successor named{heir_, last};
   for (auto& [id, learner] : learners_)
     if (learner.up_to_date) self_.send(id, epoch_, named, fx);
   self_.heir = named;
-  self_.end("node " + std::to_string(heir_) + " takes over the lead");
+  self_.end("node " + std::to_string(heir_) + " takes over leadership");
 }
 
 void leader::give_up_handing_over(std::int64_t now_ms) {
   if (heir_ == 0) return;
   if (handing_until_ms_ == 0) handing_until_ms_ = now_ms + most_handing_over_ms;
   if (now_ms <= handing_until_ms_) return;
-  self_.end("node " + std::to_string(heir_) + " did not take over the lead in time");
+  self_.end("node " + std::to_string(heir_) + " did not complete the leadership transfer in time");
 }
 
 // ---- members

@@ -66,7 +66,7 @@ void leader::place(learner_progress& learner, zxid_t position, std::int64_t now_
 
 void leader::on_truncated(learner_progress& learner, zxid_t last, std::int64_t now_ms, effects& fx) {
   if (learner.at != stage::truncating || last > learner.sent)
-    return accuse(learner.id, "its Truncated fits no Trunc", fx);
+    return accuse(learner.id, "it sent an unexpected Truncated", fx);
   learner.last = last;
   learner.progress_ms = now_ms;
   start_sync(learner, now_ms, fx);
@@ -105,7 +105,7 @@ void leader::on_snapshot_chunk(node_id to, snap_chunk chunk, std::int64_t now_ms
   copy.reading = false;
   learner->progress_ms = now_ms;
   if (chunk.index != copy.index || (chunk.index > 0 && chunk.zxid != copy.zxid) || chunk.zxid <= learner->last)
-    return drop(to, "our checkpoint at " + std::to_string(chunk.zxid) + " is of no use to it", fx);
+    return drop(to, "our checkpoint at " + std::to_string(chunk.zxid) + " cannot bring that node up to date", fx);
   copy.zxid = chunk.zxid;
   copy.last = chunk.last;
   if (chunk.index == 0 && self_.members.last_committed()) chunk.members = *self_.members.last_committed();
@@ -115,7 +115,7 @@ void leader::on_snapshot_chunk(node_id to, snap_chunk chunk, std::int64_t now_ms
 void leader::on_snap_ack(learner_progress& learner, std::uint32_t index, std::int64_t now_ms, effects& fx) {
   auto& copy = learner.checkpoint;
   if (learner.at != stage::copying || copy.reading || index != copy.index)
-    return accuse(learner.id, "its SnapAck fits no chunk", fx);
+    return accuse(learner.id, "it sent an unexpected SnapAck", fx);
   learner.progress_ms = now_ms;
   if (copy.last) {
     learner.last = copy.zxid;
@@ -227,7 +227,7 @@ void leader::check_witnesses(std::int64_t now_ms, effects& fx) {
 // ---- leader: established
 
 void leader::on_ack_new_leader(learner_progress& learner, std::int64_t now_ms, effects& fx) {
-  if (learner.at != stage::new_leader_sent) return accuse(learner.id, "its AckNewLeader fits no NewLeader", fx);
+  if (learner.at != stage::new_leader_sent) return accuse(learner.id, "it sent an unexpected AckNewLeader", fx);
   learner.at = stage::synced;
   learner.acked = std::max(learner.acked, learner.last);
   learner.progress_ms = now_ms;
@@ -351,8 +351,8 @@ void learner::on_new_leader(zxid_t last, std::int64_t now_ms, effects& fx) {
                   fx);
   if (self_.lacks_what_is_committed(fx)) return;
   if (self_.members.synchronized()) fx.members = self_.ensemble();
-  if (self_.lost()) fx.log.push_back("this node has again what it had lost: it votes");
-  if (std::exchange(self_.copied, false)) fx.log.push_back("the copied data of this node are up to date");
+  if (self_.lost()) fx.log.push_back("this node has recovered its lost data and votes again");
+  if (std::exchange(self_.copied, false)) fx.log.push_back("the copied data of this node is up to date");
   in_order_ = true;
   at_ = stage::persisting_history;
   new_leader_last_ = last;

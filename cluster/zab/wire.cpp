@@ -283,7 +283,7 @@ class frame_reader {
  private:
   static kj::ArrayPtr<const capnp::word> checked(const shared_bytes& f) {
     if (f.size() < 16 || f.size() % 8)
-      throw std::runtime_error("a frame of " + std::to_string(f.size()) + " bytes is no Cap'n Proto message");
+      throw std::runtime_error("a frame of " + std::to_string(f.size()) + " bytes is not a Cap'n Proto message");
     return {reinterpret_cast<const capnp::word*>(f.data()), f.size() / 8};
   }
   static capnp::ReaderOptions options(const shared_bytes& f) { return {2 * (f.size() / 8) + 64, 16}; }

@@ -45,10 +45,9 @@ void session_opener::on_connect_request(connection& client, std::string_view fra
     const bool has_everything = standalone_ && service_.leads();
     if (!has_everything) return connections_.close(client, fx);
     // No other node can have what the client has seen, so the client would reconnect forever.
-    fx.log.push_back(
-        "a client has seen transaction " + to_hex(request->last_zxid_seen) +
-        ", but the data of this node, which is alone, end at " + to_hex(replica_.zxid()) +
-        ": they were lost, or replaced by older ones. Sessions from before are told that they have expired");
+    fx.log.push_back("a client has seen transaction " + to_hex(request->last_zxid_seen) +
+                     ", but the data of this node, which is alone, end at " + to_hex(replica_.zxid()) +
+                     ": the data was lost, or replaced by an older copy. Earlier sessions are reported as expired");
     if (reattaches) return refuse(client, fx);
   }
   if (reattaches) {

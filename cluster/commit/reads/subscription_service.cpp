@@ -80,7 +80,7 @@ bool subscription_service::restart(connection& client, std::int64_t number, std:
     restarted.state = std::move(*state);
   } else {
     constexpr std::string_view reason =
-        "the log does not reach back to what was told last, and the state is too large to be sent";
+        "the transaction log does not reach back to the last event, and the state is too large to be sent";
     restarted.ended = true;
     restarted.state = {ended_notification(restarted, replica_.zxid(), reason)};
     remove(client, number);
