@@ -55,6 +55,8 @@ class connection_manager {
   void refuse(connection&, const std::string& reason);
   /// The same on the actor port, where a client that speaks the protocol gets the reason first.
   void refuse_with_reply(connection&, const std::string& reason);
+  /// Counts and logs why the caller is about to close the connection.
+  void record_refusal(connection&, const std::string& reason);
   void close_all();
 
   void expire(std::int64_t now_ms);
@@ -74,7 +76,6 @@ class connection_manager {
 
   void expire(deadline_queue&, std::int64_t now_ms);
   void record_rejection(const io::peer_name&, const std::string& reason);
-  void record_refusal(connection&, const std::string& reason);
   void detach_from_session(connection&);
   io::descriptor release(connection&);
 

@@ -16,6 +16,15 @@ using phase = connection::phase;
 constexpr std::size_t kept_output = 256 << 10;  ///< an empty buffer with more capacity than this is released
 constexpr std::int64_t stalled_after_ms = 2'000;
 
+const char* reason_to_close(delivery_batch::limit exceeded) {
+  if (exceeded == delivery_batch::limit::watches)
+    return "its watches exceed the limit of a connection, of its tenant, or of the node's `memory`";
+  if (exceeded == delivery_batch::limit::unread_events)
+    return "unread watch events exceed the node's limit, and this client lags most; check the client, or raise "
+           "`memory`";
+  return "too many replies wait for the replay of its missed events; the client can reconnect and continue";
+}
+
 }  // namespace
 
 void reply_writer::deliver(const std::string& bytes, const items& delivered) {
@@ -59,7 +68,7 @@ void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const 
     if (item.is_reply) tracker_.on_reply(*conn, frame, now_us);
     if (item.paced) conn->paced_by = port_.self.current_sender();
     if (item.close) {
-      connections_.close_after_flush(*conn);
+      close(*conn, item.exceeded);
     } else if (flow_.exceeds_output_limit(*conn)) {
       enforce_output_limits(item.conn);
     }
@@ -87,12 +96,17 @@ void reply_writer::deliver_to_actor_clients(const std::string& bytes, const item
     if (!item.close) continue;
     write_collected_frames(*conn);
     conn = connections_.find(item.conn);
-    if (conn && conn->state == phase::open) connections_.close_after_flush(*conn);
+    if (conn && conn->state == phase::open) close(*conn, item.exceeded);
   }
   for (const auto id : collecting_) {
     if (auto* conn = connections_.find(id)) write_collected_frames(*conn);
   }
   collecting_.clear();
+}
+
+void reply_writer::close(connection& conn, delivery_batch::limit exceeded) {
+  if (exceeded != delivery_batch::limit::none) connections_.record_refusal(conn, reason_to_close(exceeded));
+  connections_.close_after_flush(conn);
 }
 
 void reply_writer::write_collected_frames(connection& conn) {

@@ -31,6 +31,7 @@ class reply_writer {
   void deliver_to_actor_clients(const std::string& bytes, const items&);
   void write_collected_frames(connection&);
   void on_output_added(connection&, std::size_t bytes);
+  void close(connection&, delivery_batch::limit exceeded);
   void enforce_output_limits(conn_id grown);
   void close_for_total_output(connection&);
   void count_sent(connection&);

@@ -116,14 +116,17 @@ struct stream_batch {
 
 /// What the gateway writes: pieces of `bytes`, in order.
 struct delivery_batch {
+  /// The limits for which the watch notifier closes a connection.
+  enum class limit : std::uint8_t { none, watches, unread_events, held_replies };
   struct item {
     conn_id conn = 0;
     std::uint32_t at = 0, size = 0;
-    bool is_reply = false;  ///< answers a request (an event does not)
-    bool close = false;     ///< close the connection after this piece
-    bool paced = false;     ///< say msg::drained to who sent this, once the connection has taken most of it
-    bool held = false;      ///< no piece: a reply is ready, but many events are to be sent before it
-    bool was_held = false;  ///< a reply that an item with `held` has announced
+    bool is_reply = false;         ///< answers a request (an event does not)
+    bool close = false;            ///< close the connection after this piece
+    bool paced = false;            ///< say msg::drained to who sent this, once the connection has taken most of it
+    bool held = false;             ///< no piece: a reply is ready, but many events are to be sent before it
+    bool was_held = false;         ///< a reply that an item with `held` has announced
+    limit exceeded = limit::none;  ///< with `close`, for the server log
   };
   std::string bytes;
   std::vector<item> items;

@@ -82,7 +82,7 @@ void outboxes::close_largest(delivery_batch& out) {
     return std::pair(a.second.bytes, a.first) < std::pair(b.second.bytes, b.first);
   };
   const auto conn = std::max_element(outboxes_.begin(), outboxes_.end(), is_smaller)->first;
-  out.items.push_back({.conn = conn, .close = true});
+  out.items.push_back({.conn = conn, .close = true, .exceeded = delivery_batch::limit::unread_events});
   drop(conn);
 }
 

@@ -150,7 +150,7 @@ bool subscriptions::subscribe(conn_id id, std::shared_ptr<const tree::credential
   entry.begins = std::move(wanted);
   keep(its_line, std::move(entry), out);
   if (its_line.held_bytes > limits_.held_bytes_per_connection || held_bytes_ > limits_.held_bytes) {
-    out.items.push_back({.conn = id, .close = true});
+    out.items.push_back({.conn = id, .close = true, .exceeded = delivery_batch::limit::held_replies});
     erase(its_line);
     return false;
   }

@@ -111,7 +111,7 @@ struct watch_notifier::impl {
     if (piece.is_reply && is_ping_reply(out.bytes, piece)) return overtake_held_replies(piece, out);
     if (subs.hold(piece.conn, std::string_view(out.bytes).substr(piece.at, piece.size), piece.is_reply, out)) return;
     overflown.push_back(piece.conn);
-    out.items.push_back({.conn = piece.conn, .close = true});
+    out.items.push_back({.conn = piece.conn, .close = true, .exceeded = delivery_batch::limit::held_replies});
   }
 
   void give_reply(delivery_batch::item piece, delivery_batch& out) {
@@ -180,7 +180,7 @@ struct watch_notifier::impl {
       return;
     }
     subs.drop(conn);
-    out.items.push_back({.conn = conn, .close = true});
+    out.items.push_back({.conn = conn, .close = true, .exceeded = delivery_batch::limit::watches});
   }
 
   /// What is asked of a connection's watches: its reply stands behind the item.

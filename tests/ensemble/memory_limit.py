@@ -154,6 +154,7 @@ class ClientBuffers(harness.EnsembleTest):
             self.assertEqual(self.writer.request(raw.CREATE, raw.create_body(path))[0], 0)
             self.assertEqual(self.writer.request(raw.DELETE, raw.string(path) + bytes(4))[0], 0)
         wait_until(lambda: not self.is_connected(watchers[0]), "the watchers are closed")
+        wait_until(lambda: "unread watch events exceed" in self.ensemble.log(1), "the reason is logged")
 
     def test_4_unread_replies_make_room_as_the_tree_grows(self):
         stalled = [self.ask_for(6) for _ in range(6)]
