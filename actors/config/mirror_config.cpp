@@ -32,7 +32,7 @@ std::vector<std::string> mirror_conflicts(const node_config& config) {
   exclude(config.linearizable_reads, "'linearizable-reads'");
   exclude(config.clickhouse_keeper, "'clickhouse-keeper'");
   exclude(config.max_level != 0 && config.max_level < level_since("StateMeta.nextSerial: local"),
-          "'max-level' below 5");
+          "'max-feature-level' below 5");
   // The seal is committed by a plain majority of the voters, which must be a quorum of the ensemble too.
   const auto is_weighted = [](const member_config& one) {
     return !one.observer && (one.weight != 1 || one.group != 0);
@@ -42,7 +42,7 @@ std::vector<std::string> mirror_conflicts(const node_config& config) {
           "the node id 255");
   if (config.super_digest.empty() && config.link_secret.empty())
     conflicts.emplace_back(
-        "'mirror' needs 'super-digest' or 'link-secret', by which `troupe migrate cutover` is authorized");
+        "'mirror' needs 'super-digest' or 'peer-secret', by which `troupe migrate cutover` is authorized");
   if (config.mirror_tls.certificate.empty() != config.mirror_tls.authorities.empty())
     conflicts.emplace_back("TLS to ZooKeeper needs both 'mirror-tls-certificate' and 'mirror-tls-ca'");
   if (config.mirror_sasl_user.empty() != config.mirror_sasl_password_file.empty())

@@ -144,7 +144,7 @@ table<node_config> make_node_keys() {
       {"reconfig", &c::reconfig, boolean{}, true,
        "If false, `reconfig` requests fail with RECONFIGDISABLED, except those of `troupe member` with the `peer-secret`."},
       key<c>{"peer-secret", &c::link_secret, file_path{}, unset{},
-       "File with a [shared secret](security.md#links-between-nodes) by which the nodes authenticate each other."}
+       "File with a [shared secret](security.md#peer-connections) by which the nodes authenticate each other."}
        .formerly("link-secret"),
       {"peer-secret-section", &c::link_secret_section, string_value{"the name of a section, a string"}, unset{},
        "If set, `peer-secret` is a JAAS file, and the secret is derived from this section, such as \"QuorumServer\"."},
@@ -152,7 +152,7 @@ table<node_config> make_node_keys() {
        "If false, peers without the secret are also accepted. Use this while rolling out the secret node by node."}
        .formerly("link-secret-required"),
       key<c>{"peer-tls-certificate", nested(&c::link_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
-       "PEM file with this node's certificate for [TLS between nodes](security.md#links-between-nodes), followed by any "
+       "PEM file with this node's certificate for [TLS between nodes](security.md#peer-connections), followed by any "
        "intermediate certificates, or a JKS or PKCS#12 key store."}
        .formerly("link-certificate"),
       key<c>{"peer-tls-key", nested(&c::link_tls, &pem::key), pem_file,

@@ -81,17 +81,17 @@ void translate_peer_sasl(translation& to, login_configuration& jaas, const ensem
     return to.refuse(*to.find("quorum.auth.serverRequireSasl"), "needs quorum.auth.enableSasl=true");
   if (!is_enabled || self.is_standalone) return;
   const auto& asked_by = *to.find("quorum.auth.enableSasl");
-  to.set_flag("link-secret-required", is_required, "quorum.auth.serverRequireSasl");
-  if (to.is_overridden("link-secret")) return;
-  const std::string remedy = "give all nodes the same secret (`openssl rand -hex 32`) with --set=link-secret=FILE";
+  to.set_flag("peer-secret-required", is_required, "quorum.auth.serverRequireSasl");
+  if (to.is_overridden("peer-secret")) return;
+  const std::string remedy = "give all nodes the same secret (`openssl rand -hex 32`) with --set=peer-secret=FILE";
   const auto section = jaas.section(name);
   if (section.empty())
     return to.refuse(
         asked_by, "needs a JAAS file with a section " + name + ": name it with -D" + jaas_flag + "=FILE, or " + remedy);
   if (section.uses_kerberos && is_host_principal(section.option("principal")))
     return to.refuse(asked_by, "each node has its own Kerberos principal, so the nodes share no key: " + remedy);
-  to.set_text("link-secret", jaas.file(), asked_by.key);
-  to.set_text("link-secret-section", name, asked_by.key);
+  to.set_text("peer-secret", jaas.file(), asked_by.key);
+  to.set_text("peer-secret-section", name, asked_by.key);
 }
 
 void translate_enforced_schemes(translation& to) {

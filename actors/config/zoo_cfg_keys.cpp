@@ -69,24 +69,24 @@ constexpr key_row all_rows[] = {
     {"ensembleAuthName", file_or_flag, honoured, "`ensemble-auth-names`"},
     {"skipACL", file_or_flag, honoured, "`skip-acl`, if the value is `yes`"},
     {"quorum.auth.enableSasl quorum.auth.serverRequireSasl quorum.auth.server.saslLoginContext", file, honoured,
-     "`link-secret`, [derived from the JAAS file](security.md#a-secret), and `link-secret-required`"},
+     "`peer-secret`, [derived from the JAAS file](security.md#a-secret), and `peer-secret-required`"},
 
     // ---- TLS
     {"ssl.keyStore.location ssl.keyStore.password ssl.keyStore.passwordPath", file_or_flag, honoured,
      "`tls-certificate`, `tls-key-password`, `tls-key-password-file`"},
     {"ssl.trustStore.location ssl.trustStore.password ssl.trustStore.passwordPath", file_or_flag, honoured,
-     "`tls-authorities`, `tls-authorities-password`, `tls-authorities-password-file`"},
+     "`tls-ca`, `tls-ca-password`, `tls-ca-password-file`"},
     {"ssl.clientAuth", file_or_flag, honoured, "`tls-client-certificates`; the default is `need`"},
     {"ssl.protocol ssl.enabledProtocols ssl.ciphersuites", file_or_flag, honoured, "`tls-protocols`, `tls-ciphers`"},
-    {"sslQuorum", file_or_flag, honoured, "[TLS between nodes](security.md#links-between-nodes)"},
-    {"portUnification", file, honoured, "the same, with `link-tls-required = false`"},
+    {"sslQuorum", file_or_flag, honoured, "[TLS between nodes](security.md#peer-connections)"},
+    {"portUnification", file, honoured, "the same, with `peer-tls-required = false`"},
     {"ssl.quorum.keyStore.location ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath", file_or_flag, honoured,
-     "`link-certificate`, `link-key-password`, `link-key-password-file`"},
+     "`peer-tls-certificate`, `peer-tls-key-password`, `peer-tls-key-password-file`"},
     {"ssl.quorum.trustStore.location ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath", file_or_flag,
-     honoured, "`link-authorities`, `link-authorities-password`, `link-authorities-password-file`"},
+     honoured, "`peer-tls-ca`, `peer-tls-ca-password`, `peer-tls-ca-password-file`"},
     {"ssl.quorum.protocol ssl.quorum.enabledProtocols ssl.quorum.ciphersuites", file_or_flag, honoured,
-     "`link-protocols`, `link-ciphers`"},
-    {"ssl.quorum.hostnameVerification", file_or_flag, honoured, "`link-verify-names`"},
+     "`peer-tls-protocols`, `peer-tls-ciphers`"},
+    {"ssl.quorum.hostnameVerification", file_or_flag, honoured, "`peer-tls-verify-names`"},
 
     // ---- refused
     {"ssl.crl ssl.ocsp ssl.quorum.crl ssl.quorum.ocsp", file_or_flag, refused,
@@ -111,7 +111,7 @@ constexpr key_row all_rows[] = {
     {"ssl.hostnameVerification", file_or_flag, implied, "only clients use it"},
     {"quorum.auth.learnerRequireSasl quorum.auth.learner.saslLoginContext quorum.auth.kerberos.servicePrincipal "
      "kerberos.canonicalizeHostNames quorum.cnxn.threads.size", file_or_flag, implied,
-     "both ends of a peer connection prove the same `link-secret`"},
+     "both ends of a peer connection prove the same `peer-secret`"},
     {"serverCnxnFactory clientCnxnSocket ssl.sslProvider watchManagerName electionAlg", file_or_flag, implied,
      "Troupe has one implementation"},
     {"tcpKeepAlive clientTcpKeepAlive", file_or_flag, implied, "dead connections are always detected"},
@@ -143,7 +143,7 @@ constexpr key_row all_rows[] = {
     {"cnxTimeout quorumCnxnTimeoutMs connectToLearnerMasterLimit electionPortBindRetry fastleader.minNotificationInterval "
      "fastleader.maxNotificationInterval leader.maxTimeToWaitForEpoch maxTimeToWaitForEpoch observer.reconnectDelayMs "
      "observer.election.DelayMs", file_or_flag, no_effect,
-     "elections and peer connections have their own timers (`link-timeout`, `election-finalize-wait`)"},
+     "elections and peer connections have their own timers (`peer-timeout`, `election-finalize-wait`)"},
     {"leader.maxConcurrentSnapSyncs leader.maxConcurrentDiffSyncs maxConcurrentSnapSyncs maxConcurrentDiffSyncs "
      "leader.closeSocketAsync learner.closeSocketAsync learner.asyncSending", file_or_flag, no_effect,
      "peer connections never block, and each learner is sent its data in pieces"},

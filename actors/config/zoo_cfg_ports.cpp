@@ -11,7 +11,7 @@ const std::string all_addresses = "0.0.0.0";
 constexpr std::int64_t default_admin_port = 8080;
 constexpr std::int64_t default_metrics_port = 7000;
 
-// In the next three, `theirs` is "ssl." or "ssl.quorum.", and `ours` is "tls-", "link-" or "http-".
+// In the next three, `theirs` is "ssl." or "ssl.quorum.", and `ours` is "tls-", "peer-tls-" or "http-".
 
 /// False if no key store is named.
 bool translate_key_store(translation& to, const std::string& theirs, const std::string& ours) {
@@ -22,10 +22,10 @@ bool translate_key_store(translation& to, const std::string& theirs, const std::
 }
 
 bool translate_trust_store(translation& to, const std::string& theirs, const std::string& ours) {
-  to.copy_path(theirs + "trustStore.location", ours + "authorities");
-  to.copy_text(theirs + "trustStore.password", ours + "authorities-password");
-  to.copy_path(theirs + "trustStore.passwordPath", ours + "authorities-password-file");
-  return !to.text(theirs + "trustStore.location").empty() || to.is_overridden(ours + "authorities");
+  to.copy_path(theirs + "trustStore.location", ours + "ca");
+  to.copy_text(theirs + "trustStore.password", ours + "ca-password");
+  to.copy_path(theirs + "trustStore.passwordPath", ours + "ca-password-file");
+  return !to.text(theirs + "trustStore.location").empty() || to.is_overridden(ours + "ca");
 }
 
 void translate_negotiation(translation& to, const std::string& theirs, const std::string& ours) {
@@ -81,13 +81,13 @@ void translate_peer_tls(translation& to) {
   const bool shares_port = to.is_true("portUnification");
   if (!is_required && !shares_port) return;
   const auto& asked_by = *to.find(is_required ? "sslQuorum" : "portUnification");
-  if (!translate_key_store(to, "ssl.quorum.", "link-"))
+  if (!translate_key_store(to, "ssl.quorum.", "peer-tls-"))
     to.refuse(asked_by, "ssl.quorum.keyStore.location is missing: name the store with the node's certificate and key");
-  if (!translate_trust_store(to, "ssl.quorum.", "link-"))
+  if (!translate_trust_store(to, "ssl.quorum.", "peer-tls-"))
     to.refuse(asked_by, "ssl.quorum.trustStore.location is missing: name the store with the CA of the nodes");
-  if (shares_port) to.set_flag("link-tls-required", false, "portUnification");
-  to.copy_flag("ssl.quorum.hostnameVerification", "link-verify-names");
-  translate_negotiation(to, "ssl.quorum.", "link-");
+  if (shares_port) to.set_flag("peer-tls-required", false, "portUnification");
+  to.copy_flag("ssl.quorum.hostnameVerification", "peer-tls-verify-names");
+  translate_negotiation(to, "ssl.quorum.", "peer-tls-");
 }
 
 /// Returns the port; 0 if there is none.

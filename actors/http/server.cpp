@@ -81,7 +81,9 @@ request_origin origin_of(const request& asked) {
   return {asked.header("host"), asked.header("origin"), asked.header("sec-fetch-site")};
 }
 
-response not_found(const std::string& routes) { return error_response(404, "there is nothing here: GET " + routes); }
+response not_found(const std::string& routes) {
+  return error_response(404, "not found; the routes are: GET " + routes);
+}
 
 /// How a request is answered.
 struct route {

@@ -25,16 +25,9 @@ node_tls::node_tls(actors::node_context& ctx) : ctx_(ctx) {
 }
 
 void node_tls::add_hooks(reloader& reload) const {
-  std::vector<std::string> keys{"tls-certificate",
-                                "tls-key",
-                                "tls-key-password",
-                                "tls-key-password-file",
-                                "tls-authorities",
-                                "tls-authorities-password",
-                                "tls-authorities-password-file",
-                                "tls-client-certificates",
-                                "tls-protocols",
-                                "tls-ciphers"};
+  std::vector<std::string> keys{"tls-certificate", "tls-key",         "tls-key-password",     "tls-key-password-file",
+                                "tls-ca",          "tls-ca-password", "tls-ca-password-file", "tls-client-certificates",
+                                "tls-protocols",   "tls-ciphers"};
   if (of_clients_) {
     const auto apply = [certificates = of_clients_](const node_config& fresh) { certificates->reload(fresh.tls); };
     reload.add("TLS for clients", apply, keys);
@@ -49,9 +42,10 @@ void node_tls::add_hooks(reloader& reload) const {
   }
   if (of_links_) {
     const auto apply = [certificates = of_links_](const node_config& fresh) { certificates->reload(fresh.link_tls); };
-    reload.add("TLS between nodes", apply,
-               {"link-certificate", "link-key", "link-key-password", "link-key-password-file", "link-authorities",
-                "link-authorities-password", "link-authorities-password-file", "link-protocols", "link-ciphers"});
+    reload.add(
+        "TLS between nodes", apply,
+        {"peer-tls-certificate", "peer-tls-key", "peer-tls-key-password", "peer-tls-key-password-file", "peer-tls-ca",
+         "peer-tls-ca-password", "peer-tls-ca-password-file", "peer-tls-protocols", "peer-tls-ciphers"});
   }
 }
 

@@ -61,7 +61,7 @@ key_store read_store(const std::filesystem::path& file, const std::string& passw
     return parse_key_store(bytes, password, part);
   } catch (const std::runtime_error& e) {
     const std::string what = e.what();
-    const auto* key = part == store_part::certificates ? "authorities" : "key";
+    const auto* key = part == store_part::certificates ? "ca" : "key";
     const bool is_about_password = what.find("password") != std::string::npos;
     fail(file, is_about_password ? fmt::format("{} (see the *-{}-password keys)", what, key) : what);
   }

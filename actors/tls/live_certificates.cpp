@@ -108,7 +108,7 @@ void live_certificates::reload(settings fresh) {
   use(load(fresh, who_));
   if (who_ == other_end::client && settings_.of_clients == demand::need && fresh.of_clients != demand::need) {
     spdlog::warn(whose_ +
-                 ": clients without a certificate are now admitted; if that is not intended, check 'tls-authorities' "
+                 ": clients without a certificate are now admitted; if that is not intended, check 'tls-ca' "
                  "and 'tls-client-certificates'");
   }
   settings_ = std::move(fresh);
@@ -125,7 +125,7 @@ void live_certificates::remind() const {
   // Open peer connections hide this fault until the next restart. It is only a warning, because the peers may have other CAs.
   if (const auto why = why_peers_refuse(*current); !why.empty()) {
     spdlog::warn(fmt::format(
-        "{}: 'link-certificate' fails verification against 'link-authorities' ({}). Nodes with the same CAs will "
+        "{}: 'peer-tls-certificate' fails verification against 'peer-tls-ca' ({}). Nodes with the same CAs will "
         "refuse new connections with this node; install a matching certificate or add its CA on all nodes",
         whose_, why));
   }

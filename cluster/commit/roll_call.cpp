@@ -67,7 +67,7 @@ std::string roll_call::obstacle(level_t wanted) const {
     else if (m.says.known < wanted)
       out += " runs a release that knows level " + std::to_string(m.says.known);
     else
-      out += " has max-level " + std::to_string(m.says.highest);
+      out += " has max-feature-level " + std::to_string(m.says.highest);
   }
   return out;
 }

@@ -104,11 +104,11 @@ void diagnose_releases(const ensemble_view& view, std::vector<finding>& out) {
 finding held_level(const ensemble_view& view, const node_report& report) {
   const node_commands node(view, report.id);
   finding found{"feature-level-held", severity::info, report.id,
-                "max-level on " + node_text(report.id) + " holds the ensemble at feature level " +
+                "max-feature-level on " + node_text(report.id) + " holds the ensemble at feature level " +
                     std::to_string(report.max_level) + " of " + std::to_string(report.known_level)};
-  found.remedies.push_back(
-      {"When you no longer need a rollback, remove max-level from " + node.config_file() + ", and restart the node.",
-       node.safe_restart()});
+  found.remedies.push_back({"When you no longer need a rollback, remove max-feature-level from " + node.config_file() +
+                                ", and restart the node.",
+                            node.safe_restart()});
   return found;
 }
 

@@ -80,7 +80,7 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
           "a new ensemble, create an empty file `new` in each data directory and restart the nodes");
       break;
     case discovery_verdict::waits_for_callers:
-      fx.log.emplace_back("waiting for link-timeout before serving, in case an existing ensemble calls this node");
+      fx.log.emplace_back("waiting for peer-timeout before serving, in case an existing ensemble calls this node");
       break;
     default:
       break;

@@ -16,7 +16,7 @@ data:
       {id = 3, address = "troupe-2.troupe-peers:2681"},
     ]
     peer-address = "0.0.0.0:2681"
-    link-secret = "/etc/troupe-links/link-secret"
+    peer-secret = "/etc/troupe-links/link-secret"
     # On loopback, for `troupe why` and for the console: kubectl port-forward troupe-0 7000
     http-port = 7000
     # All clients behind one proxy or node come from one address.

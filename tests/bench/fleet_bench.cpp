@@ -7,7 +7,7 @@
 /// kill: the first node, at the end. together: all begin there. x25519: the key exchange that clients offer; nodes must allow it.
 /// paced: clients take turns to send DEPTH reads, half a million a second in all; else each asks again as soon as it is answered.
 /// Reads are of the znodes of `zkload --fill 10000`, at random. It prints a line of JSON for each thing that it has measured.
-/// With TROUPE_TLS_AUTHORITIES in the environment, and TROUPE_TLS_CERTIFICATE, clients speak TLS.
+/// With TROUPE_TLS_CA in the environment, and TROUPE_TLS_CERTIFICATE, clients speak TLS.
 /// Exit status 1: a session was lost.
 
 #include <netinet/in.h>
@@ -102,7 +102,7 @@ struct client {
 class fleet {
  public:
   explicit fleet(const settings& s) : settings_(s), clients_(s.clients), living_(s.nodes) {
-    const auto* authorities = std::getenv("TROUPE_TLS_AUTHORITIES");
+    const auto* authorities = std::getenv("TROUPE_TLS_CA");
     const auto* certificate = std::getenv("TROUPE_TLS_CERTIFICATE");
     if (authorities) tls_ = troupe::io::tls_client_context(authorities, certificate ? certificate : "", "");
     if (tls_ && s.offers_x25519 && SSL_CTX_set1_groups_list(tls_.get(), "X25519") != 1)

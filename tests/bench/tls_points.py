@@ -15,14 +15,14 @@ class BothPorts:
         self.ensemble.down()
         for node, port in self.secure_ports.items():
             self.ensemble.configure(node, {"secure-client-port": port, "tls-certificate": '"../certs/127.0.0.1.pem"',
-                                           "tls-authorities": '"../certs/ca.pem"'})
+                                           "tls-ca": '"../certs/ca.pem"'})
         self.ensemble.up()
 
     def fleet(self, secure, nodes, *words):
         """The last report of fleet_bench."""
         ports = self.secure_ports if secure else {node: self.ensemble.address(node)[1] for node in nodes}
         places = ["%d:%d" % (self.ensemble.pid(node), ports[node]) for node in nodes]
-        files = {"TROUPE_TLS_AUTHORITIES": self.certs + "/ca.pem", "TROUPE_TLS_CERTIFICATE": self.certs + "/app.pem"}
+        files = {"TROUPE_TLS_CA": self.certs + "/ca.pem", "TROUPE_TLS_CERTIFICATE": self.certs + "/app.pem"}
         return servers.run("fleet_bench", *words, *places, environment=files if secure else {})[-1]
 
 

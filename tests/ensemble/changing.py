@@ -15,7 +15,7 @@ import harness
 PASSWORD = "super:secret"
 HASH = "super:" + base64.b64encode(hashlib.sha1(PASSWORD.encode()).digest()).decode()
 
-# How long a test watches for something that must not happen. A node without data bootstraps after link-timeout (3 s) at the latest.
+# How long a test watches for something that must not happen. A node without data bootstraps after peer-timeout (3 s) at the latest.
 WATCH_S = 8
 
 

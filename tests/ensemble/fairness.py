@@ -5,7 +5,7 @@ import struct
 import harness
 from raw_client import CREATE, EXISTS, GET_DATA, SET_DATA, RawClient, create_body, path_and_watch, string
 
-LONG_TIMEOUTS = {"sync-timeout": "600s", "link-timeout": "600s", "max-session-timeout": "120s", "four-letter-words": '["*"]'}
+LONG_TIMEOUTS = {"sync-timeout": "600s", "peer-timeout": "600s", "max-session-timeout": "120s", "four-letter-words": '["*"]'}
 
 
 def frames(count, op, body):

@@ -203,9 +203,9 @@ class Quorum(FindingTest):
             secret = self.dir / ("secret-%d" % node)
             secret.write_text(str(node) * 64)
             secret.chmod(0o600)
-            e.configure(node, {"link-secret": '"%s"' % secret})
+            e.configure(node, {"peer-secret": '"%s"' % secret})
             e.restart(node)
-        self.wait_for_finding("no-quorum", "link-secret")
+        self.wait_for_finding("no-quorum", "peer-secret")
 
     def test_two_voters_get_a_third(self):
         e = self.start()
@@ -266,7 +266,7 @@ class Quorum(FindingTest):
         for node in e.nodes:
             e.restart(node)
         self.wait_until_healthy()
-        e.tool("lead", "--node=3", self.place)
+        e.tool("transfer-leader", "--node=3", self.place)
         self.wait_until_healthy()
         targets = [proxy.target for proxy in proxies]
         for proxy in proxies:
@@ -367,16 +367,16 @@ class Configuration(FindingTest):
         self.wait_until_gone("members-differ")
 
     def test_a_feature_level_that_is_held_back_is_released(self):
-        e = self.start(1, max_level=1)
+        e = self.start(1, max_feature_level=1)
         finding = self.wait_for_finding("feature-level-held")
         self.assertIn("1 (knows ", harness.run("status", self.place)[1])
         file = pathlib.Path(e.path(1, "node.conf"))
-        file.write_text(re.sub(r"max-level.*", "", file.read_text()))
+        file.write_text(re.sub(r"max-feature-level.*", "", file.read_text()))
         self.run_remedy(finding)
         self.wait_until_gone("feature-level-held")
 
     def test_a_remedy_does_not_restart_a_node_that_the_quorum_needs(self):
-        e = self.start(max_level=4)
+        e = self.start(max_feature_level=4)
         down, needed = e.followers()
         finding = self.wait_for_finding("feature-level-held", "node %d" % needed)
         e.kill(down)

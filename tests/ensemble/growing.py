@@ -58,7 +58,7 @@ class ByTool(ChangingTest):
         self.promote(2)
         self.promote(3)
         self.check_stage((1, 2, 3))
-        self.ensemble.tool("lead", "--node=1", "--dir=" + self.ensemble.directory)
+        self.ensemble.tool("transfer-leader", "--node=1", "--dir=" + self.ensemble.directory)
         self.leave(1, 2)
         self.check_stage((3,))
 
@@ -86,7 +86,7 @@ class WithTls(ChangingTest):
         e = self.begin(1)
         e.tool("certs", "--dir=" + e.directory + "/certs", "127.0.0.1")
         e.stop(1)
-        e.configure(1, {"link-certificate": '"../certs/127.0.0.1.pem"', "link-authorities": '"../certs/ca.pem"'})
+        e.configure(1, {"peer-tls-certificate": '"../certs/127.0.0.1.pem"', "peer-tls-ca": '"../certs/ca.pem"'})
         e.start(1)
         self.create(1, "/before")
         e.add(2)

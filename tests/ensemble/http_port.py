@@ -97,7 +97,7 @@ class HttpPort(harness.EnsembleTest):
         known = set(self.numbers(leader)) | set(self.numbers(self.ensemble.followers()[0]))
         known |= {"troupe_mirror_in_sync", "troupe_mirror_zookeeper_is_back"}  # of nodes with the key `mirror`
         known.add("troupe_request_type_timeouts_total")  # of nodes that have request types: these do
-        known |= {"troupe_certificate_days_left", "troupe_handshakes_refused"}  # of nodes that speak TLS: tools/secure_port.py
+        known |= {"troupe_certificate_days_left", "troupe_handshakes_refused_total"}  # of nodes that speak TLS: tools/secure_port.py
         with open(SOURCE + "/monitoring/alerts.yml") as f:
             expressions = re.findall(r"(?m)^\s+expr: (.*)$", f.read())
         with open(SOURCE + "/monitoring/dashboard.json") as f:

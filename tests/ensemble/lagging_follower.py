@@ -64,7 +64,7 @@ class LaggingFollower(harness.EnsembleTest):
         self.assertEqual(self.metric("lagging_learners"), 1)
         self.assertEqual(self.metric("learners"), 2)
         wait_until(lambda: self.state_in_console() == "lagging", "the console shows the lag")
-        self.ensemble.tool("lead", "--node=%d" % SLOW, "--dir=" + self.ensemble.directory, check=False)
+        self.ensemble.tool("transfer-leader", "--node=%d" % SLOW, "--dir=" + self.ensemble.directory, check=False)
         self.assertEqual(self.times_logged("refused a change of the ensemble: node %d " % SLOW), 1)
         self.assertEqual(self.ensemble.leader(), self.leader)
 

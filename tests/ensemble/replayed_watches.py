@@ -77,7 +77,7 @@ def come_back(client, since, path):
 class LaggingFollower(harness.EnsembleTest):
     processes = True
     SESSION_TIMEOUT_S = 6
-    settings = {"tick": "300ms", "ping-interval": "100ms", "link-timeout": "60s", "sync-timeout": "60s",
+    settings = {"tick": "300ms", "ping-interval": "100ms", "peer-timeout": "60s", "sync-timeout": "60s",
                 "init-timeout": "60s"}
 
     def put_node_1_behind_slow_link(self):

@@ -46,7 +46,7 @@ class NodesThatWereNotAdded(ChangingTest):
 
     def test_a_replacement_that_lists_itself_for_the_old_node_makes_no_quorum_with_one_member(self):
         e = self.begin_with_newcomers((4,), listed=(1, 2, 4))
-        e.tool("lead", "--node=1", "--dir=" + e.directory)  # a node that the newcomer knows of
+        e.tool("transfer-leader", "--node=1", "--dir=" + e.directory)  # a node that the newcomer knows of
         e.start(4)
         self.check_one_tree((1, 2, 3, 4), "/before")
         e.stop(2, 3)
@@ -118,7 +118,7 @@ class WipedNodes(ChangingTest):
         e = self.begin(3)
         self.create(1, "/before")
         e.add(4)
-        e.tool("lead", "--node=4", "--dir=" + e.directory)
+        e.tool("transfer-leader", "--node=4", "--dir=" + e.directory)
         self.check_that_it_joins(1)
         self.assertEqual(e.leader(), 4)
 

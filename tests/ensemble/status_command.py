@@ -79,7 +79,7 @@ class Command(findings.FindingTest):
         e.down()
         for node, name in ((1, "zoo1"), (2, "127.0.0.1")):
             e.configure(node, {"client-port": 0, "http-port": 0, "secure-client-port": e.address(node)[1], "enforce-auth-schemes": '["x509"]',
-                               "tls-certificate": '"%s/%s.pem"' % (certificates, name), "tls-authorities": '"%s/ca.pem"' % certificates})
+                               "tls-certificate": '"%s/%s.pem"' % (certificates, name), "tls-ca": '"%s/ca.pem"' % certificates})
             e.restart(node)
         self.wait_until_healthy()
         first, second = ("--config-file=" + e.path(node, "node.conf") for node in e.nodes)
@@ -92,7 +92,7 @@ class Command(findings.FindingTest):
         others = self.dir / "others"
         harness.run("certs", "--dir=%s" % others, "127.0.0.1")
         self.assertIn("its certificate is not trusted", harness.run(
-            "status", second, '--set=tls-certificate="%s/zoo1.pem"' % certificates, '--set=tls-authorities="%s/ca.pem"' % others)[2])
+            "status", second, '--set=tls-certificate="%s/zoo1.pem"' % certificates, '--set=tls-ca="%s/ca.pem"' % others)[2])
 
 
 if __name__ == "__main__":

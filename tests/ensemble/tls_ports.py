@@ -30,7 +30,7 @@ class TlsPorts(harness.EnsembleTest):
         os.rename(certs + "/other/ca.pem", certs + "/foreign.pem")
         port = harness.free_ports(1)
         self.ensemble.configure(1, {"secure-actor-port": str(port), "tls-certificate": '"../certs/127.0.0.1.pem"',
-                                    "tls-authorities": '"../certs/ca.pem"'})
+                                    "tls-ca": '"../certs/ca.pem"'})
         self.ensemble.kill(1)
         self.ensemble.restart(1)
         harness.wait_until(lambda: self.ensemble.mode(1), "the node serves")

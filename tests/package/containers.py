@@ -71,7 +71,7 @@ class Containers(unittest.TestCase):
         volumes = {volume["name"]: volume for volume in self.pod["volumes"] + [c["metadata"] for c in self.set["volumeClaimTemplates"]]}
         mounts = {mount["mountPath"]: volumes[mount["name"]] for mount in self.container["volumeMounts"]}
         holds = self.objects["ConfigMap", "troupe"]["data"]["node.conf"]
-        for key in "data-dir", "link-secret":
+        for key in "data-dir", "peer-secret":
             file = re.search(r'(?m)^%s = "(.*)"$' % key, holds)[1]
             self.assertIn(os.path.dirname(file), mounts)
         self.assertEqual(mounts["/etc/troupe"]["configMap"]["name"], "troupe")

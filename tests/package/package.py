@@ -55,7 +55,7 @@ def main():
         import harness
         plugins = [outside / "liboutside_plugin.so", outside / "request_type" / "libbank.so"]
         # Patient links: nobody dies here, and a machine that stands still for some seconds must not look like it.
-        ensemble = harness.Ensemble(3, {"link-timeout": "30s", "sync-timeout": "30s", "plugins": "[%s]" % ", ".join('"%s"' % p for p in plugins)})
+        ensemble = harness.Ensemble(3, {"peer-timeout": "30s", "sync-timeout": "30s", "plugins": "[%s]" % ", ".join('"%s"' % p for p in plugins)})
         failed = True
         try:
             for program in outside / "outside", neighbour / "neighbour":

@@ -88,7 +88,7 @@ class OtherSettings(ScheduledBackups):
         self.wait_for_archive(zxid)
 
     def test_an_ensemble_that_is_held_at_level_4(self):
-        self.start(3, {"max-level": 4})
+        self.start(3, {"max-feature-level": 4})
         zxid = self.archive(self.client())
         self.wait_until("all nodes know it", lambda: all((self.metric(n, "archived_zxid") or 0) >= zxid for n in (1, 2, 3)))
 

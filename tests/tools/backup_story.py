@@ -26,7 +26,7 @@ class BackupStory(harness.CommandTest):
         for node in self.ensemble.nodes:
             self.ensemble.configure(node, {
                 "client-port": 0, "actor-port": 0, "secure-client-port": self.ensemble.address(node)[1],
-                "tls-certificate": f'"{certificate}"', "link-certificate": f'"{certificate}"', "link-authorities": f'"{self.ca}"',
+                "tls-certificate": f'"{certificate}"', "peer-tls-certificate": f'"{certificate}"', "peer-tls-ca": f'"{self.ca}"',
                 "enforce-auth-schemes": '["digest"]', "backup": f"{{{self.s3.backup_keys('story')}, archive-every = 500ms}}"})
             self.ensemble.restart(node)
 
@@ -84,7 +84,7 @@ class BackupStory(harness.CommandTest):
         client.delete("/app", recursive=True)
         self.wait_for_archive(others, client.exists("/").pzxid)
         self.ensemble.tool("undelete", "/app", *self.s3.options("story"), f"--server={self.ensemble.host(others[0])}",
-                           f"--auth={LOGIN}", f"--tls-authorities={self.ca}")
+                           f"--auth={LOGIN}", f"--tls-ca={self.ca}")
         client.sync("/")
         self.assertEqual(self.contents(client), before)
         next_job = client.create("/app/queue/job-", b"after the undelete", sequence=True)

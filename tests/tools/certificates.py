@@ -98,7 +98,7 @@ class KeyStores(CertificateTest):
         self.tool("openssl", "ec", "-in", "node.key", "-aes256", "-passout", "pass:" + PASSWORD, "-out", "traditional.key")
         for form in "pkcs8", "traditional":
             self.join(form + ".pem", "node.crt", "issuing.crt", form + ".key")
-        trust = 'tls-authorities = "trust.p12"\ntls-authorities-password = "trust"\n'
+        trust = 'tls-ca = "trust.p12"\ntls-ca-password = "trust"\n'
         self.start(self.with_tls("open.p12", trust))
         self.assertEqual(self.served_by(trusts="root.crt", shows="app.pem"), "node")  # so the node sends its chain
         self.assertIsNone(self.served_by())
@@ -119,8 +119,8 @@ class KeyStores(CertificateTest):
         self.write(PASSWORD + "\n", "password")
         for kind in "jks", "pkcs12":
             with self.subTest(kind):
-                self.start(self.with_tls("keys." + kind, f'tls-key-password-file = "password"\ntls-authorities = "trust.{kind}"\n'
-                                         f'tls-authorities-password = "trusted"\nhttp-port = {self.http}\nhttp-tls = true'))
+                self.start(self.with_tls("keys." + kind, f'tls-key-password-file = "password"\ntls-ca = "trust.{kind}"\n'
+                                         f'tls-ca-password = "trusted"\nhttp-port = {self.http}\nhttp-tls = true'))
                 self.assertEqual(self.served_by(trusts="root.crt", shows="app.pem"), "node")
                 self.assertIsNone(self.served_by())
                 self.assertEqual(self.metric("troupe_leading", "https"), 1)
@@ -129,12 +129,12 @@ class KeyStores(CertificateTest):
             conf = self.configure(self.with_tls(store, f'tls-key-password = "{password}"'))
             self.assert_refused(harness.run("node", f"--config-file={conf}"), store, why)
         self.log_file.unlink()
-        self.start_pair('link-certificate = "keys.jks"\nlink-key-password-file = "password"\n'
-                        'link-authorities = "trust.pkcs12"\nlink-authorities-password = "trusted"')
+        self.start_pair('peer-tls-certificate = "keys.jks"\npeer-tls-key-password-file = "password"\n'
+                        'peer-tls-ca = "trust.pkcs12"\npeer-tls-ca-password = "trusted"')
 
     def test_the_chain_of_a_key_is_not_trusted(self):
         self.pkcs12("node")
-        self.start(self.with_tls("node.pem", f'tls-authorities = "node.p12"\ntls-authorities-password = "{PASSWORD}"'))
+        self.start(self.with_tls("node.pem", f'tls-ca = "node.p12"\ntls-ca-password = "{PASSWORD}"'))
         self.assertIsNone(self.served_by(shows="app.pem"))
         self.assertEqual(self.served_by(shows="node.pem"), "node")
 
@@ -199,7 +199,7 @@ class Renewal(CertificateTest):
         self.make("rsa", "issuing", key=("rsa:2048",))
         self.join("mixed.pem", "app.crt", "rsa.key")
         self.start(self.with_tls("node.pem"))
-        code, _, err = harness.run("cli", f"--server=127.0.0.1:{self.secure}", f"--tls-authorities={self.dir}/issuing.crt",
+        code, _, err = harness.run("cli", f"--server=127.0.0.1:{self.secure}", f"--tls-ca={self.dir}/issuing.crt",
                                    f"--tls-certificate={self.dir}/mixed.pem", "ls", "/")
         self.assertNotEqual(code, 0)
         self.assertIn("mixed.pem: holds no key of that certificate", err)
@@ -219,24 +219,24 @@ class Renewal(CertificateTest):
 class Trust(CertificateTest):
     def test_an_intermediate_ca_is_a_trust_anchor(self):
         self.make("stranger", "root")
-        self.start(self.with_tls("node.pem", 'tls-authorities = "issuing.crt"'))
+        self.start(self.with_tls("node.pem", 'tls-ca = "issuing.crt"'))
         self.assertEqual(self.served_by(shows="app.pem"), "node")
         self.assertIsNone(self.served_by(shows="stranger.pem"))
-        self.assertEqual(harness.run("cli", f"--server=127.0.0.1:{self.secure}", f"--tls-authorities={self.dir}/issuing.crt",
+        self.assertEqual(harness.run("cli", f"--server=127.0.0.1:{self.secure}", f"--tls-ca={self.dir}/issuing.crt",
                                      f"--tls-certificate={self.dir}/app.pem", "ls", "/")[:2], (0, "[zookeeper]\n"))
 
     def test_a_peer_certificate_that_peers_would_refuse_is_reported_while_the_link_is_up(self):
         self.join("link.pem", "node.pem")
-        self.start_pair('link-certificate = "link.pem"\nlink-authorities = "issuing.crt"')
+        self.start_pair('peer-tls-certificate = "link.pem"\npeer-tls-ca = "issuing.crt"')
         self.assertNotIn("fails verification", self.log())
         self.make("stranger", "root")
         self.make("server", "issuing", (*LEAF, "-addext", "extendedKeyUsage=serverAuth"))
         for name, why in ("stranger", "unable to get local issuer"), ("server", "certificate purpose"):
             self.join("link.pem", name + ".pem")
-            self.assertRegex(self.reload(), "warning .*'link-certificate' fails verification .*" + why)
+            self.assertRegex(self.reload(), "warning .*'peer-tls-certificate' fails verification .*" + why)
 
     def test_a_reload_that_stops_requiring_client_certificates_warns(self):
-        self.start(self.with_tls("node.pem", 'tls-authorities = "issuing.crt"'))
+        self.start(self.with_tls("node.pem", 'tls-ca = "issuing.crt"'))
         self.assertNotIn("now admitted", self.reload())
         self.configure(self.with_tls("node.pem"))
         self.assertIn("clients without a certificate are now admitted", self.reload())
@@ -246,7 +246,7 @@ class Trust(CertificateTest):
         self.make("brief", "root", CA, days=3)
         self.make("long", "brief")
         self.join("chain.pem", "long.crt", "brief.crt", "long.key")
-        for settings in self.with_tls("chain.pem"), self.with_tls("node.pem", 'tls-authorities = "brief.crt"'):
+        for settings in self.with_tls("chain.pem"), self.with_tls("node.pem", 'tls-ca = "brief.crt"'):
             self.start(f"{settings}\nhttp-port = {self.http}")
             self.assertIn(harness.wait_until(lambda: self.metric("troupe_certificate_days_left"), "the metric appears"), (2, 3))
             self.assertIn("the CA certificate 'CN=brief' in ", self.log())
@@ -261,7 +261,7 @@ class Trust(CertificateTest):
                     pass
         self.connect(self.secure).sendall(b"this is no handshake")
         self.wait_for_line("secure client port: refused")
-        self.assertEqual(self.metric("troupe_handshakes_refused"), 1)
+        self.assertEqual(self.metric("troupe_handshakes_refused_total"), 1)
         self.assertIn("it does not speak TLS", self.log())
 
 
@@ -286,7 +286,7 @@ class TroupeCerts(CertificateTest):
         self.join("both.pem", "old/ca.pem", "new/ca.pem")
         self.join("ca.pem", "both.pem")
         self.join("node.pem", "old/127.0.0.1.pem")
-        self.start(self.with_tls("node.pem", 'tls-authorities = "ca.pem"'))
+        self.start(self.with_tls("node.pem", 'tls-ca = "ca.pem"'))
 
         def served():
             return [self.served_by(trusts="both.pem", shows=folder + "/app.pem") is not None for folder in ("old", "new")]

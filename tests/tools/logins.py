@@ -125,7 +125,7 @@ class Kerberos(ZooCfgTest):
         self.ensemble(lines, f"{JAAS_FLAG}{self.jaas('QuorumServer', 'zkquorum/localhost')}")
         per_host = self.jaas("QuorumServer", "hbase/h1.test")
         self.assert_refused(harness.run("node", "--zoo-cfg=1.cfg", f"{JAAS_FLAG}{per_host}", "--print-config", cwd=self.dir),
-                            "no key in common", "--set=link-secret=FILE")
+                            "no key in common", "--set=peer-secret=FILE")
 
 
 class Passwords(ZooCfgTest):
@@ -190,7 +190,7 @@ class Passwords(ZooCfgTest):
                                            "quorum.auth.serverRequireSasl=true\nsessionRequireClientSASLAuth=true\n")
         first = self.start_node(0, self.ports[0], lines, jaas("right", "a"))
         stranger = self.start_node(1, self.ports[1], lines, jaas("wrong", "b"))
-        harness.wait_until(lambda: "link-secret" in first.log.read_text() + stranger.log.read_text(), "the link is refused")
+        harness.wait_until(lambda: "peer-secret" in first.log.read_text() + stranger.log.read_text(), "the link is refused")
         self.assertEqual(harness.mode_of(("127.0.0.1", self.ports[0])), "")
         stranger.terminate()
         stranger.wait()

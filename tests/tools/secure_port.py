@@ -175,7 +175,7 @@ tls-certificate = "{certificate}"
         made = self.dir / "certs"
         self.assertEqual({f.name: oct(f.stat().st_mode & 0o777) for f in made.iterdir() if f.name.startswith("ca.")},
                          {"ca.pem": "0o644", "ca.key": "0o600"})
-        self.start('tls-authorities = "certs/ca.pem"\n', certificate="certs/127.0.0.1.pem")
+        self.start('tls-ca = "certs/ca.pem"\n', certificate="certs/127.0.0.1.pem")
         context = ssl.create_default_context(cafile=made / "ca.pem")  # which looks at the name, too
         context.load_cert_chain(made / "app.pem")
         with context.wrap_socket(socket.create_connection(("127.0.0.1", self.port), timeout=60), server_hostname="127.0.0.1") as s:
@@ -191,7 +191,7 @@ tls-certificate = "{certificate}"
         self.assert_refused(harness.run("certs", f"--dir={made}", "app"), "are not a matching CA certificate and key")
 
     def test_undelete_works_with_only_tls_and_enforced_authentication(self):
-        self.start(f'tls-authorities = "{self.ours.file}"\nenforce-auth-schemes = ["x509"]\n', plain=False)
+        self.start(f'tls-ca = "{self.ours.file}"\nenforce-auth-schemes = ["x509"]\n', plain=False)
         ann = self.ours.sign("ann")
         client = self.client(ann)
         client.start(60)
@@ -201,14 +201,14 @@ tls-certificate = "{certificate}"
         place = (f"--repository={self.dir}/backups", f"--data={self.dir}/data")
         self.assertEqual(harness.run("backup", "now", *place)[0], 0)
         client.delete("/app", recursive=True)
-        code, _, err = harness.run("undelete", "/app", *place, f"--server=127.0.0.1:{self.port}", f"--tls-authorities={self.ours.file}",
+        code, _, err = harness.run("undelete", "/app", *place, f"--server=127.0.0.1:{self.port}", f"--tls-ca={self.ours.file}",
                                    f"--tls-certificate={ann}")
         self.assertEqual(code, 0, err)
         self.assertEqual((client.get("/app/entry")[0], client.get_acls("/app")[0]), (b"1", acl))
 
     def test_only_clients_with_a_certificate_of_the_authority_are_let_in(self):
         stranger = Authority(self.dir, "stranger").sign("intruder")
-        self.start('tls-authorities = "authority.pem"', plain=False)
+        self.start('tls-ca = "authority.pem"', plain=False)
         client = self.client(self.ours.sign("client"))
         client.start(60)
         self.assertEqual(client.get_children("/"), ["zookeeper"])
@@ -219,7 +219,7 @@ tls-certificate = "{certificate}"
         self.assertEqual(client.get_children("/"), ["zookeeper"])
 
     def test_a_certificate_is_its_clients_identity(self):
-        self.start('tls-authorities = "authority.pem"\nx509-super-user = "CN=admin"\naudit = "audit.log"\n')
+        self.start('tls-ca = "authority.pem"\nx509-super-user = "CN=admin"\naudit = "audit.log"\n')
         names = {}
         for name in "owner", "other", "admin":
             names[name] = self.client(self.ours.sign(name))
@@ -234,7 +234,7 @@ tls-certificate = "{certificate}"
         names["other"].add_auth("x509", "")  # says what is known
         self.assertEqual(sorted(names["other"].get_children("/")), ["mine", "zookeeper"])
         odd = self.ours.sign("odd", ODD_SUBJECT)
-        tls = f"--tls-authorities={self.ours.file}"
+        tls = f"--tls-ca={self.ours.file}"
         said = harness.run("cli", f"--server=127.0.0.1:{self.port}", tls, f"--tls-certificate={odd}", "whoami")
         self.assertEqual(said[1], f"Auth scheme: User\nip: 127.0.0.1\nx509: {ODD_NAME}\n", said)
         code, _, err = harness.run("cli", f"--server=127.0.0.1:{self.port}", tls, "ls", "/")
@@ -246,7 +246,7 @@ tls-certificate = "{certificate}"
 
     @unittest.skipUnless(shutil.which("java") and all(map(os.path.exists, JAVA_CLASSES)), "needs java and Debian's package zookeeper")
     def test_javas_client_is_served_with_and_without_a_certificate_over_a_reload(self):
-        self.start('tls-authorities = "authority.pem"\ntls-client-certificates = "want"\n', plain=False)
+        self.start('tls-ca = "authority.pem"\ntls-client-certificates = "want"\n', plain=False)
 
         def who_am_i(more):
             flags = {"client.secure": "true", "clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty",
@@ -270,7 +270,7 @@ tls-certificate = "{certificate}"
         key = self.ours.sign("client")
         files = f"{self.ours.file},{key},{key},none"  # it cannot do without, but shows it only to a node that asks
         silent = watcher(lambda *_: None)
-        for demand in 'tls-authorities = "authority.pem"', "":
+        for demand in 'tls-ca = "authority.pem"', "":
             node = self.start(demand)
             client = ctypes.c_void_p(zookeeper.zookeeper_init_ssl(f"127.0.0.1:{self.port}".encode(), files.encode(), silent, 30_000,
                                                                   None, None, 0))
@@ -289,7 +289,7 @@ tls-certificate = "{certificate}"
         context.load_cert_chain(self.ours.sign("client"))
         session = None
         for _ in range(2):
-            node = self.start('tls-authorities = "authority.pem"\nlink-secret = "secret"\n')
+            node = self.start('tls-ca = "authority.pem"\npeer-secret = "secret"\n')
             raw = socket.create_connection(("127.0.0.1", self.port), timeout=60)
             with context.wrap_socket(raw, server_hostname="127.0.0.1", session=session) as s:
                 s.sendall(struct.pack(">iiqiqi16s", 44, 0, 0, 10_000, 0, 16, b"") + struct.pack(">iii", 8, 1, WHO_AM_I))
@@ -304,7 +304,7 @@ tls-certificate = "{certificate}"
             node.wait()
 
     def test_who_fails_again_and_again_has_to_wait_and_others_from_there_get_in(self):
-        self.start('tls-authorities = "authority.pem"\n')
+        self.start('tls-ca = "authority.pem"\n')
         self.attempt_until_told(lambda s: s, "it does not speak TLS")
         many = []
         deadline = time.monotonic() + 60
@@ -319,7 +319,7 @@ tls-certificate = "{certificate}"
         self.assertEqual(client.get_children("/"), ["zookeeper"])
 
     def test_the_http_port_speaks_tls(self):
-        self.start(f'tls-authorities = "authority.pem"\nhttp-port = {self.plain + 2}\nhttp-tls = true\n')
+        self.start(f'tls-ca = "authority.pem"\nhttp-port = {self.plain + 2}\nhttp-tls = true\n')
         with self.assertRaises(OSError):
             self.connect().recv(1)  # without a certificate
         self.wait_for_line("secure client port: refused")  # and has counted it
@@ -329,14 +329,14 @@ tls-certificate = "{certificate}"
         with urllib.request.urlopen(page + "/metrics", context=context, timeout=60) as said:
             numbers = dict(line.rsplit(" ", 1) for line in said.read().decode().splitlines() if not line.startswith("#"))
         self.assertIn(numbers["troupe_certificate_days_left"], ("59", "60"))
-        self.assertEqual(numbers["troupe_handshakes_refused"], "1")
-        self.assertEqual(harness.run("why", "--slow", f"--node={page}", f"--tls-authorities={self.ours.file}")[2], "")
+        self.assertEqual(numbers["troupe_handshakes_refused_total"], "1")
+        self.assertEqual(harness.run("why", "--slow", f"--node={page}", f"--tls-ca={self.ours.file}")[2], "")
         os.replace(self.ours.sign("fresh"), self.node_file)
         self.wait_for_line("TLS for HTTP: new certificates are in use")
         self.assertNotEqual(ssl.get_server_certificate(("127.0.0.1", self.plain + 2)), before)
 
     def test_a_certificate_of_our_authority_signs_in_to_the_console(self):
-        self.start(f'tls-authorities = "authority.pem"\nhttp-port = {self.plain + 2}\nhttp-tls = true\n')
+        self.start(f'tls-ca = "authority.pem"\nhttp-port = {self.plain + 2}\nhttp-tls = true\n')
         owner = self.client(self.ours.sign("ann"))
         owner.start(60)
         owner.create("/hers", b"secret", acl=[make_acl("auth", "", all=True)])
@@ -387,7 +387,7 @@ tls-certificate = "{certificate}"
                            ('tls-certificate = "node.pem"\ntls-key = "other.key"\n', "other.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "rsa.key"\n', "rsa.key: holds no key of that certificate"),
                            ('tls-certificate = "node.pem"\ntls-key = "locked.key"\n', "without a password"),
-                           ('tls-certificate = "node.pem"\ntls-client-certificates = "want"\n', "'tls-authorities' is missing")):
+                           ('tls-certificate = "node.pem"\ntls-client-certificates = "want"\n', "'tls-ca' is missing")):
             with self.subTest(why=why):
                 self.assert_refused(harness.run("node", f"--config-file={self.write(text + files)}"), why)
         self.assertFalse((self.dir / "d").exists())

@@ -102,7 +102,7 @@ class ZooCfg(harness.CommandTest):
     def test_values_are_read_as_zookeeper_reads_them(self):
         for lines, holds in (("enforce.auth.enabled=TRUE\nenforce.auth.schemes=digest", 'enforce-auth-schemes = ["digest"]'),
                              ("sslQuorum=True\nssl.quorum.keyStore.location=/n.pem\nssl.quorum.trustStore.location=/ca.pem",
-                              'link-certificate = "/n.pem"'),
+                              'peer-tls-certificate = "/n.pem"'),
                              ("secureClientPort=2281\nssl.keyStore.location=/n.pem\nssl.clientAuth=NONE", "secure-client-port = 2281"),
                              ("admin.enableServer=False", "http-port = 0"),
                              ("quorum.auth.enableSasl=False", "client-port = 2181"),
@@ -250,7 +250,7 @@ class Behaviour(ZooCfgTest):
 
     def test_a_znode_of_50_mb_reaches_a_follower_and_survives_a_restart(self):
         lines = self.server_lines(1, 2) + "syncLimit=20\n"
-        flags = "-Djute.maxbuffer=50000000", "--new", "--set=link-timeout=60s", "--set=snapshot-distance-bytes=1MiB"
+        flags = "-Djute.maxbuffer=50000000", "--new", "--set=peer-timeout=60s", "--set=snapshot-distance-bytes=1MiB"
         data = b"0123456789" * 4_999_000
         nodes = self.ensemble(lines, *flags)
         client = self.client()
@@ -276,7 +276,7 @@ class Behaviour(ZooCfgTest):
         self.standalone(self.UNIFIED)
         with socket.create_connection(("127.0.0.1", self.port)):  # a client that sends nothing delays nobody
             self.assertNotIn("x509", self.shell("whoami")[1])
-            self.assertIn("x509: CN=localhost", self.shell("--tls-authorities=certs/ca.pem", "--tls-certificate=certs/localhost.pem",
+            self.assertIn("x509: CN=localhost", self.shell("--tls-ca=certs/ca.pem", "--tls-certificate=certs/localhost.pem",
                                                            "whoami", host="localhost")[1])
 
     def test_only_the_listed_tls_versions_and_cipher_suites_are_negotiated(self):

@@ -24,7 +24,7 @@ void read_client_configuration(const std::string& file, system_properties& to) {
   for (const auto& one : java_properties(plain_text(bytes.text))) {
     if (one.key == "zookeeper.client.secure" && one.value != "false")
       throw std::runtime_error(file + ": zookeeper.client.secure is not supported: remove it, and use " +
-                               "--tls-authorities=FILE and --tls-certificate=FILE");
+                               "--tls-ca=FILE and --tls-certificate=FILE");
     to[one.key] = one.value;
   }
 }

@@ -16,7 +16,7 @@ struct ensemble_place {
 
 void add_place(CLI::App&, ensemble_place&);
 
-/// With the operator's token, if the configuration has a link-secret. Throws usage_error.
+/// With the operator's token, if the configuration has a peer-secret. Throws usage_error.
 client_options connection_to(const ensemble_place&);
 
 }  // namespace troupe::tools

@@ -29,7 +29,7 @@ std::string cause_of(CURLcode error) {
     case CURLE_SSL_CONNECT_ERROR:
       return "it speaks no TLS; leave https:// out";
     case CURLE_PEER_FAILED_VERIFICATION:
-      return "its certificate is not for this name, or not of an authority in --tls-authorities=FILE";
+      return "its certificate is not for this name, or not of an authority in --tls-ca=FILE";
     case CURLE_OPERATION_TIMEDOUT:
     case CURLE_GOT_NOTHING:
     case CURLE_RECV_ERROR:
@@ -73,9 +73,9 @@ void add_http_nodes_options(CLI::App& command, http_nodes& to) {
       .add_option("--node", to.addresses, "asks the node with this HTTP port; https:// in front: with TLS; repeatable")
       ->type_name("HOST:PORT")
       ->allow_extra_args(false);
-  command.add_option("--tls-authorities", to.authorities, "of these nodes: who signs their certificates")
+  command.add_option("--tls-ca,--tls-authorities", to.authorities, "of these nodes: who signs their certificates")
       ->type_name("FILE")
-      ->envname("TROUPE_TLS_AUTHORITIES");
+      ->envname("TROUPE_TLS_CA");
 }
 
 std::vector<asked_node> nodes_of(const http_nodes& options) {

@@ -31,7 +31,7 @@ struct stored_limits {
 [[noreturn]] void fail_on_limits(zk::err error) {
   if (error == zk::err::no_auth)
     throw std::runtime_error(
-        "only a superuser may see or change limits: use --config-file or --dir of an ensemble with a link-secret, or "
+        "only a superuser may see or change limits: use --config-file or --dir of an ensemble with a peer-secret, or "
         "--auth with the user of super-digest");
   if (error == zk::err::system_error)
     throw std::runtime_error(

@@ -136,7 +136,7 @@ int cut_over(const migrate_options& o) try {
 CLI::Option* add_zookeeper_options(CLI::App& command, server_options& to) {
   auto* servers = command.add_option("--zookeeper", to.servers, "ZooKeeper's client ports")->type_name("HOST:PORT,...");
   command
-      .add_option("--zookeeper-tls-authorities", to.tls.authorities,
+      .add_option("--zookeeper-tls-ca", to.tls.authorities,
                   "connects to ZooKeeper with TLS, and trusts these CA certificates")
       ->type_name("FILE");
   command

@@ -232,7 +232,7 @@ run_command add_restore(CLI::App& app) {
                  "with --into: first moves a stopped node's files to DATA-DIR/before-TIME")
       ->needs(into);
   command
-      ->add_option("--mark", options->mark,
+      ->add_option("--ensemble-id,--mark", options->mark,
                    "with --into: the mark that the first restore printed; only nodes with the same mark form an\n"
                    "ensemble (a new mark)")
       ->type_name("WORD")

@@ -123,7 +123,7 @@ run_command add_status(CLI::App& app) {
   command
       ->add_option("--tls-ca,--tls-authorities", source.tls.authorities, "uses TLS, and trusts these CA certificates")
       ->type_name("FILE")
-      ->envname("TROUPE_TLS_AUTHORITIES");
+      ->envname("TROUPE_TLS_CA");
   command->add_option("--tls-certificate", source.tls.certificate, "the client certificate, with its key")
       ->type_name("FILE")
       ->envname("TROUPE_TLS_CERTIFICATE");

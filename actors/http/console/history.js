@@ -48,7 +48,7 @@ export async function undeleteHelp(path) {
   const [history, { configured }, { node }] = await Promise.all([historyOf(top).catch(() => []), read("backups"), latest.overview ?? read("overview")]);
   const server = node.clients_at.replace(/^(0\.0\.0\.0|\[::\]):/, "127.0.0.1:");
   // Port 0: the node has only a TLS port.
-  const connection = server.endsWith(":0") ? "--server=HOST:TLS-PORT --tls-authorities=FILE --tls-certificate=FILE" : shellWord("--server=" + server);
+  const connection = server.endsWith(":0") ? "--server=HOST:TLS-PORT --tls-ca=FILE --tls-certificate=FILE" : shellWord("--server=" + server);
   const help = configured
     ? [remark("If ", code(top), ` was deleted, this command on the machine of node ${node.id} restores it with its subtree:`),
       command(`troupe undelete ${shellWord(top)} ${configOption()} ${connection}`)]

@@ -93,7 +93,7 @@ TEST_CASE("an operator holds the ensemble back by any of its nodes") {
   roll_call r(1, {2}, {1, 2});
   r.came(2, {2, 1});
   CHECK(r.allowed() == 1);
-  CHECK(r.obstacle(2) == "node 2 has max-level 1");
+  CHECK(r.obstacle(2) == "node 2 has max-feature-level 1");
   CHECK(roll_call(1, {2, 1}, {1}).allowed() == 1);
   CHECK(roll_call(1, {2, 7}, {1}).allowed() == 2);
 }
