@@ -154,7 +154,8 @@ class ClientBuffers(harness.EnsembleTest):
             self.assertEqual(self.writer.request(raw.CREATE, raw.create_body(path))[0], 0)
             self.assertEqual(self.writer.request(raw.DELETE, raw.string(path) + bytes(4))[0], 0)
         wait_until(lambda: not self.is_connected(watchers[0]), "the watchers are closed")
-        wait_until(lambda: "unread watch events exceed" in self.ensemble.log(1), "the reason is logged")
+        why = ("why", "--dir=" + self.ensemble.directory)
+        wait_until(lambda: "unread watch events exceed" in self.ensemble.tool(*why, check=False), "the reason is reported")
 
     def test_4_unread_replies_make_room_as_the_tree_grows(self):
         stalled = [self.ask_for(6) for _ in range(6)]
