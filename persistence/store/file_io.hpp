@@ -19,9 +19,8 @@ std::string advice(int error, const std::filesystem::path& file = {});
 /// The same in every message about data that cannot be trusted any more. Not an older copy: it would have forgotten what the
 /// node has acknowledged and promised since.
 inline constexpr std::string_view resynchronise_advice =
-    "move the data directory away and start the node again: it fetches everything from its ensemble (one node at a "
-    "time, and "
-    "no older copy in its place; a node that is alone has nobody to fetch from)";
+    "move the data directory away and start the node again: the node then copies the data from its peers (do this on "
+    "one node at a time, and never use an older copy; restore a standalone node from a backup instead)";
 
 class unique_fd {
  public:
