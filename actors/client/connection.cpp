@@ -179,7 +179,7 @@ void client_actor::receive_some() {
   for (;;) {
     auto r = in_.next(message);
     if (r == frame_buffer::result::incomplete) return;
-    if (r == frame_buffer::result::malformed) return lost("the node sent what is no frame, or too large a one");
+    if (r == frame_buffer::result::malformed) return lost("the node sent a malformed or oversized frame");
     machine_.on_message(now_ms(), message);
     if (!fd_) return;  // the machine hung up
   }

@@ -42,7 +42,7 @@ std::vector<std::string> addresses_in(const std::vector<std::string>& nodes) {
 io::resolve parse(const std::string& node) {
   if (node.find_first_of("; \t") != node.npos)
     throw std::invalid_argument("'" + node +
-                                "' is no node's address: commas stand between addresses, as in a:3181,b:3181");
+                                "' is not a node address: commas stand between addresses, as in a:3181,b:3181");
   auto colon = node.rfind(':');
   io::resolve out;
   if (colon != std::string::npos && colon > 0) {
@@ -51,7 +51,7 @@ io::resolve parse(const std::string& node) {
     auto [end, error] = std::from_chars(node.data() + colon + 1, node.data() + node.size(), out.port);
     if (error == std::errc() && end == node.data() + node.size() && out.port && !out.host.empty()) return out;
   }
-  throw std::invalid_argument("'" + node + "' is no node's address: host:port, with the node's actor-port");
+  throw std::invalid_argument("'" + node + "' is not a node address: use host:port, with the node's actor-port");
 }
 
 }  // namespace

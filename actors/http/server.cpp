@@ -259,8 +259,8 @@ struct server::impl {
     if (asked.parameters.contains("lately")) return {200, json_type, events_json(config, events.lately())};
     const auto given = asked.parameter("session");
     if (const auto session = parse_session_id(given)) return {200, json_type, events_json(config, events.of(*session))};
-    return error_response(400,
-                          fmt::format("'{}' is no session: say /why?session=0x..., /why?slow or /why?lately", given));
+    return error_response(
+        400, fmt::format("'{}' is not a session id: use /why?session=0x..., /why?slow or /why?lately", given));
   }
 
   response top(const request& asked) {

@@ -118,7 +118,7 @@ class Running(OneNode):
         (backups / "half.backup").write_bytes(b"no manifest")
         names = [line.split()[0] for line in self.output_of("backup", "list", f"--to={backups}").splitlines() if " of ensemble " in line]
         self.assertEqual(len(names), 2)
-        self.assertIn("is whole", self.output_of("backup", "verify", f"--to={backups}", names[0]))
+        self.assertIn("is intact", self.output_of("backup", "verify", f"--to={backups}", names[0]))
 
         self.stop()
         newest, older = self.dir / "newest", self.dir / "older"

@@ -158,7 +158,7 @@ int verify(const backup_options& o) {
   }
   const auto found = run_restore_test(from, all, m);
   if (!found.problem.empty()) complain(found.problem);
-  std::cout << m.name << " is whole up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
+  std::cout << m.name << " is intact up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
             << counted(found.sessions, "session")
             << (found.compared_with.empty() ? "" : "; " + found.compared_with + " leads to the same tree") << "\n";
   try {

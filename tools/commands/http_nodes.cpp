@@ -105,7 +105,7 @@ std::string get_json(const asked_node& node, const std::string& target, const st
   if (error != CURLE_OK) return where + " does not answer: " + cause_of(error);
   answer = nlohmann::json::parse(text, nullptr, false);
   if (answer.contains(expected)) return {};
-  return where + ": " + (answer.contains("error") ? answer["error"].get<std::string>() : "is no node of Troupe");
+  return where + ": " + (answer.contains("error") ? answer["error"].get<std::string>() : "is not a Troupe node");
 }
 
 }  // namespace troupe::tools

@@ -46,7 +46,7 @@ void session_opener::on_connect_request(connection& client, std::string_view fra
     if (!has_everything) return connections_.close(client, fx);
     // No other node can have what the client has seen, so the client would reconnect forever.
     fx.log.push_back("a client has seen transaction " + to_hex(request->last_zxid_seen) +
-                     ", but the data of this node, which is alone, end at " + to_hex(replica_.zxid()) +
+                     ", but the data of this standalone node ends at " + to_hex(replica_.zxid()) +
                      ": the data was lost, or replaced by an older copy. Earlier sessions are reported as expired");
     if (reattaches) return refuse(client, fx);
   }

@@ -122,7 +122,7 @@ TEST_SUITE("errors of a client") {
         p.links.spawn("127.0.0.1:3181/app"),
         "'127.0.0.1:3181/app': a path behind the addresses (a chroot) is not supported; give whole paths");
     CHECK_THROWS_WITH(p.links.spawn("127.0.0.1"),
-                      "'127.0.0.1' is no node's address: host:port, with the node's actor-port");
+                      "'127.0.0.1' is not a node address: use host:port, with the node's actor-port");
   }
 
   TEST_CASE("what each address answered is said at once, and in the errors of requests") {
