@@ -125,7 +125,7 @@ class Kerberos(ZooCfgTest):
         self.ensemble(lines, f"{JAAS_FLAG}{self.jaas('QuorumServer', 'zkquorum/localhost')}")
         per_host = self.jaas("QuorumServer", "hbase/h1.test")
         self.assert_refused(harness.run("node", "--zoo-cfg=1.cfg", f"{JAAS_FLAG}{per_host}", "--print-config", cwd=self.dir),
-                            "no key in common", "--set=peer-secret=FILE")
+                            "share no key", "--set=peer-secret=FILE")
 
 
 class Passwords(ZooCfgTest):
