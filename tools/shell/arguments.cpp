@@ -53,10 +53,16 @@ std::vector<piece> split(std::string_view line) {
 std::vector<words> commands_of(std::string_view line, const std::function<bool(const std::string&)>& is_command) {
   std::vector<words> found(1);
   const auto pieces = split(line);
+  // A command without arguments carries the next ';' itself.
+  const auto begins_command = [&](std::size_t at) {
+    for (; at + 1 < pieces.size() && !pieces[at].quoted && pieces[at].text.ends_with(';'); ++at)
+      if (!is_command(pieces[at].text.substr(0, pieces[at].text.size() - 1))) return false;
+    return is_command(pieces[at].text);
+  };
   for (std::size_t i = 0; i < pieces.size(); ++i) {
     const auto& [text, quoted, begin] = pieces[i];
     const bool may_end = !quoted && text.ends_with(';');
-    if (!may_end || (i + 1 < pieces.size() ? !is_command(pieces[i + 1].text) : text != ";")) {
+    if (!may_end || (i + 1 < pieces.size() ? !begins_command(i + 1) : text != ";")) {
       found.back().push_back(text);
       continue;
     }

@@ -15,6 +15,11 @@ std::vector<words> commands_in(const std::string& line) {
 
 }  // namespace
 
+TEST_CASE("a command without arguments may stand between two others") {
+  CHECK(commands_in("set /a x; whoami; get /a") == std::vector<words>{{"set", "/a", "x"}, {"whoami"}, {"get", "/a"}});
+  CHECK(commands_in("set /a x; whoami; y").size() == 1);
+}
+
 TEST_CASE("a line is taken apart as zkCli does it") {
   CHECK(commands_in("create /a \"two words\" 'one \"q\"'") ==
         std::vector<words>{{"create", "/a", "two words", "one \"q\""}});
