@@ -351,7 +351,7 @@ table<node_config> make_node_keys() {
        "Subject of the [client certificate](security.md#certificates-as-identities) whose owner is a superuser, such as "
        "\"CN=admin\"."},
       {"audit", &c::audit_file, file_path{"the path of a file, or \"log\"", "log"}, unset{},
-       "File for the [audit log](security.md#who-did-it) of writes, sign-ins and refusals. \"log\" means the server log."},
+       "File for the [audit log](security.md#audit-log) of writes, sign-ins and refusals. \"log\" means the server log."},
       {"audit-format", &c::audit_form,
        choice<audit::form>{{{"zookeeper", audit::form::zookeeper}, {"json", audit::form::json}}}, audit::form::zookeeper,
        "Format of the audit log: \"zookeeper\" or \"json\"."},

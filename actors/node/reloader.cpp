@@ -75,7 +75,10 @@ void reloader::reload() const {
 
 void reloader::warn_of_other_changes(const node_config& fresh) const {
   for (const auto& row : keys::node_keys()) {
-    if (!reloaded_keys_.contains(row.name) && row.print(fresh) != row.print(source_.at_start))
+    if (reloaded_keys_.contains(row.name) || row.print(fresh) == row.print(source_.at_start)) continue;
+    if (row.name == "members")
+      spdlog::info("reload: 'members' is read at the next start; only `troupe member` changes a running ensemble");
+    else
       spdlog::warn(fmt::format("reload: '{}' has changed, which needs a restart", row.name));
   }
 }

@@ -76,7 +76,8 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
   for (const auto id : ids) by_command[node_commands(view, id).start()].push_back(id);
   for (const auto& [command, nodes] : by_command) {
     to.push_back({"Start " + nodes_text(nodes) + (nodes.size() == 1 ? ". If it runs" : ". If they run") +
-                      " already, check the network and the server log.",
+                      " already, check the server log and the network, and that all nodes have the same peer TLS "
+                      "settings, secret and ensemble id.",
                   command});
   }
 }

@@ -35,7 +35,7 @@ void require_empty(const fs::path& directory) {
     if (name.starts_with(set_aside_prefix)) continue;
     if (std::find(parts.begin(), parts.end(), name) != parts.end() && fs::exists(directory / unfinished)) continue;
     throw storage_error(directory.string() + ": is not empty, it has '" + name +
-                        "'; use an empty data directory, or move its contents away");
+                        "'; use an empty data directory, or move its contents away, as `restore --replace` does");
   }
   if (ec) fail_file(directory, "read", ec.value());
 }

@@ -365,6 +365,8 @@ class Configuration(FindingTest):
             file.write_text(re.sub(r"(?s)members = \[.*?\]", setting, file.read_text()))
             self.run_remedy(finding)
         self.wait_until_gone("members-differ")
+        harness.wait_until(lambda: "reload complete" in e.log(1), "the reload is logged")
+        self.assertNotIn("needs a restart", e.log(1))
 
     def test_a_feature_level_that_is_held_back_is_released(self):
         e = self.start(1, max_feature_level=1)

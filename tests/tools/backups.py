@@ -110,7 +110,7 @@ class UnderLoad(BackupTest):
         client.create("/last")
         last = client.exists("/last").czxid
         self.wait_until("the last transaction in the store", lambda: self.kept_up_to(place) >= last)
-        self.wait_until("a trial", lambda: "last proven" in self.output_of("backup", "list", *place))
+        self.wait_until("a restore test", lambda: "last verified" in self.output_of("backup", "list", *place))
         self.assertIn("is intact", self.output_of("backup", "verify", *place))
         self.ensemble.down()
 

@@ -117,7 +117,7 @@ int list(const backup_options& o) {
   for (const auto& m : all.bases) std::cout << described(m, all.end_of(m)) << "\n";
   const auto proof = from.last_proof();
   if (proof)
-    std::cout << "last proven " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
+    std::cout << "last verified " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
               << zxid_text(proof->last) << "\n";
   print_coverage(from, all, backup::coverage_of(all, known_archived));
   if (all.bases.empty()) complain("the repository has no base backup: nothing can be restored");

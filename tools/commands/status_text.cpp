@@ -67,9 +67,9 @@ std::string health_row(const status::ensemble_view& view, const status::node_ent
 std::string backups_text(const backup::status& state, std::int64_t now_ms) {
   const auto& archive = state.archive;
   const auto age = [&](std::int64_t at_ms) { return status::duration_text(now_ms - at_ms) + " ago"; };
-  auto text = fmt::format(
-      "\nbackups: {}, {}\n", archive.base_ms == 0 ? "none yet" : "the newest " + age(archive.base_ms),
-      archive.verified_ms == 0 ? "none proven to restore yet" : "proven to restore " + age(archive.verified_ms));
+  auto text =
+      fmt::format("\nbackups: {}, {}\n", archive.base_ms == 0 ? "none yet" : "the newest " + age(archive.base_ms),
+                  archive.verified_ms == 0 ? "no restore test yet" : "restore test passed " + age(archive.verified_ms));
   if (archive.restorable())
     text += fmt::format("recovery point: {} ({})\n", to_hex(archive.archived), utc_text(archive.archived_ms));
   return text;
