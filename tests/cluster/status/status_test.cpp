@@ -132,6 +132,8 @@ TEST_CASE("a voter counts for a stop only with a report that it has sent after t
   CHECK_FALSE(safe_to_stop(with_fresh_reports(s.view, asked), 1).safe);
   s.report(2).uptime_ms += 500;
   CHECK(safe_to_stop(with_fresh_reports(s.view, asked), 1).safe);
+  *s.view.find(2) = {.id = 2};  // disconnected, while the leader still lists it
+  CHECK_FALSE(safe_to_stop(with_fresh_reports(s.view, asked), 1).safe);
 }
 
 TEST_CASE("a stop that would make the quorum depend on a full disk is not safe, unless writes are refused already") {
