@@ -72,7 +72,7 @@ class LaggingFollower(harness.EnsembleTest):
         wait_until(lambda: self.metric("synced_followers") == 2, "the slow node is in sync")
         self.assertEqual(self.metric("lagging_learners"), 0)
         wait_until(lambda: self.times_logged("node %d is in sync again" % SLOW) == 1, "the recovery is logged")
-        self.assertEqual(self.times_logged("node %d is lagging" % SLOW), 1)
+        self.assertEqual(self.times_logged("node %d is lagging:" % SLOW), 1)
 
 
 if __name__ == "__main__":
