@@ -4,6 +4,7 @@ import os
 import re
 
 import harness
+from runbook import Runbook
 from workload import Workload, check_trees_are_equal
 
 
@@ -24,12 +25,14 @@ class LinkSecret(harness.EnsembleTest):
             with open(name, "w") as f:
                 f.write(text)
         self.ensemble.up()
+        page = Runbook("security.md", "A secret", self.ensemble.directory, {"/etc/troupe": ".."})
+        page.run(page.block("sh"))
         client = self.client()
         session = client.client_id[0]
         with Workload(self.ensemble, self.client(), self.place(client)) as work:
             work.wait_for_progress()
-            work.restart_each({"peer-secret": '"../link-secret"', "peer-secret-required": "false"})
-            work.restart_each({"peer-secret-required": "true"})
+            work.restart_each({**page.settings(), **page.settings("peer-secret-required")})
+            work.restart_each({"peer-secret-required": None})
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)

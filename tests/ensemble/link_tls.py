@@ -1,6 +1,7 @@
 """An ensemble whose links are open gets TLS, one node after the other, while clients write; then nobody without a good certificate is linked."""
 
 import harness
+from runbook import Runbook
 from workload import Workload, check_trees_are_equal
 
 
@@ -27,11 +28,12 @@ class LinkTls(harness.EnsembleTest):
         self.certificates("foreign", "127.0.0.1")
         client = self.client()
         session = client.client_id[0]
-        ours = {"peer-tls-certificate": '"../certs/127.0.0.1.pem"', "peer-tls-ca": '"../certs/ca.pem"'}
+        page = Runbook("security.md", "TLS", self.ensemble.directory, {"/etc/troupe": "../certs", "zoo1": "127.0.0.1"})
+        ours = page.settings()
         with Workload(self.ensemble, self.client(), self.place(client)) as work:
             work.wait_for_progress()
-            work.restart_each({**ours, "peer-tls-required": "false"})
-            work.restart_each({"peer-tls-required": "true"})
+            work.restart_each({**ours, **page.settings("peer-tls-required")})
+            work.restart_each({"peer-tls-required": None})
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)

@@ -6,6 +6,7 @@ import re
 import findings
 import harness
 from changing import Changing
+from runbook import Runbook
 
 
 class Replacing(findings.FindingTest):
@@ -16,6 +17,10 @@ class Replacing(findings.FindingTest):
         self.place = "--config-file=" + e.path(1, "node.conf")
         self.wait_until_healthy()
         self.write("/kept")
+
+    def run_from_page(self, beginning, ours=None):
+        page = Runbook("ensembles.md", "Replace a node", self.ensemble.directory, ours)
+        page.run(page.quoted(beginning) + " " + self.place)
 
     def update_files(self, *nodes):
         for node in nodes:
@@ -43,7 +48,7 @@ class Replacing(findings.FindingTest):
         address = "127.0.0.2:%d" % e.peer_port(3)
         e.stop(3)
         e.wait_for_all([1, 2])
-        e.member("address", "3", address)
+        self.run_from_page("troupe member address", {"zoo9:2681": address})
         e.make(3, [1, 2])
         file = pathlib.Path(e.path(3, "node.conf"))
         file.write_text(file.read_text().replace(e.peer_address(3), address))
@@ -69,8 +74,10 @@ class Replacing(findings.FindingTest):
         e = self.ensemble
         e.kill(3)
         e.wait_for_all([1, 2])
-        e.add(4)
-        e.member("remove", "3")
+        e.make(4, [1, 2, 3])
+        e.start(4)
+        self.run_from_page("troupe member add ", {"zoo4:2681": e.peer_address(4)})
+        self.run_from_page("troupe member remove")
         self.wait_for(lambda: len(self.status()["nodes"]) == 3, "the removed node has left")
         self.update_files(1, 2, 4)
         self.check_replacement(4)

@@ -155,12 +155,12 @@ class Nodes(Servers):
             return re.search(r"(?m)^%s = (.*)$" % re.escape(key), f.read()).group(1)
 
     def configure(self, node, settings):
-        """Takes effect at the next start of the node."""
+        """Takes effect at the next start of the node. The value None removes a key."""
         name = self.path(node, "node.conf")
         with open(name) as f:
             text = f.read()
         for key, value in settings.items():
-            line = "%s = %s" % (key, value)
+            line = "" if value is None else "%s = %s" % (key, value)
             text, found = re.subn(r"(?m)^[ \t]*%s[ \t]*=.*$" % re.escape(key), line, text)
             if not found:
                 text, found = re.subn(r"(?m)^\[troupe\][ \t]*$", "[troupe]\n" + line, text, count=1)

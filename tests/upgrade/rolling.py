@@ -5,6 +5,7 @@ No acknowledged write, no session, ephemeral or watch is lost, all trees are equ
 
 import os
 import re
+import signal
 import struct
 import sys
 import unittest
@@ -12,6 +13,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "ensemble"))
 import harness  # noqa: E402
 import raw_client as raw  # noqa: E402
+from runbook import Runbook  # noqa: E402
 from workload import Workload, check_trees_are_equal  # noqa: E402
 
 FORMER = os.environ.get("TROUPE_FORMER", "")
@@ -125,6 +127,78 @@ class RollingUpgrade(harness.EnsembleTest):
         harness.wait_until(lambda: not self.ensemble.runs(3), "the former release ends")
         with open(self.ensemble.path(3, "log")) as log:
             self.assertRegex(log.read().splitlines()[-1], "newer (version|release)")
+
+
+@unittest.skipUnless(FORMER, "TROUPE_FORMER does not name the executable of an earlier release")
+class Rollback(harness.EnsembleTest):
+    """Follows "Rolling upgrade" of docs/ensembles.md with the page's own commands."""
+
+    processes = True
+
+    @classmethod
+    def setUpClass(cls):
+        harness.EXECUTABLE = FORMER
+        super().setUpClass()
+
+    def section(self, heading, node):
+        file = self.ensemble.path(node, "node.conf")
+        return Runbook("ensembles.md", heading, self.ensemble.directory, {
+            "/etc/troupe/node.conf": file, "zoo1:2181,zoo2:2182,zoo3:2183": self.ensemble.connect, "=ID": "=%d" % node,
+            "= 4": "= %d" % self.former_level})
+
+    def leader_last(self):
+        return self.ensemble.followers() + [self.ensemble.wait_for_leader()]
+
+    def stop(self, node):
+        page = self.section("To install another release", node)
+        page.run(page.quoted("until troupe status").replace("status", "status " + page.quoted("--server")), TODAY)
+        self.ensemble.signal(node, signal.SIGTERM)
+        harness.wait_until(lambda: not self.ensemble.runs(node), "node %d has stopped" % node)
+
+    def start(self, node, release):
+        harness.EXECUTABLE = release
+        self.ensemble.restart(node)
+        self.ensemble.wait_for_all()
+        self.work.wait_for_progress()
+
+    def upgrade(self):
+        """Returns the node that holds the feature level back."""
+        nodes = self.leader_last()
+        for node in nodes:
+            self.stop(node)
+            if node == nodes[0]:
+                self.ensemble.configure(node, self.section("Rollback", node).settings("max-feature-level"))
+            self.start(node, TODAY)
+        self.assertEqual([levels(self.ensemble, node)["zk_ensemble_level"] for node in nodes], [self.former_level] * 3)
+        return nodes[0]
+
+    def roll_back(self):
+        for node in self.leader_last():
+            page = self.section("Rollback", node)
+            self.stop(node)
+            page.run(page.quoted("sed -i '/" if self.former_level == 1 else "sed -i 's"))
+            page.run(page.quoted("troupe node"), FORMER)
+            self.start(node, FORMER)
+
+    def test_a_whole_ensemble_is_upgraded_rolled_back_and_upgraded_for_good(self):
+        e = self.ensemble
+        e.wait_for_all()
+        self.former_level = levels(e, 1).get("zk_known_level", 1)
+        harness.wait_until(lambda: levels(e, 1).get("zk_ensemble_level", 1) == self.former_level, "the former level is reached")
+        client = self.client(timeout=40)
+        session = client.client_id[0]
+        with Workload(e, self.client(), self.place(client)) as self.work:
+            holder = self.upgrade()
+            self.roll_back()
+            e.configure(holder, {"max-level": None})
+            holder = self.upgrade()
+            self.stop(holder)
+            e.configure(holder, {"max-feature-level": None})
+            self.start(holder, TODAY)
+            harness.wait_until(lambda: all(identity(e, node) for node in e.nodes), "the feature level is raised")
+        self.work.check_writers()
+        self.work.check(check_trees_are_equal(self))
+        self.assertEqual(harness.wait_until(lambda: client.client_id, "the client is connected")[0], session)
 
 
 if __name__ == "__main__":
