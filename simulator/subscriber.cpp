@@ -155,16 +155,18 @@ void subscriber::on_frame(conn_id c, std::string_view frame) {
 void subscriber::on_ended(conn_id c) {
   if (c != conn_) return;
   conn_ = 0;
-  turn([this] { machine_.on_lost(world_.now_ms(), "the node closed it"); });
+  turn([this] { machine_.on_lost(world_.now_ms(), "the node closed the connection"); });
 }
 
 // ---- what it hears
 
 void subscriber::note(std::string_view line) {
   world_.trace([&] { return name() + ": " + std::string(line); });
-  for (auto* usual : {"it goes elsewhere", "it leaves", "the node closed it", "the node is silent"})
+  for (auto* usual :
+       {"it goes elsewhere", "it leaves", "the node closed the connection", "the node has stopped responding"})
     if (line.ends_with(usual)) return;
-  if (line.starts_with("no node takes us")) return;  // while no quorum serves; a refusal has a line of its own
+  if (line.starts_with("no node accepts the connection"))
+    return;  // while no quorum serves; a refusal has a line of its own
   world_.breach("protocol", name() + ": " + std::string(line));
 }
 

@@ -94,7 +94,7 @@ void machine::close(std::int64_t now_ms, ticket who, std::int64_t deadline_ms) {
   queue_.add(make_request(now_ms, who, kind::close, zk::op::close_session, deadline_ms, 0), [](auto&) {});
   closing_ = true;
   if (phase_ == phase::up) return out_.output_waits();
-  if (!session_) end("it was asked to close");
+  if (!session_) end("the application closed the client");
 }
 
 /// Of those that have one it stands first in the body.
@@ -140,7 +140,7 @@ void machine::answer(request& r, std::int32_t code, std::string_view why) {
 /// The node would refuse it, and the connection with it: on every connection again.
 void machine::check_size(request& r) {
   if (!r.answered && r.size > max_body_bytes_)
-    answer(r, static_cast<std::int32_t>(zk::err::bad_arguments), "the request is larger than the node takes");
+    answer(r, static_cast<std::int32_t>(zk::err::bad_arguments), "the request exceeds the node's max-request-size");
 }
 
 void machine::pass_deadlines(std::int64_t now_ms) {
@@ -148,7 +148,7 @@ void machine::pass_deadlines(std::int64_t now_ms) {
   auto earliest = INT64_MAX;
   bool closes = false;
   const auto unreachable =
-      phase_ == phase::up || refusals_.empty() ? std::string() : "; no node takes us: " + refusals();
+      phase_ == phase::up || refusals_.empty() ? std::string() : "; no node accepts the connection: " + refusals();
   for (std::size_t i = 0; i < queue_.size(); ++i) {
     auto& r = queue_[i];
     if (r.answered) continue;
@@ -157,11 +157,11 @@ void machine::pass_deadlines(std::int64_t now_ms) {
     } else if (r.what == kind::close) {
       closes = true;
     } else if (r.what == kind::write && r.call) {
-      answer(r, code::connection_loss, "its deadline passed while it was on its way");
+      answer(r, code::connection_loss, "the deadline passed while the request was in flight");
     } else {
       bool subscribes = r.what == kind::subscribe && r.call;
       answer(r, code::deadline_passed,
-             std::string(r.call ? "no answer came in its time"
+             std::string(r.call ? "no reply arrived before the deadline"
                                 : "the deadline passed before the request could be sent, so it was not done") +
                  unreachable);
       if (subscribes)  // the node has it, or will
@@ -171,7 +171,7 @@ void machine::pass_deadlines(std::int64_t now_ms) {
   }
   queue_.set_earliest(earliest);
   queue_.drop_answered();
-  if (closes) end("it was asked to close; no node could be told in time");
+  if (closes) end("the application closed the client; no node confirmed the end of the session in time");
 }
 
 std::int32_t machine::next_call() {

@@ -124,7 +124,7 @@ created blocking_client::create_with_ttl(std::string path, std::string data, std
                                          create_mode mode, zk::acl_list acl) {
   if (time_to_live.count() <= 0)
     throw failure(static_cast<std::int32_t>(zk::err::bad_arguments), "create", std::move(path),
-                  "a time to live is 1 ms or more");
+                  "the TTL must be at least 1 ms");
   return request<created>(client::create{std::move(path), std::move(data), mode, std::move(acl), time_to_live});
 }
 changed blocking_client::set_data(std::string path, std::string data, std::int32_t version) {

@@ -99,7 +99,7 @@ caf::behavior client_actor::make_behavior() {
 }
 
 void client_actor::on_exit() {
-  machine_.abandon("the client ends");
+  machine_.abandon("the client is shutting down");
   loop_.remove_hook(this);
   loop_.unsubscribe_tick(address());
   if (fd_) hang_up();
@@ -136,7 +136,8 @@ void client_actor::take(const R& r, ticket who, std::int64_t deadline_ms) {
     if (machine_.closed() && !std::exchange(closing_, true)) send(this, box(finished{}));  // it had closed by itself
   }
   if (code) {
-    auto why = code == code::closed ? machine_.why_closed() : "too many requests wait for their answers";
+    auto why =
+        code == code::closed ? machine_.why_closed() : "too many requests are outstanding (max_requests, max_bytes)";
     return answer(who, {code, 0, {}, why, 0});
   }
   begin(r, who, deadline_ms);

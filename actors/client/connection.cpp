@@ -91,7 +91,7 @@ void client_actor::connect_next(std::string why) {
     }
     io::no_delay(fd.get());
     if (!loop_.try_watch(fd.get(), events_ = EPOLLOUT, this)) {
-      why = "the kernel cannot watch one more connection";
+      why = "cannot add the connection to epoll; check fs.epoll.max_user_watches";
       continue;
     }
     fd_ = std::move(fd), connecting_ = true;
@@ -168,10 +168,13 @@ void client_actor::receive_some() {
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
   if (n <= 0) {
     const bool of_tls = n < 0 && secured_ && errno == EPROTO;
-    const std::string why = n == 0 ? "the node closed it" : of_tls ? secured_->trouble() : std::strerror(errno);
-    return lost(machine_.greeting() && !of_tls
-                    ? "it hung up without an answer; is this its actor-port, not that of ZooKeeper's clients?"
-                    : why);
+    const std::string why = n == 0   ? "the node closed the connection"
+                            : of_tls ? secured_->trouble()
+                                     : std::strerror(errno);
+    return lost(
+        machine_.greeting() && !of_tls
+            ? "the node closed the connection without a reply; check that this is its actor-port, not its client-port"
+            : why);
   }
   in_.add(static_cast<std::size_t>(n));
   machine_.on_bytes(now_ms());

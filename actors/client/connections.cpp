@@ -27,7 +27,7 @@ std::vector<std::string> addresses_in(const std::vector<std::string>& nodes) {
   for (const auto& text : nodes) {
     if (text.find('/') != text.npos)
       throw std::invalid_argument("'" + text +
-                                  "': a path behind the addresses (a chroot) is not supported; give whole paths");
+                                  "': a chroot path after the addresses is not supported; use full paths in requests");
     std::istringstream list(text);
     for (std::string one; std::getline(list, one, ',');) {
       const auto begin = one.find_first_not_of(" \t\r\n");
@@ -106,7 +106,7 @@ caf::actor connections::spawn(options o) {
   if (o.session_timeout.count() < 1 || o.session_timeout.count() > INT32_MAX || o.connect_timeout.count() < 1)
     throw std::invalid_argument("a client's timeouts must be above 0");
   if (!o.max_requests || !o.max_bytes) throw std::invalid_argument("max_requests and max_bytes must be above 0");
-  if (o.sasl && o.sasl->name.empty()) throw std::invalid_argument("a user of SASL needs a name");
+  if (o.sasl && o.sasl->name.empty()) throw std::invalid_argument("the SASL user name must not be empty");
   if (o.tls) {
     try {
       io::tls_client_context(o.tls->authorities, o.tls->certificate, o.tls->key);

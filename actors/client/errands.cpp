@@ -117,7 +117,7 @@ class errand final : public io::event_based_actor {
       next = u.change(now);
     } catch (const std::exception& e) {
       return deliver(make_error(failure(static_cast<std::int32_t>(zk::err::bad_arguments), "update", u.path,
-                                        std::string("the function that was given threw: ") + e.what())));
+                                        std::string("the update function threw an exception: ") + e.what())));
     }
     if (!next) return deliver(changed{now.stat, now.zxid});
     auto request = set_data{u.path, std::move(*next), now.stat.version};

@@ -29,16 +29,17 @@ constexpr explanation explanations[] = {
     {number(zk::err::system_error), "SYSTEMERROR", "the request failed at the node; see the server log"},
     {number(zk::err::runtime_inconsistency), "RUNTIMEINCONSISTENCY",
      "another operation of the same transaction failed"},
-    {code::connection_loss, "CONNECTIONLOSS", "the connection broke while it was on its way: it may have been done"},
+    {code::connection_loss, "CONNECTIONLOSS",
+     "the connection was lost while the request was in flight: it may have been done"},
     {number(zk::err::marshalling_error), "MARSHALLINGERROR", "the request cannot be read"},
-    {number(zk::err::unimplemented), "UNIMPLEMENTED", "the node does not offer this"},
+    {number(zk::err::unimplemented), "UNIMPLEMENTED", "the node does not support this request"},
     {code::deadline_passed, "OPERATIONTIMEOUT",
      "the deadline passed before the request could be sent; nothing was done"},
-    {number(zk::err::bad_arguments), "BADARGUMENTS", "the node does not take these arguments"},
+    {number(zk::err::bad_arguments), "BADARGUMENTS", "the arguments are not valid"},
     {code::closed, "INVALIDSTATE", "the client is closed"},
     {number(zk::err::no_node), "NONODE", "there is no such znode"},
-    {number(zk::err::no_auth), "NOAUTH", "the caller has no right to this"},
-    {number(zk::err::bad_version), "BADVERSION", "the znode has another version"},
+    {number(zk::err::no_auth), "NOAUTH", "permission denied by the ACL"},
+    {number(zk::err::bad_version), "BADVERSION", "the version of the znode does not match"},
     {number(zk::err::no_children_for_ephemerals), "NOCHILDRENFOREPHEMERALS", "an ephemeral znode cannot have children"},
     {number(zk::err::node_exists), "NODEEXISTS", "the znode exists"},
     {number(zk::err::not_empty), "NOTEMPTY", "the znode has children"},
@@ -46,18 +47,18 @@ constexpr explanation explanations[] = {
     {number(zk::err::invalid_acl), "INVALIDACL", "the ACL is not valid"},
     {number(zk::err::auth_failed), "AUTHFAILED", "the node does not accept these credentials"},
     {number(zk::err::session_moved), "SESSIONMOVED", "the session has moved to another node"},
-    {number(zk::err::not_read_only), "NOTREADONLY", "a write where only reads are served"},
+    {number(zk::err::not_read_only), "NOTREADONLY", "the node is read-only and refuses writes"},
     {ephemeral_on_local_session, "EPHEMERALONLOCALSESSION",
-     "the node lets no local session have ephemeral znodes (upgrade-local-sessions): do without "
+     "a local session cannot create ephemeral znodes: set upgrade-local-sessions on the node, or disable "
      "options::local_session"},
     {number(zk::err::no_watcher), "NOWATCHER", "there is no such watch"},
-    {number(zk::err::request_timeout), "REQUESTTIMEOUT", "the node took too long for it"},
+    {number(zk::err::request_timeout), "REQUESTTIMEOUT", "the request timed out at the node"},
     {not_authenticated, "SESSIONCLOSEDREQUIRESASLAUTH",
      "the node serves only clients that have authenticated (enforce-auth-schemes): give options::auth, "
      "options::sasl or a certificate"},
     {number(zk::err::quota_exceeded), "QUOTAEXCEEDED", "the request exceeds a quota or limit"},
-    {code::cancelled, "CANCELLED", "it was cancelled; nothing was done"},
-    {code::too_many, "THROTTLEDOP", "too many requests wait for their answers; nothing was done"},
+    {code::cancelled, "CANCELLED", "the request was cancelled; nothing was done"},
+    {code::too_many, "THROTTLEDOP", "too many requests are outstanding; nothing was done"},
 };
 
 const explanation* explain(std::int32_t code) {
@@ -68,9 +69,9 @@ const explanation* explain(std::int32_t code) {
 
 std::string reason_for(std::int32_t code, const std::string& path) {
   if (code == number(zk::err::bad_arguments) && !path.empty()) {
-    if (path.front() != '/') return "a path begins with '/'";
-    if (path.find("//") != path.npos) return "a path has a name between any two '/'";
-    if (path.size() > 1 && path.back() == '/') return "a path does not end in '/'";
+    if (path.front() != '/') return "a path must begin with '/'";
+    if (path.find("//") != path.npos) return "a path must not contain an empty name ('//')";
+    if (path.size() > 1 && path.back() == '/') return "a path must not end with '/'";
   }
   const auto* known = explain(code);
   return known != nullptr ? std::string(known->reason) : "error " + std::to_string(code);
@@ -87,18 +88,19 @@ std::string sentence(const std::string& operation, const std::string& path, cons
 failure failure_of_caf(const caf::error& e) {
   constexpr auto other = number(zk::err::system_error);
   if (!e) return {other, "no error"};
-  if (e.category() == caf::atom("exit")) return {code::closed, "the actor that was asked has ended"};
+  if (e.category() == caf::atom("exit")) return {code::closed, "the receiving actor has exited"};
   if (e.category() != caf::atom("system")) return {other, to_string(e)};
   switch (static_cast<caf::sec>(e.code())) {
     case caf::sec::request_timeout:
       return {code::connection_loss,
-              "no answer within the time that CAF was given, of which the client does not know: it may yet be done "
-              "(client::perform has one time for both)"};
+              "CAF's request timed out, but the client may still send the request; use client::perform, which gives "
+              "both the same deadline"};
     case caf::sec::request_receiver_down:
-      return {code::closed, "the actor that was asked has ended"};
+      return {code::closed, "the receiving actor has exited"};
     case caf::sec::unexpected_message:
     case caf::sec::unexpected_response:
-      return {number(zk::err::bad_arguments), "this actor does not take such a message, or answers with another one"};
+      return {number(zk::err::bad_arguments),
+              "the actor does not accept this message type, or replies with another type"};
     default:
       return {other, to_string(static_cast<caf::sec>(e.code()))};
   }

@@ -30,18 +30,19 @@ void machine::take_login_step(std::int64_t now_ms, wire::Response::Reader respon
   if (!openings_sent_ || response.getCall() != openings_.front().call)
     return lose(now_ms, "the node sent a reply that matches no request");
   const bool is_challenge = nodes_proof_.empty();
-  if (response.getError() && is_challenge) return lose(now_ms, "its release has no SASL at the actor port: upgrade it");
+  if (response.getError() && is_challenge)
+    return lose(now_ms, "the node's release does not support SASL at the actor port: upgrade the node");
   if (response.getError())
-    return end("the node does not accept the password of SASL's user '" + options_.sasl->name + "'");
+    return end("the node does not accept the password of SASL user '" + options_.sasl->name + "'");
   jute::reader body(wire::view(response.getBody()));
   const auto token = body.buffer();
   if (is_challenge) return take_challenge(now_ms, token);
-  if (token != nodes_proof_) return lose(now_ms, "it does not prove that it knows the password of SASL's user");
+  if (token != nodes_proof_) return lose(now_ms, "the node did not prove that it knows the password of the SASL user");
   begin_service(now_ms);
 }
 
 void machine::take_challenge(std::int64_t now_ms, std::string_view challenge) {
-  if (challenge.empty()) return lose(now_ms, "it offers no SASL: give it sasl-users");
+  if (challenge.empty()) return lose(now_ms, "SASL is not enabled on the node: set sasl-users there");
   std::optional<tree::digest_md5_response> response;
   try {
     const auto nonce = tree::nonce_of(options_.nonce_secret, ++nonces_);

@@ -47,7 +47,7 @@ void machine::on_lost(std::int64_t now_ms, std::string_view why) {
 }
 
 void machine::on_quorum_found(std::int64_t now_ms) {
-  if (only_reads()) lose(now_ms, "it has no quorum, and another node has");
+  if (only_reads()) lose(now_ms, "the node has no quorum; moving to a node that has a quorum");
 }
 
 /// The connection is gone already, for whoever carries us, or goes now.
@@ -78,7 +78,7 @@ void machine::remember_refusal(std::int64_t now_ms, std::string_view why) {
   refusals_[choice_.current()] = why;
   if (refusals_.size() < options_.nodes || now_ms < told_refusals_ms_ + refusals_again_ms) return;
   told_refusals_ms_ = now_ms;
-  out_.note("no node takes us: " + refusals());
+  out_.note("no node accepts the connection: " + refusals());
 }
 
 /// "a:3181: Connection refused; b:3181: no answer in time"
@@ -101,7 +101,7 @@ void machine::recall_requests() {
     if (r.what == kind::unsubscribe)
       answer(r, 0, {});  // the next node has not heard of the subscription
     else if (r.what == kind::write && was_on_its_way)
-      answer(r, code::connection_loss, "the connection broke while the request was on its way");
+      answer(r, code::connection_loss, "the connection was lost while the request was in flight");
   }
   queue_.recall([](auto& r) { return !r.answered; });
 }
@@ -114,12 +114,12 @@ void machine::expire() {
     auto& r = queue_[i];
     if (r.answered) continue;
     if (r.what == kind::write)
-      answer(r, static_cast<std::int32_t>(zk::err::session_expired), "the session expired before the request went out");
+      answer(r, static_cast<std::int32_t>(zk::err::session_expired), "the session expired before the request was sent");
     else if (r.what == kind::close)
       answer(r, 0, {});  // that is what was wanted
   }
   queue_.recall([](auto& r) { return !r.answered; });
-  if (closing_) return end("its session has expired");
+  if (closing_) return end("the session has expired");
   out_.session_is({session_state::expired, old});
 }
 
@@ -155,7 +155,7 @@ void machine::on_tick(std::int64_t now_ms) {
     case phase::dialling:
     case phase::greeting:
     case phase::logging_in:
-      if (now_ms - since_ms_ > options_.connect_timeout_ms) lose(now_ms, "no answer in time");
+      if (now_ms - since_ms_ > options_.connect_timeout_ms) lose(now_ms, "the connection attempt timed out");
       break;
     case phase::up:
       // A third of the timeout is left to find another node. The session runs from what the node has heard last, so a
@@ -163,7 +163,7 @@ void machine::on_tick(std::int64_t now_ms) {
       // hears nothing: the answer overtakes those to requests, which may wait behind a slow one.
       if (now_ms - heard_ms_ > timeout_ms_ / 3 * 2 ||
           (kept_alive_ms_ > heard_ms_ && now_ms - kept_alive_ms_ >= timeout_ms_ / 3))
-        lose(now_ms, "the node is silent");
+        lose(now_ms, "the node has stopped responding");
       else if (now_ms - sent_ms_ >= timeout_ms_ / 3 || now_ms - std::max(heard_ms_, kept_alive_ms_) >= timeout_ms_ / 3)
         keep_alive_ = true, out_.output_waits();
       break;

@@ -92,7 +92,7 @@ class machine {
     std::size_t n = 0;
     for (auto i = queue_.on_their_way(); i < queue_.size(); ++i)
       if (auto& r = queue_[i]; !r.answered && r.what != kind::close && r.who != nobody && which(r.who)) {
-        answer(r, code::cancelled, "it was cancelled");
+        answer(r, code::cancelled, "the request was cancelled");
         ++n;
       }
     queue_.drop_answered();

@@ -35,7 +35,7 @@ class performance {
   void then(F done) {
     auto* self = self_;
     asked_.then(taking(std::move(done)), [self](caf::error& e) {
-      say_on_stderr(std::string(failure_of(e).what()) + "; nobody handles this error, which ends the actor that asked");
+      say_on_stderr(std::string(failure_of(e).what()) + "; this error has no handler, so the requesting actor exits");
       self->call_error_handler(e);
     });
   }

@@ -69,7 +69,7 @@ void machine::take_welcome(std::int64_t now_ms, wire::Welcome::Reader w) {
     if (had_one) expire();
     if (phase_ == phase::closed) return;
     proven_ = had_one;  // it serves: it knows of the session's end
-    return lose(now_ms, had_one ? "the session has expired" : "the node gives no session");
+    return lose(now_ms, had_one ? "the session has expired" : "the node refused to open a session");
   }
   without_quorum_ = w.getReadOnly();
   if (!without_quorum_) {               // else a session that is new to us ends with the connection
@@ -86,7 +86,7 @@ void machine::begin_service(std::int64_t now_ms) {
   refusals_.clear(), told_refusals_ms_ = INT64_MIN;
   for (std::size_t i = 0; i < queue_.size(); ++i) check_size(queue_[i]);
   prepare_openings();
-  if (without_quorum_) out_.note("no node has a quorum: reads are served, writes refused, until one has");
+  if (without_quorum_) out_.note("no node has a quorum: the connection is read-only until a quorum is back");
   out_.session_is(session());
   out_.output_waits();
 }
@@ -191,7 +191,7 @@ void machine::settle(request& q, wire::Response::Reader r) {
   if (auto who = std::exchange(q.who, nobody); who != nobody)
     out_.answer(who, {error, r.getZxid(), body, error ? body : std::string_view{}, q.subscription(),
                       error ? operation_name(q.op) : std::string_view{}, path});
-  if (closes) end("it was asked to close");
+  if (closes) end("the application closed the client");
 }
 
 /// True if it answers what the connection began with.
@@ -201,13 +201,13 @@ bool machine::take_opening(wire::Response::Reader r) {
   if (at == openings_sent_) return false;
   auto& o = openings_[at];
   if (!o.subscription) {
-    if (r.getError()) return end("the node does not accept our authentication"), true;
+    if (r.getError()) return end("the node does not accept the client's credentials"), true;
   } else if (!r.getError()) {
     subscriptions_.on_taken(o.subscription, r.getZxid());
   } else if (subscriptions_.has(o.subscription)) {
     subscriptions_.remove(o.subscription);
-    out_.tell(
-        subscription_ended{o.subscription, "the node refuses to go on with it: error " + std::to_string(r.getError())});
+    out_.tell(subscription_ended{o.subscription,
+                                 "the node refused to resume the subscription: error " + std::to_string(r.getError())});
   }
   o.call = 0;
   while (openings_sent_ && !openings_.front().call) openings_.pop_front(), --openings_sent_;

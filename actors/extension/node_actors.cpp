@@ -75,7 +75,7 @@ void node_actors::spawn_one(const std::string& name) {
   ++*alive_;
   a.handle->attach_functor([alive = alive_] { --*alive; });
   monitor(a.handle);
-  spdlog::info(fmt::format("actor '{}' is there", name));
+  spdlog::info(fmt::format("actor '{}' has started", name));
 }
 
 void node_actors::ended(one& a, const std::string& why) {

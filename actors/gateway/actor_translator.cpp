@@ -123,8 +123,8 @@ bool actor_translator::take_hello(Hello hello, conn_id conn, request_batch& out)
   if (greeted_) return refuse("sent Hello twice");
   auto newest = hello.getVersion(), oldest = hello.getOldest();
   auto versions = [&](const char* which_side) {
-    return fmt::format("{} is too old: the client speaks versions {} to {}, this node {} to {}", which_side, oldest,
-                       newest, oldest_client_version, newest_client_version);
+    return fmt::format("{} is too old: the client supports protocol versions {} to {}, this node {} to {}", which_side,
+                       oldest, newest, oldest_client_version, newest_client_version);
   };
   if (newest < oldest_client_version) return refuse(versions("the client"));
   if (oldest > newest_client_version) return refuse(versions("this node"));
@@ -151,7 +151,7 @@ bool actor_translator::take_requests(Requests list, conn_id conn, request_batch&
   for (auto r : list) {
     auto call = r.getCall(), op = r.getOp();
     auto body = r.getBody();
-    if (call < 1) return refuse(fmt::format("numbered a request {}: calls are from 1 to 2^31 - 1", call));
+    if (call < 1) return refuse(fmt::format("sent the request number {}: the valid range is 1 to 2^31 - 1", call));
     if (!may_ask(op)) return refuse(fmt::format("asked for operation {}, which is not for clients", op));
     if (body.size() + request_header_bytes > limits_.max_request)
       return refuse(fmt::format("sent a request of {} bytes; max-request-size is {}",

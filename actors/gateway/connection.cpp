@@ -25,7 +25,7 @@ std::int64_t connection::send_some() {
 
 std::string connection::why_broken() const {
   if (!secured || errno != EPROTO) return std::strerror(errno);
-  return secured->was_closed() ? "its client closed it" : "TLS: " + secured->trouble();
+  return secured->was_closed() ? "closed by the client" : "TLS: " + secured->trouble();
 }
 
 bool connection::poll_output_progress() {

@@ -19,7 +19,7 @@ using phase = connection::phase;
 void record_disconnect(const connection& conn, recent_events& events) {
   constexpr std::size_t notable_bytes = 64 << 10;  // less may be a last reply in flight
   const char* default_reason =
-      conn.stats.last_op == zk::op::close_session ? "its client closed the session" : "the node ended it";
+      conn.stats.last_op == zk::op::close_session ? "its client closed the session" : "closed by the node";
   auto text = fmt::format("lost its connection from {}:{}: {}", conn.peer.address, conn.peer.port,
                           conn.end.empty() ? default_reason : conn.end);
   const bool did_not_read = conn.unsent() >= notable_bytes;
@@ -68,8 +68,7 @@ connection* connection_manager::admit(io::descriptor fd, io::peer_name peer, std
   conn->heard_ms = port_.loop.now_ms();
   if (!port_.loop.try_watch(conn->fd.get(), conn->events, conn.get())) {
     const std::string error = std::strerror(errno);
-    record_rejection(conn->peer,
-                     "the kernel cannot watch one more connection (" + error + "; see fs.epoll.max_user_watches)");
+    record_rejection(conn->peer, "cannot add the connection to epoll (" + error + "; see fs.epoll.max_user_watches)");
     return nullptr;
   }
   if (group_.is_first()) limits_.add(conn->peer.address, conn->only_word);

@@ -49,7 +49,7 @@ void request_reader::receive(connection& conn) {
   const auto size = conn.receive(scratch_.get(), read_size(conn));
   if (size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
   if (size <= 0) {
-    conn.end = size == 0 ? "its client closed it" : conn.why_broken();
+    conn.end = size == 0 ? "closed by the client" : conn.why_broken();
     return connections_.drop(conn);
   }
   if (conn.state > phase::open) return;

@@ -16,7 +16,7 @@ std::string stages_of(zxid_t zxid, std::int64_t arrived_us, std::int64_t answere
   const auto begun_us = std::clamp(log->begun_us, arrived_us, committed_us);
   const auto written_us = std::clamp(log->done_us, begun_us, committed_us);
   return fmt::format(
-      "{} ms until its turn in the log, {} ms to write it there, {} ms until a quorum had it, {} ms to answer",
+      "{} ms queued for the transaction log, {} ms to write the log, {} ms waiting for a quorum, {} ms to reply",
       (begun_us - arrived_us) / 1000, (written_us - begun_us) / 1000, (committed_us - written_us) / 1000,
       (answered_us - committed_us) / 1000);
 }

@@ -51,11 +51,11 @@ std::string browser_guard::refusal(const request_origin& from, wish what) const 
 
 std::string cross_site_refusal(const request_origin& from) {
   if (!from.fetch_site.empty() && from.fetch_site != "same-origin" && from.fetch_site != "none")
-    return "a page of another site asked for this";
+    return "cross-site requests are not allowed";
   if (from.origin.empty()) return {};
   const auto scheme_end = from.origin.find("://");
   const bool same = scheme_end != std::string::npos && from.origin.substr(scheme_end + 3) == from.host;
-  return same ? "" : "a page of another site asked for this";
+  return same ? "" : "cross-site requests are not allowed";
 }
 
 }  // namespace troupe::http

@@ -20,7 +20,7 @@ constexpr int reply_timeout_s = 10;
 io::descriptor connect_to(const caf::actor& gateway, const io::peer_name& who, const std::string& certificate) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0)
-    throw std::system_error(errno, std::generic_category(), "no connection to the node itself");
+    throw std::system_error(errno, std::generic_category(), "the console cannot connect to its own node");
   io::descriptor ours(ends[0]);
   caf::anon_send(gateway, box(gateway::adopted{io::descriptor(ends[1]), who, certificate}));
   return ours;

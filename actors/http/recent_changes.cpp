@@ -54,7 +54,7 @@ recent_changes changes_of(const std::string& path, zxid_t seen, const caf::actor
           came = true;
         },
         caf::after(log_patience) >> [] {});
-    if (!came) throw no_answer("the node did not read its log in time: its disk may be slow");
+    if (!came) throw no_answer("reading the transaction log timed out: the node's disk may be slow");
     if (answer.too_old) {  // it was trimmed meanwhile
       after = out.since = answer.base;
       found.clear();  // a change of the ACL may lie in the part that was skipped

@@ -139,7 +139,7 @@ struct server::impl {
   std::optional<route> command_route(const request& asked) {
     const auto& path = config.http_commands_path;
     if (asked.path != path && !asked.path.starts_with(path + '/')) return std::nullopt;
-    if (!only_reads(asked)) return fixed(error_response(405, "admin commands take GET"));
+    if (!only_reads(asked)) return fixed(error_response(405, "admin commands require the method GET"));
     const auto name = asked.path.substr(std::min(path.size() + 1, asked.path.size()));
     if (name.empty()) return fixed({200, "text/html", command_list(path)});
     if (admin::changes_state(name)) {
@@ -154,8 +154,9 @@ struct server::impl {
 
   route console_route(const request& asked) {
     if (!config.has_console()) {
-      return fixed(
-          error_response(403, "the console is only served on loopback, unless the configuration says console = true"));
+      return fixed(error_response(403,
+                                  "the console is disabled: set console = true, which is the default only if "
+                                  "http-address is a loopback address"));
     }
     const auto* file = only_reads(asked) ? console_file(asked.path) : nullptr;
     if (file != nullptr) return fixed({200, file->type, std::string(file->content)});
@@ -209,7 +210,7 @@ struct server::impl {
   /// It lists no remedies: they contain paths, and this route answers to anybody.
   response readiness(bool verbose) const {
     const bool ready = has_leader();
-    std::string text = ready ? "ok\n" : "this node has no leader, and does not serve\n";
+    std::string text = ready ? "ok\n" : "this node has no leader, so it does not serve clients\n";
     if (const auto now = of_node.stats->status.get(); now && (verbose || !ready)) {
       for (const auto& found : now->findings)
         text += fmt::format("{} [{}]: {}\n", status::name_of(found.level), found.id, printable(found.summary));
@@ -250,7 +251,7 @@ struct server::impl {
     }
     const auto in_time = [&](const auto& one) { return one.wait_until(deadline) == std::future_status::ready; };
     if (std::all_of(turns.begin(), turns.end(), in_time)) return {200, text_type, "ok\n"};
-    return {503, text_type, "a thread that serves clients does not answer\n"};
+    return {503, text_type, "a client I/O thread is not responding\n"};
   }
 
   response why(const request& asked) const {

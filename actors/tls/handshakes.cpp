@@ -18,7 +18,8 @@ class handshakes::one final : public io::fd_handler {
   void begin(io::tls_stream::side side) {
     stream = std::make_unique<io::tls_stream>(*owner_.certificates_->context(), fd.get(), side);
     is_watched_ = owner_.loop_.try_watch(fd.get(), events_, this);
-    if (!is_watched_) return owner_.finish(*this, "epoll cannot watch another connection");
+    if (!is_watched_)
+      return owner_.finish(*this, "cannot add the connection to epoll; check fs.epoll.max_user_watches");
     on_ready(fd.get(), 0);
   }
 

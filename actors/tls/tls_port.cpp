@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t max_handshakes = 1'000;  ///< under way; others wait in the kernel's queue
 constexpr std::int64_t handshake_ms = 10'000;  ///< as long as the gateway gives a client for its first request
-constexpr const char* timed_out = "its handshake took too long";
+constexpr const char* timed_out = "the TLS handshake timed out";
 constexpr std::size_t max_silent = 4'096;
 constexpr char handshake_record = 0x16;  ///< no frame length and no four-letter word begins with it
 constexpr int accepts_per_turn = 64;

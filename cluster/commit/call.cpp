@@ -50,7 +50,8 @@ call_request decode_create(std::string_view body) {
   zk::read_acl(r);
   auto flags = r.i32();
   if (!r.ok()) return wrong(err::marshalling_error, "the request cannot be read");
-  if (flags != 0) return wrong(err::bad_arguments, "a call is a plain create: persistent, not sequential");
+  if (flags != 0)
+    return wrong(err::bad_arguments, "a request type must be called with a persistent, non-sequential create");
   auto name = out.path.substr(call_root.size());
   if (auto at = name.rfind('@'); at != name.npos) {
     auto number = name.substr(at + 1);

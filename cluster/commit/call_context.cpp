@@ -18,15 +18,15 @@ const char* sentence(err code) {
     case err::no_node:
       return "there is no such znode";
     case err::no_auth:
-      return "the caller has no right to this";
+      return "permission denied by the ACL";
     case err::bad_version:
-      return "the znode has another version";
+      return "the version of the znode does not match";
     case err::node_exists:
       return "the znode exists";
     case err::not_empty:
       return "the znode has children";
     case err::no_children_for_ephemerals:
-      return "an ephemeral znode has no children";
+      return "an ephemeral znode cannot have children";
     case err::invalid_acl:
       return "the ACL is not well-formed";
     case err::marshalling_error:
@@ -54,12 +54,12 @@ void counting_context::refuse(err code, std::string_view path) {
 void counting_context::count_reads(std::size_t n) {
   reads_ += n;
   if (reads_ > about_.bounds.reads)
-    throw request_failed(err::quota_exceeded, "the handler looked at more than " + std::to_string(about_.bounds.reads) +
-                                                  " znodes and names");
+    throw request_failed(err::quota_exceeded,
+                         "the handler read more than " + std::to_string(about_.bounds.reads) + " znodes and names");
 }
 
 void counting_context::count_operation() {
-  if (about_.read_only) throw request_failed(err::not_read_only, "a type that is read-only changes nothing");
+  if (about_.read_only) throw request_failed(err::not_read_only, "a read-only request type cannot change znodes");
   if (++operations_ > about_.bounds.operations)
     throw request_failed(err::quota_exceeded,
                          "the handler asked for more than " + std::to_string(about_.bounds.operations) + " changes");
@@ -109,7 +109,9 @@ child_names reading_context::some_children(std::string_view path, const child_ch
 }
 
 namespace {
-[[noreturn]] void only_reads() { throw request_failed(err::not_read_only, "a type that is read-only changes nothing"); }
+[[noreturn]] void only_reads() {
+  throw request_failed(err::not_read_only, "a read-only request type cannot change znodes");
+}
 }  // namespace
 
 std::string reading_context::create(std::string_view, std::string_view, create_mode, const zk::acl_list&) {

@@ -31,7 +31,7 @@ bool preparation::is_in_step(node_id id) const {
 }
 
 void preparation::refuse(const request_view& r, err e, const std::string& why, std::vector<prepared>& out) {
-  refusal_ = "refused a change of the ensemble: " + why;
+  refusal_ = "refused a membership change or leadership transfer: " + why;
   answer(r, e, out);
 }
 
@@ -122,7 +122,8 @@ void preparation::hand_over(const request_view& request, std::vector<prepared>& 
   if (to == ensemble.self) return answer(request, err::ok, out);
   const auto id = static_cast<node_id>(to);
   if (to < 1 || to > 255 || !ensemble.members.votes(id))
-    return refuse(request, err::bad_arguments, "node " + std::to_string(to) + " has no vote, and can't lead", out);
+    return refuse(request, err::bad_arguments,
+                  "node " + std::to_string(to) + " has no vote, so it cannot become the leader", out);
   if (!is_in_step(id))
     return refuse(request, err::new_config_no_quorum,
                   "node " + std::to_string(to) + " is not in sync; retry when it has caught up", out);

@@ -63,9 +63,9 @@ std::string roll_call::obstacle(level_t wanted) const {
     if (m.here && allows(m.says) >= wanted) continue;
     out += (out.empty() ? "node " : ", node ") + std::to_string(m.id);
     if (!m.here)
-      out += " is not linked";
+      out += " is not connected";
     else if (m.says.known < wanted)
-      out += " runs a release that knows level " + std::to_string(m.says.known);
+      out += " runs a release that supports only feature level " + std::to_string(m.says.known);
     else
       out += " has max-feature-level " + std::to_string(m.says.highest);
   }

@@ -55,7 +55,7 @@ bool check_directory(const std::filesystem::path& directory) {
   std::error_code ec;
   auto status = std::filesystem::status(directory, ec);
   if (status.type() == std::filesystem::file_type::not_found) return false;
-  if (status.type() == std::filesystem::file_type::none) fail_file(directory, "look into", ec.value());
+  if (status.type() == std::filesystem::file_type::none) fail_file(directory, "access", ec.value());
   if (!std::filesystem::is_directory(status)) fail_file(directory, "use as data directory", ENOTDIR);
   return true;
 }
@@ -81,7 +81,7 @@ bool check_identity(const std::filesystem::path& directory, const std::string& e
 
 std::string describe_owner(const std::filesystem::path& directory, medium& on) {
   const auto identity = slot_file::peek(directory / "identity", on);
-  return names_node(identity) ? describe(*identity) : "nobody yet";
+  return names_node(identity) ? describe(*identity) : "an unassigned node";
 }
 
 void make_directory(const std::filesystem::path& given) {

@@ -219,7 +219,7 @@ TEST_CASE("nothing of a refused frame is carried out, what came before it is, an
     return requests_frame({{call, create, create_body(path, "")}, {0, create, create_body("/last", "")}});
   };
   c.send(requests_frame({{1, create, create_body("/before", "")}}) + bad(2, "/in"));
-  CHECK(c.refusal() == "numbered a request 0: calls are from 1 to 2^31 - 1");
+  CHECK(c.refusal() == "sent the request number 0: the valid range is 1 to 2^31 - 1");
   CHECK(c.closed());
   CHECK(f.book.closed == 1);
   actor_client other(f);

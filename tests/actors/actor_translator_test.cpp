@@ -178,9 +178,9 @@ TEST_CASE("what does not look like a frame of an actor client is not answered") 
 
 TEST_CASE("of two versions that do not meet, the refusal says whose is too old") {
   CHECK(fixture().take(hello_frame({.version = 0, .oldest = 0})) ==
-        "the client is too old: the client speaks versions 0 to 0, this node 1 to 1");
+        "the client is too old: the client supports protocol versions 0 to 0, this node 1 to 1");
   CHECK(fixture().take(hello_frame({.version = 9, .oldest = 2})) ==
-        "this node is too old: the client speaks versions 2 to 9, this node 1 to 1");
+        "this node is too old: the client supports protocol versions 2 to 9, this node 1 to 1");
   CHECK(fixture().take(hello_frame({.version = 1, .oldest = 0})).empty());
   CHECK(fixture().take(hello_frame({.version = 9, .oldest = 1})).empty());
   fixture f;
@@ -198,8 +198,8 @@ TEST_CASE("Hello comes first and once") {
 }
 
 TEST_CASE("calls are numbered from 1, and operations are those of clients") {
-  CHECK(greeted(requests_frame({{0, get_data, ""}})) == "numbered a request 0: calls are from 1 to 2^31 - 1");
-  CHECK(greeted(requests_frame({{-100, get_data, ""}})).starts_with("numbered a request -100"));
+  CHECK(greeted(requests_frame({{0, get_data, ""}})) == "sent the request number 0: the valid range is 1 to 2^31 - 1");
+  CHECK(greeted(requests_frame({{-100, get_data, ""}})).starts_with("sent the request number -100"));
   for (std::int32_t op : {-1, -10, -12, 11, INT32_MIN})
     CHECK(greeted(requests_frame({{1, op, ""}})) ==
           "asked for operation " + std::to_string(op) + ", which is not for clients");

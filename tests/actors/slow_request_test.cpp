@@ -14,7 +14,7 @@ TEST_CASE("the stages of a slow write add up to its time") {
   committed.add({10, 1'500, 1'500});
   committed.add({20, 1'000'000, 1'000'000});
   CHECK(gateway::stages_of(15, 40'000, 1'010'000, written, committed) ==
-        "60 ms until its turn in the log, 800 ms to write it there, 100 ms until a quorum had it, 10 ms to answer");
+        "60 ms queued for the transaction log, 800 ms to write the log, 100 ms waiting for a quorum, 10 ms to reply");
   CHECK(gateway::stages_of(21, 40'000, 1'010'000, written, committed).empty());  // not written yet
   CHECK(gateway::stages_of(10, 0, 1'010'000, written, committed).empty());       // perhaps of an earlier batch
 }
@@ -26,7 +26,7 @@ TEST_CASE("a follower that hears of a commit before its own disk is done tells n
   committed.add({10, 0, 0});
   committed.add({20, 70'000, 70'000});
   CHECK(gateway::stages_of(20, 40'000, 80'000, written, committed) ==
-        "10 ms until its turn in the log, 20 ms to write it there, 0 ms until a quorum had it, 10 ms to answer");
+        "10 ms queued for the transaction log, 20 ms to write the log, 0 ms waiting for a quorum, 10 ms to reply");
 }
 
 TEST_CASE("batches are kept within bounds, and forgotten when the log is cut") {

@@ -185,7 +185,7 @@ TEST_CASE("what an ACL forbids its caller is forbidden to a call, until he says 
   p.ask<c::done>(stranger, c::sync{path});
   auto why = refused(p, stranger, add(path, 1));
   CHECK(why.code == code_of(zk::err::no_auth));
-  CHECK(why.why == path + ": the caller has no right to this");
+  CHECK(why.why == path + ": permission denied by the ACL");
   p.ask<c::done>(stranger, c::add_auth{"digest", "ann:pass"});
   CHECK(read_counter(p.ask<c::reply>(stranger, add(path, 1)).bytes).value == 2);
 }

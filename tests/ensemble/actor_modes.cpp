@@ -56,12 +56,12 @@ TEST_CASE("without a quorum a client that is content to read does so, and goes o
   CHECK(newcomer.get_data(path).bytes == "kept");
   CHECK(newcomer.session().read_only);
   CHECK(newcomer.session().session == 0);
-  CHECK_THROWS_WITH(newcomer.set_data(path, "no"), doctest::Contains("only reads are served"));
+  CHECK_THROWS_WITH(newcomer.set_data(path, "no"), doctest::Contains("the node is read-only"));
   CHECK_THROWS_WITH(newcomer.read_linearizable(client::get_data{path}), doctest::Contains("could not confirm"));
   auto feed = newcomer.subscribe(path, client::scope::node, 0);
   CHECK(std::get<client::state>(feed.next(patience).value()).list.at(0).data == "kept");
   CHECK_THROWS_WITH(strict.request<client::data>(client::limited<client::get_data>{{path}, 300ms}),
-                    doctest::Contains("no node takes us"));
+                    doctest::Contains("no node accepts the connection"));
   client::blocking_client passing(reader_at({first}));
   wait_until_read_only(passing);
   passing.close();

@@ -26,12 +26,12 @@ TEST_CASE("a user of SASL has the rights that ACLs give to that name, and no oth
 
   client::blocking_client other(as({"jürg", "geheím"}));
   other.sync();
-  CHECK_THROWS_WITH(other.get_data(path), doctest::Contains("no right to this"));
+  CHECK_THROWS_WITH(other.get_data(path), doctest::Contains("permission denied"));
 }
 
 TEST_CASE("a wrong password closes the client, and so does none") {
   client::blocking_client wrong(as({"ann", "a guess"}));
-  CHECK_THROWS_WITH(wrong.exists("/"), doctest::Contains("does not accept the password of SASL's user 'ann'"));
+  CHECK_THROWS_WITH(wrong.exists("/"), doctest::Contains("does not accept the password of SASL user 'ann'"));
   CHECK(wrong.session().state == client::session_state::closed);
   client::blocking_client nobody(client::options{.nodes = actor_ports()});
   CHECK_THROWS_WITH(nobody.exists("/"), doctest::Contains("options::sasl"));

@@ -371,7 +371,7 @@ class HttpPort(harness.EnsembleTest):
             said = self.why("0x%x" % (session & 0xffffffffffffffff))
         self.assertRegex(said, r"node 1: began from 127\.0\.0\.1:\d+, timeout 1000 ms")
         self.assertRegex(said, r"node %d: expired: the leader had received nothing" % self.ensemble.leader())
-        self.assertRegex(said, r"node 1: lost its connection from 127\.0\.0\.1:\d+: the node ended it")
+        self.assertRegex(said, r"node 1: lost its connection from 127\.0\.0\.1:\d+: closed by the node")
         self.assertIn("No node has events of this session", self.why("0x77"))
 
     def test_a_client_that_does_not_read_is_followed_from_the_alarm_to_its_session(self):
@@ -407,7 +407,7 @@ class HttpPort(harness.EnsembleTest):
 
         def told():
             client.set(home, b"x")
-            return re.search(r"SETD .* was answered after \d+ ms, zxid 0x\w+: \d+ ms until its turn in the log, \d+ ms to write it there",
+            return re.search(r"SETD .* was answered after \d+ ms, zxid 0x\w+: \d+ ms queued for the transaction log, \d+ ms to write the log",
                              self.why("--slow"))
         harness.wait_until(told, "a slow write is told with its stages")
 

@@ -65,7 +65,7 @@ class LaggingFollower(harness.EnsembleTest):
         self.assertEqual(self.metric("learners"), 2)
         wait_until(lambda: self.state_in_console() == "lagging", "the console shows the lag")
         self.ensemble.tool("transfer-leader", "--node=%d" % SLOW, "--dir=" + self.ensemble.directory, check=False)
-        self.assertEqual(self.times_logged("refused a change of the ensemble: node %d " % SLOW), 1)
+        self.assertEqual(self.times_logged("refused a membership change or leadership transfer: node %d " % SLOW), 1)
         self.assertEqual(self.ensemble.leader(), self.leader)
 
         self.limit_bandwidth(None)

@@ -32,7 +32,7 @@ TEST_CASE("a founded directory becomes a node's, and tells its level to releases
     const auto settings = small_directory(dir.path / "d");
     found_at_level(settings.directory, level);
     CHECK(marked_level(settings.directory) == (level < tree::compact_rows_since ? 0 : level));
-    CHECK(describe_owner(settings.directory) == "nobody yet");
+    CHECK(describe_owner(settings.directory) == "an unassigned node");
     CHECK(open_storage(settings).database->level() == level);
     CHECK_FALSE(belongs_to_nobody(settings.directory));
   }

@@ -352,7 +352,7 @@ class NewEnsemble(OneNode):
             for file in (self.data, *self.data.rglob("*")):
                 os.chown(file, 4321, 4321)
         before = self.data.stat()
-        aside = pathlib.Path(re.search(r"what it had is in (.*)", self.output_of(*restore))[1])
+        aside = pathlib.Path(re.search(r"its previous files are in (.*)", self.output_of(*restore))[1])
         self.assertEqual(self.data.stat().st_ino, before.st_ino)
         self.assertEqual({file.stat().st_uid for file in (self.data, *self.data.rglob("*"))}, {before.st_uid})
         self.assertIn("/a", self.output_of("tree", f"--data={aside}"))

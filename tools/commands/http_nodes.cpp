@@ -27,14 +27,14 @@ std::string cause_of(CURLcode error) {
     case CURLE_COULDNT_CONNECT:
       return "the node is down, or this is not its http-port";
     case CURLE_SSL_CONNECT_ERROR:
-      return "it speaks no TLS; leave https:// out";
+      return "the port does not use TLS; omit https://";
     case CURLE_PEER_FAILED_VERIFICATION:
-      return "its certificate is not for this name, or not of an authority in --tls-ca=FILE";
+      return "its certificate is not for this name, or is not signed by a CA in --tls-ca=FILE";
     case CURLE_OPERATION_TIMEDOUT:
     case CURLE_GOT_NOTHING:
     case CURLE_RECV_ERROR:
     case CURLE_UNSUPPORTED_PROTOCOL:
-      return "the node hangs, or this is not its http-port, or it wants https:// in front";
+      return "the node hangs, this is not its http-port, or the port requires https://";
     default:
       return curl_easy_strerror(error);
   }
@@ -70,10 +70,13 @@ CURLcode http_get(const std::string& url, const std::string& authorities, const 
 void add_http_nodes_options(CLI::App& command, http_nodes& to) {
   command.add_option("--dir", to.directory, "asks the nodes of this directory of `troupe up`")->type_name("DIR");
   command
-      .add_option("--node", to.addresses, "asks the node with this HTTP port; https:// in front: with TLS; repeatable")
+      .add_option("--node", to.addresses,
+                  "asks the node with this HTTP port; use the prefix https:// for TLS; repeatable")
       ->type_name("HOST:PORT")
       ->allow_extra_args(false);
-  command.add_option("--tls-ca,--tls-authorities", to.authorities, "of these nodes: who signs their certificates")
+  command
+      .add_option("--tls-ca,--tls-authorities", to.authorities,
+                  "CA certificates that sign the certificates of these nodes")
       ->type_name("FILE")
       ->envname("TROUPE_TLS_CA");
 }
@@ -93,7 +96,7 @@ std::vector<asked_node> nodes_of(const http_nodes& options) {
     if (!where) throw usage_error("--node=" + text + " is not HOST:PORT, the HTTP port of a node");
     found.push_back({*where, tls, options.authorities});
   }
-  if (found.empty()) throw usage_error("say which nodes to ask: --dir=DIR of `troupe up`, or --node=HOST:PORT");
+  if (found.empty()) throw usage_error("no node was specified: use --dir=DIR of `troupe up`, or --node=HOST:PORT");
   return found;
 }
 

@@ -79,8 +79,9 @@ std::string why_refused(zk::err e) {
     case zk::err::bad_version:
       return "the membership was changed concurrently: check `troupe member list`, then retry";
     case zk::err::unimplemented:
-      return "a node runs a release that does not support membership changes, or no node has a peer address: see the "
-             "leader's server log";
+      return "the ensemble does not support this request yet. A mirror of ZooKeeper supports it only after the "
+             "cut-over (`troupe migrate status`). Otherwise the feature level is too low, or no node has a peer "
+             "address: see the leader's server log";
     case zk::err::new_config_no_quorum:
       return "the voters that are in sync would not form a quorum: the leader's server log names the missing nodes";
     case zk::err::bad_arguments:

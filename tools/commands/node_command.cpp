@@ -104,7 +104,7 @@ void fit_threads(node_config& config) {
   if (config.io_threads != 0) return;
   const auto processors = count_processors(processors_of_affinity());
   config.io_threads = io_threads_for(processors);
-  spdlog::info(fmt::format("io-threads: {}, for {} processors", config.io_threads, processors));
+  spdlog::info(fmt::format("io-threads: {}, for {} CPUs", config.io_threads, processors));
 }
 
 /// The names that this node listens at may not be known yet, while a machine or a pod starts.

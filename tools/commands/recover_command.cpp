@@ -56,7 +56,7 @@ void print(const survivor& s) {
   if (s.ensemble_id != 0) std::cout << "  ensemble id " << zab::ensemble_identity{s.ensemble_id}.text() << "\n";
   if (s.has_checkpoint) std::cout << "  checkpoint as of " << zxid_text(s.checkpoint) << "\n";
   if (s.has_log) std::cout << "  log up to " << zxid_text(s.last) << ", epoch " << s.current_epoch << "\n";
-  for (const auto& one : s.trouble) std::cout << "  damaged: " << one << "\n";
+  for (const auto& one : s.trouble) std::cout << "  problem: " << one << "\n";
 }
 
 /// Epochs and zxids of different ensembles say nothing about which data is newer.
@@ -98,7 +98,8 @@ recovery_choice choice_of_data(const recover_options& o) {
     const auto made = while_reading("rebuilding", [&](const auto& told) { return all.rebuild(*rows, told); });
     for (const auto& note : made.notes) std::cout << note << "\n";
     if (made.lost_from != 0)
-      std::cout << "lost: " << zxid_text(made.lost_from) << " and all after it, which is intact in none of these\n";
+      std::cout << "lost: " << zxid_text(made.lost_from)
+                << " and all later transactions, because no directory has an intact copy of that transaction\n";
     out.describe(*made.tree, moment_text(made.tree->zxid(), made.time_ms));
     out.rows = std::move(rows);
     std::cout << "They hold: " << counted(out.znodes, "znode") << " as of " << out.moment << "\n";
@@ -225,7 +226,7 @@ void found_ensemble(const recover_options& o, const recovery_choice& choice, epo
       found();
     repository.record_in(directory);
     std::cout << directory.string() << ", ready for a node to start on: the tree as of " << choice.moment
-              << (aside.empty() ? "" : "; what it had is in " + aside.string()) << "\n";
+              << (aside.empty() ? "" : "; its previous files are in " + aside.string()) << "\n";
   }
 }
 

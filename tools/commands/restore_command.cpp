@@ -164,7 +164,7 @@ class restore_job {
     else
       found();
     std::cout << directory.string() << ": " << summary << ", ready for a node to start on"
-              << (aside.empty() ? "" : "; what it had is in " + aside.string()) << "\n";
+              << (aside.empty() ? "" : "; its previous files are in " + aside.string()) << "\n";
   }
 
   void note_reached(const backup::replay& restored) {

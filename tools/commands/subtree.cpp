@@ -110,7 +110,8 @@ std::size_t remove_others(zkclient::client& at, const std::string& top,
           w.i32(there.versions.at(path).first);
         },
         [path](zk::err e, jute::reader&) {
-          if (e == zk::err::not_empty) throw std::runtime_error(path + ": cannot be deleted: ephemerals are below it");
+          if (e == zk::err::not_empty)
+            throw std::runtime_error(path + ": cannot be deleted: it has ephemeral descendants");
           if (e != zk::err::ok && e != zk::err::no_node) throw refused(path, "deleted", e);
         });
   }

@@ -69,7 +69,7 @@ run_command add_top(CLI::App& app) {
   auto options = std::make_shared<top_options>();
   auto* command = app.add_subcommand("top", "Prints the busiest clients and paths of each node in the last seconds.");
   add_http_nodes_options(*command, options->nodes);
-  command->add_option("--auth", options->login, "the login of a superuser. Or in the environment: TROUPE_AUTH")
+  command->add_option("--auth", options->login, "credentials of a superuser (environment variable: TROUPE_AUTH)")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH");
   return [options] { return top_command(*options); };

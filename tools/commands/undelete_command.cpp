@@ -230,7 +230,7 @@ run_command add_undelete(CLI::App& app) {
       ->type_name("DATA-DIR");
   command->add_option("--wait", options->wait_s, "without a node's log: how long to wait for the log archive (30)")
       ->type_name("SECONDS");
-  command->add_flag("--allow-gap", options->allow_gap, "goes on even if transactions are missing from the history");
+  command->add_flag("--allow-gap", options->allow_gap, "continues even if transactions are missing from the history");
   command->add_flag("--delete", options->remove, "also deletes the znodes in the subtree that were created since");
   command->add_flag("--dry-run", options->dry_run, "only prints what would change");
   command->add_flag("--yes", options->yes, "does not ask for confirmation on a terminal");

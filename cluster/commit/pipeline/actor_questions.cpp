@@ -15,7 +15,8 @@ void actor_questions::ask(connection& client, std::int32_t xid, std::string_view
     asked.message = wire::view(request.getMessage());
   });
   asked.id = pending_.add(client.id, client.queue.push({waiting::kind::write, zk::op::ask, xid, {}}));
-  if (!well_formed) return on_answer(asked.id, zk::err::marshalling_error, "no Ask (client.capnp)", fx);
+  if (!well_formed)
+    return on_answer(asked.id, zk::err::marshalling_error, "the request is not a valid Ask (client.capnp)", fx);
   asked.session = client.session;
   asked.creds = client.creds;
   fx.questions.push_back(std::move(asked));

@@ -45,7 +45,8 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
   }
   if (!has_budget(client, fx.stream)) {
     fx.log.emplace_back(
-        "closed a client's connection: more replies were asked for at once than the node's memory allows");
+        "closed a client's connection: its pending replies exceed the node's memory limit; send fewer reads at once, "
+        "or raise `memory`");
     connections_.close(client, fx);
     return false;
   }

@@ -78,16 +78,16 @@ TEST_SUITE("errors of a client") {
     auto relative = c::perform(p.self, zk, 1min, c::get_data{"hello"});
     node.say(response(node.next().call, 7, static_cast<int>(zk::err::bad_arguments)));
     relative.receive([](const c::data&) { FAIL("it was refused"); },
-                     [](const c::failure& f) { CHECK(text(f) == "get_data hello: a path begins with '/'"); });
+                     [](const c::failure& f) { CHECK(text(f) == "get_data hello: a path must begin with '/'"); });
   }
 
   TEST_CASE("a refusal says which slash of a path is wrong") {
     const auto refused = [](const char* path) {
       return text(c::failure(static_cast<int>(zk::err::bad_arguments), "create", path, {}));
     };
-    CHECK(refused("/a/") == "create /a/: a path does not end in '/'");
-    CHECK(refused("/a//b") == "create /a//b: a path has a name between any two '/'");
-    CHECK(refused("/") == "create /: the node does not take these arguments");
+    CHECK(refused("/a/") == "create /a/: a path must not end with '/'");
+    CHECK(refused("/a//b") == "create /a//b: a path must not contain an empty name ('//')");
+    CHECK(refused("/") == "create /: the arguments are not valid");
   }
 
   TEST_CASE("an error that nobody handles is said before it ends the actor that asked") {
@@ -102,7 +102,7 @@ TEST_SUITE("errors of a client") {
     node.say(response(node.next().call, 7, static_cast<int>(zk::err::no_node)));
     p.self->wait_for(careless);
     std::cerr.rdbuf(before);
-    CHECK(said.str().find("get_data /none: there is no such znode; nobody handles this error") != std::string::npos);
+    CHECK(said.str().find("get_data /none: there is no such znode; this error has no handler") != std::string::npos);
   }
 
   TEST_CASE("errors that CAF answers with have a code, too") {
@@ -120,7 +120,7 @@ TEST_SUITE("errors of a client") {
     p.server.serve();
     CHECK_THROWS_WITH(
         p.links.spawn("127.0.0.1:3181/app"),
-        "'127.0.0.1:3181/app': a path behind the addresses (a chroot) is not supported; give whole paths");
+        "'127.0.0.1:3181/app': a chroot path after the addresses is not supported; use full paths in requests");
     CHECK_THROWS_WITH(p.links.spawn("127.0.0.1"),
                       "'127.0.0.1' is not a node address: use host:port, with the node's actor-port");
   }
@@ -136,7 +136,9 @@ TEST_SUITE("errors of a client") {
     });
     const auto said = p.log.first();
     CHECK(said.find("127.0.0.1:1: Connection refused") != said.npos);
-    CHECK(said.find(p.server.address() + ": it hung up without an answer; is this its actor-port") != said.npos);
+    CHECK(said.find(p.server.address() +
+                    ": the node closed the connection without a reply; check that this is its actor-port") !=
+          said.npos);
     c::perform(p.self, zk, 1ms, c::get_data{"/a"})
         .receive([](const c::data&) { FAIL("nobody serves"); },
                  [](const c::failure& f) {

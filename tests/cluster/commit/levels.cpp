@@ -77,10 +77,10 @@ TEST_CASE("the level is raised when every member knows it, and none is missing")
   CHECK(r.allowed() == 1);
   r.came(2, {2});
   CHECK(r.allowed() == 1);
-  CHECK(r.obstacle(2) == "node 3 is not linked");
+  CHECK(r.obstacle(2) == "node 3 is not connected");
   r.came(3, {1});
   CHECK(r.allowed() == 1);
-  CHECK(r.obstacle(2) == "node 3 runs a release that knows level 1");
+  CHECK(r.obstacle(2) == "node 3 runs a release that supports only feature level 1");
   r.left(3);
   r.came(3, {2});
   CHECK(r.allowed() == 2);
