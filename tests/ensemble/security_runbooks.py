@@ -1,9 +1,13 @@
 """Runs the commands and settings of docs/security.md for clients as they are written. For peers, see link_tls.py and link_secret.py."""
 
+import os
 import pathlib
 import shlex
+import unittest
+from unittest import mock
 
 import harness
+import kdc
 from changing import ChangingTest
 from runbook import Runbook
 
@@ -65,6 +69,19 @@ class Security(ChangingTest):
         self.read_with_kazoo(sasl, "/ann")
         audit = self.dir / "audit.log"
         harness.wait_until(lambda: audit.exists() and "operation=create\tznode=/ann" in audit.read_text(), "the write is audited")
+
+    @unittest.skipUnless(kdc.is_available(), "needs a KDC: tests/tools/unpack_kdc")
+    def test_enable_kerberos(self):
+        realm = kdc.Kdc("zookeeper/localhost", "ann")
+        self.addCleanup(realm.close)
+        self.enterContext(mock.patch.dict(os.environ, realm.environment))
+        page = self.section("Kerberos", {"/etc/troupe/zookeeper.keytab": realm.keytab("zookeeper/localhost"),
+                                         "zk1.example.org": "localhost:%d" % self.ensemble.address(1)[1]})
+        self.restart_with(page.settings())
+        self.ensemble.wait_for_service(1)
+        kinit, whoami = page.block("sh").splitlines()
+        realm.kinit(kinit.removeprefix("kinit "))  # with a keytab, in place of a password prompt
+        self.assertIn("sasl: ann@" + kdc.REALM, page.run(whoami))
 
 
 if __name__ == "__main__":
