@@ -86,13 +86,13 @@ std::string why_no_handshake(const SSL* ssl) {
   switch (reason) {
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
-      return "it does not speak TLS";
+      return "the remote side does not use TLS";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:  // of an authority that has the name of its own
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-      return "it does not accept our certificate: " + complaint;
+      return "the remote side does not accept the local certificate: " + complaint;
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
       return "the server requires a client certificate, but none is configured";
     default:

@@ -119,8 +119,9 @@ class mirror_actor final : public io::pinned_actor, public zookeeper_socket::own
 
   void on_order(const commit::mirror_order& received) {
     const auto order = mirror::decode_order(received.frame);
-    const auto answer = order ? machine_.on_order(*order, received.from_superuser, now_ms(), effects_)
-                              : mirror::answer{"the order is malformed, or of a later release", machine_.status()};
+    const auto answer =
+        order ? machine_.on_order(*order, received.from_superuser, now_ms(), effects_)
+              : mirror::answer{"the request is malformed, or comes from a later release", machine_.status()};
     dispatch();
     send(ctx_->commit, box(commit::mirror_order{received.conn, false, mirror::encode(answer)}));
   }

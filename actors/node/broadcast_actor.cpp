@@ -88,7 +88,7 @@ caf::behavior broadcast_actor::begin_zab() {
         for (auto& f : m->list) {
           zab::message decoded_message;
           if (std::string why; !decoded(f.body, decoded_message, why)) {
-            spdlog::warn(fmt::format("node {} sent a malformed message, closing the link: {}", f.from, why));
+            spdlog::warn(fmt::format("node {} sent a malformed message, closing the peer connection: {}", f.from, why));
             send(ctx_->links, box(msg::drop_link{f.from}));
             continue;
           }

@@ -41,7 +41,7 @@ caf::behavior broadcast_actor::stand_by() {
 void broadcast_actor::on_frame_in_standby(const msg::peer_frame& frame) {
   zab::message said;
   if (std::string why; !decoded(frame.body, said, why)) {
-    spdlog::warn(fmt::format("node {} sent a malformed message, closing the link: {}", frame.from, why));
+    spdlog::warn(fmt::format("node {} sent a malformed message, closing the peer connection: {}", frame.from, why));
     return send(ctx_->links, box(msg::drop_link{frame.from}));
   }
   const auto* introduced = std::get_if<zab::introduction>(&said.body);

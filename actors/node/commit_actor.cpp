@@ -413,8 +413,8 @@ void commit_actor::announce_level() {
   if (auto known = ctx_->config.known_level; level > known)
     return send(ctx_->supervisor, box(msg::fatal{too_old_for(level, known)}));
   if (announced_level_ != 0 && level > announced_level_)
-    spdlog::info(
-        fmt::format("the ensemble is at level {} now: releases without this feature level can no longer join", level));
+    spdlog::info(fmt::format(
+        "the ensemble is at feature level {} now: releases without this feature level can no longer join", level));
   announced_level_ = level;
   ctx_->stats.ensemble_level = level;
   send(ctx_->checkpointer, box(msg::ensemble_level{level}));
@@ -427,8 +427,9 @@ void commit_actor::report_missing_level() {
   if (wanted == 0 || now_ms < level_log_again_ms_) return;
   level_log_again_ms_ = now_ms + level_log_ms;
   auto why = releases_.obstacle(wanted);
-  spdlog::warn(fmt::format("a request was refused (UNIMPLEMENTED): it needs level {}, and the ensemble is at {}: {}",
-                           wanted, processor_.database().level(), why.empty() ? "it is about to be raised" : why));
+  spdlog::warn(
+      fmt::format("a request was refused (UNIMPLEMENTED): it needs feature level {}, and the ensemble is at {}: {}",
+                  wanted, processor_.database().level(), why.empty() ? "it is about to be raised" : why));
 }
 
 void commit_actor::tell_feed() {
@@ -449,7 +450,7 @@ void commit_actor::dispatch() {
   if (!e.audit.empty() && ctx_->audit) ctx_->audit->add(std::exchange(e.audit, {}));
   if (!e.questions.empty() && !ctx_->node_actors)  // the configuration names none
     for (auto& q : std::exchange(e.questions, {}))
-      processor_.on_outcome(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node may be asked", e);
+      processor_.on_outcome(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node accepts requests", e);
   if (!e.questions.empty()) send(ctx_->node_actors, box(msg::questions{std::move(e.questions)}));
   for (auto& step : e.kerberos) send(ctx_->kerberos, box(std::move(step)));
   for (auto& order : e.mirror_orders) send(ctx_->mirror, box(std::move(order)));

@@ -197,7 +197,7 @@ void log_writer::check_space() {
       spdlog::info(fmt::format("{}: the disk has space again", what));
     ctx_->stats.events.add(
         recent_event::kind::node, 0,
-        fmt::format("finds that {}: {}", what, low ? "the disk is nearly full" : "the disk has space again"));
+        fmt::format("reports that {}: {}", what, low ? "the disk is nearly full" : "the disk has space again"));
   }
   if (low || space_low_) send(ctx_->commit, box(msg::space{low, free}));
   space_low_ = low;

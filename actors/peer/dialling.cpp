@@ -88,7 +88,7 @@ bool peer_links::watch(link& l, std::uint32_t events) {
   l.events = events;
   if (loop_.try_watch(l.fd.get(), events, &l)) return true;
   l.fd.reset();
-  drop(l, "the kernel cannot watch one more connection (fs.epoll.max_user_watches)");
+  drop(l, "cannot add the connection to epoll; check fs.epoll.max_user_watches");
   return false;
 }
 

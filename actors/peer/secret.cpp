@@ -25,7 +25,7 @@ std::string mac_of(std::string_view secret, std::string_view text) {
   unsigned int size = 0;
   if (HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
            reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac.data(), &size) == nullptr)
-    throw std::runtime_error("OpenSSL makes no HMAC");
+    throw std::runtime_error("OpenSSL cannot compute an HMAC");
   return {reinterpret_cast<const char*>(mac.data()), size};
 }
 

@@ -229,7 +229,7 @@ void learner::on_proposals(proposals body, std::int64_t now_ms, effects& fx) {
 void learner::on_commit(zxid_t up_to, effects& fx) {
   // During the DIFF the leader's commits run ahead of what it has sent us; from NewLeader on they cannot.
   if (at_ >= stage::persisting_history && up_to > self_.log.last())
-    return refuse("it commits " + std::to_string(up_to) + ", which it never proposed to us", fx);
+    return refuse("it commits " + std::to_string(up_to) + ", which it never proposed to this node", fx);
   self_.commit(up_to, fx);
   self_.log.deliver(fx);
   maybe_serve(fx);

@@ -110,7 +110,7 @@ void leader::on_follower_info(node_id from, const follower_info& info, std::int6
   // It promised a later leader, who failed, not to follow us. It could never come back if nobody led a later epoch.
   if (learner.voter && learner.accepted_epoch > epoch_)
     return self_.end("voter " + std::to_string(from) + " has accepted epoch " + std::to_string(learner.accepted_epoch) +
-                     ", after ours");
+                     ", which is later than this leader's epoch");
   if (epoch_announced_)
     announce_epoch(fx);
   else

@@ -16,7 +16,7 @@ constexpr int install_patience = 10;  ///< times init_timeout_ms
 leader::leader(peer_state& self, std::int64_t now_ms) : self_(self), started_ms_(now_ms), pinged_ms_(now_ms) {}
 
 void leader::start(const std::map<node_id, follower_info>& early, std::int64_t now_ms, effects& fx) {
-  fx.log.push_back("elected: collecting followers");
+  fx.log.push_back("elected as leader: waiting for followers");
   for (auto& [id, info] : early) on_follower_info(id, info, now_ms, fx);
   try_new_epoch(now_ms, fx);  // we may be a quorum by ourselves
 }
@@ -194,7 +194,7 @@ void leader::tick(std::int64_t now_ms, effects& fx) {
   if (!established_ && now_ms > gives_up_ms())
     return self_.end("discovery and synchronization made no progress within init-timeout");
   if (auto ms = self_.disk_hangs_for_ms(now_ms))
-    return self_.end("our own disk has not answered for " + std::to_string(*ms) + " ms");
+    return self_.end("the disk of this node has not responded for " + std::to_string(*ms) + " ms");
   if (reported_ == discovery_verdict::waits_for_callers) check_ack_epochs(now_ms, fx);
   give_up_handing_over(now_ms);
   drop_the_stuck(now_ms, fx);

@@ -135,7 +135,7 @@ void learner::tick(std::int64_t now_ms, effects& fx) {
     return self_.end("the leader is silent for longer than sync-timeout");
   maybe_ack_epoch(now_ms, fx);
   if (at_ == stage::following && self_.log.lag_bytes() > settings.max_unsynced_bytes)
-    return self_.end("our disk is " + std::to_string(self_.log.lag_bytes() >> 20) +
+    return self_.end("the disk of this node lags " + std::to_string(self_.log.lag_bytes() >> 20) +
                      " MiB behind the ensemble, which is more than this node keeps in memory");
   if (at_ == stage::following && self_.own_health.is_news_after(reported_health_)) send_pong(0, epoch_, now_ms, fx);
   // Behind a slow link its pings may come late, one long proposal after the other before them: sessions would expire.

@@ -62,7 +62,7 @@ void leader::on_members() {
     learner.voter = self_.ensemble().votes(id);
     // As in discovery, which let it pass as long as it had no vote.
     if (learner.voter && learner.accepted_epoch > epoch_)
-      self_.end("node " + std::to_string(id) + ", which votes now, has promised a later epoch than ours");
+      self_.end("node " + std::to_string(id) + ", which is now a voter, has accepted a later epoch than this leader");
   }
 }
 

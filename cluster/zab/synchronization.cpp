@@ -88,7 +88,9 @@ void leader::on_log_read(const read_log& read, zab_peer::log_read_result result,
   }
   if (result.position != learner->sent) {
     if (result.position >= 0)
-      return drop(learner->id, "our log lost " + std::to_string(learner->sent) + " under it", fx);
+      return drop(learner->id,
+                  "the transaction log no longer has " + std::to_string(learner->sent) + " during its synchronization",
+                  fx);
     learner->last = learner->sent;  // trimmed away while it was slow
     return place(*learner, -1, now_ms, fx);
   }
@@ -105,7 +107,8 @@ void leader::on_snapshot_chunk(node_id to, snap_chunk chunk, std::int64_t now_ms
   copy.reading = false;
   learner->progress_ms = now_ms;
   if (chunk.index != copy.index || (chunk.index > 0 && chunk.zxid != copy.zxid) || chunk.zxid <= learner->last)
-    return drop(to, "our checkpoint at " + std::to_string(chunk.zxid) + " cannot bring that node up to date", fx);
+    return drop(to, "the leader's checkpoint at " + std::to_string(chunk.zxid) + " cannot bring that node up to date",
+                fx);
   copy.zxid = chunk.zxid;
   copy.last = chunk.last;
   if (chunk.index == 0 && self_.members.last_committed()) chunk.members = *self_.members.last_committed();
@@ -193,7 +196,7 @@ void leader::ask_for_witnesses(learner_progress& learner, std::int64_t now_ms, e
   const bool is_empty = learner.answer.data >= voter_data::blank;
   const auto* why = is_empty ? " was never synchronised (a new or wiped data directory)" : " has copied or older data";
   if (learner.voter)
-    fx.log.push_back("learner " + std::to_string(learner.id) + why + ": it serves once every other voter is here");
+    fx.log.push_back("learner " + std::to_string(learner.id) + why + ": it serves once every other voter is present");
   send_pings(now_ms, fx);
   check_witnesses(now_ms, fx);
 }
@@ -260,7 +263,7 @@ void learner::on_trunc(zxid_t to, std::int64_t now_ms, effects& fx) {
   // We may have heard of commits that we have not got yet: nothing below them and in our log may go.
   if (to < std::min(log.committed(), log.last())) {
     fx.fatal = "leader " + std::to_string(leader_) + " of epoch " + std::to_string(epoch_) +
-               " wants us to truncate to " + to_hex(to) + ", but " + to_hex(log.committed()) +
+               " asks this node to truncate to " + to_hex(to) + ", but " + to_hex(log.committed()) +
                " was committed here: histories diverged. Nothing was deleted; compare the data with `troupe diff`, and "
                "move the obsolete data directory away";
     return self_.end("divergence");
@@ -279,8 +282,8 @@ void learner::on_log_read(const read_log& read, const zab_peer::log_read_result&
   log_read_ = 0;
   at_ = stage::synchronizing;
   if (result.position < self_.log.delivered()) {
-    fx.fatal = "our log has nothing between the delivered " + std::to_string(self_.log.delivered()) + " and " +
-               std::to_string(truncate_to_) + ", to which leader " + std::to_string(leader_) +
+    fx.fatal = "the transaction log has nothing between the delivered " + std::to_string(self_.log.delivered()) +
+               " and " + std::to_string(truncate_to_) + ", to which leader " + std::to_string(leader_) +
                " truncates: histories diverged";
     return self_.end("divergence");
   }
@@ -346,8 +349,8 @@ void learner::on_installed(effects& fx) {
 void learner::on_new_leader(zxid_t last, std::int64_t now_ms, effects& fx) {
   auto& log = self_.log;
   if (at_ != stage::synchronizing || last != log.last())
-    return refuse("its NewLeader at " + std::to_string(last) + " does not fit our log, which ends at " +
-                      std::to_string(log.last()),
+    return refuse("its NewLeader at " + std::to_string(last) +
+                      " does not fit this node's transaction log, which ends at " + std::to_string(log.last()),
                   fx);
   if (self_.lacks_what_is_committed(fx)) return;
   if (self_.members.synchronized()) fx.members = self_.ensemble();

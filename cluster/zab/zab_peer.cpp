@@ -58,7 +58,7 @@ struct zab_peer::impl {
       self.drop_link(from, fx);
       on_link_down(from, fx);
     } else if (outcome != introductions::outcome::nothing_new && leading) {
-      self.end("node " + std::to_string(from) + " has committed a membership that our log lacks");
+      self.end("node " + std::to_string(from) + " has committed a membership that this node's transaction log lacks");
     }
     if (outcome == introductions::outcome::data_is_obsolete) stopped = true;
   }

@@ -42,7 +42,7 @@ answer machine::on_order(const order& given, bool from_superuser, std::int64_t n
   answer result;
   if (given.what != order::kind::status && !from_superuser)
     result.refusal =
-        "only a superuser of this node may order that: give the password of `super-digest`, or `peer-secret`";
+        "only a superuser of this node may run this command: give the password of `super-digest`, or `peer-secret`";
   else if (!has_ended())
     result.refusal = carry_out(given, fx);
   settle(fx);

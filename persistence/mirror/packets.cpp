@@ -16,7 +16,7 @@ std::optional<packet> take_packet(std::string_view& input) {
                         type <= static_cast<std::int32_t>(packet_type::inform_and_activate);
   if (!is_known || length < -1 || length > static_cast<std::int64_t>(max_packet_bytes))
     throw link_error(
-        "it does not speak ZooKeeper's quorum protocol; `mirror` needs the first port of each server.N line");
+        "it does not use ZooKeeper's quorum protocol; `mirror` needs the first port of each server.N line");
   const packet found{static_cast<packet_type>(type), zxid, in.buffer()};
   for (auto identities = in.count(8); identities != 0 && in.ok(); --identities) {
     in.ustring();

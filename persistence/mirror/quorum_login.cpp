@@ -32,7 +32,7 @@ bool quorum_login::take(std::string_view& input, std::string& out) {
     jute::reader in(input);
     const auto magic = in.i64();
     if ((in.ok() && magic != login_magic) || input.size() > max_login_bytes)
-      throw link_error("it does not speak quorum SASL; remove `mirror-sasl-user`");
+      throw link_error("it does not use quorum SASL; remove `mirror-sasl-user`");
     const auto status = in.i32();
     const auto token = in.buffer();
     if (!in.ok()) return false;

@@ -45,7 +45,7 @@ class LinkTls(harness.EnsembleTest):
                 ({"peer-tls-certificate": '"../certs/app.pem"'}, "and its certificate is for app (peer-tls-certificate)"),
                 ({"peer-tls-certificate": '"../foreign/127.0.0.1.pem"'}, "its certificate is not accepted: "),
                 ({"peer-tls-certificate": '"../certs/127.0.0.1.pem"', "peer-tls-ca": '"../foreign/ca.pem"'},
-                 "it does not accept our certificate: ")):
+                 "the remote side does not accept the local certificate: ")):
             self.restart_with(stranger, settings)
             self.wait_for_refusal(why)
             self.assertEqual(self.ensemble.mode(stranger), "")

@@ -104,7 +104,7 @@ class Audit(harness.CommandTest):
 
     def test_ephemerals_that_go_behind_their_large_session_are_told_too(self):
         self.start('audit = "audit.log"\nmax-ephemeral-bytes = "32MiB"')
-        self.wait_for(self.log, "the ensemble is at level")
+        self.wait_for(self.log, "the ensemble is at feature level")
         client = self.client()
         wide = [make_digest_acl("x" * 500_000, "secret", all=True)]
         for i in range(40):

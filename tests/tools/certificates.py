@@ -262,7 +262,7 @@ class Trust(CertificateTest):
         self.connect(self.secure).sendall(b"this is no handshake")
         self.wait_for_line("secure client port: refused")
         self.assertEqual(self.metric("troupe_handshakes_refused_total"), 1)
-        self.assertIn("it does not speak TLS", self.log())
+        self.assertIn("the remote side does not use TLS", self.log())
 
 
 class TroupeCerts(CertificateTest):

@@ -215,7 +215,7 @@ tls-certificate = "{certificate}"
         for certificate, why in (None, "peer did not return a certificate"), (stranger, "its certificate is not accepted: "):
             with self.subTest(why=why):
                 self.attempt_until_told(lambda s, c=certificate: self.secured(s, c), why)
-        self.attempt_until_told(lambda s: s, "it does not speak TLS")
+        self.attempt_until_told(lambda s: s, "the remote side does not use TLS")
         self.assertEqual(client.get_children("/"), ["zookeeper"])
 
     def test_a_certificate_is_its_clients_identity(self):
@@ -305,7 +305,7 @@ tls-certificate = "{certificate}"
 
     def test_who_fails_again_and_again_has_to_wait_and_others_from_there_get_in(self):
         self.start('tls-ca = "authority.pem"\n')
-        self.attempt_until_told(lambda s: s, "it does not speak TLS")
+        self.attempt_until_told(lambda s: s, "the remote side does not use TLS")
         many = []
         deadline = time.monotonic() + 60
         while "too many handshakes from this address have failed" not in self.log.read_text():

@@ -109,7 +109,7 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
 ''', env=dict(os.environ, LD_PRELOAD=FULL_KERNEL, NO_WATCHES=str(no_watches), NO_MEMORY=str(no_memory)))
         self.wait_for_line(node, f"cannot connect to node 1 (127.0.0.1:{base + 500})")
         no_watches.touch()
-        self.wait_for_line(node, "cannot connect to", "the kernel cannot watch one more")
+        self.wait_for_line(node, "cannot connect to", "cannot add the connection to epoll")
         with socket.create_connection(("127.0.0.1", base + 501), timeout=60) as refused:
             self.assertEqual(refused.recv(1), b"")
         no_memory.touch()

@@ -135,8 +135,7 @@ run_command add_why(CLI::App& app) {
                                      "Prints the events of the last 15 minutes for a session, or for slow requests.\n"
                                      "Without either: the events of the nodes, the sessions that expired or were\n"
                                      "disconnected, and the current findings.");
-  command->add_option("session", options->session, "as clients and logs print it, such as 0x1000a2b3c4d0001")
-      ->type_name("SESSION");
+  command->add_option("session", options->session, "a session id, such as 0x1000a2b3c4d0001")->type_name("SESSION");
   command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");
   add_http_nodes_options(*command, options->nodes);
   add_node_source_options(*command, options->node,
