@@ -1,6 +1,7 @@
 """Each finding of `troupe status`: real nodes get into that state, the test runs the command that the finding names, and the finding goes.
 
 Where the remedy is a change outside of Troupe, such as a larger disk, the test runs the named command and then makes that change.
+The findings of a live migration are in tests/migration/migration_guards.py, and mixed-releases is in tests/upgrade.
 Run as: findings.py [FAULT_SHIM]
 """
 
@@ -47,7 +48,9 @@ class FindingTest(unittest.TestCase):
     def status(self, *options):
         _, out, err = harness.run("status", "--json", *(options or [self.place]))
         self.assertTrue(out, err)
-        return json.loads(out)
+        now = json.loads(out)
+        self.assertNotEqual(now["state"], "unknown", err)
+        return now
 
     def find(self, name, text=""):
         return next((one for one in self.status()["findings"] if one["id"] == name and text in one["summary"]), None)
@@ -196,6 +199,20 @@ class Quorum(FindingTest):
         self.wait_until_gone("no-quorum")
         self.assertTrue(self.client().exists("/kept"))
 
+    def test_empty_nodes_without_auto_bootstrap_are_marked_as_new(self):
+        e = self.start(2, auto_bootstrap="false")
+        e.down()
+        for node in e.nodes:
+            shutil.rmtree(e.data(node))
+            e.restart(node)
+        self.wait_for_finding("no-quorum", "auto-bootstrap is false")
+        self.place = "--config-file=" + e.path(1, "node.conf")
+        finding = self.wait_for_finding("no-quorum", "auto-bootstrap is false")
+        e.kill(2)
+        e.mark_new(2)
+        self.run_remedy(finding, "as this does for node 1")
+        self.wait_until_gone("no-quorum")
+
     def test_nodes_with_different_secrets_are_told_apart_from_nodes_that_are_down(self):
         e = self.start(2)
         e.down()
@@ -205,11 +222,18 @@ class Quorum(FindingTest):
             secret.chmod(0o600)
             e.configure(node, {"peer-secret": '"%s"' % secret})
             e.restart(node)
-        self.wait_for_finding("no-quorum", "peer-secret")
+        finding = self.wait_for_finding("no-quorum", "peer-secret")
+        e.configure(2, {"peer-secret": e.setting(1, "peer-secret")})
+        e.kill(2)
+        self.run_remedy(finding, "the same peer TLS settings, secret and ensemble id")
+        self.wait_until_gone("no-quorum")
 
     def test_two_voters_get_a_third(self):
         e = self.start()
         e.tool("member", "remove", "3", self.place)
+        self.run_remedy(self.wait_for_finding("not-a-member"), "was removed")
+        self.wait_until_gone("not-a-member")
+        e.restart(3)
         self.assertEqual(self.wait_for_finding("not-a-member")["node"], 3)
         address = re.search(r'id = 3, address = "([^"]*)"', pathlib.Path(e.path(3, "node.conf")).read_text())[1]
         finding = self.wait_for_finding("no-fault-tolerance", "2 of 2")
@@ -221,8 +245,11 @@ class Quorum(FindingTest):
     def test_an_observer_may_stop_and_is_promoted_where_voters_are_short(self):
         e = self.start()
         e.tool("member", "remove", "3", self.place)
-        self.wait_for_finding("not-a-member")
-        e.tool("member", "add", "3", "127.0.0.1:%d" % (e.base_port + 502), "--observer", self.place)
+        finding = self.wait_for_finding("not-a-member")
+        addition = finding["remedies"][1]
+        addition["command"] = addition["command"].replace("HOST:PORT", "127.0.0.1:%d --observer" % (e.base_port + 502))
+        self.run_remedy(finding, "add it")
+        self.wait_until_gone("not-a-member")
         self.place = "--config-file=" + e.path(3, "node.conf")
         self.wait_for(lambda: self.status()["nodes"][2]["role"] == "observer" and self.safe_to_stop(3) == 0, "the observer may stop")
         self.assertEqual(self.safe_to_stop(1), 1)
