@@ -63,6 +63,16 @@ class Command(findings.FindingTest):
         code, out, err = harness.run("status", "--config-file=" + e.path(1, "node.conf"))
         self.assertEqual((code, out), (1, ""))
         self.assertIn("unknown: nodes 2 and 3 seem to run", err)
+        code, out, err = harness.run("status", "--json", "--config-file=" + e.path(1, "node.conf"))
+        unknown = json.loads(out)
+        self.assertEqual((code, unknown["state"], unknown["serving"]), (1, "unknown", None))
+        self.assertIn(unknown.pop("error"), err)
+        self.assertEqual(list(unknown), list(self.status()))
+        with subprocess.Popen([harness.EXECUTABLE, "status", "--server=" + e.host(1), "--watch", "--json"],
+                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as watch:
+            line = watch.stdout.readline()
+            watch.kill()
+        self.assertEqual(json.loads(line)["state"], "unknown")
 
     def test_a_voter_that_has_just_frozen_does_not_count_for_a_stop(self):
         e = self.start()

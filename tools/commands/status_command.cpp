@@ -6,6 +6,7 @@
 #include <chrono>
 #include <iostream>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <thread>
@@ -13,6 +14,7 @@
 
 #include "actors/admin/status_json.hpp"
 #include "base/clock.hpp"
+#include "base/printable.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/fresh_reports.hpp"
 #include "tools/commands/commands.hpp"
@@ -47,12 +49,27 @@ std::string status_output(const surveyed_ensemble& surveyed, const status_option
   return options.json ? admin::status_json(surveyed.now) + "\n" : status_text(surveyed);
 }
 
-int print_status(const status_options& options) {
+/// Has every key of admin::status_json, so that a script needs no special case.
+std::string unknown_status_json(const std::string& error) {
+  using json = nlohmann::ordered_json;
+  const json unknown{{"ensemble", nullptr},    {"node", nullptr},    {"now_ms", system_clock_ms()},
+                     {"state", "unknown"},     {"serving", nullptr}, {"leader", nullptr},
+                     {"nodes", json::array()}, {"backups", nullptr}, {"findings", json::array()},
+                     {"error", error}};
+  return printable_json(unknown.dump(-1, ' ', false, json::error_handler_t::replace)) + "\n";
+}
+
+int print_status(const status_options& options) try {
   const auto surveyed = survey_ensemble(options.source);
   std::cout << status_output(surveyed, options) << std::flush;
   if (!surveyed.remark.empty()) complain(surveyed.remark);
   const bool passes = quorum_serves(surveyed.now.view) && !(options.strict && surveyed.now.has_warnings());
   return std::cout && passes ? 0 : 1;
+} catch (const usage_error&) {
+  throw;
+} catch (const std::runtime_error& e) {
+  if (options.json) std::cout << unknown_status_json(e.what()) << std::flush;
+  throw;
 }
 
 /// A voter whose machine has just stopped still looks healthy, so only reports that are sent from now on count.
@@ -93,10 +110,8 @@ int watch_status(const status_options& options) {
     } catch (const usage_error&) {
       throw;
     } catch (const std::runtime_error& e) {
-      if (options.json)
-        complain(e.what());
-      else
-        text = complaint(e.what());
+      if (options.json) complain(e.what());
+      text = options.json ? unknown_status_json(e.what()) : complaint(e.what());
     }
     if (!options.json) std::cout << (redraws ? "\x1b[H\x1b[2J" : "\n") << utc_text(system_clock_ms()) << "\n";
     std::cout << text << std::flush;
