@@ -148,8 +148,9 @@ void status_actor::add_identity(status::node_report& report) const {
   if (!report.has_leader() && stats.read_only) report.role = status::node_role::read_only;
   if (stats.mirror.zookeeper_is_back) report.mirror = status::mirror_problem::zookeeper_is_back;
   if (!stats.status.mirroring) return;
-  if (!stats.mirror.in_sync) report.mirror = status::mirror_problem::not_in_sync;
   if (stats.mirror.digest_differs) report.mirror = status::mirror_problem::digest_differs;
+  // This problem is the graver one: without ZooKeeper's leader the node can neither serve nor take a new copy.
+  if (!stats.mirror.in_sync) report.mirror = status::mirror_problem::not_in_sync;
   // The ZAB machine, from which the report was made, rests until the cut-over.
   report.role = status::node_role::mirror;
   report.zxid = stats.zxid;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/status/rules.hpp"
+
 namespace troupe::status {
 
 namespace {
@@ -60,7 +62,7 @@ node_commands::node_commands(const ensemble_view& view, node_id id) : id_(id) {
   std::vector<node_id> others;
   for (const auto& member : view.members.members)
     if (member.id != id) others.push_back(member.id);
-  can_be_spared_ = view.is_serving() && view.members.quorum(others);
+  can_be_spared_ = (view.is_serving() || is_mirror_in_sync(view, id)) && view.members.quorum(others);
   const auto* report = view.report_of(id);
   if (report == nullptr || report->http_address.port == 0) return;
   auto address = report->http_address;
@@ -117,9 +119,10 @@ std::string node_commands::forced_restart() const {
   return "kill -KILL " + pid() + " && tail --pid=" + pid() + " -f /dev/null && " + start();
 }
 
-std::string node_commands::safe_restart() const {
-  if (!can_be_spared_) return restart();
-  return for_ensemble("status --safe-to-stop=" + std::to_string(id_)) + " && " + restart();
+std::string node_commands::safe_restart(const std::string& preparation) const {
+  auto steps = preparation.empty() ? restart() : preparation + " && " + restart();
+  if (!can_be_spared_) return steps;
+  return for_ensemble("status --safe-to-stop=" + std::to_string(id_)) + " && " + steps;
 }
 
 std::string node_commands::reload() const {

@@ -24,8 +24,8 @@ class node_commands {
   std::string restart() const;
   /// For a process that does not react to SIGTERM.
   std::string forced_restart() const;
-  /// For a node that serves: the command does nothing while the quorum needs the node.
-  std::string safe_restart() const;
+  /// For a node that serves: the command does nothing while the quorum needs the node. `preparation` runs before the restart.
+  std::string safe_restart(const std::string& preparation = {}) const;
   std::string reload() const;
   /// Runs a command where the node's files are.
   std::string on_node(const std::string& command) const;

@@ -29,7 +29,20 @@ stop_verdict verdict_by_disks(const ensemble_view& view, node_id id, const std::
   return {true, "a quorum stays in sync: " + nodes_text(others)};
 }
 
+/// A quorum of these voters can serve the clients, and can finish a cut-over that has begun.
+std::vector<node_id> mirroring_voters(const ensemble_view& view) {
+  std::vector<node_id> ids;
+  for (const auto& node : view.nodes)
+    if (view.members.votes(node.id) && is_mirror_in_sync(view, node.id)) ids.push_back(node.id);
+  return ids;
+}
+
 }  // namespace
+
+bool is_mirror_in_sync(const ensemble_view& view, node_id id) {
+  const auto* report = view.report_of(id);
+  return report != nullptr && report->role == node_role::mirror && report->mirror != mirror_problem::not_in_sync;
+}
 
 node_id command_node(const ensemble_view& view) {
   if (view.self != 0) return view.self;
@@ -54,11 +67,9 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
 }
 
 stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
-  if (!view.is_serving() && view.is_mirroring())
-    return {false, "the nodes mirror ZooKeeper, and a cut-over may be in progress; check `troupe migrate status`"};
-  if (!view.is_serving()) return {false, "the ensemble has no leader"};
+  if (!view.is_serving() && !view.is_mirroring()) return {false, "the ensemble has no leader"};
   if (view.members.voters() == 1 && view.members.votes(id)) return {false, "it is the only voter"};
-  auto others = view.voters_in_sync();
+  auto others = view.is_serving() ? view.voters_in_sync() : mirroring_voters(view);
   std::erase_if(others,
                 [&](node_id other) { return other == id || view.find(other)->report_age_ms > stale_report_ms; });
   if (view.members.quorum(others)) return verdict_by_disks(view, id, others);
@@ -68,6 +79,10 @@ stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
       lacking.push_back(member.id);
   }
   if (lacking.empty()) return {false, "the other voters are not a quorum"};
+  if (!view.is_serving()) {
+    return {false, "these voters are down or not in sync with ZooKeeper: " + nodes_text(lacking) +
+                       ". A cut-over may be in progress; check `troupe migrate status`"};
+  }
   return {false, "the quorum would be lost, because these voters are down or not in sync: " + nodes_text(lacking)};
 }
 

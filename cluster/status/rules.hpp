@@ -16,4 +16,7 @@ void diagnose_backups(const ensemble_view&, std::vector<finding>&);
 /// A node on which commands for the whole ensemble can run: the viewing node, or else one that has reported.
 node_id command_node(const ensemble_view&);
 
+/// The node follows ZooKeeper's leader, and so serves clients.
+bool is_mirror_in_sync(const ensemble_view&, node_id);
+
 }  // namespace troupe::status

@@ -71,7 +71,7 @@ std::string machine::carry_out(const order& given, effects& fx) {
 std::string machine::check_digest(const order& given) const {
   if (given.ignores_digest || translator_.digest() != digest_check::differs) return {};
   return "this node's tree does not match ZooKeeper's digest since " + to_hex(translator_.digest_zxid()) +
-         "; restart the node with an empty data directory";
+         "; create the file `recopy` in its data directory, and restart the node";
 }
 
 std::string machine::prepare(const order& given) {

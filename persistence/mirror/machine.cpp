@@ -310,7 +310,8 @@ std::string machine::problem() const {
     return "not in sync with a leader of ZooKeeper (" + errors + ")";
   if (translator_.digest() != digest_check::differs) return {};
   return "this node's tree does not match ZooKeeper's digest since " + to_hex(translator_.digest_zxid()) +
-         ". Restart the node with an empty data directory. If that does not help, look for digest mismatches in "
+         ". Create the file `recopy` in its data directory, and restart the node. If that does not help, look for "
+         "digest mismatches in "
          "ZooKeeper's own log";
 }
 

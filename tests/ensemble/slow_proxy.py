@@ -1,4 +1,4 @@
-"""A TCP proxy on loopback whose bandwidth a test can limit."""
+"""A TCP proxy on loopback whose bandwidth a test can limit, and whose data a test can alter."""
 
 import contextlib
 import queue
@@ -15,6 +15,7 @@ class SlowProxy:
     def __init__(self, target):
         self.target = target
         self.bytes_per_s = None
+        self.alter = lambda piece: piece
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.address = self._listener.getsockname()
         threading.Thread(target=self._accept, daemon=True).start()
@@ -47,7 +48,7 @@ class SlowProxy:
         sender.start()
         with contextlib.suppress(OSError):
             while piece := source.recv(PIECE_BYTES):
-                pieces.put(piece)
+                pieces.put(self.alter(piece))
         pieces.put(b"")
         sender.join()
 

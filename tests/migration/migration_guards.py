@@ -1,7 +1,9 @@
-"""What `troupe migrate` refuses, and a mirror with quorum TLS and DIGEST-MD5, at real ZooKeeper servers without load."""
+"""What `troupe migrate` refuses, the remedies of its findings, and quorum TLS and DIGEST-MD5, at real ZooKeeper servers without load."""
 
+import pathlib
 import shutil
 import subprocess
+import sys
 
 from kazoo.security import make_acl
 
@@ -9,6 +11,9 @@ import clients
 import harness
 from migration_case import MigrationCase
 from zookeeper_ensemble import SUPERUSER
+
+sys.path.append(str(harness.SOURCE / "tests/ensemble"))
+from slow_proxy import SlowProxy  # noqa: E402
 
 JAAS = """
 QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_learner="right"; };
@@ -34,6 +39,44 @@ class Guards(MigrationCase):
         code, out, err = harness.run("migrate", "check", "--zookeeper=" + self.zookeeper.connect, *options)
         return code, out + err
 
+    def start_with_node_1_cut_off(self, leader):
+        """Returns the proxy through which node 1 then mirrors, until its next start."""
+        proxy = SlowProxy(("127.0.0.1", harness.free_ports(1)))
+        self.addCleanup(proxy.close)
+        self.troupe.configure(1, {"mirror": '"%s:%d"' % proxy.address})
+        self.troupe.start()
+        finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
+        self.troupe.configure(1, {"mirror": '"%s"' % self.zookeeper.quorum_ports})
+        self.assert_fails(self.troupe.status("--safe-to-stop=2"), 1, "not in sync with ZooKeeper")
+        proxy.target = harness.parse(self.zookeeper.quorum_ports)[leader - 1]
+        self.troupe.run_remedy(finding, "catches up by itself")
+        self.troupe.wait_until_gone("mirror-not-in-sync")
+        return proxy
+
+    def corrupt_and_repair_node_1(self, proxy, writer):
+        data = b"intact" * 3  # The proxy may split one of these words.
+        proxy.alter = lambda piece: piece.replace(b"intact", b"broken")
+        writer.set("/mirrored", data)
+        finding = self.troupe.wait_for_finding("mirror-differs", node=1)
+        self.assert_fails(self.troupe.attempt("cutover", "--guided"), 2, "differs from ZooKeeper's digest")
+        self.troupe.run_remedy(finding, "copy ZooKeeper's data again")
+        self.troupe.wait_until_ready()
+        reader = self.client(self.troupe.host(1))
+        self.assertEqual(reader.get("/mirrored")[0], data)
+        reader.stop()
+        self.troupe.wait_for_status("agrees", count=3)
+        self.troupe.wait_until_gone("mirror-differs")
+        self.assertEqual(len(list(pathlib.Path(self.troupe.data(1)).glob("before-*/log"))), 1)
+
+    def stop_zookeeper_that_is_back(self):
+        findings = [self.troupe.wait_for_finding("zookeeper-is-back", node) for node in self.troupe.nodes]
+        self.assertEqual(self.troupe.status()[0], 0)
+        self.zookeeper.kill()
+        for finding in findings:
+            self.troupe.run_remedy(finding, "Stop all ZooKeeper servers")
+            self.troupe.wait_for_all()
+        self.troupe.wait_until_gone("zookeeper-is-back")
+
     def test_the_guided_cut_over_takes_only_the_whole_history_of_a_stopped_ensemble(self):
         self.start_zookeeper("authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider\n"
                              "authProvider.2=org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
@@ -48,9 +91,8 @@ class Guards(MigrationCase):
         self.assertIn("1 znodes and their subtrees could not be read", self.check()[1])
         early = [shutil.copytree(data(server), self.dir / str(server)) for server in (leader, follower)]
         writer.create("/mirrored")
-        self.troupe.start()
-        self.troupe.wait_until_ready()
-        self.troupe.wait_for_finding("mirror-not-in-sync", exit_code=0, present=False)
+        proxy = self.start_with_node_1_cut_off(leader)
+        self.corrupt_and_repair_node_1(proxy, writer)
         self.assertIn("session 0x%x" % writer.client_id[0], self.troupe.migrate("status", "--zookeeper=" + self.zookeeper.connect))
         self.assert_fails(harness.run("migrate", "check", "--zookeeper=" + self.troupe.connect), 1, "is a Troupe node")
 
@@ -81,7 +123,8 @@ class Guards(MigrationCase):
                           "Do not start ZooKeeper again")
         self.troupe.start()
         self.troupe.wait_for_status("searching  ", count=3)
-        self.troupe.wait_for_finding("mirror-not-in-sync", exit_code=1)
+        finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
+        harness.wait_until(lambda: self.troupe.status()[0] == 1, "troupe status fails")
         self.assert_fails(self.troupe.attempt("cutover", "--guided", "--wait=0"), 1, "stopped already, add --zookeeper-data")
         self.assert_fails(self.guided(data(leader)), 2, "1 of ZooKeeper's 3 voters")
         no_voter = shutil.copytree(data(lagging), self.dir / "no-voter")
@@ -90,15 +133,21 @@ class Guards(MigrationCase):
         self.assert_fails(self.guided(*early), 1, "does not contain", "Troupe has not taken over")
         self.assertNotIn("taken over", self.troupe.attempt("status")[1])
 
-        for _ in range(2):
-            self.assert_fails(self.guided(data(lagging), data(follower)), 0, "Troupe has taken over")
+        self.troupe.run_remedy(finding, "finish the cut-over", COPY_1=data(lagging), COPY_2=data(follower))
+        self.assertIn("Troupe has taken over", self.troupe.log(1))
+        self.troupe.wait_until_gone("mirror-not-in-sync")
+        self.assert_fails(self.guided(data(lagging), data(follower)), 0, "Troupe has taken over")
         self.assert_fails(self.troupe.attempt("cutover", "--guided", "--cancel"), 2, "cannot be cancelled")
         reader = self.client(self.troupe.connect)
         self.assertEqual({path: reader.get(path) for path in before}, before)
 
         self.zookeeper.start(leader, follower)
         self.troupe.wait_for_status("ZooKeeper has had a leader since the cut-over")
-        self.troupe.wait_for_finding("zookeeper-is-back", exit_code=0)
+        late_request = pathlib.Path(self.troupe.data(2), "recopy")
+        late_request.touch()
+        self.stop_zookeeper_that_is_back()
+        self.assertIn("recopy: ignored and removed, because the cut-over has begun", self.troupe.log(2))
+        self.assertFalse(late_request.exists() or any(late_request.parent.glob("before-*")))
         self.passed = True
 
     def make_certificates(self):
@@ -121,10 +170,12 @@ class Guards(MigrationCase):
         self.troupe.start(1)
         self.troupe.wait_for_status("mirror-sasl")
         self.assert_fails(self.troupe.attempt("cutover", "--zookeeper=" + self.zookeeper.connect, "--wait=0"), 1, "has not sealed")
-        self.troupe.kill(1)
+        finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
         password.write_text("right\n")
-        self.troupe.start()
+        self.troupe.start(2, 3)
+        self.troupe.run_remedy(finding, "correct the `mirror` keys")
         self.troupe.wait_until_ready()
+        self.troupe.wait_until_gone("mirror-not-in-sync")
 
         client = self.client(self.troupe.host(1))
         client.create("/through-the-mirror", ephemeral=True)

@@ -1,7 +1,9 @@
 """Three Troupe nodes that mirror a ZooKeeper ensemble, and `troupe migrate` for them."""
 
+import json
 import os
 import subprocess
+import threading
 
 import harness
 from zookeeper_ensemble import SUPER_DIGEST, SUPERUSER
@@ -14,10 +16,12 @@ class MirrorNodes(harness.Ensemble):
         super().__init__(3, {"mirror": '"%s"' % quorum_ports, **(settings or {})})
 
     def _up(self, settings):
+        os.symlink(os.path.abspath(harness.EXECUTABLE), os.path.join(self.directory, "troupe"))
         self.base_port = harness.free_ports(2 * self.size)
         self.environment = dict(os.environ, TROUPE_UNUSED_PORT=str(self.base_port + 1500))
         ports = {node: self.base_port + node - 1 for node in range(1, self.size + 1)}
-        members = ", ".join('{id = %d, address = "127.0.0.1:%d"}' % (node, port + 500) for node, port in ports.items())
+        members = ", ".join('{id = %d, address = "127.0.0.1:%d", clients = "127.0.0.1:%d"}' % (node, port + 500, port)
+                            for node, port in ports.items())
         for node, port in ports.items():
             self.write_configuration(node, {
                 "id": node, "data-dir": '"%s"' % self.path(node, "data"), "client-address": '"127.0.0.1"', "client-port": port,
@@ -49,12 +53,47 @@ class MirrorNodes(harness.Ensemble):
         """They are in sync, or have all taken over."""
         return self.migrate("status", "--wait=%d" % seconds)
 
-    def wait_for_finding(self, finding, exit_code, present=True):
-        def is_reported():
-            code, out, _ = harness.run("status", "--json", "--server=" + self.connect)
-            return code == exit_code and (finding in out) == present
+    def status(self, *options):
+        """(exit code, stdout, stderr) of `troupe status`"""
+        return harness.run("status", "--server=" + self.connect, *options)
 
-        harness.wait_until(is_reported, "troupe status %s %s" % ("lists" if present else "drops", finding), pause_s=0.2)
+    def wait_for_finding(self, name, node):
+        def find():
+            findings = json.loads(self.status("--json")[1])["findings"]
+            return next((one for one in findings if (one["id"], one["node"]) == (name, node)), None)
+
+        return harness.wait_until(find, "troupe status lists %s for node %d" % (name, node), pause_s=0.2)
+
+    def wait_until_gone(self, name):
+        """A node that has not reported has no findings either, so all nodes must report."""
+        def is_gone():
+            code, out, _ = self.status("--json")
+            now = json.loads(out)
+            return code == 0 and all(node["reports"] for node in now["nodes"]) and all(one["id"] != name for one in now["findings"])
+
+        harness.wait_until(is_gone, "troupe status drops " + name, pause_s=0.2)
+
+    def is_safe_to_stop(self, node):
+        """In the node's own view, on which a remedy's command relies."""
+        nodes = json.loads(harness.run("status", "--json", "--server=" + self.host(node))[1])["nodes"]
+        return any(one["id"] == node and one["safe_to_stop"] for one in nodes)
+
+    def run_remedy(self, finding, text, **placeholders):
+        """Runs the command of the remedy that has this text. A command that restarts the node keeps running, as in a terminal."""
+        command = next(one["command"] for one in finding["remedies"] if text in one["text"])
+        for placeholder, value in placeholders.items():
+            command = command.replace(placeholder, str(value))
+        node = finding["node"]
+        if "--safe-to-stop" in command:
+            harness.wait_until(lambda: self.is_safe_to_stop(node), "node %d has the reports of its peers" % node, pause_s=0.2)
+        old_pid = self.pid(node)
+        environment = dict(self.environment, TROUPE_AUTH=SUPERUSER, PATH="%s:%s" % (self.directory, os.environ["PATH"]))
+        with open(self.path(node, "log"), "ab") as log:
+            shell = subprocess.Popen(["bash", "-c", command], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        threading.Thread(target=shell.wait, daemon=True).start()
+        harness.wait_until(lambda: shell.returncode is not None or self.pid(node) not in (0, old_pid), command,
+                           3 * harness.PATIENCE_S, pause_s=0.1)
+        assert not shell.returncode, "%s: exit code %d" % (command, shell.returncode)
 
     def wait_for_status(self, text, count=1):
         harness.wait_until(lambda: self.attempt("status")[1].count(text) >= count, "the status shows " + text, pause_s=0.1)

@@ -35,7 +35,7 @@ ALLOWED = {
     "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "
                           "persistence/directory cluster/backup",
     "persistence/zookeeper": "cluster/tree persistence/store",
-    "persistence/mirror": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/zookeeper",
+    "persistence/mirror": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/directory persistence/zookeeper",
 
     "actors/io": "",
     "actors/tls": "actors/io",

@@ -97,11 +97,25 @@ TEST_CASE("each problem of a live migration is a finding") {
   s.report(2).mirror = mirror_problem::not_in_sync;
   s.report(3).mirror = mirror_problem::digest_differs;
   CHECK(s.ids() == names{"mirror-differs", "mirror-not-in-sync"});
+  CHECK(s.first().remedies.at(0).command ==
+        "troupe status --safe-to-stop=3 --config-file=/etc/troupe/node.conf && touch /var/lib/troupe/recopy && "
+        "systemctl restart troupe");
 }
 
-TEST_CASE("during a live migration, the refusal of a stop names the command that knows more") {
+TEST_CASE("no remedy starts ZooKeeper for a mirror whose peers have taken over") {
+  scene s;
+  s.report(2).role = node_role::mirror;
+  s.report(2).mirror = mirror_problem::not_in_sync;
+  const auto found = diagnose(s.view).back();
+  REQUIRE(found.remedies.size() == 1);
+  CHECK(found.remedies[0].text.find("keep ZooKeeper stopped") != std::string::npos);
+}
+
+TEST_CASE("a mirror may stop while a quorum of the other voters is in sync with ZooKeeper") {
   scene s;
   for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
+  s.report(2).mirror = mirror_problem::not_in_sync;
+  CHECK(safe_to_stop(s.view, 2).safe);
   const auto [safe, reason] = safe_to_stop(s.view, 1);
   CHECK_FALSE(safe);
   CHECK(reason.find("troupe migrate status") != std::string::npos);
