@@ -14,7 +14,7 @@
 /// On a node that mirrors ZooKeeper, ZAB rests until msg::take_over, and what is addressed to this actor goes to the mirror actor
 /// (broadcast_standby.cpp).
 /// Dies    with the node.
-/// Batches: proposals gather until the batch before them is on our own disk or is committed, whichever comes first. That
+/// Batches: proposals gather until the batch before them is committed or, on a slow network, is on our own disk. That
 /// makes one append, one frame to each peer and one ack of what would be many. Invariant: what may be said only once
 /// something is on disk stays in the zab_peer until the log writer says `durable`.
 

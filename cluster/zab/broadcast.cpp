@@ -37,6 +37,10 @@ std::size_t leader::pending() const {
   return static_cast<std::size_t>(assigned_ - std::max(self_.log.committed(), make_zxid(epoch_, 0)));
 }
 
+bool leader::has_batch_in_flight() const {
+  return pending() != 0 && (pacing_.waits_for_commit() || !self_.durable(self_.log.issued()));
+}
+
 /// Gives each transaction the next zxid, and puts what leaves none into its place between them.
 void leader::submit(std::vector<commit::prepared> list, std::int64_t now_ms, effects& fx) {
   if (phase_ != phase::serving || heir_ != 0) return;  // its preparer will hear that we look

@@ -112,6 +112,7 @@ void leader::on_durable(std::int64_t now_ms, effects& fx) {
   }
   if (phase_ == phase::synchronizing) check_established(fx);
   maybe_commit(fx);
+  if (phase_ == phase::serving) pacing_.on_own_sync(self_.log.committed() >= self_.log.durable());
 }
 
 // ---- who is given up
@@ -196,6 +197,7 @@ void leader::tick(std::int64_t now_ms, effects& fx) {
   if (auto ms = self_.disk_hangs_for_ms(now_ms))
     return self_.end("the disk of this node has not responded for " + std::to_string(*ms) + " ms");
   if (reported_ == discovery_verdict::waits_for_callers) check_ack_epochs(now_ms, fx);
+  pacing_.tick(self_.log.committed());
   give_up_handing_over(now_ms);
   drop_the_stuck(now_ms, fx);
   update_lagging(now_ms, fx);

@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "cluster/zab/batch_pacing.hpp"
 #include "cluster/zab/commit_timeline.hpp"
 #include "cluster/zab/learner_progress.hpp"
 #include "cluster/zab/peer_state.hpp"
@@ -43,6 +44,7 @@ class leader {
   std::size_t synced_observers() const { return synced(false); }
   std::size_t lagging_learners() const;
   std::size_t pending() const;
+  bool has_batch_in_flight() const;
   std::optional<discovery_quorum> pending_discovery(std::int64_t now_ms) const;
 
  private:
@@ -141,6 +143,7 @@ class leader {
   std::map<node_id, learner_progress> learners_;
   std::deque<unconfirmed_reply> unconfirmed_;
   tree_comparison trees_;
+  batch_pacing pacing_;
   commit_timeline commits_{self_.settings.ping_ms, self_.settings.sync_timeout_ms};
   node_id heir_ = 0;  ///< whom we hand over to: we propose nothing more
   std::int64_t handing_until_ms_ = 0;

@@ -272,10 +272,7 @@ void zab_peer::on_resources(const health::node_health& measured, bool can_transf
   self.can_transfer = can_transfer;
 }
 
-bool zab_peer::has_batch_in_flight() const {
-  const auto& self = impl_->self;
-  return pending() != 0 && !self.durable(self.log.issued());
-}
+bool zab_peer::has_batch_in_flight() const { return impl_->leading && impl_->leading->has_batch_in_flight(); }
 
 void zab_peer::tick(std::int64_t now_ms, effects& fx) {
   auto& self = impl_->self;

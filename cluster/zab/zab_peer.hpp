@@ -91,7 +91,7 @@ class zab_peer {
   void on_resources(const health::node_health& measured, bool can_transfer);
   void tick(std::int64_t now_ms, effects&);
 
-  /// Leading: the last proposals are neither on our disk nor committed, so further ones had better gather into one batch.
+  /// Leading: further proposals should gather into one batch, because the last ones are in progress (batch_pacing.hpp).
   bool has_batch_in_flight() const;
 
   // ---- for election, status and invariants

@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "cluster/zab/batch_pacing.hpp"
 #include "stepwise_node.hpp"
 
 namespace troupe::zab {
@@ -46,16 +47,50 @@ struct leader_with_stalled_disk {
     carry_out();
     peer.on_durable(token, 0, fx);
   }
-  void commit_one() {
+  void propose_one() {
     carry_out();
     std::vector<commit::prepared> list(1);
     list[0].txn = shared_bytes::copy_of(std::string(record_bytes, 'x'));
     peer.submit(std::move(list), 0, fx);
     CHECK(peer.has_batch_in_flight());
+  }
+  void acknowledge_all() {
     hear_from_both({2, ack{peer.last_logged()}});
     CHECK_FALSE(peer.has_batch_in_flight());
   }
+  void commit_one() {
+    propose_one();
+    acknowledge_all();
+  }
+  bool holds_next_batch_after_own_sync() {
+    propose_one();
+    sync();
+    const bool holds = peer.has_batch_in_flight();
+    acknowledge_all();
+    return holds;
+  }
 };
+
+TEST_CASE_FIXTURE(leader_with_stalled_disk,
+                  "batches wait for the commit only while followers keep pace with the leader's disk") {
+  CHECK_FALSE(holds_next_batch_after_own_sync());
+  commit_one();
+  sync();
+  for (int i = 1; i < batch_pacing::remembered_syncs; ++i) CHECK(holds_next_batch_after_own_sync());
+  CHECK_FALSE(holds_next_batch_after_own_sync());
+}
+
+TEST_CASE_FIXTURE(leader_with_stalled_disk, "a batch stops waiting for followers that commit nothing for a tick") {
+  commit_one();
+  sync();
+  propose_one();
+  sync();
+  peer.tick(1, fx);
+  CHECK(peer.has_batch_in_flight());
+  peer.tick(2, fx);
+  CHECK_FALSE(peer.has_batch_in_flight());
+  CHECK(peer.pending() == 1);
+}
 
 TEST_CASE_FIXTURE(leader_with_stalled_disk,
                   "a leader delivers ahead of its disk up to a limit, and its commit point does not") {
