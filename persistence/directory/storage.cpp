@@ -46,6 +46,13 @@ void check_consistency(const std::filesystem::path& directory, const zab::log_st
     refuse("the checkpoint is at " + zxid_text(checkpoint) + ", but the log begins after " + zxid_text(log.base));
 }
 
+/// A node acknowledges nothing while it moves its journal to LMDB. With equal limits all nodes would do that at the same
+/// record. With different ones, the other nodes usually form a quorum meanwhile.
+std::size_t staggered_flush_bytes(const storage_settings& settings) {
+  constexpr std::array<std::size_t, 7> percent_by_node{55, 100, 77, 127, 89, 113, 67};
+  return settings.flush_bytes * percent_by_node[settings.self % percent_by_node.size()] / 100;
+}
+
 }  // namespace
 
 void open_stores(const storage_settings& s, medium& on, storage& out) {
@@ -53,7 +60,7 @@ void open_stores(const storage_settings& s, medium& on, storage& out) {
   log_settings.directory = s.directory / "log";
   log_settings.map_size_bytes = s.map_size_bytes;
   log_settings.journal_bytes = s.journal_bytes;
-  log_settings.flush_bytes = s.flush_bytes;
+  log_settings.flush_bytes = staggered_flush_bytes(s);
   log_settings.mendable = s.heals;
   auto log = std::make_unique<journaled_log>(log_settings, on);
   auto state = std::make_unique<lmdb_state>(s.directory / "state", s.map_size_bytes, on);

@@ -37,7 +37,7 @@ struct storage_settings {
   bool heals = false;                                   ///< others have what it can't read: healing.hpp
   std::size_t map_size_bytes = std::size_t{1} << 36;    ///< of each LMDB environment: address space, not disk
   std::size_t journal_bytes = std::size_t{8} << 20;     ///< of the log's journal
-  std::size_t flush_bytes = std::size_t{1} << 20;       ///< of the log: waits for LMDB at most
+  std::size_t flush_bytes = std::size_t{1} << 20;       ///< of the log: waits for LMDB; varied by node
   std::size_t min_free_bytes = std::size_t{256} << 20;  ///< free-space watermark
   bool ballast = true;
 };

@@ -3,6 +3,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <set>
+
 #include "fixture.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
@@ -44,6 +46,27 @@ TEST_CASE("a new data directory is created, and what was written is there again"
   auto st = open_storage(s);
   CHECK(st.log->state().last == make_zxid(1, 9));
   CHECK(st.state->zxid() == 0);
+}
+
+TEST_CASE("the nodes of an ensemble move their journals to LMDB at different records") {
+  constexpr node_id nodes = 7;
+  std::set<std::uint32_t> first_moves;
+  for (node_id id = 1; id <= nodes; ++id) {
+    scratch dir;
+    auto settings = small_directory(dir.path);
+    settings.self = id;
+    settings.journal_bytes = 1 << 20;
+    settings.flush_bytes = 20'000;
+    const auto node = open_storage(settings);
+    establish(*node.log, 1);
+    std::uint32_t written = 0;
+    do {
+      ++written;
+      write(*node.log, {records(1, written, written, 1000)});
+    } while (node.log->trim_pending());
+    first_moves.insert(written);
+  }
+  CHECK(first_moves.size() == nodes);
 }
 
 TEST_CASE("a data directory that is written with a slash at its end is as private as any other") {
