@@ -111,7 +111,7 @@ status_value finding_value(const status::finding& found) {
 
 std::string status_json(const status::ensemble_status& now) {
   const auto& view = now.view;
-  const bool serving = view.is_serving() || view.is_mirroring();
+  const bool serving = view.is_serving() || status::quorum_serves(view);
   status_value to;
   to["ensemble"] = null_if_empty(view.name);
   to["node"] = null_if_zero(view.self);

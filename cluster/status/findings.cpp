@@ -29,6 +29,15 @@ stop_verdict verdict_by_disks(const ensemble_view& view, node_id id, const std::
   return {true, "a quorum stays in sync: " + nodes_text(others)};
 }
 
+/// A follower of release 0.2 does not say where its leader is, so the leader may be a node that was not asked.
+std::string reason_without_leader(const ensemble_view& view) {
+  const bool has_old_follower = std::ranges::any_of(view.nodes, [](const auto& node) {
+    return node.report && !node.report->is_complete() && node.report->role == node_role::follower;
+  });
+  return has_old_follower ? "the leader has not answered; name the client addresses of all nodes with --server"
+                          : "the ensemble has no leader";
+}
+
 /// A quorum of these voters can serve the clients, and can finish a cut-over that has begun.
 std::vector<node_id> mirroring_voters(const ensemble_view& view) {
   std::vector<node_id> ids;
@@ -66,8 +75,18 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
   return found;
 }
 
+/// A leader that has just lost its followers still reports that it leads.
+bool quorum_serves(const ensemble_view& view) {
+  std::vector<node_id> serving;
+  for (const auto& node : view.nodes) {
+    if (node.report && node.report->mirror == mirror_problem::not_in_sync) continue;
+    if (!view.is_down(node.id) && view.role_of(node.id) != node_role::looking) serving.push_back(node.id);
+  }
+  return (view.is_serving() || view.is_mirroring()) && view.members.quorum(serving);
+}
+
 stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
-  if (!view.is_serving() && !view.is_mirroring()) return {false, "the ensemble has no leader"};
+  if (!view.is_serving() && !view.is_mirroring()) return {false, reason_without_leader(view)};
   if (view.members.voters() == 1 && view.members.votes(id)) return {false, "it is the only voter"};
   auto others = view.is_serving() ? view.voters_in_sync() : mirroring_voters(view);
   std::erase_if(others,

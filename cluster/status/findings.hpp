@@ -16,6 +16,9 @@ struct stop_verdict {
   std::string reason{};
 };
 
+/// A quorum of the voters serves clients, with a leader or as mirrors of ZooKeeper.
+bool quorum_serves(const ensemble_view&);
+
 /// A node is safe to stop if the other voters that are known to be in sync form a quorum.
 stop_verdict safe_to_stop(const ensemble_view&, node_id);
 

@@ -311,8 +311,7 @@ std::string machine::problem() const {
   if (translator_.digest() != digest_check::differs) return {};
   return "this node's tree does not match ZooKeeper's digest since " + to_hex(translator_.digest_zxid()) +
          ". Create the file `recopy` in its data directory, and restart the node. If that does not help, look for "
-         "digest mismatches in "
-         "ZooKeeper's own log";
+         "digest mismatches in ZooKeeper's own log";
 }
 
 void machine::report_problem(effects& fx) {

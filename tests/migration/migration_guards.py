@@ -125,6 +125,7 @@ class Guards(MigrationCase):
         self.troupe.wait_for_status("searching  ", count=3)
         finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
         harness.wait_until(lambda: self.troupe.status()[0] == 1, "troupe status fails")
+        harness.wait_until(lambda: '"serving":false' in self.troupe.status("--json")[1], "the JSON agrees with the exit code")
         self.assert_fails(self.troupe.attempt("cutover", "--guided", "--wait=0"), 1, "stopped already, add --zookeeper-data")
         self.assert_fails(self.guided(data(leader)), 2, "1 of ZooKeeper's 3 voters")
         no_voter = shutil.copytree(data(lagging), self.dir / "no-voter")

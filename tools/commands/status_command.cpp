@@ -35,16 +35,6 @@ struct status_options {
 
 constexpr auto watch_interval = std::chrono::seconds(2);
 
-/// A leader that has just lost its followers still reports that it leads.
-bool quorum_serves(const status::ensemble_view& view) {
-  std::vector<node_id> serving;
-  for (const auto& node : view.nodes) {
-    if (node.report && node.report->mirror == status::mirror_problem::not_in_sync) continue;
-    if (!view.is_down(node.id) && view.role_of(node.id) != status::node_role::looking) serving.push_back(node.id);
-  }
-  return (view.is_serving() || view.is_mirroring()) && view.members.quorum(serving);
-}
-
 std::string status_output(const surveyed_ensemble& surveyed, const status_options& options) {
   return options.json ? admin::status_json(surveyed.now) + "\n" : status_text(surveyed);
 }
@@ -63,7 +53,7 @@ int print_status(const status_options& options) try {
   const auto surveyed = survey_ensemble(options.source);
   std::cout << status_output(surveyed, options) << std::flush;
   if (!surveyed.remark.empty()) complain(surveyed.remark);
-  const bool passes = quorum_serves(surveyed.now.view) && !(options.strict && surveyed.now.has_warnings());
+  const bool passes = status::quorum_serves(surveyed.now.view) && !(options.strict && surveyed.now.has_warnings());
   return std::cout && passes ? 0 : 1;
 } catch (const usage_error&) {
   throw;
