@@ -12,6 +12,7 @@ import unittest
 import zlib
 
 import harness
+from runbook import Runbook
 from zookeeper_node import ZooCfgTest
 
 OPEN_ACL = struct.pack(">ii", 1, 31) + struct.pack(">i", 5) + b"world" + struct.pack(">i", 6) + b"anyone"
@@ -63,6 +64,27 @@ class ZooKeeperImport(harness.CommandTest):
         self.assertEqual(len(err.splitlines()), 1, err)
         for part in parts:
             self.assertIn(part, err)
+
+    def test_the_runbook_rehearses_imports_and_rolls_back(self):
+        self.put("snapshot.1", snapshot(b"/a"))
+        self.put("log.1", log((1, b"/a"), (2, b"/b")))
+        for name in "COPY", "zk1-data", "zk2-data", "zk3-data":
+            shutil.copytree(self.source, self.dir / name)
+        (self.dir / "zk2-data/version-2/log.1").write_bytes(log((1, b"/a"), (2, b"/b"), (3, b"/newest")))
+        ours = {"DIR": self.dir / "rehearsal", "/var/lib/troupe": self.target, "/var/lib/zookeeper": self.dir / "back",
+                "troupe up": "troupe up --base-port=%d" % harness.free_ports(3)}
+
+        def follow(heading):
+            section = Runbook("from-zookeeper.md", heading, self.dir, ours)
+            return section.run(section.block("sh"))
+
+        self.addCleanup(harness.run, "down", f"--dir={ours['DIR']}")
+        connect = follow("Before the migration").splitlines()[-1]
+        self.assertEqual(harness.run("cli", "--server=" + connect, "ls /")[1], "[a, b, zookeeper]\n")
+        self.assertIn("as of 0x3", follow("Steps"))
+        follow("Rollback to ZooKeeper")
+        exported, = (self.dir / "back/version-2").glob("snapshot.*")
+        self.assertIn(text(b"/newest"), exported.read_bytes())
 
     def test_a_directory_without_files_of_zookeeper_is_named(self):
         self.assert_failed(self.run_import(), str(self.source), "no ZooKeeper snapshot", "zoo.cfg")
