@@ -2,13 +2,16 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/mirror_config.hpp"
 #include "actors/io/pinned_actor.hpp"
 #include "actors/mirror/zookeeper_socket.hpp"
+#include "actors/zkclient/client.hpp"
 #include "persistence/mirror/machine.hpp"
+#include "persistence/mirror/recopy.hpp"
 
 namespace troupe::actors {
 
@@ -203,6 +206,16 @@ class mirror_actor final : public io::pinned_actor, public zookeeper_socket::own
 };
 
 }  // namespace
+
+void recopy_if_requested(const node_config& config) {
+  // Of ZooKeeper's servers, only the leader listens at its quorum port.
+  const auto is_leader_reachable = [&] {
+    return std::ranges::any_of(parse_mirror_servers(config.mirror_servers),
+                               [](const endpoint& server) { return zkclient::client::is_listening(server.text()); });
+  };
+  const auto warning = mirror::handle_recopy_request(config.data_dir, is_leader_reachable);
+  if (!warning.empty()) spdlog::warn(warning);
+}
 
 std::optional<mirror_start> mirror_start_of(const node_config& config, persistence::storage& storage) {
   auto log = persistence::state_of(storage);

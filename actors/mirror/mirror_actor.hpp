@@ -27,6 +27,9 @@ struct mirror_start {
   std::unique_ptr<tree::database> checkpoint;  ///< null after the take-over
 };
 
+/// Acts on DIR/recopy (persistence/mirror/recopy.hpp). Call it before the storage is opened.
+void recopy_if_requested(const node_config&);
+
 /// Nothing if the node needs no mirror actor. Throws persistence::storage_error if the data does not fit the configuration.
 std::optional<mirror_start> mirror_start_of(const node_config&, persistence::storage&);
 

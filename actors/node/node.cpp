@@ -43,7 +43,6 @@
 #include "actors/node/watch_notifier_actor.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "persistence/directory/storage.hpp"
-#include "persistence/mirror/recopy.hpp"
 
 namespace troupe {
 
@@ -129,9 +128,7 @@ void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level:
 }  // namespace
 
 int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source) {
-  if (given.mirrors()) {
-    if (const auto warning = mirror::handle_recopy_request(given.data_dir); !warning.empty()) spdlog::warn(warning);
-  }
+  if (given.mirrors()) actors::recopy_if_requested(given);
   auto config = with_known_members(with_start_addresses(given));
   const auto client_address = persistence::read_client_address(config.data_dir);
   auto known = open_node_types(config);

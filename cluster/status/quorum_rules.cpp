@@ -212,6 +212,10 @@ finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
   found.remedies.push_back({"If its process hangs, restart it.", node_commands(view, id).forced_restart()});
+  if (!view.is_serving() && view.is_mirroring()) {  // Mirrors refuse membership changes.
+    found.remedies.push_back({"If its machine is gone for good, start a replacement with an empty data directory."});
+    return found;
+  }
   found.remedies.push_back(
       {"If its machine is gone for good, start a replacement with an empty data directory, or remove the node.",
        node_commands(view, command_node(view)).for_ensemble("member remove " + std::to_string(id))});

@@ -5,12 +5,14 @@
 /// cut-over. A crash leaves each file in DIR or in DIR/before-TIME; the node may then ask for an empty data directory.
 
 #include <filesystem>
+#include <functional>
 #include <string>
 
 namespace troupe::mirror {
 
 /// Call it before the storage is opened. Returns a warning for the server log, which is empty without a request. Throws if the files
 /// cannot be moved.
-std::string handle_recopy_request(const std::filesystem::path& directory);
+std::string handle_recopy_request(const std::filesystem::path& directory,
+                                  const std::function<bool()>& is_leader_reachable);
 
 }  // namespace troupe::mirror

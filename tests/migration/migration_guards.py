@@ -121,8 +121,11 @@ class Guards(MigrationCase):
         self.assert_fails(self.check(), 1, "In the way")
         self.assert_fails(self.troupe.attempt("cutover", "--guided", "--zookeeper-data=%s" % data(leader), "--wait=0"), 1,
                           "Do not start ZooKeeper again")
+        for node in self.troupe.nodes:
+            pathlib.Path(self.troupe.data(node), "recopy").touch()
         self.troupe.start()
         self.troupe.wait_for_status("searching  ", count=3)
+        self.assertIn("recopy: ignored and removed, because no address in `mirror` accepts", self.troupe.log(1))
         finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
         harness.wait_until(lambda: self.troupe.status()[0] == 1, "troupe status fails")
         harness.wait_until(lambda: '"serving":false' in self.troupe.status("--json")[1], "the JSON agrees with the exit code")

@@ -53,7 +53,7 @@ ALLOWED = {
     "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
     "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
     "actors/backup": "cluster/* persistence/* actors actors/io actors/admin actors/config",
-    "actors/mirror": "cluster/* persistence/* actors actors/io actors/tls actors/admin actors/config",
+    "actors/mirror": "cluster/* persistence/* actors actors/io actors/tls actors/zkclient actors/admin actors/config",
     "actors/node": "cluster/* persistence/* actors actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
                    "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror",
 

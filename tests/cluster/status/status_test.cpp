@@ -121,6 +121,27 @@ TEST_CASE("a mirror may stop while a quorum of the other voters is in sync with 
   CHECK(reason.find("troupe migrate status") != std::string::npos);
 }
 
+TEST_CASE("no remedy removes a member while the nodes mirror ZooKeeper") {
+  scene s;
+  s.stop(2);
+  s.report(1).role = node_role::mirror;
+  s.report(3).role = node_role::mirror;
+  REQUIRE(s.ids() == names{"node-down"});
+  const auto found = diagnose(s.view).front();
+  for (const auto& remedy : found.remedies) CHECK(remedy.command.find("member remove") == std::string::npos);
+}
+
+TEST_CASE("a follower of release 0.2 whose leader was not asked does not mean that there is no leader") {
+  scene s;
+  for (node_id id = 1; id <= 3; ++id) s.downgrade(id);
+  s.view.self = 0;
+  s.view.find(1)->report = node_report{.id = 1, .known_level = 4};
+  s.report(1).role = node_role::follower;
+  const auto [safe, reason] = safe_to_stop(s.view, 1);
+  CHECK_FALSE(safe);
+  CHECK(reason.find("--server") != std::string::npos);
+}
+
 TEST_CASE("a node that only the viewing node cannot reach is not down") {
   scene s;
   *s.view.find(2) = {.id = 2};
