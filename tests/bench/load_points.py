@@ -28,10 +28,11 @@ def run_of(report, value="ops_s", times="all", memory="server_rss_mb"):
 def warm_ensembles(machine, how, fresh=False):
     """Java compiles code that has run for a while; until then ZooKeeper takes several times the CPU."""
     ensembles = machine.all(fresh)
-    seconds = max(how.seconds * 4, 20 if how.write else 0)
+    seconds = max(how.seconds * 4, 30 if how.write else 0)
     for ensemble in ensembles:
         if isinstance(ensemble, servers.ZooKeeper) and not machine.warm:
-            servers.zkload(ensemble, *WARM_UP.split(), "--seconds", seconds, "--warmup", 0)
+            for words in WARM_UP, LOADS["get-32x1"]:
+                servers.zkload(ensemble, *words.split(), "--seconds", seconds, "--warmup", 0)
     machine.warm = True
     return ensembles
 
