@@ -159,9 +159,14 @@ class ClientBuffers(harness.EnsembleTest):
 
     def test_4_unread_replies_make_room_as_the_tree_grows(self):
         stalled = [self.ask_for(6) for _ in range(6)]
-        while self.writer.request(raw.CREATE, raw.create_body("/n-", bytes(500_000), flags=2))[0] == 0:
-            pass
-        wait_until(lambda: not all(map(self.is_connected, stalled)), "a stalled client is closed")
+
+        def closes_a_client_when_full():
+            """After a refusal, the buffers of the writes and of a checkpoint become free, and the tree can grow again."""
+            while self.writer.request(raw.CREATE, raw.create_body("/n-", bytes(500_000), flags=2))[0] == 0:
+                pass
+            return not all(map(self.is_connected, stalled))
+
+        wait_until(closes_a_client_when_full, "a stalled client is closed")
 
 
 if __name__ == "__main__":
