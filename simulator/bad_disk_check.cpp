@@ -9,6 +9,19 @@
 
 namespace troupe::sim {
 
+namespace {
+
+/// Whether the leader and the nodes that follow it are a quorum without `bad`.
+bool serves_without(ensemble& nodes, node_id bad) {
+  const auto epoch = nodes.at(nodes.leader()).epoch;
+  std::vector<node_id> serving;
+  for (const auto id : nodes.ids())
+    if (id != bad && nodes.at(id).role != commit::role::looking && nodes.at(id).epoch == epoch) serving.push_back(id);
+  return nodes.membership().quorum(serving);
+}
+
+}  // namespace
+
 /// Seeds are left out in which the other disks or the links are slow too, or in which leaders change for other reasons.
 bool bad_disk_check::suits_seed() const {
   const auto& set = world_.set;
@@ -65,7 +78,8 @@ void bad_disk_check::check_transfer(node& leader) {
   const auto fault = "the disk of node " + std::to_string(leader.id) + (is_slow ? " is slow" : " is nearly full");
   world_.trace([&] { return "---- " + fault; });
   const auto keep_writing = [&] {
-    if (nodes_.leader() == 0)
+    // A new leader rightly refuses writes for as long as its quorum depends on the nearly full disk.
+    if (nodes_.leader() == 0 || (!is_slow && !serves_without(nodes_, leader.id)))
       step_();
     else if (!write(nodes_.leads_within_ms()))
       world_.breach("bad_disk_costs_nothing", "a write is not committed while " + fault);
