@@ -5,6 +5,7 @@
 
 #include "actors/node/checkpointer.hpp"
 #include "actors/node/election_actor.hpp"
+#include "actors/node/log_flusher.hpp"
 #include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
 #include "actors/node/session_tracker_actor.hpp"
@@ -56,16 +57,31 @@ class read_already final : public persistence::log_reading {
   zab::zab_peer::log_read_result found_;
 };
 
+class observed_flush final : public persistence::log_flush {
+ public:
+  observed_flush(node& n, observer& o, std::shared_ptr<persistence::log_flush> inner)
+      : node_(n), observer_(o), inner_(std::move(inner)) {}
+  void run() override {
+    observer_.watching(node_, [&] { inner_->run(); });
+  }
+
+ private:
+  node& node_;
+  observer& observer_;
+  std::shared_ptr<persistence::log_flush> inner_;
+};
+
 }  // namespace
 
 const char* name_of(std::size_t part) {
-  static constexpr const char* names[parts] = {"commit",         "broadcast",  "election",     "session tracker",
-                                               "watch notifier", "log writer", "checkpointer", "log reader"};
+  static constexpr const char* names[parts] = {"commit",          "broadcast",      "election",
+                                               "session tracker", "watch notifier", "log writer",
+                                               "checkpointer",    "log reader",     "log flusher"};
   return names[part];
 }
 
 /// Tells the observer what is about to be written, and what is on disk.
-class ensemble::observed_log final : public persistence::log_store {
+class ensemble::observed_log final : public persistence::log_store, public persistence::flushes_in_background {
  public:
   observed_log(node& n, ensemble& e, std::unique_ptr<persistence::log_store> inner)
       : node_(n), ensemble_(e), observer_(e.observer_of(n)), inner_(std::move(inner)) {}
@@ -73,6 +89,7 @@ class ensemble::observed_log final : public persistence::log_store {
   zxid_t unfinished_install() const override { return inner_->unfinished_install(); }
   void write(std::span<const zab::persist_op> ops) override {
     observer_.on_writing(node_, ops);
+    if (flushing_) ensemble_.world_.count("write during a flush");
     auto truncates = [](auto& op) { return std::holds_alternative<zab::truncate_after>(op); };
     if (ensemble_.on_truncating && std::any_of(ops.begin(), ops.end(), truncates)) ensemble_.on_truncating(node_.id);
     observer_.watching(node_, [&] { inner_->write(ops); });
@@ -98,7 +115,22 @@ class ensemble::observed_log final : public persistence::log_store {
   std::size_t size_bytes() const override { return inner_->size_bytes(); }
   std::size_t reusable_bytes() const override { return inner_->reusable_bytes(); }
 
+  void set_level(level_t level) override { background().set_level(level); }
+  std::shared_ptr<persistence::log_flush> begin_flush(when wanted) override {
+    auto begun = observer_.watching(node_, [&] { return background().begin_flush(wanted); });
+    if (!begun) return nullptr;
+    flushing_ = true;
+    return std::make_shared<observed_flush>(node_, observer_, std::move(begun));
+  }
+  void end_flush() override {
+    flushing_ = false;
+    observer_.watching(node_, [&] { background().end_flush(); });
+  }
+
  private:
+  flushes_in_background& background() { return dynamic_cast<flushes_in_background&>(*inner_); }
+
+  bool flushing_ = false;
   node& node_;
   ensemble& ensemble_;
   observer& observer_;
@@ -437,6 +469,7 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   auto log = std::make_unique<observed_log>(n, *this, std::move(storage.log));
   n.log = log.get();
   ctx->log_reader = system.spawn<log_reader>(ctx);
+  ctx->log_flusher = system.spawn<log_flusher>(ctx);
   ctx->log_writer = system.spawn<log_writer>(ctx, std::move(log), applied);
   ctx->checkpointer =
       system.spawn<checkpointer>(ctx, std::make_unique<observed_state>(n, observer_of(n), std::move(storage.state)));
@@ -447,8 +480,9 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   ctx->broadcast = system.spawn<broadcast_actor>(host, ctx, log_state, applied);
   ctx->election = system.spawn<election_actor>(host, ctx);
 
-  const caf::actor* of_part[parts] = {&ctx->commit,   &ctx->broadcast,  &ctx->election,     &ctx->tracker,
-                                      &ctx->notifier, &ctx->log_writer, &ctx->checkpointer, &ctx->log_reader};
+  const caf::actor* of_part[parts] = {&ctx->commit,       &ctx->broadcast,  &ctx->election,
+                                      &ctx->tracker,      &ctx->notifier,   &ctx->log_writer,
+                                      &ctx->checkpointer, &ctx->log_reader, &ctx->log_flusher};
   for (std::size_t i = 0; i < parts; ++i) {
     n.seats[i] = {*of_part[i], nullptr, n.id, i};
     stage_.add(n.seats[i]);
@@ -551,7 +585,7 @@ bool ensemble::stall(node_id id, std::int64_t ms) {
     auto& m = at(id);
     if (!m.up || m.boot != boot) return;
     m.stalled = false;
-    for (auto p : {part_log, part_state, part_reader})
+    for (auto p : {part_log, part_state, part_reader, part_flusher})
       if (m.seats[p].job && std::find(ready_.begin(), ready_.end(), &m.seats[p]) == ready_.end())
         ready_.push_back(&m.seats[p]);
   });
@@ -779,6 +813,8 @@ void ensemble::step() {
       world_.count("slow sync");
     }
     auto& n = at(static_cast<node_id>(s->node));
+    // Long enough, at times, for the journal to fill up.
+    if (s->part == part_flusher && disk_chance_.one_in(4)) us += disk_chance_.between(0, 200'000);
     if (s->part == part_log) us += std::max<std::int64_t>(n.busy_until_us - world_.now_us(), 0);
     world_.after(us, [this, s, id = n.id, boot = n.boot] {
       auto& m = at(id);

@@ -33,9 +33,10 @@ enum part : std::size_t {
   part_notifier,
   part_log,
   part_state,
-  part_reader
+  part_reader,
+  part_flusher
 };
-inline constexpr std::size_t parts = 8;
+inline constexpr std::size_t parts = 9;
 constexpr bool is_of_disk(std::size_t part) { return part >= part_log; }
 const char* name_of(std::size_t part);
 

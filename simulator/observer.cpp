@@ -473,7 +473,7 @@ void observer::after_step(const node& n, std::size_t part) {
     check_decision(n, v);
     check_accusations(n, v);
     check_queue(n, "followers", n.zab->pending());
-  } else if (part == part_log || part == part_state) {
+  } else if (part == part_log || part == part_state || part == part_flusher) {
     check_failed_writes(n, v);
     if (v.writing.empty() && n.dying.empty()) check_device(n, v);
   }

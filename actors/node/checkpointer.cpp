@@ -15,7 +15,10 @@ caf::behavior checkpointer::make_behavior() {
         waiting_ = std::move(m->changes);
         write_waiting();
       },
-      [this](boxed<msg::ensemble_level>& m) { ctx_->around->mark_level(m->level); },
+      [this](boxed<msg::ensemble_level>& m) {
+        ctx_->around->mark_level(m->level);
+        send(ctx_->log_writer, box(msg::ensemble_level{m->level}));  // only now may the log use its format
+      },
       [this](boxed<msg::snapshot_read>& m) {
         auto& r = m->what;
         if (r.close) {

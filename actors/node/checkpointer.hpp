@@ -1,9 +1,9 @@
 #pragma once
 /// The checkpointer: owns the state environment, alone, on a thread of its own.
 ///
-/// Takes   msg::checkpoint (commit); msg::snapshot_read, msg::install and msg::role (broadcast); msg::tick
+/// Takes   msg::checkpoint, msg::ensemble_level (commit); msg::snapshot_read, msg::install and msg::role (broadcast); msg::tick
 /// Sends   msg::checkpointed -> commit, log writer; msg::snapshot_chunk, msg::installed -> broadcast; msg::fatal ->
-///         supervisor
+///         supervisor; msg::ensemble_level -> log writer, once the data directory is marked with it
 /// Dies    at the first failed write or sync, and the node with it.
 /// Invariants: while a learner reads the checkpoint, or a leader's is being installed, it does not move; a checkpoint that
 /// comes meanwhile waits. Until a learner has what came after the checkpoint that it was sent, the log keeps that, but on

@@ -38,6 +38,7 @@ struct node_context {
   caf::actor port_mover;                ///< null: no peer port. Not supervised: a name lookup may block it
   caf::actor kerberos;                  ///< null: no keytab
   caf::actor log_reader;                ///< null: the log writer reads by itself
+  caf::actor log_flusher;               ///< null: the log writer commits to LMDB by itself
   /// Of the ports that `gateway` and `actor_gateway` belong to, those on the second I/O thread and further ones (io-threads).
   std::vector<caf::actor> more_gateways, more_actor_gateways;
   /// Of one's own: those that ship, run in place and without a clock, unless the wiring puts others here.
@@ -60,7 +61,8 @@ struct node_context {
   std::vector<caf::actor*> others() {
     std::vector<caf::actor*> all{&gateway, &links,    &election,   &broadcast,   &commit,
                                  &tracker, &notifier, &log_writer, &checkpointer};
-    for (auto* a : {&actor_gateway, &feed, &node_actors, &backup, &status, &mirror, &log_reader, &kerberos})
+    for (auto* a :
+         {&actor_gateway, &feed, &node_actors, &backup, &status, &mirror, &log_reader, &log_flusher, &kerberos})
       if (*a) all.push_back(a);
     for (auto* list : {&more_gateways, &more_actor_gateways})
       for (auto& a : *list) all.push_back(&a);

@@ -6,6 +6,7 @@
 #include <caf/atom.hpp>
 #include <utility>
 
+#include "actors/node/log_flusher.hpp"
 #include "cluster/members/members_record.hpp"
 
 namespace troupe::actors {
@@ -26,6 +27,7 @@ persistence::log_retention retention_of(const node_config& c) {
   return {.records = c.log_retain, .bytes = c.log_retain_bytes, .step = c.trim_step};
 }
 
+using flush_when = persistence::flushes_in_background::when;
 using read_result = zab::zab_peer::log_read_result;
 
 msg::past_records committed_of(const watch::past_records_wanted& wanted, read_result found, zxid_t base) {
@@ -40,6 +42,7 @@ log_writer::log_writer(caf::actor_config& cfg, context_ptr ctx, std::unique_ptr<
     : io::event_based_actor(cfg),
       ctx_(std::move(ctx)),
       log_(std::move(log)),
+      background_(ctx_->log_flusher ? dynamic_cast<persistence::flushes_in_background*>(log_.get()) : nullptr),
       checkpoint_(checkpoint),
       marks_(retention_of(ctx_->config), *log_) {}
 
@@ -79,6 +82,15 @@ caf::behavior log_writer::make_behavior() {
         reader_busy_ = false;
         begin_reads();
       },
+      [this](boxed<msg::ensemble_level>& m) {
+        if (background_) background_->set_level(m->level);
+      },
+      [this](boxed<msg::flush_over>&) {
+        flusher_busy_ = false;
+        background_->end_flush();
+        ctx_->stats.log_base = std::min(flushed_base_, log_->state().base);
+        keep_flusher_busy(flush_when::due);
+      },
       [this](boxed<msg::log_scrubbed>& m) {
         scrubbing_ = false;
         scrubbed_ = m->last;
@@ -98,7 +110,7 @@ caf::behavior log_writer::make_behavior() {
       },
       [this](boxed<msg::backed_up>& m) { backed_up_ = m->last; },
       [this](boxed<msg::tick>&) {
-        if (waiting_.empty() && log_->trim_pending()) log_->write({});
+        if (waiting_.empty() && log_->trim_pending() && !keep_flusher_busy(flush_when::pending)) log_->write({});
         if (!log_->trim_pending()) ctx_->stats.log_base = log_->state().base;
         check_space();
         scrub();
@@ -140,7 +152,18 @@ void log_writer::flush() {
   s.log_records = static_cast<std::uint64_t>(marks_.records());
   send(ctx_->broadcast, box(msg::durable{token_}));
   release_held();
+  keep_flusher_busy(flush_when::due);
   if (marks_.bytes() - checked_at_ >= check_space_every(ctx_->config)) check_space();
+}
+
+bool log_writer::keep_flusher_busy(flush_when wanted) {
+  if (!background_ || flusher_busy_) return flusher_busy_;
+  auto begun = background_->begin_flush(wanted);
+  if (!begun) return false;
+  flusher_busy_ = true;
+  flushed_base_ = log_->state().base;
+  send(ctx_->log_flusher, box(msg::run_flush{std::move(begun)}));
+  return true;
 }
 
 void log_writer::release_held() {

@@ -5,9 +5,10 @@
 ///         msg::read_past_records (commit, feed);
 ///         msg::checkpoint (commit), passed to the checkpointer once all that came before it is on disk;
 ///         msg::checkpointed (checkpointer): older records may go; msg::backed_up (backup); msg::read_over and
-///         msg::log_scrubbed (log reader); msg::tick
+///         msg::log_scrubbed (log reader); msg::ensemble_level (checkpointer); msg::flush_over (log flusher); msg::tick
 /// Sends   msg::durable, msg::log_read_done, msg::records_read -> broadcast; msg::past_records -> who asked for it; msg::space ->
-///         commit, at each tick while the disk is low; msg::finish_read -> log reader; msg::fatal -> supervisor
+///         commit, at each tick while the disk is low; msg::finish_read -> log reader; msg::run_flush -> log flusher;
+///         msg::fatal -> supervisor
 /// Dies    at the first failed write or sync, and the node with it: after a failed sync neither LMDB nor the kernel can
 ///         be trusted.
 /// Group commit: everything that waits in the mailbox goes into one transaction; while the disk syncs, the next
@@ -23,6 +24,7 @@
 #include "actors/io/event_based_actor.hpp"
 #include "actors/node/context.hpp"
 #include "persistence/log/log_marks.hpp"
+#include "persistence/store/background_flush.hpp"
 
 namespace troupe::actors {
 
@@ -43,6 +45,8 @@ class log_writer : public io::event_based_actor {
   };
 
   void flush();
+  /// Hands work to the flusher if it is free. False: it has none.
+  bool keep_flusher_busy(persistence::flushes_in_background::when);
   void release_held();
   void read(wanted_read);
   void begin_reads();
@@ -52,6 +56,9 @@ class log_writer : public io::event_based_actor {
 
   context_ptr ctx_;
   std::unique_ptr<persistence::log_store> log_;
+  persistence::flushes_in_background* background_;  ///< `log_`; null without a flusher
+  bool flusher_busy_ = false;
+  zxid_t flushed_base_ = 0;  ///< the base that the current flush stores
   std::vector<zab::persist_op> waiting_;
   // These must not get ahead of `waiting_`. A sync of their own would multiply the delay of a slow disk.
   std::optional<msg::checkpoint> held_checkpoint_;

@@ -30,6 +30,7 @@
 #include "actors/node/election_actor.hpp"
 #include "actors/node/kerberos_actor.hpp"
 #include "actors/node/listening.hpp"
+#include "actors/node/log_flusher.hpp"
 #include "actors/node/log_reader.hpp"
 #include "actors/node/log_writer.hpp"
 #include "actors/node/node_tls.hpp"
@@ -189,6 +190,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     // `ctx` is complete before anyone reads it: the detached ones only answer, and the others wait for a first message,
     // which nobody sends before `loop.run()`. Without lazy_init they would begin at once when CAF's workers host them.
     ctx->log_reader = system.spawn<log_reader, caf::detached>(ctx);
+    ctx->log_flusher = system.spawn<log_flusher, caf::detached>(ctx);
     ctx->log_writer = log_thread.spawn<log_writer>(ctx, std::move(storage.log), applied);
     ctx->checkpointer = system.spawn<checkpointer, caf::detached>(ctx, std::move(storage.state));
     if (const auto server = sasl_credentials_of(config); !server.keytab.empty())

@@ -46,7 +46,7 @@ void check_consistency(const std::filesystem::path& directory, const zab::log_st
     refuse("the checkpoint is at " + zxid_text(checkpoint) + ", but the log begins after " + zxid_text(log.base));
 }
 
-/// A node acknowledges nothing while it moves its journal to LMDB. With equal limits all nodes would do that at the same
+/// A commit to LMDB delays the syncs of the journal on the same disk. With equal limits all nodes would commit at the same
 /// record. With different ones, the other nodes usually form a quorum meanwhile.
 std::size_t staggered_flush_bytes(const storage_settings& settings) {
   constexpr std::array<std::size_t, 7> percent_by_node{55, 100, 77, 127, 89, 113, 67};

@@ -32,6 +32,7 @@ char* put(char* at, T number) {
 struct journal::block {
   std::uint64_t sequence = 0;  ///< 0: no whole block of this journal stands here
   std::string bytes;           ///< without the zeros behind it
+  std::size_t at = 0;
 
   std::string_view records() const { return std::string_view(bytes).substr(header_bytes); }
 };
@@ -54,7 +55,9 @@ journal::journal(std::filesystem::path name, const journal_mark& m, medium& on)
       file_(on.open(name_, medium::mode::write)),
       id_(m.id),
       sequence_(m.covered),
-      size_(m.size_bytes) {
+      size_(m.size_bytes),
+      start_(std::min(m.start_page * alignment, size_)),
+      position_(start_) {
   if (!file_)
     throw data_damage(name_.string() +
                       ": missing; without this file the transaction log cannot be verified as complete");
@@ -75,7 +78,14 @@ journal::block journal::read_block(std::size_t at) const {
   auto bytes = file_->read_at(size, at);
   if (bytes.size() != size || !bytes.starts_with(header)) return {};  // a running node may write there meanwhile
   if (number_at<std::uint32_t>(bytes, 0) != crc32c(std::string_view(bytes).substr(4))) return {};
-  return {sequence_in(header), std::move(bytes)};
+  return {sequence_in(header), std::move(bytes), at};
+}
+
+std::optional<journal::block> journal::find_block(std::uint64_t sequence, std::size_t at) const {
+  auto found = read_block(at);
+  if (found.sequence != sequence && start_ != 0) found = read_block(0);
+  if (found.bytes.empty() || found.sequence != sequence) return std::nullopt;
+  return found;
 }
 
 void journal::take_records(std::string_view from, log_records& to) const {
@@ -92,22 +102,23 @@ std::string journal::place() const { return name_.string() + ", byte " + std::to
 
 std::optional<log_records> journal::read_upto(zxid_t last) const {
   log_records out;
-  std::size_t at = 0;
+  auto at = start_;
   for (auto sequence = sequence_ + 1; out.empty() || out.back().zxid < last; ++sequence) {
-    const auto next = read_block(at);
-    if (next.sequence != sequence) return {};
-    take_records(next.records(), out);
-    at += aligned(next.bytes.size());
+    const auto next = find_block(sequence, at);
+    if (!next) return {};
+    take_records(next->records(), out);
+    at = next->at + aligned(next->bytes.size());
   }
   return out;
 }
 
 log_records journal::read_to_end() {
   log_records out;
-  for (auto b = read_block(0); b.sequence == sequence_ + 1; b = read_block(position_)) {
-    take_records(b.records(), out);
+  while (const auto next = find_block(sequence_ + 1, position_)) {
+    if (next->at != position_) wrap();
+    take_records(next->records(), out);
     ++sequence_;
-    position_ += aligned(b.bytes.size());
+    position_ += aligned(next->bytes.size());
   }
   return out;
 }
@@ -124,13 +135,13 @@ log_records journal::read_beside_writer() {
     require_intact_end();
   } catch (const data_damage&) {
     // Blocks are written in order. If a later one is new, the one that was missing is intact by now.
-    if (read_block(position_).sequence != sequence_ + 1) throw;
+    if (!find_block(sequence_ + 1, position_)) throw;
   }
   return out;
 }
 
 void journal::require_intact_end() const {
-  for (auto from = position_; from < size_; from += searched_at_once) refuse_later_blocks(from);
+  for (auto from = start_ == 0 ? position_ : 0; from < size_; from += searched_at_once) refuse_later_blocks(from);
 }
 
 void journal::refuse_later_blocks(std::size_t from) const {
@@ -150,8 +161,19 @@ std::size_t journal::block_bytes(std::size_t records, std::size_t payload_bytes)
   return aligned(header_bytes + records * record_header_bytes + payload_bytes);
 }
 
+void journal::wrap() {
+  position_ = 0;
+  wrapped_sequence_ = sequence_ + 1;
+}
+
+void journal::release(const journal_mark& committed) {
+  start_ = committed.start_page * alignment;
+  if (wrapped_sequence_ <= committed.covered) wrapped_sequence_ = 0;
+}
+
 void journal::write(std::span<const log_record> records, std::size_t block_bytes) {
   if (!fits(block_bytes)) throw std::logic_error("journal: a block of " + std::to_string(block_bytes) + " bytes");
+  if (!fits_at_position(block_bytes)) wrap();
   if (block_bytes > buffer_size_) {
     buffer_.reset(static_cast<char*>(std::aligned_alloc(alignment, block_bytes)));
     if (!buffer_) throw std::bad_alloc();

@@ -3,7 +3,7 @@
 /// and one flush of the disk, where a commit of LMDB takes two and writes to six places.
 ///
 /// Format. The file is written with zeros when it is created, so that later writes change neither its size nor its
-/// extents. Blocks stand behind each other from byte 0, each at a multiple of 4096 (so that no write touches a page or
+/// extents. Blocks follow each other, each at a multiple of 4096 (so that no write touches a page or
 /// sector that holds what was acknowledged before):
 ///
 ///   u32 crc32c of the rest, u32 bytes of records, u64 journal id, u64 sequence, records, zeros up to the next 4096
@@ -14,17 +14,18 @@
 /// it. Sequences grow by one for each block, and for each write that goes past the journal, and never start again.
 ///
 /// LMDB holds a journal_mark, written in the transaction that commits the journal's records: blocks up to `covered` are
-/// history. After that commit the next block, of sequence covered + 1, goes to byte 0 again. What is written to LMDB directly takes a
-/// sequence of its own, which is covered by that transaction. So what a crash leaves:
+/// history, and the next block is at `start_page`. That is 0 if no block was written during the commit. Otherwise the file is a
+/// ring: a block that does not fit before the end goes to byte 0, and no block is overwritten before a mark on disk covers it.
+/// What is written to LMDB directly takes a sequence of its own, which is covered by that transaction. So what a crash leaves:
 ///
 ///   before, or in, the write of a block   the blocks before it; the block itself whole, torn or not at all
 ///   between its write and the reply       the block, although nobody was told: allowed
 ///   before LMDB's commit                  all blocks, which are committed to LMDB at the next open
-///   after LMDB's commit                   old blocks only, none above `covered`: nothing to do
+///   after LMDB's commit                   old blocks, and those above `covered` that were written meanwhile
 ///   while the file is created             no mark in LMDB: it is created anew
 ///
 /// Torn or rotten? Blocks are written one after another, each only when the one before it is on disk. So a damaged
-/// block is the torn last one only if no whole block of a higher sequence stands anywhere behind it, and then nobody
+/// block is the torn last one only if no whole block of a higher sequence is anywhere in the file, and then nobody
 /// was told of it. Otherwise it rotted and the file is refused. A last block that rotted looks like a torn one: that
 /// the log ended further on is told from the high-water mark (high_water.hpp).
 
@@ -43,6 +44,8 @@ struct journal_mark {
   std::uint64_t id = 0;          ///< 0: there is no journal, whatever file there may be
   std::uint64_t covered = 0;     ///< sequence of the last block whose records are in LMDB
   std::uint64_t size_bytes = 0;  ///< of the file
+  std::uint32_t start_page =
+      0;  ///< where the block after `covered` is, if it fits there, in units of journal::alignment
   bool operator==(const journal_mark&) const = default;
 };
 
@@ -69,7 +72,10 @@ class journal {
   static std::size_t file_bytes(std::size_t wanted);
   /// Bytes that a block with such records takes.
   static std::size_t block_bytes(std::size_t records, std::size_t payload_bytes);
-  bool fits(std::size_t block_bytes) const { return position_ + block_bytes <= size_; }
+  bool fits(std::size_t block_bytes) const {
+    return fits_at_position(block_bytes) || (!has_wrapped() && block_bytes <= start_);
+  }
+  bool is_half_full() const { return 2 * ((has_wrapped() ? size_ : 0) + position_ - start_) >= size_; }
   /// One block, which must fit; on disk on return.
   void write(std::span<const log_record>, std::size_t block_bytes);
   /// The mark to be stored in the transaction that commits all records written so far.
@@ -81,7 +87,16 @@ class journal {
     return mark();
   }
   /// That transaction is on disk: begins at the start of the file again.
-  void restart() { position_ = 0; }
+  void restart() {
+    position_ = 0;
+    release(mark());
+  }
+  /// The mark for a transaction that commits all records written so far, while further blocks are written.
+  journal_mark mark_in_place() const {
+    return {id_, sequence_, size_, static_cast<std::uint32_t>(position_ / alignment)};
+  }
+  /// The transaction with this mark is on disk: the blocks that it covers may be overwritten.
+  void release(const journal_mark&);
 
  private:
   struct block;
@@ -91,6 +106,12 @@ class journal {
   /// What a header says, unchecked; 0: it is none of this journal.
   std::uint64_t sequence_in(std::string_view header) const;
   block read_block(std::size_t at) const;
+  /// The block with this sequence, which is at `at` or at the start of the file.
+  std::optional<block> find_block(std::uint64_t sequence, std::size_t at) const;
+  bool has_wrapped() const { return wrapped_sequence_ != 0; }
+  bool fits_at_position(std::size_t bytes) const { return position_ + bytes <= (has_wrapped() ? start_ : size_); }
+  /// The next block is at the start of the file.
+  void wrap();
   log_records read_to_end();
   void require_intact_end() const;
   /// Looks at one piece of the file.
@@ -100,7 +121,10 @@ class journal {
   std::filesystem::path name_;
   std::unique_ptr<file> file_;
   std::uint64_t id_, sequence_;
-  std::size_t size_, position_ = 0;
+  std::size_t size_;
+  std::size_t start_;                   ///< of the blocks that LMDB does not have
+  std::size_t position_;                ///< their end
+  std::uint64_t wrapped_sequence_ = 0;  ///< of the one among them that went to the start of the file; 0: none did
   std::unique_ptr<char, aligned_free> buffer_;
   std::size_t buffer_size_ = 0;
 };

@@ -6,6 +6,11 @@
 
 namespace troupe::persistence {
 
+namespace {
+/// So many times `flush_bytes` may wait for a background flush. Beyond that, writes wait for LMDB.
+constexpr std::size_t flushes_in_memory = 4;
+}  // namespace
+
 journaled_log::journaled_log(journaled_log_settings s, medium& on)
     : settings_(std::move(s)),
       medium_(on),
@@ -20,9 +25,11 @@ journaled_log::journaled_log(journaled_log_settings s, medium& on)
 
 // All of it is on disk already: this only spares the next start the replay.
 journaled_log::~journaled_log() {
-  if (guarded_.stopped() || waiting_.empty()) return;
   try {
-    to_lmdb({});
+    if (guarded_.stopped() || waiting_.empty())
+      lmdb_.end_flush();  // it must not write after the log is closed
+    else
+      to_lmdb({});
   } catch (const std::exception&) {
   }
 }
@@ -71,8 +78,40 @@ std::size_t journaled_log::reusable_bytes() const { return lmdb_.reusable_bytes(
 
 void journaled_log::write(std::span<const zab::persist_op> ops) {
   guarded_([&] {
+    if (lmdb_.flush_has_run()) end_flush();  // no write is acknowledged after a failed flush
     if (!to_journal(ops)) to_lmdb(ops);
   });
+}
+
+void journaled_log::set_level(level_t level) {
+  if (level < background_flush_level) return;
+  in_background_ = true;
+  lmdb_.batch_rows();
+}
+
+std::shared_ptr<log_flush> journaled_log::begin_flush(when wanted) {
+  return guarded_([&]() -> std::shared_ptr<log_flush> {
+    if (!in_background_ || lmdb_.is_flushing()) return nullptr;
+    const bool is_due = waiting_bytes_ >= settings_.flush_bytes || journal_->is_half_full();
+    if (wanted == when::due ? !is_due : !trim_pending()) return nullptr;
+    flushing_records_ = waiting_.size();
+    flushing_bytes_ = waiting_bytes_;
+    return lmdb_.begin_flush(waiting_, journal_->mark_in_place());
+  });
+}
+
+void journaled_log::end_flush() {
+  guarded_([&] {
+    if (!lmdb_.end_flush()) return;
+    journal_->release(lmdb_.journal());
+    waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(flushing_records_));
+    waiting_bytes_ -= flushing_bytes_;
+  });
+}
+
+bool journaled_log::has_room(std::size_t bytes, std::size_t block_bytes) const {
+  const auto limit_bytes = settings_.flush_bytes * (in_background_ ? flushes_in_memory : 1);
+  return waiting_bytes_ + bytes <= limit_bytes && journal_->fits(block_bytes);
 }
 
 bool journaled_log::to_journal(std::span<const zab::persist_op> ops) {
@@ -85,7 +124,9 @@ bool journaled_log::to_journal(std::span<const zab::persist_op> ops) {
   }
   auto bytes = payload + records * sizeof(log_record);
   auto block = journal::block_bytes(records, payload);
-  if (records == 0 || waiting_bytes_ + bytes > settings_.flush_bytes || !journal_->fits(block)) return false;
+  if (records == 0 || bytes > settings_.flush_bytes) return false;  // a large write is not worth writing twice
+  if (!has_room(bytes, block)) end_flush();
+  if (!has_room(bytes, block)) return false;
   auto last = state().last;
   auto before = waiting_.size();
   for (auto& op : ops)
@@ -102,12 +143,13 @@ bool journaled_log::to_journal(std::span<const zab::persist_op> ops) {
 }
 
 void journaled_log::to_lmdb(std::span<const zab::persist_op> ops) {
-  if (waiting_.empty()) return ops.empty() ? lmdb_.write(ops) : lmdb_.write(ops, journal_->pass_over());
+  end_flush();
+  if (waiting_.empty() && ops.empty()) return lmdb_.write(ops);
   std::vector<zab::persist_op> all;
   all.reserve(ops.size() + 1);
   all.push_back(zab::append_records{std::move(waiting_)});
   all.insert(all.end(), ops.begin(), ops.end());
-  lmdb_.write(all, journal_->mark());
+  lmdb_.write(all, ops.empty() ? journal_->mark() : journal_->pass_over());
   journal_->restart();
   // The room of the list is used again.
   waiting_ = std::move(std::get<zab::append_records>(all.front()).records);

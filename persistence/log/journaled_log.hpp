@@ -5,8 +5,11 @@
 /// in memory too, and go to LMDB in one transaction. A write that
 ///
 ///   - only appends records, and fits: one block of the journal;
-///   - does anything else, or takes what waits above `flush_bytes`, or does not fit into the journal: one transaction
+///   - does anything else, or does not fit into the journal or into the memory for what waits: one transaction
 ///     of LMDB with everything that waits in front of it. No write does both.
+///
+/// From background_flush_level on, another thread can commit what waits (begin_flush) while further blocks are written. A
+/// write of the second kind first ends that flush.
 ///
 /// A read takes what waits from memory: those who follow the log closely cost no transaction.
 ///
@@ -23,14 +26,14 @@ struct journaled_log_settings {
   std::filesystem::path directory;  ///< exists; the journal is DIRECTORY/journal
   std::size_t map_size_bytes = std::size_t{1} << 36;
   /// Of the journal. Another size than before makes it anew, at open. Each start reads all of it; writes that come alone take
-  /// 4096 bytes each, and wait for a commit of LMDB when it is full.
+  /// 4096 bytes each. A flush is due when it is half full.
   std::size_t journal_bytes = std::size_t{8} << 20;
-  /// Payload and headers that wait for LMDB at most: bounds the memory, and how long one transaction takes.
+  /// Payload and headers at which what waits goes to LMDB. With background flushes, up to four times as much may wait.
   std::size_t flush_bytes = std::size_t{1} << 20;
   bool mendable = false;  ///< as in lmdb_log_settings
 };
 
-class journaled_log : public log_store {
+class journaled_log : public log_store, public flushes_in_background {
  public:
   explicit journaled_log(journaled_log_settings, medium& = system_medium());
   ~journaled_log() override;
@@ -48,10 +51,15 @@ class journaled_log : public log_store {
   std::size_t size_bytes() const override;
   std::size_t reusable_bytes() const override;
 
+  void set_level(level_t) override;
+  std::shared_ptr<log_flush> begin_flush(when) override;
+  void end_flush() override;
+
  private:
   void recover();
   /// Adds to what was read records that LMDB does not have yet.
   void read_waiting(zxid_t after, std::size_t max_bytes, zab::zab_peer::log_read_result&) const;
+  bool has_room(std::size_t bytes, std::size_t block_bytes) const;
   bool to_journal(std::span<const zab::persist_op>);
   void to_lmdb(std::span<const zab::persist_op>);
 
@@ -62,6 +70,9 @@ class journaled_log : public log_store {
   std::unique_ptr<journal> journal_;
   log_records waiting_;  ///< in the journal, not in LMDB
   std::size_t waiting_bytes_ = 0;
+  bool in_background_ = false;
+  std::size_t flushing_records_ = 0;  ///< the first of `waiting_`, which the current flush commits
+  std::size_t flushing_bytes_ = 0;
   fail_stop guarded_;
 };
 

@@ -6,6 +6,7 @@
 
 #include "base/crc32c.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
+#include "persistence/log/lmdb_flush.hpp"
 #include "persistence/log/log_reading.hpp"
 #include "persistence/log/log_transaction.hpp"
 #include "persistence/log/members_row.hpp"
@@ -30,7 +31,7 @@ std::size_t bytes_of(std::span<const zab::persist_op> ops) {
 }
 
 /// Without a look at the records between: within an epoch zxids count them. False: there are not so many.
-bool skip_back(table_cursor& at, std::size_t records) {
+bool skip_back(record_cursor& at, std::size_t records) {
   for (;;) {
     const auto from = at.key();
     const auto in_epoch = std::min<std::uint64_t>(records, counter_of(static_cast<zxid_t>(from)));
@@ -79,13 +80,13 @@ void lmdb_log::recover(table_txn& txn) {
     if (!kept) throw data_damage(env_->file().string() + ": the membership record is corrupt");
     now_.state.members = std::move(*kept);
   }
-  auto c = txn.cursor(table_records);
+  record_cursor c(txn);
   now_.state.last = now_.state.base;
-  if (c->last()) {
-    if (c->key() > INT64_MAX) rotten(*env_, static_cast<zxid_t>(c->key()), "is corrupt (its epoch is out of range)");
-    if (!settings_.mendable) verified_payload(*env_, static_cast<zxid_t>(c->key()), c->value());
-    now_.state.last = std::max(now_.state.base, static_cast<zxid_t>(c->key()));
-    now_.leftovers = c->first() && static_cast<zxid_t>(c->key()) <= now_.state.base;
+  if (c.last()) {
+    if (c.key() > INT64_MAX) rotten(*env_, c.zxid(), "is corrupt (its epoch is out of range)");
+    if (!settings_.mendable) verified_payload(*env_, c.zxid(), c.value());
+    now_.state.last = std::max(now_.state.base, c.zxid());
+    now_.leftovers = c.first() && c.zxid() <= now_.state.base;
   }
   trim_to_ = now_.state.base;
 }
@@ -95,16 +96,16 @@ void lmdb_log::refresh() { recover(*env_->begin(table_txn::mode::read)); }
 bool lmdb_log::walk(zxid_t from, const std::function<bool(const log_record&)>& f) {
   auto txn = env_->begin(table_txn::mode::read);
   recover(*txn);
-  auto c = txn->cursor(table_records);
-  bool any = c->at_or_after(static_cast<std::uint64_t>(from));
-  const bool found = any && static_cast<zxid_t>(c->key()) == from;
+  record_cursor c(*txn);
+  bool any = c.at_or_after(static_cast<std::uint64_t>(from));
+  const bool found = any && c.zxid() == from;
   if (!found && from != now_.state.base) return false;
   auto last = from;
-  for (bool first = found; any; any = c->next(), first = false) {
-    const auto zxid = static_cast<zxid_t>(c->key());
+  for (bool first = found; any; any = c.next(), first = false) {
+    const auto zxid = c.zxid();
     if (!first && !follows(last, zxid))
       rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
-    if (!f({zxid, shared_bytes::copy_of(verified_payload(*env_, zxid, c->value()))})) break;
+    if (!f({zxid, shared_bytes::copy_of(verified_payload(*env_, zxid, c.value()))})) break;
     last = zxid;
   }
   return true;
@@ -117,6 +118,7 @@ void lmdb_log::read_journal_mark(table_txn& txn) {
   if (v->size() == journal_mark_bytes) std::memcpy(&crc, v->data(), 4);
   if (v->size() != journal_mark_bytes || crc != crc32c(v->substr(4)))
     throw data_damage(env_->file().string() + ": the record of the journal position is corrupt");
+  std::memcpy(&journal_.start_page, v->data() + 4, 4);
   std::memcpy(&journal_.id, v->data() + 8, 8);
   std::memcpy(&journal_.covered, v->data() + 16, 8);
   std::memcpy(&journal_.size_bytes, v->data() + 24, 8);
@@ -168,6 +170,7 @@ void lmdb_log::write(std::span<const zab::persist_op> ops, const journal_mark& m
 }
 
 void lmdb_log::write_unguarded(std::span<const zab::persist_op> ops, const journal_mark& mark) {
+  if (flush_) throw std::logic_error("log: a write during a flush");
   if (ops.empty() && !trim_pending() && mark == journal_) return;
   auto bytes = bytes_of(ops);
   env_->ensure_room(bytes);
@@ -176,17 +179,8 @@ void lmdb_log::write_unguarded(std::span<const zab::persist_op> ops, const journ
     next = now_;
     try {
       auto txn = env_->begin(table_txn::mode::write);
-      if (trim_to_ > next.state.base) next.state.base = trim_to_, next.leftovers = true;
-      writer w(*txn, env_->file(), next);
-      for (auto& op : ops) std::visit(w, op);
-      if (next.leftovers && ops.empty())
-        w.trim_slice_of(trim_slice_max, trim_idle_bytes);
-      else if (next.leftovers)
-        w.trim_slice_of(std::min(trim_slice + 4 * w.appended(), std::max(trim_slice_max, 2 * w.appended())));
-      if (!(next.state.base == now_.state.base && next.install == now_.install &&
-            next.state.accepted_epoch == now_.state.accepted_epoch &&
-            next.state.current_epoch == now_.state.current_epoch))
-        w.store_epochs();
+      writer w(*txn, env_->file(), next, batches_rows_);
+      w.apply(ops, trim_to_);
       if (mark != journal_) w.store_journal_mark(mark);
       if (next.state.last < high_water_.value().last)
         high_water_.lower({next.state.last, now_.state.current_epoch, now_.state.accepted_epoch});
@@ -203,11 +197,39 @@ void lmdb_log::write_unguarded(std::span<const zab::persist_op> ops, const journ
   note_touched(*env_, *touched_, bytes);
 }
 
+std::shared_ptr<log_flush> lmdb_log::begin_flush(log_records records, const journal_mark& mark) {
+  return guarded_([&] {
+    std::vector<zab::persist_op> ops;
+    if (!records.empty()) ops.emplace_back(zab::append_records{std::move(records)});
+    const auto bytes = bytes_of(ops);
+    env_->ensure_room(bytes);
+    flush_ = std::make_shared<flush>(*this, std::move(ops), mark, bytes);
+    return flush_;
+  });
+}
+
+bool lmdb_log::flush_has_run() const { return flush_ && flush_->has_run(); }
+
+bool lmdb_log::end_flush() {
+  const auto ended = std::exchange(flush_, nullptr);
+  if (!ended) return false;
+  try {
+    auto committed = ended->close();
+    if (!committed) return false;
+    now_ = std::move(*committed);
+    journal_ = ended->mark();
+    return true;
+  } catch (const map_full&) {
+    env_->grow();
+    return false;
+  }
+}
+
 void lmdb_log::trim(zxid_t upto) {
   guarded_([&] {
     if (upto <= std::max(trim_to_, now_.state.base)) return;
     auto txn = env_->begin(table_txn::mode::read);
-    if (!txn->get(table_records, static_cast<std::uint64_t>(upto)))
+    if (!record_cursor(*txn).at(upto))
       throw std::logic_error("log: trim up to " + zxid_text(upto) + ", which is not in it; last is " +
                              zxid_text(now_.state.last));
     trim_to_ = upto;
@@ -218,15 +240,15 @@ zxid_t lmdb_log::last_but(std::size_t records, std::size_t bytes) const {
   zxid_t found = 0;
   {
     auto txn = env_->begin(table_txn::mode::read);
-    auto c = txn->cursor(table_records);
-    bool there = c->last();
+    record_cursor c(*txn);
+    bool there = c.at(now_.state.last);
     // Each start asks for this, and to count bytes is to read them from the disk.
-    if (there && bytes > env_->used_bytes()) there = skip_back(*c, std::exchange(records, 0));
+    if (there && bytes > env_->used_bytes()) there = skip_back(c, std::exchange(records, 0));
     for (; there && records > 0 && bytes > 0; --records) {
-      bytes -= std::min(bytes, c->value().size());
-      there = c->prev();
+      bytes -= std::min(bytes, c.value().size());
+      there = c.prev();
     }
-    if (there) found = static_cast<zxid_t>(c->key());
+    if (there) found = c.zxid();
   }
   env_->drop_resident();
   return found > state().base ? found : 0;
@@ -254,15 +276,15 @@ zab::zab_peer::found_records lmdb_log::find(std::span<const zxid_t> zxids, std::
   zab::zab_peer::found_records out;
   std::size_t bytes = 0;
   auto txn = env_->begin(table_txn::mode::read);
+  record_cursor c(*txn);
   for (auto zxid : zxids) {
-    auto value = txn->get(table_records, static_cast<std::uint64_t>(zxid));
-    if (!value || !flaw_of(zxid, *value).empty()) {
+    if (!c.at(zxid) || !flaw_of(zxid, c.value()).empty()) {
       out.missing.push_back(zxid);
       continue;
     }
-    if (bytes != 0 && bytes + value->size() > max_bytes) break;
-    bytes += value->size();
-    out.records.push_back({zxid, shared_bytes::copy_of(value->substr(record_header_bytes))});
+    if (bytes != 0 && bytes + c.value().size() > max_bytes) break;
+    bytes += c.value().size();
+    out.records.push_back({zxid, shared_bytes::copy_of(c.value().substr(record_header_bytes))});
   }
   return out;
 }
@@ -279,23 +301,23 @@ void lmdb_log::visit(zxid_t after,
                      const std::function<void(zxid_t, const std::optional<std::string_view>& payload)>& f) {
   {
     auto txn = env_->begin(table_txn::mode::read);
-    auto c = txn->cursor(table_records);
+    record_cursor c(*txn);
     auto last = after;
     std::size_t since_drop = 0;
-    for (bool any = c->at_or_after(static_cast<std::uint64_t>(after) + 1); any; any = c->next()) {
-      auto zxid = static_cast<zxid_t>(c->key());
+    for (bool any = c.at_or_after(static_cast<std::uint64_t>(after) + 1); any; any = c.next()) {
+      auto zxid = c.zxid();
       // Within an epoch a hole tells what was in it.
       const bool hole = epoch_of(zxid) == epoch_of(last) && zxid - last <= most_missing;
       if (!follows(last, zxid) && !hole)
         rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
       if (hole)
         for (auto missing = last + 1; missing < zxid; ++missing) f(missing, std::nullopt);
-      if (flaw_of(zxid, c->value()).empty())
-        f(zxid, c->value().substr(record_header_bytes));
+      if (flaw_of(zxid, c.value()).empty())
+        f(zxid, c.value().substr(record_header_bytes));
       else
         f(zxid, std::nullopt);
       last = zxid;
-      if ((since_drop += c->value().size()) > drop_resident_every) env_->drop_resident(), since_drop = 0;
+      if ((since_drop += c.value().size()) > drop_resident_every) env_->drop_resident(), since_drop = 0;
     }
     if (last < now_.state.last) rotten(*env_, now_.state.last, "is missing");
   }

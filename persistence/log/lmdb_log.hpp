@@ -1,10 +1,10 @@
 #pragma once
 /// The log in LMDB. DIR/log/data.mdb has two tables:
 ///
-///   records   zxid -> u32 crc32c of the rest, u32 payload length, u64 zxid, payload
+///   records   zxid -> one record, or a batch that ends with it (record_row.hpp)
 ///   epochs    0 -> u32 crc32c of the rest, u32 accepted epoch, u32 current epoch, u32 zero, i64 base, i64 install
 ///   marker
-///             1 -> u32 crc32c of the rest, u32 zero, u64 id, u64 covered, u64 size: the journal_mark, if there is one
+///             1 -> u32 crc32c of the rest, u32 start page, u64 id, u64 covered, u64 size: the journal_mark, if there is one
 ///
 /// and DIR/log/high-water stands beside it (high_water.hpp). Little-endian, as Cap'n Proto.
 ///
@@ -19,6 +19,7 @@
 #include "persistence/lmdb/lmdb_env.hpp"
 #include "persistence/log/high_water.hpp"
 #include "persistence/log/journal.hpp"
+#include "persistence/store/background_flush.hpp"
 #include "persistence/store/fail_stop.hpp"
 #include "persistence/store/log_store.hpp"
 
@@ -72,6 +73,15 @@ class lmdb_log : public log_store {
   void check_high_water(zxid_t last, const std::string& place) const;
   /// Records up to `last` are on disk elsewhere: raises the high-water mark.
   void acknowledged(zxid_t last);
+  /// From now on, records that are appended together share rows.
+  void batch_rows() { batches_rows_ = true; }
+  /// A write of these records and the mark, for another thread to run. Until end_flush(), the log must not be written, and
+  /// it does not show the records.
+  std::shared_ptr<log_flush> begin_flush(log_records, const journal_mark&);
+  bool is_flushing() const { return flush_ != nullptr; }
+  bool flush_has_run() const;
+  /// Waits for a flush that runs, and cancels one that has not started. True: it has committed.
+  bool end_flush();
 
  private:
   struct position {
@@ -82,6 +92,7 @@ class lmdb_log : public log_store {
   };
   class writer;
   class reading;
+  class flush;
 
   void recover(table_txn&);
   void read_journal_mark(table_txn&);
@@ -93,6 +104,8 @@ class lmdb_log : public log_store {
   position now_;
   journal_mark journal_;
   zxid_t trim_to_ = 0;
+  bool batches_rows_ = false;
+  std::shared_ptr<flush> flush_;
   /// Bytes written or read since the map's resident pages were given back.
   std::shared_ptr<std::atomic<std::size_t>> touched_ = std::make_shared<std::atomic<std::size_t>>(0);
   fail_stop guarded_;

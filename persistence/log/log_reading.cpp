@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <cstring>
 
-#include "base/crc32c.hpp"
-#include "persistence/log/log_transaction.hpp"
-
 namespace troupe::persistence {
 
 namespace {
@@ -37,19 +34,6 @@ void note_touched(table_store& env, std::atomic<std::size_t>& touched, std::size
   env.drop_resident();
 }
 
-std::string flaw_of(zxid_t zxid, std::string_view value) {
-  std::uint32_t crc = 0, length = 0;
-  zxid_t own = 0;
-  if (value.size() < record_header_bytes) return "is corrupt (too short)";
-  std::memcpy(&crc, value.data(), 4);
-  std::memcpy(&length, value.data() + 4, 4);
-  std::memcpy(&own, value.data() + 8, 8);
-  if (length != value.size() - record_header_bytes || crc != crc32c(value.substr(4)))
-    return "is corrupt (wrong checksum)";
-  if (own != zxid) return "is corrupt (it is the record of " + zxid_text(own) + ")";
-  return {};
-}
-
 std::string_view verified_payload(const table_store& env, zxid_t zxid, std::string_view value) {
   if (auto what = flaw_of(zxid, value); !what.empty()) rotten(env, zxid, what);
   return value.substr(record_header_bytes);
@@ -69,39 +53,40 @@ lmdb_log::reading::reading(lmdb_log& log, zxid_t after, std::size_t max_bytes, b
       max_bytes_(max_bytes),
       ends_here_(ends_here) {}
 
-zxid_t lmdb_log::reading::before(const table_cursor* place) const {
-  const auto other = txn_->cursor(table_records);
-  const bool found = place != nullptr ? other->at_or_after(place->key()) && other->prev() : other->last();
-  return found ? std::max(static_cast<zxid_t>(other->key()), base_) : base_;
+zxid_t lmdb_log::reading::before(const record_cursor* place) const {
+  record_cursor other(*txn_);
+  const bool found = place != nullptr ? other.at_or_after(place->key()) && other.prev() : other.last();
+  return found ? std::max(other.zxid(), base_) : base_;
 }
 
 zab::zab_peer::log_read_result lmdb_log::reading::finish() {
   zab::zab_peer::log_read_result out;
-  const auto cursor = txn_->cursor(table_records);
-  bool any = cursor->at_or_after(static_cast<std::uint64_t>(after_));
-  if (any && static_cast<zxid_t>(cursor->key()) == after_) {
+  record_cursor cursor(*txn_);
+  bool any = cursor.at_or_after(static_cast<std::uint64_t>(after_));
+  if (any && cursor.zxid() == after_) {
     out.position = after_;
-    any = cursor->next();
+    any = cursor.next();
   } else {
-    out.position = before(any ? cursor.get() : nullptr);
+    out.position = before(any ? &cursor : nullptr);
     if (after_ == last_ && out.position != last_) rotten(*env_, last_, "is missing");
   }
 
   mapped_records found;  // the values stay where they are while the transaction lives
   std::size_t bytes = 0;
   auto last = out.position;
-  for (; any && (found.empty() || bytes < max_bytes_); any = cursor->next()) {
-    const auto zxid = static_cast<zxid_t>(cursor->key());
+  // A flush may have committed records after `last_`. The journal serves those until the flush has ended.
+  for (; any && last != last_ && (found.empty() || bytes < max_bytes_); any = cursor.next()) {
+    const auto zxid = cursor.zxid();
     if (!follows(last, zxid))
       rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
-    const auto payload = verified_payload(*env_, zxid, cursor->value());
+    const auto payload = verified_payload(*env_, zxid, cursor.value());
     if (!found.empty() && bytes + payload.size() > max_bytes_) break;  // peers refuse a frame with two large ones
     found.emplace_back(zxid, payload);
     bytes += payload.size() + record_header_bytes;
     last = zxid;
   }
   if (!any && last != last_) rotten(*env_, last_, "is missing");
-  out.at_end = !any && ends_here_;
+  out.at_end = last == last_ && ends_here_;
   out.records = copied_together(found);
   note_touched(*env_, *touched_, bytes);
   return out;

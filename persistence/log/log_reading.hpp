@@ -2,6 +2,7 @@
 /// One read of the log in LMDB, within one transaction, and how a record is verified.
 
 #include "persistence/log/lmdb_log.hpp"
+#include "persistence/log/record_cursor.hpp"
 
 namespace troupe::persistence {
 
@@ -11,9 +12,7 @@ inline constexpr std::size_t drop_resident_every = std::size_t{8} << 20;
 /// Adds to `touched`, and gives the resident pages back if that is due.
 void note_touched(table_store&, std::atomic<std::size_t>& touched, std::size_t bytes);
 
-/// What is wrong with the stored record; empty: nothing.
-std::string flaw_of(zxid_t, std::string_view value);
-/// Throws data_damage if anything is.
+/// Throws data_damage if the stored record has a flaw.
 std::string_view verified_payload(const table_store&, zxid_t, std::string_view value);
 [[noreturn]] void rotten(const table_store&, zxid_t, const std::string& what);
 
@@ -25,7 +24,7 @@ class lmdb_log::reading final : public log_reading {
 
  private:
   /// The largest zxid before where the cursor stands; without one, the last.
-  zxid_t before(const table_cursor*) const;
+  zxid_t before(const record_cursor*) const;
 
   std::shared_ptr<table_store> env_;
   std::shared_ptr<std::atomic<std::size_t>> touched_;

@@ -2,28 +2,54 @@
 
 #include <algorithm>
 #include <cstring>
+#include <tuple>
 
 #include "base/crc32c.hpp"
 #include "persistence/log/members_row.hpp"
 
 namespace troupe::persistence {
 
-void lmdb_log::writer::store(char* to, const log_record& r) {
-  auto length = static_cast<std::uint32_t>(r.payload.size());
-  std::memcpy(to + 4, &length, 4);
-  std::memcpy(to + 8, &r.zxid, 8);
-  auto crc = crc32c(r.payload.view(), crc32c({to + 4, record_header_bytes - 4}));
-  std::memcpy(to, &crc, 4);
-  if (length) std::memcpy(to + record_header_bytes, r.payload.data(), length);
+void lmdb_log::writer::apply(std::span<const zab::persist_op> ops, zxid_t trim_to) {
+  const auto epochs_row = [this] {
+    return std::tuple(at_.state.accepted_epoch, at_.state.current_epoch, at_.state.base, at_.install);
+  };
+  const auto before = epochs_row();
+  if (trim_to > at_.state.base) {
+    at_.state.base = trim_to;
+    at_.leftovers = true;
+  }
+  for (const auto& op : ops) std::visit(*this, op);
+  if (at_.leftovers && ops.empty())
+    trim_slice_of(trim_slice_max, trim_idle_bytes);
+  else if (at_.leftovers)
+    trim_slice_of(std::min(trim_slice + 4 * appended_, std::max(trim_slice_max, 2 * appended_)));
+  if (epochs_row() != before) store_epochs();
+}
+
+void lmdb_log::writer::split_row_of(zxid_t zxid) {
+  const auto wanted = static_cast<std::uint64_t>(zxid);
+  const auto cursor = txn_.cursor(table_records);
+  if (!cursor->at_or_after(wanted)) return;
+  if (const record_row found(cursor->key(), cursor->value()); found.count() == 1 || found.first() > wanted) return;
+  const std::string value(cursor->value());
+  const record_row row(cursor->key(), value);
+  cursor->erase();
+  for (std::size_t index = 0; index < row.count(); ++index) {
+    const auto key = row.first() + index;
+    const auto record = row.record(key);
+    // A corrupt record stays corrupt. Its bytes are dropped, because a wrong length may cover the rest of the batch.
+    txn_.put(table_records, key, flaw_of(static_cast<zxid_t>(key), record).empty() ? record : "corrupt");
+  }
 }
 
 void lmdb_log::writer::operator()(const zab::mend_records& op) {
   for (auto& r : op.records) {
     if (r.zxid <= at_.state.base || r.zxid > at_.state.last)
       throw std::logic_error("log: " + zxid_text(r.zxid) + " mended, which is not in it");
-    store(
-        txn_.reserve(table_records, static_cast<std::uint64_t>(r.zxid), record_header_bytes + r.payload.size(), false),
-        r);
+    split_row_of(r.zxid);
+    const std::span one(&r, 1);
+    record_row::store(
+        one, txn_.reserve(table_records, static_cast<std::uint64_t>(r.zxid), record_row::bytes_of(one), false));
   }
 }
 
@@ -33,20 +59,25 @@ void lmdb_log::writer::operator()(const zab::keep_members& op) {
 }
 
 void lmdb_log::writer::operator()(const zab::append_records& op) {
+  const auto last_before = at_.state.last;
   for (auto& r : op.records) {
     if (!follows(at_.state.last, r.zxid))
       throw std::logic_error("log: " + zxid_text(r.zxid) + " appended after " + zxid_text(at_.state.last));
     if (r.payload.size() > UINT32_MAX)
       throw std::logic_error("log: payload of " + std::to_string(r.payload.size()) + " bytes");
-    auto size = record_header_bytes + r.payload.size();
-    auto p = txn_.reserve(table_records, static_cast<std::uint64_t>(r.zxid), size, true);
-    if (!p)
-      throw storage_error(file_.string() + ": has records after " + zxid_text(at_.state.last) +
-                          ", which should be the last record; the file is corrupt");
-    store(p, r);
     at_.state.last = r.zxid;
-    ++appended_;
   }
+  for (std::span<const log_record> rest(op.records); !rest.empty();) {
+    const auto batch = batches_rows_ ? record_row::first_batch(rest) : rest.first(1);
+    auto* row =
+        txn_.reserve(table_records, static_cast<std::uint64_t>(batch.back().zxid), record_row::bytes_of(batch), true);
+    if (!row)
+      throw storage_error(file_.string() + ": has records after " + zxid_text(last_before) +
+                          ", which should be the last record; the file is corrupt");
+    record_row::store(batch, row);
+    rest = rest.subspan(batch.size());
+  }
+  appended_ += op.records.size();
   if (!op.records.empty()) at_.install = 0;
 }
 
@@ -54,6 +85,7 @@ void lmdb_log::writer::operator()(const zab::truncate_after& op) {
   if (op.last < at_.state.base)
     throw std::logic_error("log: truncation to " + zxid_text(op.last) + ", below the base " +
                            zxid_text(at_.state.base));
+  split_row_of(op.last);
   auto c = txn_.cursor(table_records);
   bool any = c->last();
   while (any && static_cast<zxid_t>(c->key()) > op.last) {
@@ -88,9 +120,12 @@ void lmdb_log::writer::operator()(const zab::reset_log& op) {
 }
 
 void lmdb_log::writer::trim_slice_of(std::size_t records, std::size_t bytes) {
+  // No trimmed record may stay behind in a batch: a trim is also how corrupt records are removed.
+  split_row_of(at_.state.base);
   auto c = txn_.cursor(table_records);
   bool more = c->first() && static_cast<zxid_t>(c->key()) <= at_.state.base;
-  for (; more && records > 0 && bytes > 0; --records) {
+  while (more && records > 0 && bytes > 0) {
+    records -= std::min(records, record_row(c->key(), c->value()).count());
     bytes -= std::min(bytes, c->value().size());
     c->erase();
     more = c->first() && static_cast<zxid_t>(c->key()) <= at_.state.base;
@@ -111,6 +146,7 @@ void lmdb_log::writer::store_epochs() {
 
 void lmdb_log::writer::store_journal_mark(const journal_mark& m) {
   char out[journal_mark_bytes]{};
+  std::memcpy(out + 4, &m.start_page, 4);
   std::memcpy(out + 8, &m.id, 8);
   std::memcpy(out + 16, &m.covered, 8);
   std::memcpy(out + 24, &m.size_bytes, 8);

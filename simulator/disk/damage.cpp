@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "persistence/log/record_row.hpp"
 #include "simulator/disk/disk_state.hpp"
 
 namespace troupe::sim {
@@ -142,11 +143,16 @@ std::string disk::rot_record(zxid_t zxid) {
   auto found = d.content.tables.find("log");
   if (found == d.content.tables.end() || !found->second.exists() || found->second.writing) return {};
   const auto key = static_cast<std::uint64_t>(zxid);
-  auto row = found->second.table(0).find(key);
+  auto row = found->second.table(0).lower_bound(key);
   if (row == found->second.table(0).end()) return {};
   auto value = row->second;
-  auto what = spoil(d, rot_kind::flip_bit, d.below(value.size()), value);
-  found->second.corrupt(0, key, value);
+  const persistence::record_row records(row->first, value);
+  if (records.first() > key) return {};
+  const auto record = records.record(key);
+  if (record.empty()) return {};
+  const auto offset = static_cast<std::size_t>(record.data() - value.data());
+  auto what = spoil(d, rot_kind::flip_bit, offset + d.below(record.size()), value);
+  found->second.corrupt(0, row->first, value);
   d.count(name_of(rot_kind::flip_bit));
   d.durable = {};
   return "log/data.mdb, record " + std::to_string(zxid) + ", " + what;

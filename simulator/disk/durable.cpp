@@ -21,6 +21,18 @@ T number_at(std::string_view bytes, std::size_t at) {
   return out;
 }
 
+/// Empty if that block is not at `position`.
+std::string intact_block(const sim_file& file, std::size_t position, std::uint64_t id, std::uint64_t sequence) {
+  const auto head = file.durable(journal::header_bytes, position);
+  if (number_at<std::uint64_t>(head, 8) != id || number_at<std::uint64_t>(head, 16) != sequence) return {};
+  const auto size = journal::header_bytes + number_at<std::uint32_t>(head, 4);
+  auto block = file.durable(size, position);
+  if (block.size() < size ||
+      number_at<std::uint32_t>(block, 0) != persistence::crc32c(std::string_view(block).substr(4)))
+    return {};
+  return block;
+}
+
 }  // namespace
 
 std::optional<std::string_view> durable_image::find(zxid_t zxid) const {
@@ -28,15 +40,20 @@ std::optional<std::string_view> durable_image::find(zxid_t zxid) const {
   auto j = std::lower_bound(journal_.begin(), journal_.end(), zxid, [](auto& r, zxid_t z) { return r.zxid < z; });
   if (j != journal_.end() && j->zxid == zxid) return j->payload.view();
   if (!home_) return std::nullopt;
-  auto r = home_->find(static_cast<std::uint64_t>(zxid));
-  if (r == home_->end()) return std::nullopt;
-  return std::string_view(r->second).substr(std::min(persistence::record_header_bytes, r->second.size()));
+  const auto key = static_cast<std::uint64_t>(zxid);
+  const auto found = home_->lower_bound(key);
+  if (found == home_->end()) return std::nullopt;
+  const persistence::record_row row(found->first, found->second);
+  if (row.first() > key) return std::nullopt;
+  const auto record = row.record(key);
+  return record.substr(std::min(persistence::record_header_bytes, record.size()));
 }
 
 const durable_image& disk::durable() const {
   auto& out = state_->durable;
   auto& c = state_->content;
   std::uint64_t id = 0, covered = 0;
+  std::size_t start = 0;
   out.state_ = {}, out.checkpoint_ = 0, out.home_ = nullptr;
   if (auto t = c.tables.find("log"); t != c.tables.end() && t->second.exists()) {
     out.home_ = &t->second.committed(persistence::table_records);
@@ -46,8 +63,11 @@ const durable_image& disk::durable() const {
       out.state_.current_epoch = number_at<epoch_t>(e->second, 8);
       out.state_.base = number_at<zxid_t>(e->second, 16);
     }
-    if (auto m = small.find(persistence::key_journal); m != small.end())
-      id = number_at<std::uint64_t>(m->second, 8), covered = number_at<std::uint64_t>(m->second, 16);
+    if (auto m = small.find(persistence::key_journal); m != small.end()) {
+      start = number_at<std::uint32_t>(m->second, 4) * journal::alignment;
+      id = number_at<std::uint64_t>(m->second, 8);
+      covered = number_at<std::uint64_t>(m->second, 16);
+    }
     out.state_.last = out.state_.base;
     if (!out.home_->empty())
       out.state_.last = std::max(out.state_.base, static_cast<zxid_t>(out.home_->rbegin()->first));
@@ -57,21 +77,18 @@ const durable_image& disk::durable() const {
     if (auto e = checkpoint.find(0); e != checkpoint.end()) out.checkpoint_ = number_at<zxid_t>(e->second, 8);
   }
   if (out.id_ != id || out.covered_ != covered) {
-    out.id_ = id, out.covered_ = out.sequence_ = covered, out.position_ = 0;
+    out.id_ = id, out.covered_ = out.sequence_ = covered, out.position_ = start;
     out.journal_.clear();
   }
   if (auto f = c.files.find("journal"); id != 0 && f != c.files.end() && f->second.content.durable_name()) {
     auto& file = f->second.content;
     for (;;) {
-      auto head = file.durable(journal::header_bytes, out.position_);
-      auto length = number_at<std::uint32_t>(head, 4);
-      if (head.size() < journal::header_bytes || number_at<std::uint64_t>(head, 8) != id ||
-          number_at<std::uint64_t>(head, 16) != out.sequence_ + 1)
-        break;
-      auto block = file.durable(journal::header_bytes + length, out.position_);
-      if (block.size() < journal::header_bytes + length ||
-          number_at<std::uint32_t>(block, 0) != persistence::crc32c(std::string_view(block).substr(4)))
-        break;
+      auto block = intact_block(file, out.position_, id, out.sequence_ + 1);
+      if (block.empty()) {
+        block = intact_block(file, 0, id, out.sequence_ + 1);
+        if (block.empty()) break;
+        out.position_ = 0;
+      }
       for (auto at = journal::header_bytes; at < block.size();) {
         auto size = number_at<std::uint32_t>(block, at + 8);
         auto payload = std::string_view(block).substr(at + journal::record_header_bytes, size);

@@ -1,5 +1,6 @@
 // What a crash leaves of a log with a journal, and what of that is refused.
 #include <algorithm>
+#include <thread>
 
 #include "disk_faults.hpp"
 #include "fixture.hpp"
@@ -393,4 +394,129 @@ TEST_CASE("a reader beside the node gets the journal's blocks as far as it asks,
   std::ofstream(file, std::ios::binary) << bytes;
   CHECK(reader.read_upto(1).has_value());
   CHECK_FALSE(reader.read_upto(3).has_value());
+}
+
+// ---- Background flushes
+
+namespace {
+
+using flush_when = flushes_in_background::when;
+
+/// A journal of eight blocks, with a record in each.
+struct ring_fixture {
+  ring_fixture() {
+    establish(log, 1);
+    log.set_level(background_flush_level);
+  }
+  void append(int blocks) {
+    for (int i = 0; i < blocks; ++i) write(log, {records(1, counter(log) + 1, counter(log) + 1)});
+  }
+  std::shared_ptr<log_flush> begin_flush() {
+    auto flush = log.begin_flush(flush_when::pending);
+    REQUIRE(flush != nullptr);
+    return flush;
+  }
+
+  scratch dir;
+  journaled_log log{small_journal(dir.path, 8 * journal::alignment)};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ring_fixture, "with background flushes a write takes one sync, and a crash loses nothing") {
+  append(1);
+  for (int round = 0; round < 7; ++round) {
+    CAPTURE(round);
+    const auto flush = begin_flush();
+    reset_faults();
+    append(3);
+    CHECK(faults().syncs == 3);
+    CHECK(recovered(image(dir.path)) == counter(log));
+    flush->run();
+    CHECK(recovered(image(dir.path)) == counter(log));
+    CHECK(log.read(0, 1 << 20).records.size() == counter(log));
+    CHECK(log.last_but(counter(log) - 1, SIZE_MAX) == make_zxid(1, 1));
+    log.end_flush();
+  }
+}
+
+TEST_CASE_FIXTURE(ring_fixture, "a flush is due when half the journal is used") {
+  append(3);
+  CHECK(log.begin_flush(flush_when::due) == nullptr);
+  append(1);
+  CHECK(log.begin_flush(flush_when::due) != nullptr);
+}
+
+TEST_CASE_FIXTURE(ring_fixture, "a flush that does not start in time is cancelled before its blocks are overwritten") {
+  append(3);
+  begin_flush()->run();
+  append(2);
+  const auto late = begin_flush();
+  for (int i = 0; i < 9; ++i) {
+    append(1);
+    CHECK(recovered(image(dir.path)) == counter(log));
+  }
+  reset_faults();
+  late->run();
+  CHECK(faults().writes == 0);
+}
+
+TEST_CASE_FIXTURE(ring_fixture, "a failed flush stops the log") {
+  append(2);
+  const auto flush = begin_flush();
+  reset_faults();
+  faults().fail_sync = 0;
+  CHECK_THROWS_AS(flush->run(), storage_error);
+  reset_faults();
+  CHECK_THROWS_AS(append(1), storage_error);
+  CHECK(recovered(image(dir.path)) == 2);
+}
+
+TEST_CASE_FIXTURE(ring_fixture, "a corrupt block at the end of the ring is recognized by the blocks at its start") {
+  append(6);
+  begin_flush()->run();
+  append(4);
+  image left(dir.path);
+  left.journal[7 * journal::alignment + 50] ^= 1;
+  CHECK(has(refused(left), "at byte 0, is intact"));
+}
+
+TEST_CASE_FIXTURE(ring_fixture, "blocks after a lost truncation are not appended to the records that it removed") {
+  append(3);
+  begin_flush()->run();
+  append(2);
+  const image before(dir.path);
+  write(log, {zab::truncate_after{make_zxid(1, 4)}});
+  write(log, {records(2, 1, 1)});
+  image left(dir.path);
+  left.data = before.data;
+  CHECK(has(refused(left), "is intact"));
+}
+
+TEST_CASE_FIXTURE(ring_fixture, "the log is written, read and trimmed while another thread flushes it") {
+  for (int round = 0; round < 40; ++round) {
+    append(2);
+    if (!log.trim_pending()) append(1);  // the journal was full, so that all went to LMDB
+    const auto before = log.state().last;
+    const std::jthread flusher([flush = begin_flush()] { flush->run(); });
+    append(round % 9);
+    if (round % 4 == 3) log.trim(before - 3);
+    const auto state = log.state();
+    CHECK(static_cast<zxid_t>(log.read(state.base, 1 << 20).records.size()) == counter(log) - counter_of(state.base));
+    log.end_flush();
+  }
+}
+
+TEST_CASE("below the feature level of background flushes, the log keeps the format of earlier releases") {
+  scratch dir;
+  {
+    journaled_log log(small_journal(dir.path));
+    establish(log, 1);
+    log.set_level(background_flush_level - 1);
+    write(log, {records(1, 1, 3)});
+    CHECK(log.begin_flush(flush_when::pending) == nullptr);
+  }
+  lmdb_env env(dir.path, 1 << 20, {"records", "epochs"});
+  const auto txn = env.begin(table_txn::mode::read);
+  for (std::uint32_t i = 1; i <= 3; ++i) CHECK(txn->get(0, static_cast<std::uint64_t>(make_zxid(1, i))).has_value());
 }

@@ -144,6 +144,7 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "truncation failed",
                                 "slow frame",
                                 "slow sync",
+                                "write during a flush",
                                 "session expired",
                                 "session re-attached",
                                 "watch event",

@@ -1,6 +1,7 @@
 #include "torture.hpp"
 
 #include "fixture.hpp"
+#include "persistence/store/background_flush.hpp"
 
 namespace troupe::sim {
 
@@ -10,7 +11,7 @@ class tortured_node {
  public:
   explicit tortured_node(std::uint64_t seed) : x_(seed), choice_(~seed) {
     settings_ = small_storage(1);
-    settings_.journal_bytes = 4096 * (1 + below(6));
+    settings_.journal_bytes = 4096 * (1 + below(8));
     settings_.flush_bytes = 2000 + below(20000);
     start(now_);
   }
@@ -87,7 +88,10 @@ class tortured_node {
     auto step = choose();
     step(next.log, next.state);
     try {
-      auto text = refusal([&] { step(*s_.log, *s_.state); });
+      auto text = refusal([&] {
+        advance_flush();
+        step(*s_.log, *s_.state);
+      });
       if (text.empty()) {
         now_ = std::move(next);
         ++report_.writes;
@@ -102,6 +106,16 @@ class tortured_node {
     }
     x_.d.limit(UINT64_MAX);
     start(next);
+  }
+
+  // What the log flusher and the log writer do between two steps. The model does not change by it.
+  void advance_flush() {
+    using background = persistence::flushes_in_background;
+    auto& log = dynamic_cast<background&>(*s_.log);
+    if (below(5) == 0) log.set_level(persistence::background_flush_level);
+    if (flush_ && below(2) == 0) std::exchange(flush_, nullptr)->run();
+    if (below(6) == 0) log.end_flush();
+    if (!flush_) flush_ = log.begin_flush(below(2) == 0 ? background::when::due : background::when::pending);
   }
 
   void check_durable() {
@@ -192,6 +206,7 @@ class tortured_node {
   std::mt19937_64 choice_;
   persistence::storage_settings settings_;
   persistence::storage s_;
+  std::shared_ptr<persistence::log_flush> flush_;
   model now_;
   torture_report report_;
 };
