@@ -1,5 +1,5 @@
 #pragma once
-/// The log writer: owns the log environment, alone, on a thread of its own.
+/// The log writer: owns the transaction log, on a thread of its own.
 ///
 /// Takes   msg::persist, msg::log_read, msg::find_records, msg::reached, msg::commit_point (broadcast);
 ///         msg::read_past_records (commit, feed);

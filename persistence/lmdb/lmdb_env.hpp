@@ -6,8 +6,8 @@
 /// Never MDB_WRITEMAP (a full disk becomes SIGBUS), MDB_NOSYNC, MDB_NOMETASYNC or MDB_MAPASYNC. The map is read-only,
 /// so a stray pointer of ours cannot write to the file.
 ///
-/// One thread uses an environment, with one write transaction at a time. It may hand read transactions to other threads:
-/// resizing and reopening wait until all have ended. Another process is kept out by DIR/lock.
+/// One thread owns an environment. Others may finish its read transactions, for which resizing and reopening wait, or run
+/// the one write transaction, during which the owner must do neither. Another process is kept out by DIR/lock.
 
 #include <lmdb.h>
 

@@ -14,7 +14,7 @@
 /// it. Sequences grow by one for each block, and for each write that goes past the journal, and never start again.
 ///
 /// LMDB holds a journal_mark, written in the transaction that commits the journal's records: blocks up to `covered` are
-/// history, and the next block is at `start_page`. That is 0 if no block was written during the commit. Otherwise the file is a
+/// history, and the next block is at `start_page`. That is 0 unless the commit ran in the background. Then the file is a
 /// ring: a block that does not fit before the end goes to byte 0, and no block is overwritten before a mark on disk covers it.
 /// What is written to LMDB directly takes a sequence of its own, which is covered by that transaction. So what a crash leaves:
 ///

@@ -80,7 +80,7 @@ void lmdb_log::recover(table_txn& txn) {
     if (!kept) throw data_damage(env_->file().string() + ": the membership record is corrupt");
     now_.state.members = std::move(*kept);
   }
-  record_cursor c(txn);
+  record_cursor c(txn, now_.state.base);
   now_.state.last = now_.state.base;
   if (c.last()) {
     if (c.key() > INT64_MAX) rotten(*env_, c.zxid(), "is corrupt (its epoch is out of range)");
@@ -96,7 +96,7 @@ void lmdb_log::refresh() { recover(*env_->begin(table_txn::mode::read)); }
 bool lmdb_log::walk(zxid_t from, const std::function<bool(const log_record&)>& f) {
   auto txn = env_->begin(table_txn::mode::read);
   recover(*txn);
-  record_cursor c(*txn);
+  record_cursor c(*txn, state().base);
   bool any = c.at_or_after(static_cast<std::uint64_t>(from));
   const bool found = any && c.zxid() == from;
   if (!found && from != now_.state.base) return false;
@@ -229,7 +229,7 @@ void lmdb_log::trim(zxid_t upto) {
   guarded_([&] {
     if (upto <= std::max(trim_to_, now_.state.base)) return;
     auto txn = env_->begin(table_txn::mode::read);
-    if (!record_cursor(*txn).at(upto))
+    if (!record_cursor(*txn, state().base).at(upto))
       throw std::logic_error("log: trim up to " + zxid_text(upto) + ", which is not in it; last is " +
                              zxid_text(now_.state.last));
     trim_to_ = upto;
@@ -240,7 +240,7 @@ zxid_t lmdb_log::last_but(std::size_t records, std::size_t bytes) const {
   zxid_t found = 0;
   {
     auto txn = env_->begin(table_txn::mode::read);
-    record_cursor c(*txn);
+    record_cursor c(*txn, state().base);
     bool there = c.at(now_.state.last);
     // Each start asks for this, and to count bytes is to read them from the disk.
     if (there && bytes > env_->used_bytes()) there = skip_back(c, std::exchange(records, 0));
@@ -276,7 +276,7 @@ zab::zab_peer::found_records lmdb_log::find(std::span<const zxid_t> zxids, std::
   zab::zab_peer::found_records out;
   std::size_t bytes = 0;
   auto txn = env_->begin(table_txn::mode::read);
-  record_cursor c(*txn);
+  record_cursor c(*txn, state().base);
   for (auto zxid : zxids) {
     if (!c.at(zxid) || !flaw_of(zxid, c.value()).empty()) {
       out.missing.push_back(zxid);
@@ -301,7 +301,7 @@ void lmdb_log::visit(zxid_t after,
                      const std::function<void(zxid_t, const std::optional<std::string_view>& payload)>& f) {
   {
     auto txn = env_->begin(table_txn::mode::read);
-    record_cursor c(*txn);
+    record_cursor c(*txn, state().base);
     auto last = after;
     std::size_t since_drop = 0;
     for (bool any = c.at_or_after(static_cast<std::uint64_t>(after) + 1); any; any = c.next()) {

@@ -54,14 +54,14 @@ lmdb_log::reading::reading(lmdb_log& log, zxid_t after, std::size_t max_bytes, b
       ends_here_(ends_here) {}
 
 zxid_t lmdb_log::reading::before(const record_cursor* place) const {
-  record_cursor other(*txn_);
+  record_cursor other(*txn_, base_);
   const bool found = place != nullptr ? other.at_or_after(place->key()) && other.prev() : other.last();
   return found ? std::max(other.zxid(), base_) : base_;
 }
 
 zab::zab_peer::log_read_result lmdb_log::reading::finish() {
   zab::zab_peer::log_read_result out;
-  record_cursor cursor(*txn_);
+  record_cursor cursor(*txn_, base_);
   bool any = cursor.at_or_after(static_cast<std::uint64_t>(after_));
   if (any && cursor.zxid() == after_) {
     out.position = after_;

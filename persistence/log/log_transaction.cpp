@@ -27,19 +27,18 @@ void lmdb_log::writer::apply(std::span<const zab::persist_op> ops, zxid_t trim_t
 }
 
 void lmdb_log::writer::split_row_of(zxid_t zxid) {
-  const auto wanted = static_cast<std::uint64_t>(zxid);
-  const auto cursor = txn_.cursor(table_records);
-  if (!cursor->at_or_after(wanted)) return;
-  if (const record_row found(cursor->key(), cursor->value()); found.count() == 1 || found.first() > wanted) return;
-  const std::string value(cursor->value());
-  const record_row row(cursor->key(), value);
-  cursor->erase();
+  record_cursor cursor(txn_, at_.state.base);
+  if (!cursor.at(zxid) || cursor.row().count() == 1) return;
+  const auto& row = cursor.row();
+  std::vector<std::pair<std::uint64_t, std::string>> singles;
   for (std::size_t index = 0; index < row.count(); ++index) {
     const auto key = row.first() + index;
     const auto record = row.record(key);
     // A corrupt record stays corrupt. Its bytes are dropped, because a wrong length may cover the rest of the batch.
-    txn_.put(table_records, key, flaw_of(static_cast<zxid_t>(key), record).empty() ? record : "corrupt");
+    singles.emplace_back(key, flaw_of(static_cast<zxid_t>(key), record).empty() ? record : "corrupt");
   }
+  txn_.erase(table_records, row.last());
+  for (const auto& [key, value] : singles) txn_.put(table_records, key, value);
 }
 
 void lmdb_log::writer::operator()(const zab::mend_records& op) {

@@ -14,7 +14,8 @@ inline constexpr std::size_t table_records = 0;
 /// Each move returns whether the cursor is on a record.
 class record_cursor {
  public:
-  explicit record_cursor(table_txn& txn) : rows_(txn.cursor(table_records)) {}
+  /// `base`: the log begins after it.
+  record_cursor(table_txn& txn, zxid_t base) : txn_(txn), base_(base), rows_(txn.cursor(table_records)) {}
 
   bool first() { return enter_row(rows_->first(), 0); }
   bool last() { return enter_row(rows_->last(), UINT64_MAX); }
@@ -31,6 +32,7 @@ class record_cursor {
     return true;
   }
 
+  const record_row& row() const { return row_; }
   std::uint64_t key() const { return key_; }
   zxid_t zxid() const { return static_cast<zxid_t>(key_); }
   /// The stored record, unverified. Valid as long as what table_txn::get returns.
@@ -40,10 +42,18 @@ class record_cursor {
   bool enter_row(bool found, std::uint64_t nearest_to) {
     if (!found) return false;
     row_ = {rows_->key(), rows_->value()};
+    if (!row_.knows_count()) row_.follow(key_before_row());
     key_ = std::clamp(nearest_to, row_.first(), row_.last());
     return true;
   }
 
+  std::uint64_t key_before_row() const {
+    const auto other = txn_.cursor(table_records);
+    return other->at_or_after(row_.last()) && other->prev() ? other->key() : static_cast<std::uint64_t>(base_);
+  }
+
+  table_txn& txn_;
+  zxid_t base_;
   std::unique_ptr<table_cursor> rows_;
   record_row row_;
   std::uint64_t key_ = 0;

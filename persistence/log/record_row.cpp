@@ -1,5 +1,6 @@
 #include "persistence/log/record_row.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 
@@ -35,19 +36,11 @@ std::string_view record_at_offset(std::string_view value, std::size_t offset) {
   return value.substr(offset, record_header_bytes + number_at<std::uint32_t>(value, offset + 4));
 }
 
-std::size_t count_records(std::uint64_t key, std::string_view value) {
-  const auto is_possible = [&](std::uint64_t count) {
-    return count >= 2 && count <= counter_of(static_cast<zxid_t>(key)) &&
-           count * (record_header_bytes + row_offset_bytes) + row_trailer_bytes <= value.size();
-  };
-  // A payload may end like a batch, so the length decides first.
-  if (!is_possible(2) || record_header_bytes + number_at<std::uint32_t>(value, 4) == value.size()) return 1;
-  const auto count = number_at<std::uint32_t>(value, value.size() - row_trailer_bytes);
-  if (is_possible(count) && number_at<std::uint32_t>(value, value.size() - 4) == seal_of_count(key, count))
-    return count;
-  const auto first = number_at<std::uint64_t>(value, 8);
-  const bool first_is_intact = flaw_of(static_cast<zxid_t>(first), record_at_offset(value, 0)).empty();
-  return first_is_intact && is_possible(key - first + 1) ? key - first + 1 : 1;
+/// How many records a row of this size and key can have.
+std::size_t max_count_of(std::uint64_t key, std::size_t bytes) {
+  if (bytes < row_trailer_bytes || bytes > record_row::max_batch_bytes) return 1;
+  const auto fitting = (bytes - row_trailer_bytes) / (record_header_bytes + row_offset_bytes);
+  return std::max<std::size_t>(1, std::min<std::size_t>(fitting, counter_of(static_cast<zxid_t>(key))));
 }
 
 }  // namespace
@@ -94,8 +87,21 @@ void record_row::store(std::span<const log_record> batch, char* to) {
   std::memcpy(end, trailer.data(), row_trailer_bytes);
 }
 
-record_row::record_row(std::uint64_t key, std::string_view value)
-    : key_(key), value_(value), count_(count_records(key, value)) {}
+record_row::record_row(std::uint64_t key, std::string_view value) : key_(key), value_(value) {
+  const auto max_count = max_count_of(key, value.size());
+  if (max_count == 1) return;
+  const bool looks_single = record_header_bytes + number_at<std::uint32_t>(value, 4) == value.size() &&
+                            number_at<std::uint64_t>(value, 8) == key;
+  if (looks_single) return;  // before the trailer, which a payload can imitate
+  const auto count = number_at<std::uint32_t>(value, value.size() - row_trailer_bytes);
+  knows_count_ = count >= 2 && count <= max_count &&
+                 number_at<std::uint32_t>(value, value.size() - 4) == seal_of_count(key, count);
+  if (knows_count_) count_ = count;
+}
+
+void record_row::follow(std::uint64_t previous) {
+  if (previous < key_) count_ = std::min<std::size_t>(key_ - previous, max_count_of(key_, value_.size()));
+}
 
 std::string_view record_row::record(std::uint64_t zxid) const {
   if (count_ == 1) return value_;

@@ -5,8 +5,8 @@
 ///   record   u32 crc32c of the rest, u32 payload length, u64 zxid, payload
 ///   batch    two or more records, a u16 offset for each, u32 count, u32 crc32c of key and count
 ///
-/// Each record has its own checksum and offset, and the count also follows from the first record. So a wrong byte corrupts at
-/// most one record, and nodes can still repair each other if each has lost another record of a batch.
+/// Each record has its own checksum and offset, and the count also follows from the previous row. So a wrong byte in a value
+/// corrupts at most one record, and nodes can still repair each other if each has lost another record of a batch.
 
 #include <span>
 #include <string>
@@ -33,8 +33,12 @@ class record_row {
   static void store(std::span<const log_record> batch, char* to);
 
   record_row() = default;
-  /// A value that cannot be recognized as a batch counts as one record.
   record_row(std::uint64_t key, std::string_view value);
+
+  /// False: the value is corrupt, and does not say how many records it has. It counts as one until follow() is called.
+  bool knows_count() const { return knows_count_; }
+  /// Takes the count from the zxid before this row, since a log has no gaps.
+  void follow(std::uint64_t previous);
 
   std::size_t count() const { return count_; }
   std::uint64_t first() const { return key_ - (count_ - 1); }
@@ -46,6 +50,7 @@ class record_row {
   std::uint64_t key_ = 0;
   std::string_view value_;
   std::size_t count_ = 1;
+  bool knows_count_ = true;
 };
 
 }  // namespace troupe::persistence

@@ -2,7 +2,7 @@
 /// What is needed of LMDB: tables of a u64 -> bytes, in the order of the keys, changed by transactions. lmdb_env.hpp is
 /// LMDB itself; the simulator has tables of its own, so that the log and the checkpoint run there as they are.
 ///
-/// One thread uses a store, with one write transaction at a time; read transactions beside it see what was committed
+/// A store has one write transaction at a time; read transactions beside it see what was committed
 /// when they began. Every failure throws storage_error with the file, the operation, the reason and what to do.
 
 #include <cstdint>

@@ -24,6 +24,12 @@ struct batched_log {
     const auto file = dir.path / "data.mdb";
     overwrite(file, slurp(file).find(payload_of(zxid, 0)), "?");
   }
+  /// Zeroes the batch that begins with this record.
+  void lose_batch(zxid_t first) const {
+    const auto file = dir.path / "data.mdb";
+    overwrite(file, slurp(file).find(payload_of(first, 0)) - record_header_bytes,
+              std::string(record_row::max_batch_bytes, '\0'));
+  }
 
   scratch dir;
   lmdb_log log{small_log(dir.path)};
@@ -43,13 +49,14 @@ TEST_CASE("a batch ends at the size of a page and at the end of an epoch") {
 }
 
 TEST_CASE("a wrong bit anywhere in a batch corrupts at most one record") {
-  const auto batch = records(1, 5, 8, 30).records;
+  const auto batch = records(1, 5, 8, 64).records;  // one bit makes the first length cover the whole row
   const auto intact = stored_row(batch);
   for (std::size_t bit = 0; bit < 8 * intact.size(); ++bit) {
     CAPTURE(bit);
     auto value = intact;
     value[bit / 8] = static_cast<char>(value[bit / 8] ^ 1 << bit % 8);
-    const record_row row(static_cast<std::uint64_t>(batch.back().zxid), value);
+    record_row row(static_cast<std::uint64_t>(batch.back().zxid), value);
+    if (!row.knows_count()) row.follow(static_cast<std::uint64_t>(make_zxid(1, 4)));
     REQUIRE(row.count() == batch.size());
     int corrupt = 0;
     for (const auto& record : batch) {
@@ -91,4 +98,26 @@ TEST_CASE_FIXTURE(batched_log, "corrupt records of a batch are found and repaire
   CHECK(log.damaged(0) == std::vector{lost[1]});
   write(log, {zab::mend_records{records(1, 42, 42).records}});
   CHECK(log.read(0, 1 << 20).records.size() == 100);
+}
+
+TEST_CASE_FIXTURE(batched_log, "the records of a lost batch keep their place in the log") {
+  const auto appended = records(2, 1, 100);
+  write(log, {appended});
+  lose_batch(make_zxid(2, 1));
+  const auto lost = record_row::first_batch(appended.records);
+  REQUIRE(log.damaged(0).size() == lost.size());
+  SUBCASE("for a truncation") {
+    write(log, {zab::truncate_after{make_zxid(2, 20)}});
+    CHECK(log.state().last == make_zxid(2, 20));
+    CHECK(log.damaged(0).size() == 20);
+  }
+  SUBCASE("for a trim") {
+    log.trim(make_zxid(2, 20));
+    write(log, {});
+    CHECK(log.damaged(make_zxid(2, 20)).size() == lost.size() - 20);
+  }
+  SUBCASE("for a repair") {
+    write(log, {zab::mend_records{{lost.begin(), lost.end()}}});
+    CHECK(log.read(0, 1 << 20).records.size() == 200);
+  }
 }
