@@ -147,9 +147,9 @@ void mark_level(const std::filesystem::path& directory, level_t level, medium& o
   auto file = directory / "identity";
   auto identity = slot_file::peek(file, on);
   if (!identity || identity->size() < 3) throw storage_error(file.string() + ": missing or corrupt while in use");
+  slot_file both(file, on);  // opening syncs a mark that a killed process left in the page cache
   if (level_of(*identity) >= level) return;
   (*identity)[0] = static_cast<char>(level);
-  slot_file both(file, on);
   both.write(*identity, true);
   both.write(*identity, true);
 }
