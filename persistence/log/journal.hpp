@@ -65,6 +65,9 @@ class journal {
   /// The same up to the block that has `last`, without a look at the rest of the file. Nothing if the blocks end before it:
   /// only `recover` can tell why.
   std::optional<log_records> read_upto(zxid_t last) const;
+  /// The two steps of `recover`, for a reader that wants the records before a corrupt block too.
+  log_records read_to_end();
+  void require_intact_end() const;
   /// Where the first block that is not whole would stand: for messages.
   std::string place() const;
 
@@ -112,8 +115,6 @@ class journal {
   bool fits_at_position(std::size_t bytes) const { return position_ + bytes <= (has_wrapped() ? start_ : size_); }
   /// The next block is at the start of the file.
   void wrap();
-  log_records read_to_end();
-  void require_intact_end() const;
   /// Looks at one piece of the file.
   void refuse_later_blocks(std::size_t from) const;
   void take_records(std::string_view from, log_records& to) const;

@@ -93,11 +93,12 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
     attempt([&] {
       if (from.log->journal().id == 0) return;
       journal newest(directory / "log" / "journal", from.log->journal(), read_only_medium());
-      for (auto& r : newest.recover()) {
+      for (auto& r : newest.read_to_end()) {
         if (!follows(about.last, r.zxid)) throw data_damage(newest.place() + ": does not match the transaction log");
         about.last = r.zxid;
         from.journal.push_back(std::move(r));
       }
+      newest.require_intact_end();
     });
     attempt([&] { from.log->check_high_water(about.last, (directory / "log").string()); });
     attempt([&] {

@@ -2,6 +2,7 @@
 
 #include "fixture.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/repair/survivors.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;
@@ -161,4 +162,17 @@ TEST_CASE("a node that is alone refuses damaged data, and leaves them as they ar
   CHECK(!refusal([&] { open_storage(s); }).empty());
   CHECK(slurp(s.directory / "log" / "data.mdb") == before);
   CHECK(!fs::exists(s.directory / "damaged"));
+}
+
+TEST_CASE("recovery keeps the transactions before a corrupt block of the journal") {
+  scratch running;
+  scratch crashed;
+  const auto node = open_storage(small_directory(running.path));
+  establish(*node.log, 1);
+  for (std::uint32_t i = 1; i <= 5; ++i) write(*node.log, {records(1, i, i)});
+  fs::copy(running.path, crashed.path, fs::copy_options::recursive);
+  overwrite(crashed.path / "log" / "journal", 3 * journal::alignment + 50, "?");
+  const survivors found({crashed.path});
+  CHECK(found.newest().last == make_zxid(1, 3));
+  CHECK(has(found.newest().trouble.at(0), "is corrupt"));
 }
