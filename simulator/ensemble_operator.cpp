@@ -151,7 +151,10 @@ bool ensemble_operator::place(const zab::member& member, const zab::membership& 
   if (n.host == member.address.host && (!n.up || world_.now_ms() < correct_files_ms_)) return false;
   if (nodes_.is_stray(member.id)) nodes_.wipe(member.id);
   auto listed = members.members;
-  std::erase_if(listed, [](const auto& m) { return m.leaving; });
+  // A member that leaves is needed until the change ends, and its own file must list it.
+  std::erase_if(listed, [&](const auto& m) { return m.leaving && m.id != member.id; });
+  for (auto& m : listed) m.leaving = false;
+  std::ranges::sort(listed, {}, &zab::member::id);
   if (n.host == member.address.host && n.file.members == listed) return true;
   stop(member.id);
   n.host = member.address.host;
