@@ -23,7 +23,7 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/support"))  # other folders import this file by a symbolic link
 
 import ports  # noqa: E402
-from processes import PATIENCE_S, alive, end_processes_of, processes_of, start_guard, wait_until  # noqa: E402
+from processes import PATIENCE_S, alive, end_processes_of, kill_and_wait, processes_of, start_guard, wait_until  # noqa: E402
 
 free_ports = ports.claim
 is_free = ports.is_free
@@ -244,7 +244,7 @@ class Ensemble(Nodes, External):
 
     def kill(self, node):
         """kill -9, and back when the process is gone."""
-        self.signal(node, signal.SIGKILL)
+        kill_and_wait(self.pid(node))
         wait_until(lambda: not self.runs(node), "node %d is dead" % node)
 
     def restart(self, node):

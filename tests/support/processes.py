@@ -6,6 +6,7 @@ every process whose command line names a file in that directory.
 
 import glob
 import os
+import select
 import shutil
 import signal
 import subprocess
@@ -51,6 +52,18 @@ def alive(pid):
             return f.read().rsplit(")", 1)[1].split()[0] not in "ZX"
     except OSError:
         return False
+
+
+def kill_and_wait(pid):
+    """A killed process looks dead once its first thread is, but a thread that is in a sync keeps its locks and ports."""
+    process = os.pidfd_open(pid)
+    try:
+        signal.pidfd_send_signal(process, signal.SIGKILL)
+        ended = select.poll()
+        ended.register(process, select.POLLIN)
+        assert ended.poll(PATIENCE_S * 1000), "process %d does not end" % pid
+    finally:
+        os.close(process)
 
 
 def end_processes_of(directory):
