@@ -6,7 +6,6 @@ every process whose command line names a file in that directory.
 
 import glob
 import os
-import select
 import shutil
 import signal
 import subprocess
@@ -56,14 +55,9 @@ def alive(pid):
 
 def kill_and_wait(pid):
     """A killed process looks dead once its first thread is, but a thread that is in a sync keeps its locks and ports."""
-    process = os.pidfd_open(pid)
-    try:
-        signal.pidfd_send_signal(process, signal.SIGKILL)
-        ended = select.poll()
-        ended.register(process, select.POLLIN)
-        assert ended.poll(PATIENCE_S * 1000), "process %d does not end" % pid
-    finally:
-        os.close(process)
+    assert pid > 0, "the process does not run"
+    os.kill(pid, signal.SIGKILL)
+    wait_until(lambda: not alive(pid) and len(glob.glob("/proc/%d/task/*" % pid)) <= 1, "all threads of %d have ended" % pid)
 
 
 def end_processes_of(directory):
