@@ -27,6 +27,7 @@ struct four_letter_word {
   std::string (*print)(const word_input&);
   std::optional<query> needs{};         ///< what the actors are asked first
   bool also_lists_connections = false;  ///< query::connections follows `needs`
+  /// Such a word is printed on a worker thread, without the node's statistics (actors/gateway/report_printer.hpp).
   bool shows_paths = false;
   bool works_without_leader = false;
   bool sets_trace_mask = false;  ///< the word is followed by the mask

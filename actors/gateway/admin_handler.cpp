@@ -1,9 +1,9 @@
 #include "actors/gateway/admin_handler.hpp"
 
-#include <caf/actor_cast.hpp>
 #include <caf/event_based_actor.hpp>
-#include <caf/send.hpp>
 #include <utility>
+
+#include "actors/gateway/report_printer.hpp"
 
 namespace troupe::gateway {
 
@@ -20,17 +20,6 @@ admin::connection_report report_connection(const connection& conn, const options
           .unsent_bytes = conn.unsent(),
           .stats = conn.stats,
           .throttled = conn.throttled};
-}
-
-/// Sorting and printing a million paths takes a second, which the I/O thread does not have. The report returns to the gateway.
-void print_on_worker(const port_context& port, boxed<msg::report> report) {
-  port.self.system().spawn([report = std::move(report), gateway = caf::actor_cast<caf::actor>(&port.self),
-                            settings = port.opts.admin, stats = &port.stats, now_ms = port.loop.now_ms()] {
-    const admin::node_view node{settings, *stats, now_ms};
-    report->printed = report->word->print({node, report->data});
-    report->data = {};
-    caf::anon_send(gateway, report);
-  });
 }
 
 }  // namespace
@@ -95,7 +84,10 @@ void admin_handler::finish(boxed<msg::report> report) {
   auto* conn = connections_.find(report->asked_by);
   if (!conn || conn->state > connection::phase::asked) return;  // the client did not wait
   if (report->printed) return send_and_close(*conn, std::move(*report->printed));
-  if (report->word->shows_paths) return print_on_worker(port_, std::move(report));
+  if (report->word->shows_paths) {
+    const auto printer = port_.self.system().spawn<report_printer>(port_.opts.admin, port_.loop.now_ms());
+    return port_.self.send(printer, std::move(report));
+  }
   print_and_close(*conn, *report->word, report->data);
 }
 
