@@ -13,12 +13,19 @@ disk_faults& faults() {
   return f;
 }
 
+void reset_faults() {
+  faults().syncs = 0;
+  faults().writes = 0;
+  faults().fail_sync = -1;
+  faults().fail_write = -1;
+}
+
 namespace {
-bool fails(std::int64_t& countdown) { return countdown >= 0 && countdown-- == 0; }
+bool fails(std::atomic<std::int64_t>& countdown) { return countdown >= 0 && countdown-- == 0; }
 bool write_fails() {
   ++faults().writes;
   if (!fails(faults().fail_write)) return false;
-  errno = faults().error;
+  errno = EIO;
   return true;
 }
 }  // namespace
@@ -31,7 +38,10 @@ extern "C" {
 
 int fdatasync(int fd) {
   ++faults().syncs;
-  if (fails(faults().fail_sync)) return errno = faults().error, -1;
+  if (fails(faults().fail_sync)) {
+    errno = EIO;
+    return -1;
+  }
   return static_cast<int>(syscall(SYS_fdatasync, fd));
 }
 
