@@ -22,6 +22,7 @@
 #include "cluster/watch/past_records.hpp"
 #include "cluster/zab/effects.hpp"
 #include "cluster/zab/zab_peer.hpp"
+#include "persistence/store/background_flush.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe {
@@ -195,6 +196,12 @@ struct read_over {};  ///< back: it is free for the next
 struct log_scrubbed {
   zxid_t last;  ///< 0: the next time from the beginning
 };              ///< log reader -> log writer
+/// Log writer -> log flusher. The log keeps a reference, so that it can cancel the flush or wait for it.
+struct run_flush {
+  std::shared_ptr<persistence::log_flush> flush;
+};
+/// Log flusher -> log writer.
+struct flush_over {};
 struct reached {
   std::vector<zab::reach> list;
 };  ///< broadcast -> log writer

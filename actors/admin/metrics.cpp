@@ -83,6 +83,11 @@ std::int64_t age_ms(std::int64_t wall_ms) {
 
 std::int64_t age_seconds(std::int64_t wall_ms) { return wall_ms == 0 ? -1 : age_ms(wall_ms) / 1000; }
 
+/// Of monotonic times. 0 if `began_ms` is negative, or if another thread has set it after `now_ms` was read.
+double seconds_since(std::int64_t began_ms, std::int64_t now_ms) {
+  return began_ms < 0 || began_ms > now_ms ? 0.0 : static_cast<double>(now_ms - began_ms) / 1000;
+}
+
 // ---- Operations
 
 /// The NAME of the metric op_count_NAME; empty if the operation is not counted. The switch has no default, so that the
@@ -376,6 +381,10 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.log_base); }},
       {"log_size_bytes", kind::gauge, troupe, all, "Size of the transaction log",
        [](input in) { return value_of(in.stats.log_size); }},
+      {"log_flush_running_seconds", kind::gauge, troupe, all,
+       "How long the current background commit of the journal to LMDB has run; 0: there is none",
+       [](input in) { return value_of(seconds_since(in.stats.log_flush_began_ms, in.now_ms)); },
+       "[slow disks](resources.md#slow-disks)"},
       {"state_size_bytes", kind::gauge, troupe, all, "Size of the checkpoint",
        [](input in) { return value_of(in.stats.state_size); }},
       {"checkpoint_zxid", kind::gauge, troupe, all, "The zxid of the checkpoint",

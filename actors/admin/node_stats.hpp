@@ -75,6 +75,7 @@ struct node_stats {
   // ---- disk
   latency_summary log_writes;  ///< each a group of records, with its sync
   latency_summary checkpoint_writes;
+  relaxed<std::int64_t> log_flush_began_ms{-1};                 ///< monotonic; -1: the log flusher is idle
   relaxed<std::uint64_t> log_records, disk_free, disk_reserve;  ///< the latter: bytes
   relaxed<std::int64_t> checkpoint_zxid, checkpoint_wall_ms;
   relaxed<std::int64_t> log_base;                            ///< records up to it are gone, durably

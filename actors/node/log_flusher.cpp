@@ -10,7 +10,9 @@ caf::behavior log_flusher::make_behavior() {
   stop_node_on_exception(this, ctx_, "log");
   return {
       [this](boxed<msg::run_flush>& m) {
+        ctx_->stats.log_flush_began_ms = ctx_->monotonic_ms();
         std::exchange(m->flush, nullptr)->run();
+        ctx_->stats.log_flush_began_ms = -1;
         send(ctx_->log_writer, box(msg::flush_over{}));
       },
   };

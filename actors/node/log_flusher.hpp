@@ -7,14 +7,6 @@
 
 #include "actors/io/event_based_actor.hpp"
 #include "actors/node/context.hpp"
-#include "persistence/store/background_flush.hpp"
-
-namespace troupe::msg {
-struct run_flush {
-  std::shared_ptr<persistence::log_flush> flush;
-};
-struct flush_over {};
-}  // namespace troupe::msg
 
 namespace troupe::actors {
 

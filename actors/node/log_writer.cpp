@@ -6,7 +6,6 @@
 #include <caf/atom.hpp>
 #include <utility>
 
-#include "actors/node/log_flusher.hpp"
 #include "cluster/members/members_record.hpp"
 
 namespace troupe::actors {
