@@ -26,6 +26,9 @@ namespace {
 constexpr std::size_t messages_per_resume = 128;  ///< an actor with more waits for its next turn in the queue
 constexpr int rounds_per_drain = 16;              ///< then sockets get their turn again
 constexpr int events_per_wait = 512;
+/// After this much work (base/work.hpp) a turn begins no further round. Each message has a new budget, so a chain of
+/// messages could otherwise keep the thread from its sockets for `rounds_per_drain` budgets of each actor.
+constexpr std::uint64_t work_per_drain = 40'000;
 
 thread_local const io_thread* current_loop = nullptr;
 
@@ -225,7 +228,9 @@ void io_thread::send_ticks() {
 /// True if there was anything to run.
 bool io_thread::drain() {
   bool any = false;
-  for (int round = 0; round < rounds_per_drain; ++round) {
+  work_budget budget;
+  budget.begin_step(work_per_drain);
+  for (int round = 0; round < rounds_per_drain && !budget.is_spent(); ++round) {
     any |= take_foreign();
     if (local_.empty()) return any;
     any = true;

@@ -4,8 +4,9 @@
 /// no eventfd and no second thread (measured: the same speed as no actors at all).
 ///
 /// One turn of the loop: one epoll_wait; the handlers of all ready descriptors; `after_events` of the hooks (the
-/// gateway turns what it received into one message); the actors that have work, in bounded rounds; `before_wait` of the
-/// hooks (sockets are flushed). It never waits while there is work. Nothing that runs here may block.
+/// gateway turns what it received into one message); the actors that have work, in rounds whose number and work
+/// are limited; `before_wait` of the hooks (sockets are flushed). It never waits while there is work. Nothing that runs
+/// here may block.
 ///
 /// Actors stay isolated: whoever hosts one, it is resumed by one thread at a time.
 

@@ -15,6 +15,7 @@
 #include "actors/io/pinned_actor.hpp"
 #include "actors/io/scoped_actor.hpp"
 #include "actors/messages.hpp"
+#include "base/work.hpp"
 #include "tests/actors/loop_fixture.hpp"
 #include "tests/actors/turned_fixture.hpp"
 
@@ -71,6 +72,20 @@ struct player {
     return {[this](caf::actor other) { self_->send(other, caf::actor_cast<caf::actor>(self_)); }};
   }
   io::pinned_actor* self_;
+};
+
+/// Does counted work for each message, and passes the rest of the count to its partner.
+struct busy_player {
+  static constexpr const char* name = "busy player";
+  busy_player(io::pinned_actor* self, std::uint64_t work) : self_(self), work_(work) {}
+  caf::behavior make_behavior() {
+    return {[this](const caf::actor& partner, std::uint64_t remaining) {
+      count_work(work_);
+      if (remaining > 1) self_->send(partner, caf::actor_cast<caf::actor>(self_), remaining - 1);
+    }};
+  }
+  io::pinned_actor* self_;
+  std::uint64_t work_;
 };
 
 struct ticked {
@@ -186,6 +201,28 @@ TEST_CASE("two pinned actors that wake each other let sockets have their turn") 
   f.end(a);
   f.end(b);
   ::close(pipe_fds[0]), ::close(pipe_fds[1]);
+}
+
+TEST_CASE("a chain of messages is divided among turns only if it does much work") {
+  constexpr std::uint64_t messages = 10;
+  testing::turned_fixture fixture;
+  const auto messages_in_first_turn = [&](std::uint64_t work) {
+    auto first = io::spawn_pinned<busy_player>(fixture.system, &fixture.loop, work);
+    auto second = io::spawn_pinned<busy_player>(fixture.system, &fixture.loop, work);
+    fixture.settle();
+    const auto before = work_done();
+    caf::anon_send(first, second, messages);
+    fixture.loop.turn();
+    const auto handled = (work_done() - before) / work;
+    fixture.settle();
+    CHECK(work_done() - before == messages * work);
+    fixture.end(first);
+    fixture.end(second);
+    return handled;
+  };
+  CHECK(messages_in_first_turn(100) == messages);
+  CHECK(messages_in_first_turn(20'000) == 2);
+  CHECK(messages_in_first_turn(1'000'000) == 1);
 }
 
 TEST_CASE("an event for a descriptor that an earlier handler of the turn unwatched is dropped") {
