@@ -221,7 +221,6 @@ caf::behavior commit_actor::make_behavior() {
           send(ctx_->tracker, box(msg::touched{processor_.take_touched(), false}));  // its tick, too
           processor_.on_tick(ctx_->wall_ms(), effects_);
           admin::publish_traffic(ctx_->stats.dashboard, processor_.traffic());
-          update_stats();
         });
         publish_tenant_report();
       },
@@ -315,7 +314,6 @@ bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next)
   announce_level();
   tell_feed();
   checkpoint_if_due();
-  update_stats();
   return next == ops.size();
 }
 
@@ -357,7 +355,6 @@ void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
   announce_sessions();
   announce_level();
   tell_feed();
-  update_stats();
 }
 
 /// A dump has a budget of its own, so that neither it nor the clients starve the other.
@@ -440,6 +437,7 @@ void commit_actor::tell_feed() {
 }
 
 void commit_actor::dispatch() {
+  update_stats();  // before the replies, so that the metrics include whatever a client has been told
   auto& e = effects_;
   if (e.level_missing != 0) report_missing_level();
   for (auto& line : std::exchange(e.log, {})) {

@@ -40,6 +40,10 @@ class Access(harness.EnsembleTest):
     def login(self, user, password):
         return self.client(sasl_options={"mechanism": "DIGEST-MD5", "username": user, "password": password})
 
+    def local_sessions(self, node):
+        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
+        return int(dict(line.split("\t") for line in lines)["zk_local_sessions"])
+
     def test_users_of_sasl_own_what_an_acl_gives_them(self):
         ann = self.login("ann", "her password")
         path = self.place(ann) + "/hers"
@@ -86,10 +90,12 @@ class Access(harness.EnsembleTest):
     def test_a_local_session_costs_nothing_until_it_creates_an_ephemeral_znode(self):
         client = self.client(1)
         home = self.place(client)
-        local = "zk_local_sessions\t"
-        count = harness.four_letter_word(self.ensemble.address(1), "mntr").split(local)[1].split("\n")[0]
-        self.assertGreater(int(count), 0)
+        before = self.local_sessions(1)
+        for opened in range(1, 6):  # no commit follows these, and the metric must not wait for a tick
+            self.client(1)
+            self.assertEqual(self.local_sessions(1), before + opened)
         client.create(home + "/e", ephemeral=True)
+        self.assertEqual(self.local_sessions(1), before + 4)
         other = self.client(2)
         other.sync(home)
         self.assertEqual(other.exists(home + "/e").ephemeralOwner, client.client_id[0])
