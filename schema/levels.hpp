@@ -18,7 +18,7 @@ namespace troupe {
 using level_t = std::uint16_t;
 
 inline constexpr level_t first_level = 1;  ///< of the release that knew of no levels
-inline constexpr level_t known_level = 5;  ///< of this one
+inline constexpr level_t known_level = 6;  ///< of this one
 
 struct level_row {
   /// As schema/*.capnp names it: "Struct.field", "Struct.field: another meaning", or "Struct: another form".
@@ -88,6 +88,9 @@ inline constexpr level_row level_table[] = {
     {"Introduction.serving", 5},
     {"Change.op: ClickHouse", 5},
     {"StateMeta.nextSerial: local", 5},  // cluster/tree/tree_sum.hpp
+    {"EnsembleIdentity.ancestors", 5},
+    {"Ancestor.id", 5},
+    {"Ancestor.branchZxid", 5},
 };
 
 /// For the log of a node that can't take part any more.

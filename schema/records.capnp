@@ -61,6 +61,12 @@ struct EnsembleIdentity {
   since @1 :Int64;         # zxid of the founding record; 0 in that record itself
   createdMs @2 :Int64;     # the founder's clock
   automatic @3 :Bool;      # founded by nodes without data that the operator had not marked as new
+  ancestors @4 :List(Ancestor);  # the histories whose data the ensemble was founded on, the parent first
+}
+
+struct Ancestor {
+  id @0 :UInt64;
+  branchZxid @1 :Int64;    # its last transaction that its child has inherited
 }
 
 struct Create {

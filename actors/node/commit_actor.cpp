@@ -341,6 +341,7 @@ bool commit_actor::apply(zab::local_op& op) {
   } else if (auto* r = std::get_if<zab::role_change>(&op)) {
     role_ = r->mirrors() ? commit::role::looking : r->role;  // Backups begin when the history is the ensemble's own.
     epoch_ = r->epoch;
+    if (role_ == commit::role::leading && proposed_ensemble_id_ != 0) inherited_ = ctx_->around->inherited_history();
     processor_.on_role(r->role, effects_, r->epoch, r->mirrors());
     raise_level();
   }
@@ -400,8 +401,10 @@ void commit_actor::raise_level() {
 
 void commit_actor::found_ensemble() {
   if (proposed_ensemble_id_ == 0) return;
-  const bool automatic = !ctx_->marked_new && processor_.database().zxid() == 0;
-  processor_.found_ensemble({proposed_ensemble_id_, 0, ctx_->wall_ms(), automatic}, effects_);
+  const auto applied = processor_.database().zxid();
+  zab::ensemble_identity identity{proposed_ensemble_id_, 0, ctx_->wall_ms(), !ctx_->marked_new && applied == 0};
+  if (applied != 0) identity.ancestors = inherited_.child(identity.id, applied).ancestors;
+  processor_.found_ensemble(identity, effects_);
 }
 
 void commit_actor::announce_level() {

@@ -104,6 +104,7 @@ class commit_actor : public io::pinned_actor {
   epoch_t epoch_ = 0;  ///< of our role
   commit::roll_call releases_;
   std::uint64_t proposed_ensemble_id_ = 0;  ///< 0: the ensemble needs none from us
+  zab::history_identity inherited_;         ///< the parent of that ensemble
   level_t announced_level_ = 0;
   std::int64_t level_log_again_ms_ = 0;
   persistence::checkpoint_schedule checkpoints_;

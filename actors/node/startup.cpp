@@ -17,6 +17,7 @@ persistence::storage_settings storage_of(const node_config& c) {
   s.ensemble = c.ensemble;
   s.self = c.id;
   s.decides_alone = c.membership().quorum({c.id});
+  s.standalone = !c.peer_address;
   s.heals = !s.decides_alone;
   s.map_size_bytes = c.map_size_bytes;
   s.min_free_bytes = c.min_free_bytes;

@@ -8,6 +8,7 @@
 
 #include "base/resident_memory.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/history_file.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -40,6 +41,8 @@ class surroundings {
   /// The commit point, for the next start. In one node, always the same actor calls this.
   virtual void note_commit_point(zxid_t) const {}
   virtual std::uint64_t resident_bytes() const { return 0; }  ///< of the process; 0: unknown
+  /// The identity of the restored, imported or standalone data that this node started with.
+  virtual zab::history_identity inherited_history() const { return {}; }
 };
 
 class real_surroundings final : public surroundings {
@@ -69,6 +72,9 @@ class real_surroundings final : public surroundings {
     persistence::write_reached(data_dir_, all, medium_);
   }
   void note_commit_point(zxid_t zxid) const override { commit_point_.write(zxid); }
+  zab::history_identity inherited_history() const override {
+    return persistence::read_history_file(data_dir_, medium_);
+  }
 
  private:
   std::filesystem::path data_dir_;

@@ -36,7 +36,9 @@ zab::membership list_in(zxid_t zxid, std::string_view text) {
 }
 
 zab::ensemble_identity read_identity(wire::EnsembleIdentity::Reader from) {
-  return {from.getId(), from.getSince(), from.getCreatedMs(), from.getAutomatic()};
+  zab::ensemble_identity identity{from.getId(), from.getSince(), from.getCreatedMs(), from.getAutomatic()};
+  for (const auto one : from.getAncestors()) identity.ancestors.push_back({one.getId(), one.getBranchZxid()});
+  return identity;
 }
 
 void write_identity(wire::EnsembleIdentity::Builder to, const zab::ensemble_identity& identity) {
@@ -44,6 +46,11 @@ void write_identity(wire::EnsembleIdentity::Builder to, const zab::ensemble_iden
   to.setSince(identity.since);
   to.setCreatedMs(identity.created_ms);
   to.setAutomatic(identity.automatic);
+  auto ancestors = to.initAncestors(static_cast<unsigned>(identity.ancestors.size()));
+  for (unsigned index = 0; index < ancestors.size(); ++index) {
+    ancestors[index].setId(identity.ancestors[index].id);
+    ancestors[index].setBranchZxid(identity.ancestors[index].branch_zxid);
+  }
 }
 
 void write_list(wire::BeginMembers::Builder to, const zab::membership& list) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/members/history_identity.hpp"
 #include "schema/endpoint.hpp"
 #include "schema/ids.hpp"
 
@@ -31,7 +32,9 @@ struct ensemble_identity {
   zxid_t since = 0;      ///< The zxid of the founding record.
   std::int64_t created_ms = 0;
   bool automatic = false;  ///< Founded by nodes without data that the operator had not marked as new.
+  std::vector<ancestor> ancestors{};
 
+  history_identity history() const { return {id, ancestors}; }
   std::string text() const;  ///< The id as 16 hexadecimal digits.
 };
 

@@ -6,6 +6,7 @@
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
+#include "persistence/directory/history_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -76,6 +77,8 @@ void look_for_copy(const storage_settings& s, medium& on, storage& out) {
   if (!out.copied) mark_original(s.directory, on);
   out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last, on);
   out.is_new = !out.lost && !out.copied && is_marked_new(s.directory, on);
+  if (s.standalone && (out.log->state().last == 0 || read_history_file(s.directory, on).id == 0))
+    write_history_file(s.directory, {on.fresh_id()}, on);
 }
 
 void load_commit_point(const storage_settings& s, medium& on, storage& out) {

@@ -6,6 +6,7 @@
 ///                   one that needs a newer release
 ///   DIR/not-alone   there if the node was one of several voters: no start without the others' consent (origin.hpp)
 ///   DIR/members     the ensemble's id and members (known_members.hpp)
+///   DIR/history     the identity of restored, imported or standalone data (history_file.hpp)
 ///   DIR/client-address   whether a reconfiguration has moved the client port (client_address.hpp)
 ///   DIR/mirror      the data is a mirror of ZooKeeper, or was one (persistence/mirror/note.hpp)
 ///   DIR/new         the node has never belonged to one (data_directory.hpp)
@@ -40,6 +41,7 @@ struct storage_settings {
   std::size_t flush_bytes = std::size_t{1} << 20;       ///< of the log: waits for LMDB; varied by node
   std::size_t min_free_bytes = std::size_t{256} << 20;  ///< free-space watermark
   bool ballast = true;
+  bool standalone = false;  ///< the node has no peer address, so it never writes a founding record
 };
 
 struct storage {

@@ -11,8 +11,8 @@ using namespace troupe::zab;
 namespace {
 
 constexpr zxid_t founded_at = make_zxid(1, 2);
-constexpr ensemble_identity older_ensemble{0xa, founded_at, 1000, true};
-constexpr ensemble_identity younger_ensemble{0xb, founded_at, 2000, true};
+const ensemble_identity older_ensemble{0xa, founded_at, 1000, true};
+const ensemble_identity younger_ensemble{0xb, founded_at, 2000, true};
 
 log_record founding(const std::vector<member>& list, const ensemble_identity& identity) {
   return {founded_at, founding_record(list, identity)};
