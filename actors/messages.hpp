@@ -80,6 +80,10 @@ struct link_state {
   node_id peer;
   bool up;
 };  ///< links -> election, broadcast
+/// Links -> broadcast: a peer has refused this node, because the ensemble has replaced its data directory.
+struct retired {};
+/// Links -> broadcast: this node has no data, and has left its earlier peers for a restored ensemble.
+struct joined_history {};
 struct peer_release {
   node_id peer;
   bool up;

@@ -91,6 +91,14 @@ inline constexpr level_row level_table[] = {
     {"EnsembleIdentity.ancestors", 5},
     {"Ancestor.id", 5},
     {"Ancestor.branchZxid", 5},
+    {"EnsembleIdentity.bound", 6},
+    {"EnsembleIdentity.retired", 6},
+    {"NodeInstance.node", 6},
+    {"NodeInstance.instance", 6},
+    {"FollowerInfo.instance", 1},
+    {"Hello.instance", 1},
+    {"Hello.retired", 1},
+    {"Hello.history", 1},
 };
 
 /// For the log of a node that can't take part any more.

@@ -9,7 +9,8 @@
 # three go only to a peer that knows level 5.
 # The first frame each way is Hello: the dialer speaks first, and the acceptor answers after it has checked it. Whatever
 # does not fit (length over the limit, unknown kind, another ensemble, another id than expected) closes the connection.
-# A new link of a pair replaces the older one. A link that is silent for its timeout is closed; both ends send Heartbeat
+# A new link of a pair replaces the older one, unless it comes from another data directory that is not the member's.
+# A link that is silent for its timeout is closed; both ends send Heartbeat
 # when they have nothing else to say.
 #
 # Nodes that have a secret in common prove it, and never say it: each draws a challenge, and answers the other's by a MAC (secret.hpp).
@@ -35,6 +36,9 @@ struct Hello {
   proof @8 :Data;          # of the acceptor, to the dialer's challenge
   clients @9 :Text;        # where the speaker serves clients, "host:port"; empty: it does not say
   ensembleId @10 :UInt64;  # records.capnp EnsembleIdentity: two nodes with different ids do not link; 0: the speaker is not bound to one
+  instance @11 :UInt64;    # of the speaker's data directory (cluster/members/instances.hpp); 0: it does not say
+  retired @12 :UInt64;     # of the acceptor: the dialer's instance, if the ensemble has retired it
+  history @13 :Text;       # id and ancestors of the speaker's data (cluster/members/history_identity.hpp)
 }
 
 struct Proof {

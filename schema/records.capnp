@@ -13,7 +13,7 @@
 #
 # From level 5 on an ensemble has an identity. The founding record states it, together with the members: it is a check of the op
 # reconfig whose BeginMembers has an identity and no end. The second Transaction of every later change has the EnsembleIdentity as
-# its result.
+# its result. From level 6 on, a binding record changes the instances and nothing else. It has the form of the founding record.
 #
 # Evolution: fields are only added, at the end, with defaults that mean what was true before they existed. A reader
 # meets unknown fields by ignoring them; an unknown member of Change's union stops the node, which says that it is too
@@ -53,7 +53,7 @@ struct Change {
 struct BeginMembers {
   former @0 :Text;         # the list before, as in /zookeeper/config
   end @1 :Data;            # the second Transaction, which follows once this one is committed
-  identity @2 :EnsembleIdentity;  # only in the founding record, in which `former` is the list from then on
+  identity @2 :EnsembleIdentity;  # only in the founding record and in binding records, in which `former` is the list from then on
 }
 
 struct EnsembleIdentity {
@@ -62,6 +62,13 @@ struct EnsembleIdentity {
   createdMs @2 :Int64;     # the founder's clock
   automatic @3 :Bool;      # founded by nodes without data that the operator had not marked as new
   ancestors @4 :List(Ancestor);  # the histories whose data the ensemble was founded on, the parent first
+  bound @5 :List(NodeInstance);  # cluster/members/instances.hpp
+  retired @6 :List(UInt64);
+}
+
+struct NodeInstance {
+  node @0 :UInt8;
+  instance @1 :UInt64;
 }
 
 struct Ancestor {

@@ -84,6 +84,7 @@ struct FollowerInfo {
   acceptedEpoch @0 :UInt32;
   lastZxid @1 :Int64;
   observer @2 :Bool;
+  instance @3 :UInt64;         # of the speaker's data directory; 0: it does not say
 }
 
 struct AckEpoch {

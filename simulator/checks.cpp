@@ -15,6 +15,7 @@ constexpr std::array list{
     check_info{"ensembles_apart",
                "No node synchronises a node of another ensemble, and what is left of an ensemble that was recovered "
                "never serves again."},
+    check_info{"retired_stays_out", "A machine whose replacement is committed never serves again."},
     check_info{"one_content_per_zxid",
                "A zxid never stands for two contents, on whatever disk: nothing is delivered that "
                "no leader broadcast (I-2)."},

@@ -212,9 +212,13 @@ class ensemble::virtual_surroundings final : public surroundings {
   void note_members(const zab::membership& now) const override {
     observer_.watching(node_, [&] { directory_.note_members(now); });
   }
-  void note_epoch() const override {
+  zab::history_identity inherited_history() const override { return directory_.inherited_history(); }
+  void note_retired(const std::string& reason) const override {
+    observer_.watching(node_, [&] { directory_.note_retired(reason); });
+  }
+  void note_epoch(zab::instance_id instance) const override {
     const bool copied = persistence::is_copy(small_storage(node_.id).directory, node_.on_disk.medium());
-    observer_.watching(node_, [&] { directory_.note_epoch(); });
+    observer_.watching(node_, [&] { directory_.note_epoch(instance); });
     if (copied) world_.count("older copy up to date");
   }
   void note_reached(const std::vector<zab::reach>& all) const override {
@@ -386,7 +390,7 @@ void ensemble::choose_release(node& n) {
 
 void ensemble::start(node_id id) {
   auto& n = at(id);
-  if (n.up || n.refused || n.forsaken || !n.in_service) return;
+  if (n.up || n.refused || n.forsaken || !n.in_service || refuses_retired_data(n)) return;
   choose_release(n);
   const auto file = config_of(id);
   const auto config = with_known_members(file, n.on_disk.medium());
@@ -460,6 +464,8 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   auto applied = storage.database->zxid();
   auto ctx = n.ctx =
       std::make_shared<node_context>(config, std::make_unique<virtual_surroundings>(world_, observer_of(n), n));
+  n.instance = storage.instance;
+  ctx->instance = storage.instance;
   ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
 
   auto port = [&] { return system.spawn<port_actor>([this, &n](caf::message& m) { from_node(n, m); }); };
@@ -606,6 +612,7 @@ void ensemble::wipe(node_id id) {
 /// A node without data belongs to the ensemble that counts, whatever it belonged to before.
 void ensemble::on_emptied(node& n) {
   n.damaged = false;
+  n.instance = 0;
   n.lineage = current_;
   watch().on_wipe(n.id);
 }
@@ -621,6 +628,7 @@ void ensemble::put_copy_back(node_id id) {
   if (n.up) crash(id, false);
   n.on_disk.restore(std::exchange(n.copy, nullptr));
   n.refused = n.damaged = false;
+  n.instance = 0;
   observer_of(n).on_copy_put_back(id);
   world_.trace([&] { return "node " + std::to_string(id) + " has its older files again"; });
 }
@@ -636,13 +644,28 @@ bool ensemble::shake_hands(node& a, node& b) {
   }
   for (auto* n : {&a, &b})
     if (n->port->failed()) crash(n->id, n->on_disk.down() && n->on_disk.down_by() == sim::crash::power);
+  for (auto* n : {&a, &b})
+    if (n->up) pass_on_news(*n);
   return linked;
+}
+
+void ensemble::pass_on_news(node& n) {
+  const auto news = n.port->take_news();
+  if (news.retired) caf::anon_send(n.ctx->broadcast, box(msg::retired{}));
+  if (!news.joined_history) return;
+  for (const auto other : ids_) {
+    if (other == n.id) continue;
+    network_->drop_link(n.id, other);
+    network_->break_link(n.id, other);  // also one that is not up yet
+  }
+  caf::anon_send(n.ctx->broadcast, box(msg::joined_history{}));
 }
 
 void ensemble::to_links(node& n, caf::message& m) {
   if (!n.up) return;
   if (auto* members = sent<msg::members>(m)) {
     n.port->on_members(members->now);
+    note_retired_instances(members->now);
     n.members_logged = n.zab->last_logged();
   }
   if (auto* raised = sent<msg::ensemble_level>(m)) n.port->on_level(raised->level);
@@ -697,6 +720,8 @@ void ensemble::from_node(node& n, caf::message& m) {
     n.port->on_role(n.role, world_.now_ms());
     if (n.lineage < current_ && n.role != commit::role::looking)
       world_.breach("ensembles_apart", "node " + std::to_string(n.id) + " serves with data from before the recovery");
+    if (is_retired(n.instance) && n.role != commit::role::looking)
+      world_.breach("retired_stays_out", "node " + std::to_string(n.id) + " serves on a machine that was replaced");
     const bool never_reconfigured = membership_.version == 0 && n.zab->members().version == 0;
     if (n.role == commit::role::leading && belongs(n.id) && never_reconfigured && n.zab->members().former.empty() &&
         !votes(n.id))
@@ -783,6 +808,8 @@ void ensemble::on_fatal(node& n, const std::string& why, persistence::damage dam
   world_.count("node stopped itself");
   if (is_stray(n.id) && damage == persistence::damage::beyond_mending)
     world_.count("stray gave way");
+  else if (is_retired(n.instance) && why.find("is retired") != std::string::npos)
+    world_.count("retired machine stopped");
   else
     observer_of(n).on_fatal(n, why, damage);
   // The supervisor ends the others; until then they go on.

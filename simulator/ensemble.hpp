@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "simulator/client.hpp"
@@ -48,6 +49,21 @@ class ensemble {
   bool belongs(node_id id) const { return nodes_.at(id)->lineage == current_; }  ///< to the ensemble that counts
   bool is_stray(node_id id) const { return nodes_.at(id)->lineage > current_; }
 
+  // ---- several machines with one node id (replaced_machines.cpp)
+  struct machine {
+    node_id id;
+    std::shared_ptr<const disk::image> files;
+    configuration_file file;
+    std::string host;
+    std::size_t lineage;
+    zab::instance_id instance;
+    observer::saved_view view;
+  };
+  machine machine_of(node_id);  ///< of a stopped node
+  /// Stops the node, whose next start is on that machine. Returns the machine that it had.
+  machine switch_to(const machine&);
+  bool is_retired(zab::instance_id instance) const { return retired_.contains(instance); }  ///< by a committed record
+
   /// One turn of an actor or one event of the world.
   void step();
 
@@ -86,6 +102,9 @@ class ensemble {
   node_config config_of(node_id) const;
   observer& observer_of(const node& n) { return observers_[n.lineage]; }
   void on_emptied(node&);
+  void note_retired_instances(const zab::membership&);
+  bool refuses_retired_data(node&);
+  void pass_on_news(node&);
   void check_apart(const node& from, const node& to, const zab::message&);
   bool shake_hands(node&, node&);
   bool corrects_lone_file(node&, const persistence::storage_settings&);
@@ -115,6 +134,7 @@ class ensemble {
   std::map<node_id, std::unique_ptr<node>> nodes_;
   std::unique_ptr<network> network_;
   std::unique_ptr<ports> ports_;
+  std::set<zab::instance_id> retired_;
   bool upgraded_ = true;  ///< every node has had this release at the same time: none goes back
   std::vector<seat*> ready_, fresh_;
   std::uint64_t turns_ = 0;  ///< since time passed

@@ -43,6 +43,9 @@ ensemble_operator::ensemble_operator(world& w, ensemble& e, faults& f, std::func
 void ensemble_operator::tick() {
   world_.after(look_every_ms * 1000, [this] { tick(); });
   if (settled_looks_ >= looks_until_finished) return;
+  if (!finishing_ && !calm_ && replacements_.empty() && chance_.one_in(60)) boot_retired_machines();
+  if (!replacements_.empty() && world_.now_ms() < old_machines_run_until_ms_) return;
+  stop_retired_machines();
   if (nodes_.leader() != 0) has_served_ = true;
   if (!is_quorum_lost()) quorum_seen_ms_ = world_.now_ms();
   if (world_.now_ms() - quorum_seen_ms_ > recover_after_ms) return recover();
@@ -98,7 +101,56 @@ void ensemble_operator::end_calm() {
   faults_.resume();
 }
 
+void ensemble_operator::keep_old_machine(node_id id) {
+  if (has_data(id)) old_machines_.push_back(nodes_.machine_of(id));
+}
+
+/// Half of an even number of voters cannot tell their own replacement from that of the other half (docs/ensembles.md).
+bool ensemble_operator::may_boot(const ensemble::machine& old) {
+  if (!nodes_.is_retired(old.instance) || nodes_.is_retired(nodes_.at(old.id).instance)) return false;
+  const auto& members = observer::members_in(old.view);
+  if (members.voters() % 2 == 1 && members.former.empty()) return true;
+  return std::ranges::none_of(nodes_.ids(),
+                              [&](node_id id) { return id != old.id && members.votes(id) && !has_data(id); });
+}
+
+/// Whatever else is in progress. They may be cut off from the nodes that know of their retirement.
+void ensemble_operator::boot_retired_machines() {
+  chance_.shuffle(old_machines_);
+  std::set<node_id> booted;
+  for (auto old = old_machines_.begin(); old != old_machines_.end();) {
+    if (!may_boot(*old) || chance_.one_in(4)) {
+      ++old;
+      continue;
+    }
+    world_.trace([&] { return "a retired machine of node " + std::to_string(old->id) + " boots"; });
+    world_.count("retired machine booted");
+    replacements_.push_back({nodes_.switch_to(*old), nodes_.at(old->id).in_service});
+    booted.insert(old->id);
+    old = old_machines_.erase(old);
+  }
+  const bool isolated = !chance_.one_in(3);
+  for (const auto id : booted) {
+    for (const auto other : nodes_.ids())
+      if (isolated && !booted.contains(other)) nodes_.links().cut(id, other);
+    start(id);
+  }
+  old_machines_run_until_ms_ = world_.now_ms() + chance_.between(100, 600);
+}
+
+void ensemble_operator::stop_retired_machines() {
+  if (replacements_.empty()) return;
+  for (const auto& [machine, in_service] : std::exchange(replacements_, {})) {
+    world_.trace([&, id = machine.id] { return "node " + std::to_string(id) + " is back on its present machine"; });
+    old_machines_.push_back(nodes_.switch_to(machine));
+    nodes_.at(machine.id).in_service = in_service;
+    nodes_.start(machine.id);
+  }
+  nodes_.links().heal();
+}
+
 void ensemble_operator::finish() {
+  stop_retired_machines();
   running_.clear();
   end_calm();
   finishing_ = true;
@@ -114,7 +166,6 @@ bool ensemble_operator::finished(std::string* why) const {
 /// Without a leader nobody can tell who the members are, so every node runs.
 void ensemble_operator::tidy_up() {
   settled_looks_ = is_settled() ? settled_looks_ + 1 : 0;
-  if (!has_served_) stop_old_nodes();
   const auto members = newest_members();
   bool all_placed = true;
   for (auto id : installed_) {
@@ -132,18 +183,10 @@ void ensemble_operator::tidy_up() {
     if (!members.find(id)) stop(id);
 }
 
-/// An empty node that an old one has told of the old ensemble takes no part in the bootstrap of the recovered one, until it
-/// is restarted.
-void ensemble_operator::stop_old_nodes() {
-  const auto is_old = [&](node_id id) { return nodes_.at(id).in_service && nodes_.at(id).lineage < nodes_.lineage(); };
-  if (std::ranges::none_of(installed_, is_old)) return;
-  for (auto id : installed_)
-    if (!has_data(id)) stop(id);
-}
-
 /// Completes a move. A member that has not heard of its own new address may be out of everybody's reach, and gets a new file.
 /// False: it is not at its address yet.
 bool ensemble_operator::place(const zab::member& member, const zab::membership& members) {
+  if (member.address.port == 0) return true;  // A standalone node has no address.
   auto& n = nodes_.at(member.id);
   const auto* in_own_view = n.up ? n.zab->members().find(member.id) : nullptr;
   const bool knows_address = in_own_view != nullptr && in_own_view->address == member.address;
@@ -197,16 +240,23 @@ zab::membership ensemble_operator::newest_members() {
   return best.up && has_data(best.id) ? best.zab->members() : nodes_.membership();
 }
 
+bool ensemble_operator::may_have_forgotten(node_id id) {
+  auto& n = nodes_.at(id);
+  if (!has_data(id) || persistence::is_copy(directory_of(id), n.on_disk.medium())) return true;
+  const auto& best = nodes_.at(best_survivor(nodes_.ids()));
+  return best.up && !best.zab->is_bound({id, n.instance});
+}
+
 bool ensemble_operator::is_quorum_lost() {
   if (!has_served_ || nodes_.leader() != 0) return false;
   const auto members = newest_members();
   std::vector<node_id> forgetful;
   bool any_wiped = false;
   for (auto id : nodes_.ids()) {
-    if (!members.votes(id)) continue;
-    any_wiped |= !has_data(id);
-    if (!has_data(id) || persistence::is_copy(directory_of(id), nodes_.at(id).on_disk.medium()))
-      forgetful.push_back(id);
+    if (!members.votes(id) || !may_have_forgotten(id)) continue;
+    const auto instance = nodes_.at(id).instance;
+    any_wiped |= !has_data(id) || (instance != 0 && !zab::began_with_data(instance));
+    forgetful.push_back(id);
   }
   return any_wiped && zab::could_have_committed_alone(members, forgetful);
 }
@@ -280,6 +330,7 @@ bool ensemble_operator::wipe(node_id id) {
   };
   if (has_data(id) && std::ranges::any_of(nodes_.ids(), misses_founding_record)) return false;
   stop(id);
+  keep_old_machine(id);
   nodes_.wipe(id);
   avoid_second_ensemble();
   return true;
@@ -328,19 +379,16 @@ void ensemble_operator::avoid_second_ensemble() {
 void ensemble_operator::recover() {
   running_.clear();
   if (!finishing_) end_calm();
+  auto emptied = nodes_.ids();
+  std::erase_if(emptied, [&](node_id id) { return !may_have_forgotten(id); });
   for (auto id : nodes_.ids()) stop(id);
   before_recovery_();
-  has_recovered_ = true;
 
   auto machines = nodes_.ids();
   chance_.shuffle(machines);
   auto named = machines;  // the operator may overlook a directory
   std::erase_if(named, [&](node_id id) { return !has_data(id); });
   named.resize(1 + chance_.draw(named.size()));
-  auto emptied = machines;
-  std::erase_if(emptied, [&](node_id id) {
-    return has_data(id) && !persistence::is_copy(directory_of(id), nodes_.at(id).on_disk.medium());
-  });
 
   machines.resize(chance_.one_of({1u, 3u, 3u}));
   std::ranges::sort(machines);

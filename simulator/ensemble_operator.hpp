@@ -46,7 +46,10 @@ class ensemble_operator {
   void begin_calm();
   void end_calm();
   void tidy_up();
-  void stop_old_nodes();
+  void keep_old_machine(node_id);
+  bool may_boot(const ensemble::machine&);
+  void boot_retired_machines();
+  void stop_retired_machines();
   bool place(const zab::member&, const zab::membership&);
 
   // ---- what the operator sees
@@ -55,6 +58,7 @@ class ensemble_operator {
   bool has_data(node_id);
   bool knows_members(node_id);  ///< its log names them
   zab::membership newest_members();
+  bool may_have_forgotten(node_id);
   bool is_quorum_lost();
   node_id best_survivor(const std::vector<node_id>& among);
   std::vector<node_id> shuffled_members();
@@ -77,6 +81,7 @@ class ensemble_operator {
   steps shrink_to_one();
   steps change_role();
   steps move_machine();
+  steps replace_two_machines();
   steps move_port();
   steps update_files();
   steps stop_members();
@@ -106,7 +111,13 @@ class ensemble_operator {
   std::vector<kind> habits_;  ///< the kinds of this seed, the frequent ones several times
   std::list<procedure> running_;
   std::set<node_id> installed_;  ///< machines that have a configuration file
-  bool has_recovered_ = false;
+  std::vector<ensemble::machine> old_machines_;
+  struct switched_off {
+    ensemble::machine machine;
+    bool in_service;
+  };
+  std::vector<switched_off> replacements_;  ///< of the old machines that run now
+  std::int64_t old_machines_run_until_ms_ = 0;
   bool has_served_ = false;  ///< since the first start, or the last recovery
   bool calm_ = false;        ///< faults and other procedures wait for the one that runs
   bool finishing_ = false;

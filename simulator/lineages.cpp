@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/history_file.hpp"
 #include "persistence/directory/new_history.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "simulator/ensemble.hpp"
@@ -18,6 +19,7 @@ struct salvage {
   zxid_t checkpoint_zxid = 0;
   log_records records;  ///< after the checkpoint, committed or not
   epoch_t accepted_epoch = 0;
+  zab::history_identity history;
 };
 
 persistence::storage open_stopped(node& n) {
@@ -35,21 +37,25 @@ salvage salvage_from(node& survivor) {
     out.checkpoint.push_back(opened.state->read_chunk(index, std::size_t{1} << 20));
   out.records = opened.log->read(out.checkpoint_zxid, SIZE_MAX).records;
   out.accepted_epoch = opened.log->state().accepted_epoch;
+  out.history = persistence::history_of(small_storage(survivor.id).directory, opened.log->state().members,
+                                        opened.log->state().last, survivor.on_disk.medium());
   return out;
 }
 
 /// What persistence::found_directory writes into a real one. Returns the transaction that begins the new history.
-log_record found(node& n, const salvage& from, epoch_t epoch, const std::string& mark) {
+log_record found(node& n, const salvage& from, epoch_t epoch, std::uint64_t id) {
   const auto opened = open_stopped(n);
   for (const auto& chunk : from.checkpoint) opened.state->install_chunk(chunk);
   const auto tree = opened.state->load();
   std::vector<tree::applied_change> changes;
   for (const auto& record : from.records) persistence::apply_record(*tree, record, changes);
+  const auto history = from.history.child(id, tree->zxid());
   auto beginning = persistence::begin_new_history(*tree, epoch, *opened.state);
   const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{epoch}, zab::reset_log{tree->zxid()},
                                              zab::set_current_epoch{epoch}};
   opened.log->write(begin);
-  persistence::write_mark(small_storage(n.id).directory, mark, n.on_disk.medium());
+  persistence::write_mark(small_storage(n.id).directory, std::to_string(id), n.on_disk.medium());
+  persistence::write_history_file(small_storage(n.id).directory, history, n.on_disk.medium());
   return beginning;
 }
 
@@ -69,7 +75,7 @@ void ensemble::recover(node_id survivor, const std::vector<node_id>& into, const
   const auto epoch = saved.accepted_epoch + persistence::epochs_between_histories;
   for (auto id : into) {
     wipe(id);
-    watch().on_recovered(id, found(at(id), saved, epoch, std::to_string(current_)));
+    watch().on_recovered(id, found(at(id), saved, epoch, current_));
   }
 }
 

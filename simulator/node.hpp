@@ -60,6 +60,7 @@ struct node {
   bool in_service = true;  ///< false: nobody starts it
   /// Which ensemble its data belongs to. Each one has an observer of its own.
   std::size_t lineage = 0;
+  zab::instance_id instance = 0;  ///< of its data directory, at its last start
 
   // ---- its life
   bool up = false, paused = false, stalled = false;  ///< stalled: its disk does not answer

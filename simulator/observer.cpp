@@ -337,6 +337,15 @@ void observer::on_copy_put_back(node_id id) {
   v.installed = copies_.at(id).installed;
 }
 
+observer::saved_view observer::view_of(node_id id) const { return std::make_shared<node_view>(nodes_.at(id)); }
+
+void observer::on_other_machine(node_id id, const saved_view& view) {
+  auto& v = nodes_.at(id);
+  auto acknowledged = std::move(v.disk.current == 0 ? v.before_wipe : v.disk);
+  v = *view;
+  if (acknowledged.last() > v.before_wipe.last()) v.before_wipe = std::move(acknowledged);
+}
+
 // ---- what it says
 
 void observer::on_send(const node& n, node_id to, const zab::message& m) {

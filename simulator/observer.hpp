@@ -3,6 +3,7 @@
 /// what their machines say of themselves.
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -18,7 +19,11 @@
 namespace troupe::sim {
 
 class observer {
+  struct node_view;
+
  public:
+  using saved_view = std::shared_ptr<const node_view>;
+
   /// `inherited`: the transactions that a recovered ensemble begins with.
   observer(world&, zab::membership, const std::vector<node_id>& machines, log_records inherited = {});
 
@@ -47,6 +52,9 @@ class observer {
   void on_recovered(node_id, const log_record& beginning);
   void on_copy(node_id);
   void on_copy_put_back(node_id);
+  saved_view view_of(node_id) const;
+  void on_other_machine(node_id, const saved_view&);
+  static const zab::membership& members_in(const saved_view& view) { return view->went_by; }
 
   // ---- what it does
   void on_send(const node&, node_id to, const zab::message&);

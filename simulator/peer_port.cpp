@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/config/listen_addresses.hpp"
+#include "actors/peer/admission.hpp"
 
 namespace troupe::sim {
 
@@ -28,10 +29,8 @@ peer_port::peer_port(peer::options o, node_config file, const std::string& host,
 void peer_port::on_members(const zab::membership& now) {
   if (const auto wanted = wanted_peer_address(file_, now); wanted && wanted->host == listening_.host)
     listening_ = *wanted;
-  options_.ensemble_id = now.binding_id;
+  peer::take_membership(options_, now);
   is_stranger_ = !now.find(options_.self);
-  options_.members.clear();
-  for (const auto& m : now.members) options_.members.push_back({m.id, m.address.host, m.address.port});
 }
 
 void peer_port::on_role(commit::role role, std::int64_t now_ms) {
@@ -61,21 +60,19 @@ bool peer_port::dials(const peer_port& other, std::int64_t now_ms) const {
 bool peer_port::greet(peer_port& acceptor) {
   const auto hello = peer::make_hello(options_, acceptor.options_.self, level_);
   const auto heard = peer::check_hello(acceptor.options_, hello, acceptor.level_);
-  if (refuses(heard) && !heard.another_mark) return false;
+  if (refuses(heard) && !heard.refusal_is_answered()) return false;
   if (!refuses(heard)) acceptor.join(heard);
-  const auto answer = peer::make_hello(acceptor.options_, options_.self, acceptor.level_);
+  const auto answer = peer::answer_hello(acceptor.options_, heard, acceptor.level_);
   const auto answered = peer::check_hello(options_, answer, level_);
   if (refuses(answered)) return false;
+  news_.retired = news_.retired || answered.we_are_retired;
   join(answered);
   return !refuses(heard);
 }
 
 void peer_port::join(const peer::hello_result& other) {
-  if (!options_.fresh || other.mark.empty()) return;
-  options_.fresh = false;
-  options_.mark = other.mark;
   joining_ = true;
-  options_.joined(other.mark);
+  if (peer::join_history(options_, other)) news_.joined_history = true;
   joining_ = false;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "actors/config/configuration.hpp"
 #include "actors/peer/hello.hpp"
@@ -27,6 +28,12 @@ class peer_port {
   /// One attempt by each of the two. Throws what the disk throws when a node stores the mark of a recovered ensemble.
   static bool connect(peer_port&, peer_port&, std::int64_t now_ms);
   bool failed() const { return joining_; }  ///< it is the one whose disk threw
+  /// What the real peer connections send to the broadcast actor.
+  struct news {
+    bool retired = false;
+    bool joined_history = false;
+  };
+  news take_news() { return std::exchange(news_, {}); }
 
  private:
   bool dials(const peer_port&, std::int64_t now_ms) const;
@@ -40,6 +47,7 @@ class peer_port {
   bool is_stranger_ = false;
   bool serves_ = false;
   bool joining_ = false;
+  news news_;
   std::int64_t started_ms_;
   std::int64_t looking_since_ms_;
   std::map<node_id, std::int64_t> linked_ms_;  ///< when each link was last up

@@ -43,6 +43,7 @@ const std::vector<ensemble_operator::kind>& ensemble_operator::kinds() {
       {"shrink to one node", &ensemble_operator::shrink_to_one},
       {"promote or demote", &ensemble_operator::change_role},
       {"move to another machine", &ensemble_operator::move_machine},
+      {"replace two machines", &ensemble_operator::replace_two_machines},
       {"move to another port", &ensemble_operator::move_port},
       {"update files", &ensemble_operator::update_files},
       {"stop members", &ensemble_operator::stop_members},
@@ -202,6 +203,7 @@ ensemble_operator::steps ensemble_operator::move_machine() {
     const bool can_copy = copies && n.up && n.dying.empty() && has_data(id);
     if (can_copy) nodes_.take_copy(id);
     stop(id);
+    if (can_copy) keep_old_machine(id);
     if (can_copy) nodes_.put_copy_back(id);
     n.host = host;
     auto listed = n.file.members;
@@ -212,6 +214,29 @@ ensemble_operator::steps ensemble_operator::move_machine() {
     return true;
   };
   return {announce, relocate};
+}
+
+/// One after the other, by the manual's "the same id, another address".
+ensemble_operator::steps ensemble_operator::replace_two_machines() {
+  auto ids = shuffled_members();
+  if (nodes_.membership().voters() < 3) return {};
+  ids.resize(2);
+  steps out;
+  for (const auto id : ids) {
+    const auto host = ensemble::member_of(id).address.host + "-" + std::to_string(++addresses_);
+    out.emplace_back([=, this] { return all_members_serve() && nodes_.membership().voters() >= 3 && wipe(id); });
+    out.push_back(change([=](auto& list) {
+      for (auto& m : list)
+        if (m.id == id) m.address.host = host;
+    }));
+    out.push_back(just([=, this] {
+      stop(id);
+      nodes_.at(id).host = host;
+      write_file(id, nodes_.membership().members);
+      start(id);
+    }));
+  }
+  return out;
 }
 
 /// The node follows by itself, and its file keeps the old port.
@@ -298,8 +323,6 @@ ensemble_operator::steps ensemble_operator::replace_disk_in_calm() {
 
 /// The documented limit itself, for a single node: nobody reaches it, so it bootstraps. Afterwards it has to give way.
 ensemble_operator::steps ensemble_operator::start_stray() {
-  if (has_recovered_)
-    return {};  // A stray cannot link with a recovered ensemble, so it never gives way (docs/ensembles.md).
   if (nodes_.membership().voters() < 3) return {};  // the others have to serve without it
   const auto id = member_with_narrowest_file();
   begin_calm();
@@ -317,8 +340,6 @@ ensemble_operator::steps ensemble_operator::start_stray() {
 
 /// One voter misses some writes, and all others get empty disks.
 ensemble_operator::steps ensemble_operator::lose_majority() {
-  if (has_recovered_)
-    return {};  // An empty node joins whichever of two recovered ensembles it meets first (docs/disaster.md).
   auto voters = shuffled_members();
   std::erase_if(voters, [&](node_id id) { return !nodes_.votes(id); });
   if (voters.size() < 3) return {};

@@ -13,6 +13,7 @@
 #include "actors/config/key.hpp"
 #include "actors/config/mirror_config.hpp"
 #include "base/plain_text.hpp"
+#include "cluster/members/members_record.hpp"
 #include "cluster/tree/acl.hpp"
 
 namespace troupe {
@@ -238,6 +239,8 @@ class reader {
       wrong("troupe.members", "'members' lacks this node's own id " + std::to_string(c.id));
       return;
     }
+    if (const auto why = members::why_unreadable(c.membership()); !why.empty())
+      wrong("troupe.members", "'members' has an address that is not a host name and a port: " + why);
     if (std::none_of(c.members.begin(), c.members.end(), [](const auto& m) { return !m.observer && m.weight > 0; })) {
       wrong("troupe.members", "'members' has no voter with a weight above 0, so no leader can be elected");
     }

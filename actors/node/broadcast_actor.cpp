@@ -44,6 +44,13 @@ void tell_operator(node_stats& stats, const std::string& line) {
     stats.events.add(recent_event::kind::node, 0, "restarts the leader election: " + line.substr(role_ended.size()));
 }
 
+void log_replacements(const zab::instance_table& before, const zab::instance_table& now) {
+  for (const auto& old : before.bound)
+    if (now.is_retired(old.instance))
+      spdlog::info(fmt::format("node {} was replaced: its instance id is now {}, and instance {} is retired", old.node,
+                               zab::instance_text(now.of(old.node)), zab::instance_text(old.instance)));
+}
+
 }  // namespace
 
 broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx, zab::log_state log,
@@ -64,7 +71,11 @@ caf::behavior broadcast_actor::make_behavior() {
   return ctx_->starts_as_mirror ? stand_by() : begin_zab();
 }
 
-zab::zab_settings broadcast_actor::settings() const { return zab_settings_of(ctx_->config, ctx_->monotonic_ms()); }
+zab::zab_settings broadcast_actor::settings() const {
+  auto result = zab_settings_of(ctx_->config, ctx_->monotonic_ms());
+  result.instance = ctx_->instance;
+  return result;
+}
 
 caf::behavior broadcast_actor::begin_zab() {
   if (!peer_.mending()) send(ctx_->election, box(msg::look{peer_.last_logged(), peer_.current_epoch(), {}}));
@@ -115,6 +126,14 @@ caf::behavior broadcast_actor::begin_zab() {
         ctx_->stats.others.set_linked(m->peer, m->up);
         peer_.on_link(m->peer, m->up, ctx_->monotonic_ms(), effects_);
         report_due_ms_ = 0;
+        dispatch();
+      },
+      [this](boxed<msg::retired>&) {
+        peer_.on_retired(ctx_->monotonic_ms(), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::joined_history>&) {
+        peer_.on_joined_history(effects_);
         dispatch();
       },
       [this](boxed<msg::receiving>& m) {
@@ -194,6 +213,7 @@ void broadcast_actor::dispatch() {
   ctx_->stats.tree_differences += e.alarms.size();
   ctx_->stats.accusations += e.accused.size();
   if (e.fatal) {
+    if (e.retired) ctx_->around->note_retired(*e.fatal);
     if (e.set_aside && e.members) {  // The next start must know that there are others to fetch the data from.
       ctx_->around->note_members(*e.members);
       send(ctx_->supervisor, box(msg::members{*e.members}));
@@ -256,6 +276,7 @@ void broadcast_actor::announce_members(const zab::membership& now) {
   for (auto* to : {&ctx_->election, &ctx_->links, &ctx_->commit, &ctx_->supervisor}) send(*to, box(msg::members{now}));
   if (ctx_->port_mover) send(ctx_->port_mover, box(msg::members{now}));
   report_due_ms_ = 0;
+  log_replacements(std::exchange(instances_, now.committed_instances), now.committed_instances);
   if (!now.former.empty()) return;
   if (now.identity.id != 0 && std::exchange(ensemble_id_, now.identity.id) != now.identity.id)
     spdlog::info(fmt::format("the ensemble id is {}", now.identity.text()));

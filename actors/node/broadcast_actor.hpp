@@ -61,6 +61,7 @@ class broadcast_actor : public io::pinned_actor {
   resource_monitor resources_{*ctx_};
   epoch_t serving_ = 0;                     ///< epoch of our role as commit was told; 0 while looking
   std::uint64_t ensemble_id_ = 0;           ///< as the server log last named it
+  zab::instance_table instances_;           ///< likewise
   std::int64_t report_due_ms_ = 0;          ///< to the status actor; 0: with the next effects
   bool belongs_ = true;                     ///< to the ensemble, as far as we know
   std::vector<commit::prepared> gathered_;  ///< waits for the batch in flight

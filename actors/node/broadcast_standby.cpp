@@ -26,6 +26,8 @@ caf::behavior broadcast_actor::stand_by() {
         for (const auto& frame : m->list) on_frame_in_standby(frame);
       },
       [](boxed<msg::receiving>&) {},
+      [](boxed<msg::retired>&) {},  // The next connection after the cut-over repeats it.
+      [](boxed<msg::joined_history>&) {},
       [this](boxed<msg::hand_over>&) { send(ctx_->supervisor, box(msg::handed_over{})); },
       [this](boxed<msg::tick>&) {
         measure_resources();

@@ -310,6 +310,7 @@ bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next)
   }
   if (const auto last = processor_.database().zxid(); last > before) ctx_->stats.committed.add({last, now_us, now_us});
   found_ensemble();
+  if (role_ == commit::role::leading) processor_.bind_instances(ctx_->wall_ms(), effects_);
   dispatch();
   announce_level();
   tell_feed();
@@ -332,7 +333,7 @@ bool commit_actor::apply(zab::local_op& op) {
   if (auto* f = std::get_if<zab::forwarded>(&op)) {
     processor_.on_forwarded(f->from, f->list, ctx_->wall_ms(), effects_);
   } else if (auto* in_step = std::get_if<zab::in_step>(&op)) {
-    processor_.on_in_step(std::move(in_step->nodes));
+    processor_.on_in_step(std::move(in_step->nodes), std::move(in_step->synchronized));
   } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
     processor_.on_end_of_member_change(end->transaction, effects_);
   } else if (auto* limits = std::get_if<health::write_limits>(&op)) {

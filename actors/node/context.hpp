@@ -26,6 +26,7 @@ struct node_context {
 
   node_config config;
   std::unique_ptr<const surroundings> around;
+  zab::instance_id instance = 0;  ///< Of the data directory.
   bool marked_new = false;        ///< The operator says that this node has never belonged to an ensemble.
   bool starts_as_mirror = false;  ///< ZAB rests until the mirror actor sends msg::take_over.
   node_stats stats;

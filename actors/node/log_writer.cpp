@@ -140,7 +140,7 @@ void log_writer::flush() {
     } else if (std::holds_alternative<zab::reset_log>(op)) {
       marks_.cleared();
     } else if (std::holds_alternative<zab::set_current_epoch>(op)) {
-      if (!std::exchange(takes_part_, true)) ctx_->around->note_epoch();
+      if (!std::exchange(takes_part_, true)) ctx_->around->note_epoch(ctx_->instance);
     } else if (auto* k = std::get_if<zab::keep_members>(&op)) {
       const auto said = k->list.empty() ? std::nullopt : members::read_members(k->list.back().record);
       if (said) ctx_->around->note_members(said->members);

@@ -149,6 +149,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   spdlog::info(fmt::format("data of {}: checkpoint at {:#x} with {} znodes, log from {:#x} to {:#x}, epoch {}",
                            config.data_dir.string(), applied, storage.database->node_count(), log_state.base,
                            log_state.last, log_state.current_epoch));
+  if (config.peer_address)
+    spdlog::info("the instance id of the data directory is " + zab::instance_text(storage.instance));
 
   auto ports = open_ports(config);
   auto web = open_http_ports(config);
@@ -162,6 +164,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   loops.insert(loops.begin(), &loop);
   caf::execution_unit* host = config.host_actors_on_io_thread ? &loop : nullptr;
   auto ctx = std::make_shared<node_context>(config, std::make_unique<real_surroundings>(config.data_dir));
+  ctx->instance = storage.instance;
   ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
   ctx->starts_as_mirror = mirror_start && !mirror_start->note.taken_over;
   ctx->stats.of_clients.resize(loops.size());

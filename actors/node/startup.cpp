@@ -1,7 +1,9 @@
 #include "actors/node/startup.hpp"
 
+#include "actors/peer/admission.hpp"
 #include "cluster/zab/member_history.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/history_file.hpp"
 #include "persistence/directory/known_members.hpp"
 
 namespace troupe::actors {
@@ -32,7 +34,6 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   o.ensemble = c.ensemble;
   o.release = {c.known_level, c.max_level};
   o.clients = c.clients();
-  for (auto& m : c.members) o.members.push_back({m.id, m.address.host, m.address.port});
   for (auto& m : file.members) o.configured.push_back({m.id, m.address.host, m.address.port});
   o.secret_required = c.link_secret_required;
   o.verifies_names = c.link_verifies_names;
@@ -43,10 +44,16 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   // The links say their first Hello before the broadcast actor has announced the membership.
   zab::member_history history(c.membership(), opened.log->state().members);
   history.committed(opened.database->zxid());
-  o.ensemble_id = history.now().binding_id;
+  o.instance = opened.instance;
   o.mark = persistence::read_mark(c.data_dir, on);
-  o.fresh = opened.database->zxid() == 0 && opened.log->state().last == 0 && o.mark.empty();
-  o.joined = [directory = c.data_dir, &on](const std::string& mark) { persistence::write_mark(directory, mark, on); };
+  o.history = persistence::history_of(c.data_dir, history.kept(), opened.committed, on);
+  o.fresh = opened.database->zxid() == 0 && opened.log->state().last == 0;
+  peer::take_membership(o, history.now());
+  o.joined = [directory = c.data_dir, &on](const std::string& mark, const zab::history_identity& joined) {
+    // After a crash in between, the node is still free to leave for any descendant.
+    persistence::write_mark(directory, mark, on);
+    persistence::write_history_file(directory, joined, on);
+  };
   return o;
 }
 

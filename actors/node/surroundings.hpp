@@ -9,6 +9,7 @@
 #include "base/resident_memory.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/history_file.hpp"
+#include "persistence/directory/instance_file.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -35,7 +36,9 @@ class surroundings {
   /// Who belongs to the ensemble from now on: for the next start.
   virtual void note_members(const zab::membership&) const {}
   /// This node has entered its first epoch since its start: it is not new any more, nor are its files an older copy.
-  virtual void note_epoch() const {}
+  virtual void note_epoch(zab::instance_id) const {}
+  /// The ensemble has replaced this node's data directory: for the next start.
+  virtual void note_retired(const std::string& /*reason*/) const {}
   /// How far the voters have come: for the next start.
   virtual void note_reached(const std::vector<zab::reach>&) const {}
   /// The commit point, for the next start. In one node, always the same actor calls this.
@@ -64,10 +67,13 @@ class real_surroundings final : public surroundings {
   void note_members(const zab::membership& now) const override {
     persistence::write_known_members(data_dir_, now, medium_);
   }
-  void note_epoch() const override {
+  void note_epoch(zab::instance_id instance) const override {
     persistence::forget_new(data_dir_, medium_);
-    if (persistence::is_copy(data_dir_, medium_)) persistence::mark_original(data_dir_, medium_);
+    if (!persistence::is_copy(data_dir_, medium_)) return;
+    persistence::write_instance(data_dir_, instance, medium_);
+    persistence::mark_original(data_dir_, medium_);
   }
+  void note_retired(const std::string& reason) const override { persistence::mark_retired(data_dir_, reason, medium_); }
   void note_reached(const std::vector<zab::reach>& all) const override {
     persistence::write_reached(data_dir_, all, medium_);
   }

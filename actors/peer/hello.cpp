@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "actors/peer/admission.hpp"
 #include "cluster/members/membership.hpp"
 #include "schema/link.capnp.h"
 
@@ -59,8 +60,8 @@ constexpr std::string_view marked = " restored ";
 constexpr level_t strangers_since = level_since("Change.op: reconfig");
 
 /// "troupe", or "troupe restored 1a2b3c4d".
-std::string full_name(const options& o) {
-  return o.mark.empty() ? o.ensemble : o.ensemble + std::string(marked) + o.mark;
+std::string full_name(const std::string& ensemble, const std::string& mark) {
+  return mark.empty() ? ensemble : ensemble + std::string(marked) + mark;
 }
 
 std::string mark_in(const std::string& full, const std::string& name) {
@@ -68,18 +69,70 @@ std::string mark_in(const std::string& full, const std::string& name) {
   return full.starts_with(begin) ? full.substr(begin.size()) : "";
 }
 
+wire::Hello::Builder fill_hello(capnp::MallocMessageBuilder& message, const options& o, const std::string& mark,
+                                node_id to, level_t level, const secret_words& secret) {
+  auto h = message.initRoot<wire::Hello>();
+  h.setVersion(o.release.known);
+  h.setOldest(level);
+  h.setHighest(o.release.highest);
+  h.setEnsemble(full_name(o.ensemble, mark).c_str());
+  h.setEnsembleId(o.ensemble_id);
+  h.setHistory(o.history.text().c_str());
+  h.setInstance(o.instance);
+  h.setFrom(o.self);
+  h.setTo(to);
+  h.setBoot(o.boot);
+  if (o.clients.port != 0) h.setClients(o.clients.text().c_str());
+  if (!secret.challenge.empty()) h.setChallenge(data_of(secret.challenge));
+  if (!secret.proof.empty()) h.setProof(data_of(secret.proof));
+  return h;
+}
+
+/// Which side is the older one, if their identities tell.
+std::string kinship_text(const zab::history_identity& ours, const zab::history_identity& theirs) {
+  if (theirs.descends_from(ours.id)) return ". This node has the data from before the restore or recovery";
+  if (ours.descends_from(theirs.id)) return ". That node has the data from before the restore or recovery";
+  return {};
+}
+
+/// Sets `error` unless the peer belongs to our ensemble, or to one that we may come to belong to.
+void check_ensemble(const options& o, wire::Hello::Reader h, hello_result& out) {
+  const std::string theirs(h.getEnsemble().begin(), h.getEnsemble().size());
+  const auto ours = full_name(o.ensemble, o.mark);
+  out.mark = mark_in(theirs, o.ensemble);
+  out.another_mark = out.mark != o.mark && (theirs == o.ensemble || !out.mark.empty());
+  // The introductions decide whether a node that has bootstrapped itself gives way.
+  const bool may_give_way = o.provisional && !o.fresh && out.another_mark && h.getEnsembleId() != 0;
+  if (theirs != ours && !would_join(o, out) && !may_give_way) {
+    out.error = fmt::format("belongs to ensemble '{}', but this node belongs to '{}'", harmless(theirs), ours);
+    if (out.another_mark)
+      out.error = fmt::format(
+          "ensemble id mismatch: node {} {}. After a restore or a recovery, each node needs data that was restored "
+          "with the same --ensemble-id, or an empty data directory{}",
+          h.getFrom(), out.error, kinship_text(o.history, out.history));
+  } else if (o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
+    out.another_ensemble = true;
+    out.error = zab::another_ensemble(h.getFrom(), h.getEnsembleId(), o.ensemble_id);
+  } else if (o.instances.is_retired(out.instance) && !out.we_are_retired) {
+    out.peer_is_retired = true;
+    out.error = fmt::format(
+        "node {} runs on a retired data directory (instance {}), which was replaced: keep that machine stopped",
+        h.getFrom(), zab::instance_text(out.instance));
+  }
+}
+
 }  // namespace
 
 shared_bytes make_hello(const options& o, node_id to, level_t level, const secret_words& secret) {
   capnp::MallocMessageBuilder message;
-  auto h = message.initRoot<wire::Hello>();
-  h.setVersion(o.release.known), h.setOldest(level), h.setHighest(o.release.highest);
-  h.setEnsemble(full_name(o).c_str());
-  h.setEnsembleId(o.ensemble_id);
-  h.setFrom(o.self), h.setTo(to), h.setBoot(o.boot);
-  if (o.clients.port != 0) h.setClients(o.clients.text().c_str());
-  if (!secret.challenge.empty()) h.setChallenge(data_of(secret.challenge));
-  if (!secret.proof.empty()) h.setProof(data_of(secret.proof));
+  fill_hello(message, o, o.mark, to, level, secret);
+  return flat(message);
+}
+
+shared_bytes answer_hello(const options& o, const hello_result& dialer, level_t level, const secret_words& secret) {
+  capnp::MallocMessageBuilder message;
+  auto h = fill_hello(message, o, dialer.error.empty() ? dialer.mark : o.mark, dialer.from, level, secret);
+  if (dialer.peer_is_retired) h.setRetired(dialer.instance);
   return flat(message);
 }
 
@@ -101,23 +154,13 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
   auto e = kj::runCatchingExceptions([&] {
     first_message message(o, body);
     const auto h = message.as<wire::Hello>();
-    std::string ensemble(h.getEnsemble().begin(), h.getEnsemble().size());
-    out.mark = mark_in(ensemble, o.ensemble);
-    out.another_mark = out.mark != o.mark && (ensemble == o.ensemble || !out.mark.empty());
+    out.history = zab::parse_history_identity(h.getHistory().cStr()).value_or(zab::history_identity{});
+    out.instance = h.getInstance();
+    out.we_are_retired = o.instance != 0 && h.getRetired() == o.instance;
     if (h.getVersion() < first_level)
       out.error = "reports no feature level";
-    else if (ensemble != full_name(o) && !(o.fresh && !out.mark.empty()))
-      out.error =
-          fmt::format("belongs to ensemble '{}', but this node belongs to '{}'", harmless(ensemble), full_name(o));
-    if (out.another_mark && !out.error.empty())
-      out.error = fmt::format(
-          "ensemble id mismatch: node {} {}. After a restore or a recovery, each node needs data that was restored "
-          "with the same --ensemble-id, or an empty data directory",
-          h.getFrom(), out.error);
-    if (out.error.empty() && o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
-      out.another_ensemble = true;
-      out.error = zab::another_ensemble(h.getFrom(), h.getEnsembleId(), o.ensemble_id);
-    }
+    else
+      check_ensemble(o, h, out);
     out.stranger = std::none_of(o.members.begin(), o.members.end(), [&](auto& m) { return m.id == h.getFrom(); });
     if (out.error.empty() && (h.getTo() != o.self || h.getFrom() == o.self)) {
       out.wrong_id = !out.stranger || h.getFrom() == o.self;

@@ -32,8 +32,19 @@ struct hello_result {
   bool wrong_id = false;  ///< or this: it has our id, or is a member that takes us for another one
   bool stranger = false;  ///< it is no member
   bool peer_too_old = false, we_too_old = false;  ///< nothing else is wrong: `error` says it
+  zab::history_identity history{};
+  zab::instance_id instance = 0;
+  bool peer_is_retired = false;  ///< `error` says it
+  bool we_are_retired = false;   ///< to be believed only once the peer is authenticated
+
+  /// A dialer that is refused for one of these reasons gets our Hello all the same, so that it can log the reason, too.
+  bool refusal_is_answered() const {
+    return peer_too_old || another_mark || another_ensemble || wrong_id || peer_is_retired;
+  }
 };
 hello_result check_hello(const options&, const shared_bytes& body, level_t level = first_level);
+/// The acceptor's Hello.
+shared_bytes answer_hello(const options&, const hello_result& dialer, level_t level, const secret_words& = {});
 
 /// The dialer's second frame, where it is asked for it.
 shared_bytes make_proof(const std::string& proof);

@@ -53,8 +53,9 @@ class link final : public io::fd_handler {
   std::uint64_t number = 0;     ///< no other link of this node has had it
   bool first_is_known = false;  ///< the other end, which has dialled, began without TLS
   bool dirty = false;
-  level_t level = first_level;  ///< that the peer's release knows
-  std::uint32_t events = 0;     ///< what epoll was last told
+  level_t level = first_level;    ///< that the peer's release knows
+  zab::instance_id instance = 0;  ///< of the peer's data directory
+  std::uint32_t events = 0;       ///< what epoll was last told
   frame_reader in;
   frame_writer out;
   std::int64_t since_ms = 0, heard_ms = 0, sent_ms = 0;

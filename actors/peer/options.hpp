@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "cluster/commit/roll_call.hpp"
+#include "cluster/members/history_identity.hpp"
+#include "cluster/members/instances.hpp"
 #include "schema/endpoint.hpp"
 #include "schema/ids.hpp"
 
@@ -29,11 +31,15 @@ struct options {
   node_id self = 1;
   std::string ensemble;
   std::string mark;    ///< of a restored ensemble (persistence/directory/ensemble_mark.hpp); empty: it was not restored
-  bool fresh = false;  ///< we have no data: whichever ensemble of this name there is, we join it
-  /// Called once, when we have joined a restored one: its mark is to be kept.
-  std::function<void(const std::string& mark)> joined = [](const std::string&) {};
-  std::uint64_t ensemble_id = 0;  ///< zab::membership::binding_id
-  std::uint64_t boot = 0;         ///< drawn anew at each start
+  bool fresh = false;  ///< we have no data, and may join a restored ensemble (admission.hpp)
+  /// Called when we join one: its mark and its identity are to be stored.
+  std::function<void(const std::string& mark, const zab::history_identity&)> joined = [](auto&, auto&) {};
+  zab::history_identity history{};  ///< of our data, or of the ensemble that we have joined
+  zab::instance_id instance = 0;    ///< of our data directory
+  zab::instance_table instances{};  ///< zab::membership::committed_instances
+  bool provisional = false;         ///< zab::membership::is_provisional
+  std::uint64_t ensemble_id = 0;    ///< zab::membership::binding_id
+  std::uint64_t boot = 0;           ///< drawn anew at each start
   commit::release_level release{known_level};
   level_t ensemble_level = first_level;  ///< at start
   std::vector<member> members;           ///< at start; we ourselves may be among them

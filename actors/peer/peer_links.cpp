@@ -7,6 +7,8 @@
 #include <caf/actor_cast.hpp>
 #include <stdexcept>
 
+#include "actors/peer/admission.hpp"
+
 namespace troupe::peer {
 
 peer_links::peer_links(caf::actor_config& cfg, io::io_thread* loop, io::listener l, options o, node_stats* stats)
@@ -177,16 +179,14 @@ const member* peer_links::in_file(node_id id) const {
 }
 
 void peer_links::on_members(const zab::membership& now) {
-  options_.ensemble_id = now.binding_id;
-  options_.members.clear();
+  take_membership(options_, now);
   is_stranger_ = !now.find(options_.self);
   for (auto& m : now.members) {
-    options_.members.push_back({m.id, m.address.host, m.address.port});
     if (m.id == options_.self) continue;
     auto* known = find(m.id);
     if (!known) known = &peers_.emplace_back();
     if (known->who.host != m.address.host || known->who.port != m.address.port) known->listed = {};
-    known->who = options_.members.back();
+    known->who = {m.id, m.address.host, m.address.port};
     known->stranger = false;
   }
   for (auto& p : peers_) p.stranger = !now.find(p.who.id);

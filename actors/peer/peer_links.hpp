@@ -9,7 +9,7 @@
 ///         msg::tick (the I/O thread): heartbeats, silence, dials; io::resolved (the resolver);
 ///         io::listener, which replaces its own, and msg::client_address (port mover)
 /// Sends   msg::peer_frames -> election, broadcast, backup or status, by channel; msg::link_state -> both; msg::receiving -> broadcast;
-///         msg::peer_release -> commit
+///         msg::retired, msg::joined_history -> broadcast; msg::peer_release -> commit
 /// Dies    with the node, closing every link.
 /// Invariants: what arrives from a peer is between its `up` and its `down`, in the order in which the peer sent it; a
 /// frame for a peer without a link is dropped (ZAB and the election hear of the link's state and start anew).
@@ -131,7 +131,7 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   bool take_proof(link&, const shared_bytes& body);
   std::string wrong_with_secret(const link&, const hello_result&) const;
   static std::string another_secret(node_id from);
-  void join(const hello_result&);
+  void leave_other_peers(const link& kept);
   void welcome(link&, const hello_result&);
   void hand_on(std::vector<msg::peer_frame>&, const caf::actor& to);
 

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "actors/peer/admission.hpp"
 #include "actors/peer/hello.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "actors/peer/secret.hpp"
@@ -114,7 +115,7 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
   bool accepted = l.state == link::phase::accepted;
   const auto* known = find(from);
   if (said.wrong_id && from == options_.self) error = claimed_twice(from, l.address, own_address(l, listener_.port));
-  if (error.empty() && accepted && from < options_.self && known && known->up)
+  if (error.empty() && known && known->up && !replaces_connection(options_, said, known->up->instance, accepted))
     error = fmt::format("node {} is already connected; if this recurs, {}", from,
                         claimed_twice(from, known->up->address, l.address));
   if (error.empty() && !accepted && from != l.peer)
@@ -122,6 +123,10 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
                         l.peer, from);
   if (error.empty()) error = wrong_with_certificate(l, from);
   if (error.empty()) error = wrong_with_secret(l, said);
+  if (error.empty() && !accepted && said.we_are_retired) {
+    error = "the ensemble has retired the data directory of this node";
+    send(broadcast_, box(msg::retired{}));
+  }
   if (said.we_too_old) tell_release(from, false, said);
   const bool has_secret = !options_.secret.empty() && !said.secret.challenge.empty();
   secret_words ours;
@@ -131,17 +136,16 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
   }
   if (!error.empty()) {
     // It finds in our Hello why; and one without data, whom it is to join.
-    if (accepted && (said.peer_too_old || said.another_mark || said.another_ensemble || said.wrong_id)) {
-      l.out.push(kind::hello, make_hello(options_, from, level_, ours));
+    if (accepted && said.refusal_is_answered()) {
+      l.out.push(kind::hello, answer_hello(options_, said, level_, ours));
       l.flush();
     }
     drop(l, error);
     return false;
   }
   if (accepted) {
-    auto as_one_of_them = options_;
-    as_one_of_them.mark = said.mark;
-    l.out.push(kind::hello, make_hello(as_one_of_them, from, level_, ours)), touch(l);
+    l.out.push(kind::hello, answer_hello(options_, said, level_, ours));
+    touch(l);
     if (has_secret) {
       l.state = link::phase::proving;
       l.said = std::move(said);
@@ -186,7 +190,8 @@ bool peer_links::take_proof(link& l, const shared_bytes& body) {
 }
 
 void peer_links::welcome(link& l, const hello_result& said) {
-  join(said);
+  if (join_history(options_, said)) leave_other_peers(l);
+  l.instance = said.instance;
   l.level = said.says.known;
   if (!find(said.from)) {
     auto& newcomer = peers_.emplace_back();
@@ -200,12 +205,12 @@ void peer_links::welcome(link& l, const hello_result& said) {
   tell_release(said.from, true, said);
 }
 
-/// The first restored ensemble that a node without data meets is its own.
-void peer_links::join(const hello_result& peer) {
-  if (!options_.fresh || peer.mark.empty()) return;
-  options_.fresh = false;
-  options_.mark = peer.mark;
-  options_.joined(peer.mark);
+void peer_links::leave_other_peers(const link& kept) {
+  std::vector<link*> others;
+  for (const auto& one : links_)
+    if (one.get() != &kept) others.push_back(one.get());
+  for (auto* one : others) drop(*one, "this node has no data, and joins a restored ensemble", true);
+  send(broadcast_, box(msg::joined_history{}));
 }
 
 void peer_links::hand_on(std::vector<msg::peer_frame>& list, const caf::actor& to) {

@@ -204,7 +204,14 @@ void commit_processor::on_client_address(node_id node, const endpoint& where) {
   if (!ensemble.members.members.empty()) impl_->state.on_members(ensemble.shown());
 }
 
-void commit_processor::on_in_step(std::vector<node_id> nodes) { impl_->preparer.ensemble.in_step = std::move(nodes); }
+void commit_processor::on_in_step(std::vector<node_id> nodes, std::vector<zab::node_instance> synchronized) {
+  impl_->preparer.ensemble.in_step = std::move(nodes);
+  impl_->preparer.ensemble.synchronized = std::move(synchronized);
+}
+
+void commit_processor::bind_instances(std::int64_t now_ms, effects& fx) {
+  if (impl_->service.leads()) impl_->preparer.bind_instances(impl_->state.db().level(), now_ms, fx.proposals);
+}
 
 void commit_processor::on_end_of_member_change(const shared_bytes& transaction, effects& fx) {
   if (impl_->service.leads()) impl_->preparer.end_member_change(transaction, fx.proposals);

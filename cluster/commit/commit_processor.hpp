@@ -143,7 +143,9 @@ class commit_processor {
   /// Where another node serves clients, or this one.
   void on_client_address(node_id, const endpoint&);
   /// Leading: who has everything and takes part.
-  void on_in_step(std::vector<node_id>);
+  void on_in_step(std::vector<node_id>, std::vector<zab::node_instance> synchronized = {});
+  /// Leading: binds the node ids of the synchronized members to their data directories, where the membership does not yet.
+  void bind_instances(std::int64_t now_ms, effects&);
   /// Leading: this transaction is to end a change of members.
   void on_end_of_member_change(const shared_bytes&, effects&);
   /// Some ten times a second: what happens by the clock alone.

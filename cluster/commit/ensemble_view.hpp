@@ -2,6 +2,7 @@
 /// What a leader knows of the ensemble when somebody wants to change it.
 
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "cluster/members/member_lines.hpp"
@@ -12,11 +13,19 @@ namespace troupe::commit {
 struct ensemble_view {
   node_id self = 1;
   zab::membership members{};
-  std::vector<node_id> in_step{};         ///< they have everything, and take part
-  std::map<node_id, endpoint> clients{};  ///< where each serves clients, as far as it said so
-  bool changing = false;                  ///< a change of members is under way
-  bool founding = false;                  ///< this leader has proposed the founding record
-  std::vector<zab::member> listed{};      ///< as in settings::listed_members
+  std::vector<node_id> in_step{};                  ///< they have everything, and take part
+  std::map<node_id, endpoint> clients{};           ///< where each serves clients, as far as it said so
+  bool changing = false;                           ///< a change of members is under way
+  bool founding = false;                           ///< this leader has proposed the founding record
+  std::vector<zab::member> listed{};               ///< as in settings::listed_members
+  std::vector<zab::node_instance> synchronized{};  ///< the leader, and the learners that have its history
+  bool binds_instances = false;                    ///< the feature level that allows it is committed
+  /// The last table that this leader has proposed. `members` gets it only when the record is in the log.
+  std::optional<zab::instance_table> proposed_instances{};
+
+  const zab::instance_table& instances() const {
+    return proposed_instances ? *proposed_instances : members.identity.instances;
+  }
 
   /// The members as clients see them.
   zab::membership shown() const {

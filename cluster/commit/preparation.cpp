@@ -37,6 +37,8 @@ void preparation::start(const tree::database& db) {
   ensemble.changing = false;
   ensemble.founding = false;
   ensemble.in_step.clear();
+  ensemble.synchronized.clear();
+  ensemble.proposed_instances.reset();
   before_next_orphans_ = 0;
   before_next_expiries_ = 0;
   expiry_bytes_ = 0;

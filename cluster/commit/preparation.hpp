@@ -121,6 +121,8 @@ class preparation {
   void end_member_change(const shared_bytes& transaction, std::vector<prepared>& out);
   /// Proposes the founding record, unless the ensemble has an identity or cannot get one yet.
   void found_ensemble(const zab::ensemble_identity&, level_t applied_level, std::vector<prepared>& out);
+  /// Proposes a binding record if a synchronized member is not the instance that the membership binds.
+  void bind_instances(level_t applied_level, std::int64_t now_ms, std::vector<prepared>& out);
   /// Why the last change of the ensemble, or the last write for lack of memory, was refused, for the log; empty: none was since the last call.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
@@ -135,6 +137,7 @@ class preparation {
   // ---- prepare_members.cpp
   zk::err check_session_and_level(const request_view&, level_t needed);
   bool is_operator(const request_view&) const;
+  void restate_members(const zab::ensemble_identity&, std::int64_t now_ms, std::vector<prepared>& out);
   bool is_in_step(node_id) const;
   void refuse(const request_view&, zk::err, const std::string& why, std::vector<prepared>& out);
   void reconfigure(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);

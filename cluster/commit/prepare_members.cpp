@@ -12,6 +12,34 @@ namespace troupe::commit {
 using members::config_path;
 using zk::err;
 
+namespace {
+
+bool lacks_binding(const ensemble_view& ensemble, const zab::membership& list, const zab::node_instance& one) {
+  const auto& table = ensemble.instances();
+  return table.of(one.node) != one.instance && one.instance != 0 && list.find(one.node) &&
+         !table.is_retired(one.instance);
+}
+
+/// A voter that is not bound makes up no quorum, so the first table waits until it can name every voter.
+bool can_bind(const ensemble_view& ensemble, const zab::membership& list) {
+  const auto is_known = [&](const zab::member& member) {
+    const auto found = std::ranges::find(ensemble.synchronized, member.id, &zab::node_instance::node);
+    return !list.votes(member.id) || (found != ensemble.synchronized.end() && found->instance != 0);
+  };
+  return !ensemble.instances().bound.empty() || std::ranges::all_of(list.members, is_known);
+}
+
+/// The identity for the next members record, which binds the synchronized members of `list`.
+zab::ensemble_identity with_instances(const ensemble_view& ensemble, const zab::membership& list) {
+  auto identity = ensemble.members.identity;
+  identity.instances = ensemble.instances();
+  for (const auto& one : ensemble.synchronized)
+    if (lacks_binding(ensemble, list, one)) identity.instances.bind(one);
+  return identity;
+}
+
+}  // namespace
+
 err preparation::check_session_and_level(const request_view& request, level_t needed) {
   if (auto error = check_session(request); error != err::ok) return error;
   if (pending_.level() < needed) {
@@ -73,11 +101,17 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   // The first change applies before the next one is prepared, so this grows.
   const auto list_version = std::max<std::int64_t>(pending_.applied_zxid(), members::initial_config_version + 1);
   const zab::membership after{std::move(next.members), {}, list_version};
+  if (const auto why = members::why_unreadable(now) + members::why_unreadable(after); !why.empty())
+    return refuse(request, err::bad_arguments, why, out);
+  const auto joint = zab::between(now, after.members);
+  const bool binds = now.identity.id != 0 && ensemble.binds_instances && can_bind(ensemble, joint);
+  const auto identity = binds ? with_instances(ensemble, joint) : now.identity;
+  ensemble.proposed_instances = identity.instances;
   const auto text = members::to_config(after);
   const auto node = pending_.look(config_path);
   txn_.changes.push_back(
       {change_draft::kind::set_data, zk::op::reconfig, config_path, text, {}, 0, tree::next_version(node.version)});
-  txn_.result = members::identity_result(now.identity);
+  txn_.result = members::identity_result(identity);
   const auto end = txn_.build(request.session, now_ms, request.origin, request.id);
   txn_.clear();
   pending_.begin();
@@ -105,11 +139,36 @@ void preparation::found_ensemble(const zab::ensemble_identity& identity, level_t
   const auto level = pending_.applied_zxid() == 0 ? pending_.level() : applied_level;
   if (level < level_since("BeginMembers.identity")) return;
   ensemble.founding = true;
+  restate_members(identity, identity.created_ms, out);
+}
+
+void preparation::bind_instances(level_t applied_level, std::int64_t now_ms, std::vector<prepared>& out) {
+  ensemble.binds_instances = applied_level >= level_since("EnsembleIdentity.bound");
+  const auto& now = ensemble.members;
+  if (!ensemble.binds_instances || now.identity.id == 0 || ensemble.changing || !now.former.empty()) return;
+  const auto is_unbound = [&](const auto& one) { return lacks_binding(ensemble, now, one); };
+  if (std::ranges::none_of(ensemble.synchronized, is_unbound) || !can_bind(ensemble, now)) return;
+  // A leader by itself may be an old copy of a single voter. Its record would supersede those of the ensemble that has grown since.
+  const auto is_other_member = [&](const auto& one) { return one.node != ensemble.self && now.find(one.node); };
+  if (std::ranges::none_of(ensemble.synchronized, is_other_member)) return;
+  const auto identity = with_instances(ensemble, now);
+  ensemble.proposed_instances = identity.instances;
+  restate_members(identity, now_ms, out);
+}
+
+/// Proposes a members record that keeps the list.
+void preparation::restate_members(const zab::ensemble_identity& identity, std::int64_t now_ms,
+                                  std::vector<prepared>& out) {
+  const auto& now = ensemble.members;
+  if (const auto why = members::why_unreadable(now); !why.empty()) {
+    refusal_ = "cannot write the members to the transaction log: " + why + "; correct `members` and restart this node";
+    return;
+  }
   txn_.clear();
   pending_.begin();
   txn_.changes.push_back({change_draft::kind::check, zk::op::reconfig, config_path, {}, {}, 0, 0});
   txn_.result = members::founding_result(now, identity);
-  propose({}, identity.created_ms, false, out);
+  propose({}, now_ms, false, out);
 }
 
 void preparation::hand_over(const request_view& request, std::vector<prepared>& out) {

@@ -38,6 +38,8 @@ zab::membership list_in(zxid_t zxid, std::string_view text) {
 zab::ensemble_identity read_identity(wire::EnsembleIdentity::Reader from) {
   zab::ensemble_identity identity{from.getId(), from.getSince(), from.getCreatedMs(), from.getAutomatic()};
   for (const auto one : from.getAncestors()) identity.ancestors.push_back({one.getId(), one.getBranchZxid()});
+  for (const auto one : from.getBound()) identity.instances.bound.push_back({one.getNode(), one.getInstance()});
+  for (const auto instance : from.getRetired()) identity.instances.retired.push_back(instance);
   return identity;
 }
 
@@ -51,6 +53,13 @@ void write_identity(wire::EnsembleIdentity::Builder to, const zab::ensemble_iden
     ancestors[index].setId(identity.ancestors[index].id);
     ancestors[index].setBranchZxid(identity.ancestors[index].branch_zxid);
   }
+  const auto& instances = identity.instances;
+  auto bound = to.initBound(static_cast<unsigned>(instances.bound.size()));
+  for (unsigned index = 0; index < bound.size(); ++index) {
+    bound[index].setNode(instances.bound[index].node);
+    bound[index].setInstance(instances.bound[index].instance);
+  }
+  to.setRetired(kj::arrayPtr(instances.retired.data(), instances.retired.size()));
 }
 
 void write_list(wire::BeginMembers::Builder to, const zab::membership& list) {
@@ -83,7 +92,7 @@ std::optional<members_record> read_members(const log_record& record) {
   if (begin.hasIdentity()) {
     out.members = list_in(record.zxid, wire::view(begin.getFormer()));
     out.members.identity = read_identity(begin.getIdentity());
-    out.members.identity.since = record.zxid;
+    if (out.members.identity.since == 0) out.members.identity.since = record.zxid;
     return out;
   }
   out.end = shared_bytes::copy_of(wire::view(begin.getEnd()));
@@ -95,6 +104,8 @@ std::optional<members_record> read_members(const log_record& record) {
   out.members.identity = next->members.identity;
   return out;
 }
+
+std::string why_unreadable(const zab::membership& list) { return parse_lines(to_text(list)).error; }
 
 std::string begin_members(const zab::membership& former, const shared_bytes& end) {
   capnp::MallocMessageBuilder message;

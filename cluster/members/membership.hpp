@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/members/history_identity.hpp"
+#include "cluster/members/instances.hpp"
 #include "schema/endpoint.hpp"
 #include "schema/ids.hpp"
 
@@ -33,6 +34,7 @@ struct ensemble_identity {
   std::int64_t created_ms = 0;
   bool automatic = false;  ///< Founded by nodes without data that the operator had not marked as new.
   std::vector<ancestor> ancestors{};
+  instance_table instances{};  ///< The only part that later records change.
 
   history_identity history() const { return {id, ancestors}; }
   std::string text() const;  ///< The id as 16 hexadecimal digits.
@@ -52,6 +54,8 @@ struct membership {
   ensemble_identity identity{};
   /// The id that every peer connection is checked against: that of a committed founding record. 0: any ensemble may connect.
   std::uint64_t binding_id = 0;
+  /// Those of the last members record that is known to be committed. Peer connections are checked against them.
+  instance_table committed_instances{};
 
   /// A single node that bootstrapped itself may be a wiped member of an older ensemble, which must be able to reach it.
   bool is_provisional() const { return identity.automatic && version == 0 && members.size() == 1; }

@@ -138,7 +138,7 @@ zxid_t leader::durable_on_quorum() const {
   have.reserve(logs.size());
   for (auto& log : logs) {
     have.push_back(log.id);
-    if (self_.ensemble().quorum(have)) return log.durable;
+    if (has_bound_quorum(have)) return log.durable;
   }
   return 0;
 }
@@ -152,6 +152,7 @@ void leader::maybe_commit(effects& fx) {
               {{"decided", decided},
                {"end of the initial history", initial_history_last_},
                {"end of the log", self_.log.last()}});
+  const bool members_were_settled = self_.members.settled();
   self_.commit(decided, fx);
   release_overtaken(fx);
   self_.log.deliver(fx);
@@ -162,7 +163,9 @@ void leader::maybe_commit(effects& fx) {
     else
       self_.send(id, epoch_, commit_up_to{decided}, fx);
   }
+  send_up_to_date(fx);
   conclude_member_change(fx);
+  if (!members_were_settled) maybe_commit(fx);  // The acknowledgements of a replacement may count now.
 }
 
 // ---- leader: requests of other nodes' clients, and answers

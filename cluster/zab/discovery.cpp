@@ -93,8 +93,11 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
 
 void leader::on_follower_info(node_id from, const follower_info& info, std::int64_t now_ms, effects& fx) {
   if (info.accepted_epoch > max_epoch) return accuse(from, "its accepted epoch is out of range", fx);
+  if (self_.ensemble().identity.instances.is_retired(info.instance))
+    return drop(from, "its data directory was replaced; start the replacement, or empty the directory", fx);
   learner_progress learner;
   learner.id = from;
+  learner.instance = info.instance;
   learner.voter = self_.ensemble().votes(from);
   learner.accepted_epoch = info.accepted_epoch;
   learner.last = info.last;
@@ -120,7 +123,7 @@ void leader::on_follower_info(node_id from, const follower_info& info, std::int6
 /// With CEPOCH of a quorum we know of every epoch that may have been established: any quorum shares a voter with ours.
 /// The next epoch after all of them is new to everybody.
 void leader::try_new_epoch(std::int64_t now_ms, effects& fx) {
-  if (phase_ != phase::gathering || !quorum_of([](auto&) { return true; })) return;
+  if (phase_ != phase::gathering || !has_quorum_of_callers()) return;
   // The floor has what every voter told. Observers promise nothing to anybody, so theirs does not count.
   auto newest = std::max(self_.accepted_epoch, self_.epoch_floor);
   if (newest >= max_epoch) {
@@ -176,10 +179,10 @@ discovery_quorum leader::discovery_facts(std::int64_t now_ms) const {
   discovery_quorum facts;
   facts.members = self_.ensemble();
   const bool knows_of_other_data = self_.peer_with_data != 0 && self_.current_epoch == 0;
-  facts.leader = {self_.id(), self_.data(), true, self_.is_new(),
-                  self_.members.lacks_announced() || knows_of_other_data};
+  facts.leader = with_binding(
+      {self_.id(), self_.data(), true, self_.is_new(), self_.members.lacks_announced() || knows_of_other_data});
   for (const auto& [id, learner] : learners_)
-    if (learner.voter && learner.at == stage::epoch_acked) facts.voters.push_back(learner.answer);
+    if (learner.voter && learner.at == stage::epoch_acked) facts.voters.push_back(with_binding(learner.answer));
   facts.at_origin = self_.at_origin();
   facts.log_is_empty = self_.log.last() == 0;
   facts.callers_awaited = now_ms >= self_.settings.callers_expected_until_ms;

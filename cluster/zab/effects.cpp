@@ -25,6 +25,7 @@ void effects::clear() {
   accused.clear();
   fatal.reset();
   set_aside = false;
+  retired = false;
   positions.reset();
   reached.reset();
 }

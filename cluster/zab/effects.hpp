@@ -96,6 +96,9 @@ struct forwarded {
 /// Leading: who has all that is committed and takes part, ourselves included. Told when it changes.
 struct in_step {
   std::vector<node_id> nodes;
+  std::vector<node_instance> synchronized{};  ///< also those that lag, or wait to be bound
+
+  bool operator==(const in_step&) const = default;
 };
 /// Leading: a change of members has begun, for good, and this transaction is to end it.
 struct end_member_change {
@@ -164,6 +167,7 @@ struct effects {
   std::vector<std::string> accused;   ///< who sent what no honest peer sends, and what: also in `log`
   std::optional<std::string> fatal;   ///< the node must stop, and why
   bool set_aside = false;             ///< with `fatal`: our data are of no use, the others can give us theirs
+  bool retired = false;               ///< with `fatal`: no node may start on our data again
   /// Leader, with each round of pings: all learners that are connected.
   std::optional<std::vector<learner_position>> positions;
   /// All that we know of how far voters have come: to be kept for the next start, behind `persist`. It need not be durable.

@@ -15,6 +15,12 @@ zxid_t last_committed_zxid(const member_history& history) {
   return record ? record->zxid : 0;
 }
 
+/// A stray is a wiped member of `ensemble` that nobody reached in time, and that has bootstrapped an ensemble by itself.
+bool is_stray_of(const membership& single, const membership& ensemble) {
+  return single.is_provisional() && ensemble.identity.created_ms < single.identity.created_ms &&
+         ensemble.find(single.members.front().id) != nullptr;
+}
+
 }  // namespace
 
 introductions::introductions(peer_state& self) : self_(self), announced_(last_committed_zxid(self.members)) {}
@@ -49,8 +55,11 @@ introductions::outcome introductions::on_introduction(node_id from, const introd
   const auto result = judge(said.members.zxid, theirs, said.serving);
   switch (result) {
     case outcome::nothing_new:
+      if (theirs.identity.id == self_.members.committed_identity().id) self_.members.peer_committed(said.members.zxid);
       break;
     case outcome::members_announced:
+      if (self_.members.lacks_announced() && is_stray_of(self_.ensemble(), theirs))
+        exposed_stray_ = self_.ensemble().members.front().id;
       self_.members.announced(said.members.zxid, theirs);
       fx.members = self_.members.now();
       fx.log.push_back("node " + std::to_string(from) + " announced the members of ensemble " + theirs.identity.text() +
@@ -70,17 +79,16 @@ introductions::outcome introductions::judge(zxid_t zxid, const membership& their
   const auto& history = self_.members;
   const auto& ours = history.logged();
   const bool same_ensemble = ours.identity.id == theirs.identity.id;
-  if (!same_ensemble && history.committed_identity().id != 0) {
-    const bool replaces_us =
-        serving && theirs.identity.created_ms < ours.identity.created_ms && theirs.find(self_.id());
-    return ours.is_provisional() && replaces_us ? outcome::data_is_obsolete : outcome::foreign;
-  }
+  if (!same_ensemble && history.committed_identity().id != 0)
+    return serving && is_stray_of(ours, theirs) ? outcome::data_is_obsolete : outcome::foreign;
+  if (history.lacks_announced() && is_stray_of(theirs, history.now())) return outcome::foreign;
   if (!same_ensemble && cannot_join(theirs.identity)) return outcome::foreign;
   if (zxid <= history.logged_zxid()) return outcome::nothing_new;
 
   if (history.lacks_announced()) {
     const bool same_as_announced = history.now().identity.id == theirs.identity.id;
-    const bool supersedes = same_as_announced ? zxid > history.announced_zxid() : serving;
+    const bool supersedes =
+        same_as_announced ? zxid > history.announced_zxid() : serving || is_stray_of(history.now(), theirs);
     return supersedes ? outcome::members_announced : outcome::nothing_new;
   }
   // Nothing is committed without a node that decides alone, and nothing is missing below a node's own commit point.
@@ -105,14 +113,17 @@ void introductions::warn_of_foreign(node_id from, const ensemble_identity& their
   const auto [last, first] = warned_ms_.try_emplace(from, now_ms);
   if (!first && now_ms - last->second < foreign_warning_interval_ms) return;
   last->second = now_ms;
-  fx.warnings.push_back(another_ensemble(from, theirs.id, self_.members.logged().identity.id));
+  fx.warnings.push_back(another_ensemble(from, theirs.id, self_.ensemble().identity.id));
 }
 
 void introductions::give_up_data(node_id from, const membership& theirs, effects& fx) const {
   const auto& ours = self_.members.logged().identity;
-  const auto what = ours.id == theirs.identity.id
-                        ? std::string("this node runs on an older copy of its data")
-                        : "this node started without data and bootstrapped ensemble " + ours.text();
+  const auto what =
+      ours.id == theirs.identity.id
+          ? std::string("this node runs on an older copy of its data")
+          : (self_.ensemble().find(self_.id()) ? "this node started without data and bootstrapped ensemble "
+                                               : "this node has followed a single node that bootstrapped ensemble ") +
+                ours.text();
   fx.fatal = what + ", but node " + std::to_string(from) + " reports that ensemble " + theirs.identity.text() +
              " has the members " + ids_text(theirs) +
              ". The node moves its data to the folder `damaged` of its data directory and rejoins. Writes that it "

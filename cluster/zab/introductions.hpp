@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <map>
+#include <utility>
 
 #include "cluster/zab/peer_state.hpp"
 
@@ -32,6 +33,8 @@ class introductions {
     data_is_obsolete    ///< The node stops, sets its data aside and rejoins.
   };
   outcome on_introduction(node_id from, const introduction&, std::int64_t now_ms, effects&);
+  /// The node whose announcement the last introduction has shown to be a stray's. Its link must be dropped. 0: none.
+  node_id take_exposed_stray() { return std::exchange(exposed_stray_, 0); }
 
  private:
   outcome judge(zxid_t zxid, const membership& theirs, bool serving) const;
@@ -42,6 +45,7 @@ class introductions {
 
   peer_state& self_;
   zxid_t announced_ = 0;  ///< The last committed members record, as the peers and the disk know it.
+  node_id exposed_stray_ = 0;
   std::map<node_id, std::int64_t> warned_ms_;
 };
 

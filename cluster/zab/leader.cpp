@@ -39,6 +39,10 @@ std::size_t leader::synced(bool voters) const {
   }));
 }
 
+bool leader::has_quorum_of_callers() const {
+  return self_.ensemble().quorum(voters_with([](auto&) { return true; }));
+}
+
 std::size_t leader::lagging_learners() const {
   return static_cast<std::size_t>(
       std::count_if(learners_.begin(), learners_.end(), [](auto& entry) { return entry.second.lagging; }));
@@ -144,7 +148,8 @@ void leader::accuse(node_id id, const std::string& what, effects& fx) {
 /// Once a quorum has spoken, a leader that loses it ends at once: its followers cannot be waiting for it.
 void leader::check_quorum() {
   if (phase_ == phase::gathering) return;
-  bool enough = quorum_of([&](auto& learner) { return !established_ || learner.at == stage::synced; });
+  const bool enough =
+      established_ ? quorum_of([](auto& learner) { return learner.at == stage::synced; }) : has_quorum_of_callers();
   if (!enough) self_.end("no quorum of followers is left");
 }
 
@@ -262,13 +267,19 @@ void leader::maybe_serve(std::int64_t now_ms, effects& fx) {
   fx.log.push_back("leading epoch " + std::to_string(epoch_));
   announce_write_limits(health_of_voters(), fx);
   self_.set_role(commit::role::leading, epoch_, self_.id(), fx);
+  for (auto& [id, learner] : learners_) learner.progress_ms = now_ms;
+  send_up_to_date(fx);
+  conclude_member_change(fx);
+}
+
+void leader::send_up_to_date(effects& fx) {
+  if (phase_ != phase::serving) return;
   for (auto& [id, learner] : learners_) {
-    learner.progress_ms = now_ms;
-    if (learner.at != stage::synced) continue;
+    if (learner.up_to_date || learner.at != stage::synced || !is_bound(id)) continue;
+    announce_write_limits(health_of_voters(), fx);  // This learner's disk may complete a quorum that has space.
     learner.up_to_date = true;
     self_.send(id, epoch_, up_to_date{self_.log.committed()}, fx);
   }
-  conclude_member_change(fx);
 }
 
 void leader::close(effects& fx) {

@@ -72,7 +72,13 @@ class leader {
   std::size_t synced(bool voters) const;
   /// Ourselves and the voters that are picked.
   template <class Pick>
-  bool quorum_of(Pick) const;
+  std::vector<node_id> voters_with(Pick) const;
+  template <class Pick>
+  bool quorum_of(Pick pick) const {
+    return has_bound_quorum(voters_with(pick));
+  }
+  bool has_quorum_of_callers() const;  ///< whichever instances they are
+  void send_up_to_date(effects&);
   void on_pong(learner_progress&, pong, std::int64_t now_ms, effects&);
   void drop(node_id, const std::string& why, effects&);
   /// The same, because it sent what no honest learner sends.
@@ -90,6 +96,12 @@ class leader {
   void give_up_handing_over(std::int64_t now_ms);
   void on_members();
   void conclude_member_change(effects&);
+
+  // ---- replacement.cpp
+  instance_id instance_of(node_id) const;  ///< this node, or one of its learners
+  bool is_bound(node_id) const;
+  bool has_bound_quorum(const std::vector<node_id>& present) const;
+  discovery_answer with_binding(discovery_answer) const;
 
   // ---- leader_health.cpp
   health::ensemble_health health_of_voters() const;
@@ -148,7 +160,8 @@ class leader {
   node_id heir_ = 0;  ///< whom we hand over to: we propose nothing more
   std::int64_t handing_until_ms_ = 0;
   zxid_t ended_change_ = 0;              ///< beginMembers whose end the preparer was given
-  std::bitset<256> told_in_step_;        ///< as the preparer knows it
+  in_step told_in_step_;                 ///< as the preparer knows it
+  in_step in_step_now_;                  ///< a member only so that no step allocates
   std::int64_t told_positions_ms_ = -1;  ///< `pinged_ms_`, when they were told last
   std::int64_t told_reach_ms_ = 0;
   std::uint64_t ping_serial_ = 0;
@@ -156,11 +169,11 @@ class leader {
 };
 
 template <class Pick>
-bool leader::quorum_of(Pick pick) const {
+std::vector<node_id> leader::voters_with(Pick pick) const {
   std::vector<node_id> ids{self_.id()};
   for (auto& [id, learner] : learners_)
     if (learner.voter && pick(learner)) ids.push_back(id);
-  return self_.ensemble().quorum(ids);
+  return ids;
 }
 
 }  // namespace troupe::zab

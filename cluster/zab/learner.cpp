@@ -20,7 +20,8 @@ void learner::on_link_up(std::int64_t now_ms, effects& fx) {
   if (at_ != stage::waiting_for_link) return;
   at_ = stage::informed;
   heard_ms_ = now_ms;
-  self_.send(leader_, 0, follower_info{self_.accepted_epoch, self_.log.last(), !self_.votes()}, fx);
+  self_.send(leader_, 0, follower_info{self_.accepted_epoch, self_.log.last(), !self_.votes(), self_.settings.instance},
+             fx);
 }
 
 void learner::on_link_down() {

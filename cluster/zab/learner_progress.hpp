@@ -30,6 +30,7 @@ struct learner_progress {
   stage at = stage::informed;
 
   // ---- what it told of itself
+  instance_id instance = 0;
   epoch_t accepted_epoch = 0;
   discovery_answer answer;                      ///< its AckEpoch
   zxid_t last = 0;                              ///< where its log ends

@@ -1,5 +1,6 @@
 #include "cluster/zab/member_history.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assertion.hpp"
@@ -27,7 +28,28 @@ void member_history::decide() {
   }
   now_ = lacks_announced() ? announced_ : logged_;
   use_configured_addresses(now_);
-  now_.binding_id = logged_.is_provisional() ? 0 : committed_identity().id;
+  publish_committed();
+}
+
+void member_history::publish_committed() {
+  const auto committed = committed_identity();
+  now_.binding_id = logged_.is_provisional() ? 0 : committed.id;
+  now_.committed_instances = lacks_announced() ? announced_.identity.instances : committed.instances;
+}
+
+bool member_history::is_bound(const node_instance& who) const {
+  return std::ranges::all_of(entries_, [&](const entry& one) {
+    const auto& list = one.says.members;
+    const auto& instances = list.identity.instances;
+    return instances.of(who.node) == who.instance || instances.bound.empty() || list.find(who.node) == nullptr;
+  });
+}
+
+void member_history::peer_committed(zxid_t zxid) {
+  const auto binds_others = [&](const entry& one) {
+    return one.kept.record.zxid == zxid && one.says.members.identity.instances != committed_identity().instances;
+  };
+  if (std::ranges::any_of(entries_, binds_others)) committed(zxid);
 }
 
 /// The founding record has the addresses as the first leader saw them. Other nodes may reach the same members differently: a
@@ -55,7 +77,7 @@ void member_history::drop_superseded_announcement() {
   if (logged_zxid() >= announced_zxid_ || (id != 0 && id != announced_.identity.id)) announced_zxid_ = 0;
 }
 
-bool member_history::synchronized() {
+bool member_history::forget_announcement() {
   if (std::exchange(announced_zxid_, 0) == 0) return false;
   decide();
   return true;
@@ -84,8 +106,8 @@ bool member_history::truncated(zxid_t last) {
 }
 
 bool member_history::learned(const log_record& record) {
-  for (auto& e : entries_)
-    if (e.kept.record.zxid >= record.zxid && e.kept.committed) return false;
+  // The checkpoint replaces the log. An uncommitted record that stayed would pass for committed with the next commit.
+  if (last_committed() && last_committed()->zxid >= record.zxid) return truncated(0);
   auto says = members::read_members(record);
   assert_that(says.has_value(), "a leader's checkpoint comes with a record that names members",
               {{"zxid", record.zxid}});
@@ -106,8 +128,7 @@ bool member_history::committed(zxid_t up_to) {
   }
   if (last > 0) entries_.erase(entries_.begin(), entries_.begin() + static_cast<std::ptrdiff_t>(last));
   if (logged_.may_still_lead.empty() || !entries_.back().kept.committed) {
-    // introductions::announce_commit publishes a binding id that is new.
-    now_.binding_id = logged_.is_provisional() ? 0 : committed_identity().id;
+    publish_committed();  // introductions::announce_commit passes it on.
     return false;
   }
   decide();

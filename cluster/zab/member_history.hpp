@@ -32,6 +32,8 @@ class member_history {
   zxid_t logged_zxid() const { return entries_.empty() ? 0 : entries_.back().kept.record.zxid; }
   /// Its id is 0 until a founding record is known to be committed.
   ensemble_identity committed_identity() const;
+  /// Whether this instance is the member, whichever of the uncommitted records survive. True where no record binds instances.
+  bool is_bound(const node_instance&) const;
 
   /// A peer has committed this membership, and our log lacks it. It holds until the log has caught up, and is not stored.
   void announced(zxid_t, membership);
@@ -44,8 +46,10 @@ class member_history {
   /// A leader's checkpoint comes, and what was said before it. That may be newer than the checkpoint: its record comes again, with the log.
   bool learned(const log_record&);
   bool committed(zxid_t);
-  /// The log has a leader's whole history, which supersedes every announcement.
-  bool synchronized();
+  /// For a log that has a leader's whole history, which supersedes every announcement.
+  bool forget_announcement();
+  /// A peer has committed the members record with this zxid. That may end the wait of a replacement, without a leader.
+  void peer_committed(zxid_t);
 
   /// For the disk.
   std::vector<kept_members> kept() const;
@@ -62,6 +66,7 @@ class member_history {
     members::members_record says;
   };
   void decide();
+  void publish_committed();
   void drop_superseded_announcement();
   void use_configured_addresses(membership&) const;
 

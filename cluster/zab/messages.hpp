@@ -9,6 +9,7 @@
 #include "cluster/commit/requests.hpp"
 #include "cluster/health/node_health.hpp"
 #include "cluster/log_record.hpp"
+#include "cluster/members/instances.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::zab {
@@ -17,6 +18,7 @@ struct follower_info {
   epoch_t accepted_epoch = 0;
   zxid_t last = 0;
   bool observer = false;
+  instance_id instance = 0;
 };
 struct leader_info {
   bool no_vote = false;  ///< the learner is part of no quorum, whatever it has heard of the members

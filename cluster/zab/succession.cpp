@@ -1,5 +1,6 @@
 /// How a leader hands the lead over, and what a change of members means to it.
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/zab/leader.hpp"
@@ -91,16 +92,17 @@ void leader::tell_positions(effects& fx) const {
 void leader::tell_who_is_in_step(effects& fx) {
   if (phase_ != phase::serving || self_.ended) return;
   if (std::exchange(told_positions_ms_, pinged_ms_) != pinged_ms_) tell_positions(fx);
-  std::bitset<256> now;
-  now.set(self_.id());
-  for (auto& [id, learner] : learners_)
-    if (learner.up_to_date && !learner.lagging) now.set(id);
+  auto& now = in_step_now_;
+  now.nodes.assign(1, self_.id());
+  now.synchronized.assign(1, {self_.id(), self_.settings.instance});
+  for (const auto& [id, learner] : learners_) {
+    if (learner.up_to_date && !learner.lagging) now.nodes.push_back(id);
+    if (learner.at == stage::synced) now.synchronized.push_back({id, learner.instance});
+  }
+  std::ranges::sort(now.nodes);
   if (now == told_in_step_) return;
   told_in_step_ = now;
-  in_step list;
-  for (std::size_t id = 0; id < now.size(); ++id)
-    if (now.test(id)) list.nodes.push_back(static_cast<node_id>(id));
-  fx.local.push_back(std::move(list));
+  fx.local.emplace_back(now);
 }
 
 }  // namespace troupe::zab

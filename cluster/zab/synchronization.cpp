@@ -212,7 +212,7 @@ bool leader::has_witnesses(const learner_progress& learner) const {
     if (!self_.ensemble().votes(member.id) || member.id == self_.id() || member.id == learner.id) continue;
     const auto* witness = find(member.id);
     if (!witness || !has_answered(*witness)) return false;
-    if (needs_witnesses(*witness)) forgetful.push_back(member.id);
+    if (needs_witnesses(*witness) || !is_bound(member.id)) forgetful.push_back(member.id);
   }
   // Otherwise they may have served under a later leader, and now vouch for each other.
   return !could_have_committed_alone(self_.ensemble(), forgetful);
@@ -238,8 +238,7 @@ void leader::on_ack_new_leader(learner_progress& learner, std::int64_t now_ms, e
     check_established(fx);
     return maybe_serve(now_ms, fx);
   }
-  learner.up_to_date = true;
-  self_.send(learner.id, epoch_, up_to_date{self_.log.committed()}, fx);
+  send_up_to_date(fx);
   maybe_commit(fx);
 }
 
@@ -353,7 +352,7 @@ void learner::on_new_leader(zxid_t last, std::int64_t now_ms, effects& fx) {
                       " does not fit this node's transaction log, which ends at " + std::to_string(log.last()),
                   fx);
   if (self_.lacks_what_is_committed(fx)) return;
-  if (self_.members.synchronized()) fx.members = self_.ensemble();
+  if (self_.members.forget_announcement()) fx.members = self_.ensemble();
   if (self_.lost()) fx.log.push_back("this node has recovered its lost data and votes again");
   if (std::exchange(self_.copied, false)) fx.log.push_back("the copied data of this node is up to date");
   in_order_ = true;

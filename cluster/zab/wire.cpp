@@ -150,6 +150,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setAcceptedEpoch(body.accepted_epoch);
                    to.setLastZxid(body.last);
                    to.setObserver(body.observer);
+                   to.setInstance(body.instance);
                  },
                  [&](const leader_info& body) {
                    out.setLeaderInfo();
@@ -391,7 +392,8 @@ message decode_message(const shared_bytes& bytes_of_frame) {
   switch (in.which()) {
     case wire::Zab::FOLLOWER_INFO: {
       auto body = in.getFollowerInfo();
-      out.body = follower_info{body.getAcceptedEpoch(), zxid(body.getLastZxid()), body.getObserver()};
+      out.body =
+          follower_info{body.getAcceptedEpoch(), zxid(body.getLastZxid()), body.getObserver(), body.getInstance()};
       break;
     }
     case wire::Zab::LEADER_INFO:

@@ -41,8 +41,20 @@ struct zab_peer::impl {
       if (leading) leading->tell_who_is_in_step(fx);
     }
     introducing.announce_commit(now_ms, fx);
+    if (fx.members && fx.members->identity.instances.is_retired(self.settings.instance)) retire(fx);
     if (self.ended) end_conversation(now_ms, fx);
     facts.check(self, leading.get(), learning.get());
+  }
+
+  void retire(effects& fx) {
+    fx.fatal = "this data directory (instance " + instance_text(self.settings.instance) +
+               ") is retired: the ensemble has replaced node " + std::to_string(self.id()) +
+               " by a node with another data directory. Keep this node stopped. To use this machine again, stop the "
+               "replacement, then start this node with an empty data directory";
+    fx.retired = true;
+    fx.set_aside = false;
+    stopped = true;
+    self.end("this node is retired");
   }
 
   void on_link_down(node_id peer, effects& fx) {
@@ -54,6 +66,10 @@ struct zab_peer::impl {
 
   void on_introduction(node_id from, const introduction& said, std::int64_t now_ms, effects& fx) {
     const auto outcome = introducing.on_introduction(from, said, now_ms, fx);
+    if (const auto stray = introducing.take_exposed_stray()) {
+      self.drop_link(stray, fx);
+      on_link_down(stray, fx);
+    }
     if (outcome == introductions::outcome::foreign) {
       self.drop_link(from, fx);
       on_link_down(from, fx);
@@ -170,6 +186,15 @@ void zab_peer::on_receiving(node_id from, std::int64_t now_ms, effects& fx) {
   if (!impl_->self.links.test(from)) return;
   if (impl_->leading) impl_->leading->on_receiving(from, now_ms);
   if (impl_->learning && impl_->learning->leader_id() == from) impl_->learning->on_receiving(now_ms, fx);
+}
+
+void zab_peer::on_retired(std::int64_t now_ms, effects& fx) {
+  impl_->retire(fx);
+  impl_->settle(now_ms, fx);
+}
+
+void zab_peer::on_joined_history(effects& fx) {
+  if (impl_->self.members.forget_announcement()) fx.members = members();
 }
 
 // ---- from our own disk
@@ -304,6 +329,7 @@ epoch_t zab_peer::current_epoch() const { return impl_->self.current_epoch; }
 commit::role zab_peer::role() const { return impl_->self.role; }
 node_id zab_peer::leader() const { return impl_->self.leader; }
 const membership& zab_peer::members() const { return impl_->self.ensemble(); }
+bool zab_peer::is_bound(const node_instance& who) const { return impl_->self.members.is_bound(who); }
 std::size_t zab_peer::learners() const { return impl_->leading ? impl_->leading->learners() : 0; }
 std::size_t zab_peer::synced_followers() const { return impl_->leading ? impl_->leading->synced_followers() : 0; }
 std::size_t zab_peer::synced_observers() const { return impl_->leading ? impl_->leading->synced_observers() : 0; }

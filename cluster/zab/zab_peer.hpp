@@ -41,6 +41,7 @@ struct zab_settings {
   /// How far our disk may fall behind the commits. Beyond that a leader waits for its disk, and a learner leaves.
   std::size_t max_unsynced_bytes = std::size_t{256} << 20;
   std::int64_t slow_disk_ms = 0;  ///< health::disk_speed; 0: our disk never counts as slow
+  instance_id instance = 0;       ///< of our data directory
 };
 
 class zab_peer {
@@ -59,6 +60,10 @@ class zab_peer {
   void on_link(node_id peer, bool up, std::int64_t now_ms, effects&);
   /// A message that takes long is arriving: behind a slow link, that alone may last longer than sync_timeout_ms.
   void on_receiving(node_id from, std::int64_t now_ms, effects&);
+  /// A peer has refused our connection, because the ensemble has replaced our instance.
+  void on_retired(std::int64_t now_ms, effects&);
+  /// This node has no data, and has joined a restored ensemble. What its earlier peers announced is void.
+  void on_joined_history(effects&);
 
   // ---- from our own disk
   void on_durable(std::uint64_t token, std::int64_t now_ms, effects&);
@@ -113,6 +118,7 @@ class zab_peer {
   commit::role role() const;
   node_id leader() const;
   const membership& members() const;
+  bool is_bound(const node_instance&) const;
   std::size_t learners() const;          ///< leading: connected
   std::size_t synced_followers() const;  ///< leading
   std::size_t synced_observers() const;  ///< leading

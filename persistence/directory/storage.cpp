@@ -7,6 +7,7 @@
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/history_file.hpp"
+#include "persistence/directory/instance_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -74,6 +75,7 @@ void open_stores(const storage_settings& s, medium& on, storage& out) {
 void look_for_copy(const storage_settings& s, medium& on, storage& out) {
   out.reached = read_reached(s.directory, on);
   out.copied = is_copy(s.directory, on);
+  out.instance = establish_instance(s.directory, out.copied, out.log->state().current_epoch != 0, on);
   if (!out.copied) mark_original(s.directory, on);
   out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last, on);
   out.is_new = !out.lost && !out.copied && is_marked_new(s.directory, on);
@@ -121,6 +123,7 @@ storage open_storage(const storage_settings& s) {
   };
   if (check_directory(s.directory)) {
     refuse_unfinished(s.directory);
+    refuse_retired(s.directory);
     try {
       if (!founded()) check_identity(s.directory, s.ensemble, s.self);
     } catch (const data_damage&) {

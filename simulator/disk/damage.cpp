@@ -184,6 +184,17 @@ std::shared_ptr<const disk::image> disk::backup() const {
   return out;
 }
 
+std::shared_ptr<const disk::image> disk::snapshot() const {
+  state_->require_unused("a snapshot is taken");
+  return std::make_shared<image>(image{state_->content});
+}
+
+void disk::roll_back(const std::shared_ptr<const image>& to) {
+  state_->require_unused("it is rolled back");
+  state_->content = to->content;
+  state_->durable = {};
+}
+
 void disk::restore(const std::shared_ptr<const image>& from) {
   state_->require_unused("a backup is restored");
   state_->content = from->content, state_->durable = {};

@@ -122,8 +122,10 @@ class disk {
   std::string lose_newest_checkpoint_commit();
   void wipe();  ///< a new, empty disk
   struct image;
-  std::shared_ptr<const image> backup() const;        ///< what is durable
-  void restore(const std::shared_ptr<const image>&);  ///< as new files
+  std::shared_ptr<const image> backup() const;          ///< what is durable
+  void restore(const std::shared_ptr<const image>&);    ///< as new files
+  std::shared_ptr<const image> snapshot() const;        ///< the disk as it is, while no node uses it
+  void roll_back(const std::shared_ptr<const image>&);  ///< the very same files
 
   // ---- for who watches
   std::uint64_t operations() const;  ///< writes, syncs and parts of commits so far

@@ -197,6 +197,9 @@ TEST_CASE("the operator completes every procedure in some seed, and gives up hal
                                 "operator: lose a majority",
                                 "operator: auto-bootstrap = false",
                                 "operator: stop halfway",
+                                "operator: replace two machines",
+                                "retired machine stopped",
+                                "retired machine refused to start",
                                 "stray gave way",
                                 "recovered with a loss"};
   campaign c;

@@ -4,7 +4,9 @@ No acknowledged write, no session, ephemeral or watch is lost, all trees are equ
 """
 
 import os
+import pathlib
 import re
+import shutil
 import signal
 import struct
 import sys
@@ -82,6 +84,17 @@ class RollingUpgrade(harness.EnsembleTest):
         self.ensemble.wait_for_all()
         self.watcher.move(self.ensemble.address(node))
 
+    def check_instance_is_bound(self, node):
+        """Only an instance that was bound can be retired."""
+        e = self.ensemble
+        instance = pathlib.Path(e.data(node), "log/instance").read_text().strip()
+        e.kill(node)
+        shutil.rmtree(e.data(node))
+        e.restart(node)
+        leader = e.wait_for_all()
+        harness.wait_until(lambda: "instance %s is retired" % instance in e.log(leader), "the wiped instance is retired")
+        self.watcher.move(e.address(node))
+
     def test_one_node_after_the_other_under_constant_writes(self):
         self.watcher = Watcher(self.ensemble.address(1))
         home = self.place(self.client())
@@ -107,6 +120,8 @@ class RollingUpgrade(harness.EnsembleTest):
             founded = identity(self.ensemble, 1)
             work.wait_for_progress()
             self.install(self.ensemble.wait_for_leader(), TODAY)  # the next leader keeps it
+            work.wait_for_progress()
+            self.check_instance_is_bound(2)
             work.wait_for_progress()
         work.check_writers()
         work.report("rolling upgrade")
@@ -144,7 +159,7 @@ class Rollback(harness.EnsembleTest):
         file = self.ensemble.path(node, "node.conf")
         return Runbook("ensembles.md", heading, self.ensemble.directory, {
             "/etc/troupe/node.conf": file, "zoo1:2181,zoo2:2182,zoo3:2183": self.ensemble.connect, "=ID": "=%d" % node,
-            "= 4": "= %d" % self.former_level})
+            "= 5": "= %d" % self.former_level})
 
     def leader_last(self):
         return self.ensemble.followers() + [self.ensemble.wait_for_leader()]
@@ -176,7 +191,8 @@ class Rollback(harness.EnsembleTest):
         for node in self.leader_last():
             page = self.section("Rollback", node)
             self.stop(node)
-            page.run(page.quoted("sed -i '/" if self.former_level == 1 else "sed -i 's"))
+            if self.former_level < LEVEL_OF_IDENTITY:
+                page.run(page.quoted("sed -i '/" if self.former_level == 1 else "sed -i 's"))
             page.run(page.quoted("troupe node"), FORMER)
             self.start(node, FORMER)
 
@@ -190,12 +206,13 @@ class Rollback(harness.EnsembleTest):
         with Workload(e, self.client(), self.place(client)) as self.work:
             holder = self.upgrade()
             self.roll_back()
-            e.configure(holder, {"max-level": None})
+            e.configure(holder, {"max-level": None, "max-feature-level": None})
             holder = self.upgrade()
             self.stop(holder)
             e.configure(holder, {"max-feature-level": None})
             self.start(holder, TODAY)
-            harness.wait_until(lambda: all(identity(e, node) for node in e.nodes), "the feature level is raised")
+            harness.wait_until(lambda: all(levels(e, node).get("zk_ensemble_level", 0) > self.former_level for node in e.nodes),
+                               "the feature level is raised")
         self.work.check_writers()
         self.work.check(check_trees_are_equal(self))
         self.assertEqual(harness.wait_until(lambda: client.client_id, "the client is connected")[0], session)

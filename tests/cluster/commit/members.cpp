@@ -132,3 +132,33 @@ TEST_CASE_FIXTURE(changing, "a change takes two transactions, and is answered wi
   CHECK(members::parse_lines(text).members.size() == 2);
   CHECK(members_at(2) == text);
 }
+
+TEST_CASE_FIXTURE(changing, "a leader proposes no members record that its reader would refuse") {
+  REQUIRE(sign_in("token") == err::ok);
+  e.at(1).on_client_address(2, {"b,c", 2181});
+  CHECK(reconfigure("", "3") == err::bad_arguments);
+
+  e.at(1).on_members({{{.id = 1, .address = {"", 2001}}}});
+  commit::effects fx;
+  e.at(1).found_ensemble({0xa}, fx);
+  CHECK(fx.proposals.empty());
+}
+
+TEST_CASE_FIXTURE(changing, "a leader binds all voters at first, and then each replacement once") {
+  zab::membership founded{members::parse_lines("server.1=a:1:1,server.2=b:1:1,server.3=c:1:1").members};
+  founded.identity = {0xa, 1};
+  e.at(1).on_members(founded);
+  const auto proposed_for = [&](std::vector<zab::node_instance> synchronized) {
+    commit::effects fx;
+    e.at(1).on_in_step({}, std::move(synchronized));
+    e.at(1).bind_instances(0, fx);
+    const auto record = fx.proposals.empty() ? std::nullopt : members::read_members({9, fx.proposals.front().txn});
+    return record ? record->members.identity.instances : zab::instance_table{};
+  };
+  CHECK(proposed_for({{1, 10}, {2, 20}}).bound.empty());
+  CHECK(proposed_for({{1, 10}, {2, 20}, {3, 30}, {4, 40}}) == zab::instance_table{{{1, 10}, {2, 20}, {3, 30}}});
+  CHECK(proposed_for({{1, 10}, {3, 31}}) == zab::instance_table{{{1, 10}, {2, 20}, {3, 31}}, {30}});
+  CHECK(proposed_for({{1, 10}, {3, 31}}).bound.empty());
+  CHECK(proposed_for({{1, 10}, {3, 30}}).bound.empty());
+  CHECK(proposed_for({{1, 11}}).bound.empty());
+}

@@ -203,3 +203,25 @@ TEST_CASE("a node with standalone data stops before another history is appended 
     CHECK((joining.peer.last_logged() == last) == standalone);
   }
 }
+
+TEST_CASE("a new node does not join a member that has bootstrapped itself, whichever side it hears of first") {
+  const introduction stray{founding({{1}}, younger_ensemble), true};
+  for (const bool stray_is_first : {false, true}) {
+    CAPTURE(stray_is_first);
+    node newcomer(5, 5);
+    newcomer.link(1);
+    newcomer.link(2);
+    if (stray_is_first) newcomer.hear(1, 0, stray);
+    newcomer.hear(2, 0, introduction{grown(older_ensemble), false});
+    if (!stray_is_first) newcomer.hear(1, 0, stray);
+    CHECK(newcomer.dropped(1));
+    CHECK(newcomer.peer.members().identity.id == older_ensemble.id);
+  }
+}
+
+TEST_CASE("a node that has followed such a member gives way with it") {
+  node follower(5, 5, log_with(founding({{1}}, younger_ensemble)));
+  follower.link(2);
+  follower.hear(2, 0, introduction{grown(older_ensemble), true});
+  CHECK(follower.fx.set_aside);
+}

@@ -1,0 +1,36 @@
+#include "actors/peer/admission.hpp"
+
+namespace troupe::peer {
+
+void take_membership(options& own, const zab::membership& now) {
+  own.ensemble_id = now.binding_id;
+  own.provisional = now.is_provisional();
+  own.instances = now.committed_instances;
+  if (now.binding_id != 0) own.fresh = false;
+  if (now.binding_id != 0 && now.binding_id == now.identity.id) own.history = now.identity.history();
+  own.members.clear();
+  for (const auto& one : now.members) own.members.push_back({one.id, one.address.host, one.address.port});
+}
+
+bool would_join(const options& own, const hello_result& peer) {
+  if (!own.fresh || peer.mark.empty() || peer.mark == own.mark) return false;
+  return own.mark.empty() || peer.history.descends_from(own.history.id);
+}
+
+bool join_history(options& own, const hello_result& peer) {
+  if (!would_join(own, peer)) return false;
+  own.joined(peer.mark, peer.history);
+  own.mark = peer.mark;
+  own.history = peer.history;
+  return true;
+}
+
+bool replaces_connection(const options& own, const hello_result& peer, zab::instance_id connected, bool peer_dialled) {
+  if (would_join(own, peer)) return true;
+  const bool other_directory = peer.instance != connected && peer.instance != 0 && connected != 0;
+  if (other_directory) return peer.instance == own.instances.of(peer.from);
+  // If both ends dial at once, the connection from the larger id stays.
+  return !peer_dialled || peer.from > own.self;
+}
+
+}  // namespace troupe::peer

@@ -1,0 +1,19 @@
+#pragma once
+/// What a node learns about its ensemble that decides whom it admits. The peer connections and the simulator share these rules.
+
+#include "actors/peer/hello.hpp"
+#include "cluster/members/membership.hpp"
+
+namespace troupe::peer {
+
+void take_membership(options&, const zab::membership&);
+
+/// A node without data joins a restored or recovered ensemble, and leaves it only for an ensemble that descends from it.
+bool would_join(const options&, const hello_result& peer);
+/// Stores the peer's history as ours, if this node would join it. True: the connections to all other peers must be closed.
+bool join_history(options&, const hello_result& peer);
+
+/// Whether a new connection may take the place of the one that the same node id already has, with the instance `connected`.
+bool replaces_connection(const options&, const hello_result& peer, zab::instance_id connected, bool peer_dialled);
+
+}  // namespace troupe::peer

@@ -1,0 +1,102 @@
+"""Machines that were replaced, and boot again. The folders node-4 and node-5 stand for the new machines of nodes 2 and 3."""
+
+import pathlib
+import shutil
+
+import harness
+from changing import ChangingTest
+
+NEW_MACHINE = {2: 4, 3: 5}
+RETIRED = "is retired: the ensemble has replaced node %d"
+
+
+class RetiredMachines(ChangingTest):
+    def setUp(self):
+        e = self.begin(3)
+        self.ports = {node: e.peer_port(node) for node in (1, 2, 3)}
+        self.create(1, "/first")
+
+    def install(self, node):
+        """Prepares the new machine of a node, with its own ports."""
+        e = self.ensemble
+        machine = NEW_MACHINE[node]
+        e.make(machine, [])
+        e.configure(machine, {"id": node})
+        e.list_in_file(machine, {**self.ports, node: e.peer_port(machine)})
+        return machine
+
+    def replace(self, node, copied=False):
+        """By "the same id, another address" of docs/ensembles.md."""
+        e = self.ensemble
+        e.stop(node)
+        e.wait_for_all([one for one in e.nodes if e.runs(one)])
+        machine = self.install(node)
+        self.ports[node] = e.peer_port(machine)
+        e.member("address", str(node), e.peer_address(machine))
+        if copied:
+            shutil.copytree(e.data(node), e.data(machine))
+        e.start(machine)
+        e.wait_for_service(machine)
+
+    def wait_for_retirement(self, node, times=1):
+        e = self.ensemble
+        harness.wait_until(lambda: e.log(node).count(RETIRED % node) >= times and not e.runs(node), "node %d retires" % node)
+
+    def check_two_old_machines(self, copied):
+        e = self.ensemble
+        self.replace(3, copied)
+        self.replace(2, copied)
+        self.create(1, "/second")
+        e.stop(1, 4, 5)  # Nobody is left to warn the old machines.
+        logged = len(e.log(2))
+        e.start(2)
+        e.restart(3)
+        self.wait_for_retirement(3)
+        e.start(1, 4, 5)
+        self.wait_for_retirement(2)
+        self.assertNotRegex(e.log(2)[logged:], "leads epoch|follows node")
+        self.check_one_tree([1, 4, 5], "/first", "/second")
+
+    def test_two_old_machines_are_not_a_quorum(self):
+        self.check_two_old_machines(copied=False)
+
+    def test_nor_are_they_when_their_data_was_copied_to_the_new_machines(self):
+        self.check_two_old_machines(copied=True)
+
+    def test_an_old_machine_does_not_oust_its_replacement_and_never_starts_again(self):
+        e = self.ensemble
+        self.replace(3)
+        logged = len(e.log(5))
+        e.restart(3)
+        self.wait_for_retirement(3)
+        self.assertNotIn("is looking", e.log(5)[logged:])
+        e.stop(1, 2, 5)
+        e.restart(3)
+        self.wait_for_retirement(3, times=2)
+
+    def test_a_second_node_with_the_id_of_a_running_member_does_not_replace_it(self):
+        e = self.ensemble
+        logged = len(e.log(3))
+        e.start(self.install(3))
+        harness.wait_until(lambda: all("both claim to be node 3" in e.log(node) for node in (1, 2)), "the second node is refused")
+        self.assertNotIn("is looking", e.log(3)[logged:])
+        self.assertEqual(e.modes(5), {})
+
+    def test_a_replacement_counts_as_soon_as_it_serves(self):
+        e = self.ensemble
+        self.replace(3)
+        e.kill(1)
+        e.wait_for_all([2, 5])
+        self.check_one_tree([2, 5], "/first")
+
+
+class UnreadableMembers(harness.CommandTest):
+    def test_an_address_that_the_transaction_log_cannot_hold_is_refused_at_the_start(self):
+        file = self.write('[troupe]\nid = 1\ndata-dir = "data"\npeer-address = "127.0.0.1:2681"\n'
+                          'members = [{id = 1, address = "zoo1,zoo2:2681"}]\n')
+        self.assert_refused(harness.run("node", "--config-file=%s" % file, "--print-config"), "not a host name and a port")
+        self.assertFalse(pathlib.Path(self.dir, "data").exists())
+
+
+if __name__ == "__main__":
+    harness.main()
