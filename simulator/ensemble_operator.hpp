@@ -93,6 +93,7 @@ class ensemble_operator {
   steps retire(node_id);
   step change(std::function<void(member_list&)> edit);
   step pause_for(std::int64_t ms);
+  bool moves_a_quorum(node_id);
   bool is_called_when_wiped(node_id);
   node_id member_with_narrowest_file();
 

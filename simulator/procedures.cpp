@@ -186,6 +186,13 @@ ensemble_operator::steps ensemble_operator::change_role() {
 
 // ---- addresses and files
 
+/// The originals of a whole quorum hear of no replacement, so the operator has to erase them (docs/ensembles.md).
+bool ensemble_operator::moves_a_quorum(node_id id) {
+  auto moving = nodes_.ids();
+  std::erase_if(moving, [&](node_id other) { return other != id && !may_have_forgotten(other); });
+  return zab::could_have_committed_alone(nodes_.membership(), moving);
+}
+
 /// `member address`, then the node is started there: on its own disk or on a copy of its directory.
 ensemble_operator::steps ensemble_operator::move_machine() {
   const auto id = shuffled_members().front();
@@ -202,8 +209,9 @@ ensemble_operator::steps ensemble_operator::move_machine() {
     if (member == nullptr || member->address.host != host) return false;
     const bool can_copy = copies && n.up && n.dying.empty() && has_data(id);
     if (can_copy) nodes_.take_copy(id);
+    const bool is_witnessed = !moves_a_quorum(id);
     stop(id);
-    if (can_copy) keep_old_machine(id);
+    if (can_copy && is_witnessed) keep_old_machine(id);
     if (can_copy) nodes_.put_copy_back(id);
     n.host = host;
     auto listed = n.file.members;
