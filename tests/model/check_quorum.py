@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks quorum.pml with spin: the present rule must hold in every state, and each weakened rule must fail.
+"""Checks the models with spin: the present rule must hold in every state, and each weakened rule must fail.
 
 Run as: check_quorum.py [--long] [--trace] [NAME...]"""
 import argparse
@@ -11,14 +11,15 @@ import subprocess
 import sys
 import tempfile
 
-MODEL = pathlib.Path(__file__).resolve().with_name("quorum.pml")
+QUORUM_MODEL = pathlib.Path(__file__).resolve().with_name("quorum.pml")
+INSTANCE_MODEL = QUORUM_MODEL.with_name("instances.pml")
 MEMORY_LIMIT_MB = 3500
 DEPTH_LIMIT = 10_000
 
 
-def constants(group):
+def constants(group, model=QUORUM_MODEL):
     """The #defines under a heading of the model, so that each constant is declared once."""
-    block = re.search(rf"^/\* {group}\b.*\n((?:#define .*\n)+)", MODEL.read_text(), re.M)[1]
+    block = re.search(rf"^/\* {group}\b.*\n((?:#define .*\n)+)", model.read_text(), re.M)[1]
     return {name: int(value) for name, value in re.findall(r"#define (\w+) (\d+)", block)}
 
 
@@ -27,14 +28,26 @@ Fault = enum.IntFlag("Fault", constants("Faults"))
 Assumption = enum.IntFlag("Assumption", constants("Assumptions"))
 Safeguard = enum.IntFlag("Safeguard", constants("Safeguards"))
 Property = enum.IntFlag("Property", constants("Properties"))
+Replacement = enum.IntFlag("Replacement", constants("Faults", INSTANCE_MODEL))
+InstanceAssumption = enum.IntFlag("InstanceAssumption", constants("Assumptions", INSTANCE_MODEL))
+InstanceSafeguard = enum.IntFlag("InstanceSafeguard", constants("Safeguards", INSTANCE_MODEL))
 
 SAFETY = Property.NO_LOST_WRITE | Property.ONE_HISTORY | Property.NO_DELETION
 EVERY_FAULT = Fault(sum(Fault))
 
 
+class Parameters:
+    def but(self, **changes):
+        return dataclasses.replace(self, **changes)
+
+    def environment(self, tracing=False):
+        return {name: str(int(value)) for name, value in {**vars(self), "tracing": tracing}.items()}
+
+
 @dataclasses.dataclass(frozen=True)
-class Search:
+class Search(Parameters):
     """The parameters of quorum.pml, which explains them."""
+    model = QUORUM_MODEL
     nodes: int = 3
     founders: int = 3
     founded: bool = True
@@ -52,18 +65,36 @@ class Search:
     left_out: Safeguard = Safeguard(0)
     properties: Property = SAFETY
 
-    def but(self, **changes):
-        return dataclasses.replace(self, **changes)
 
-    def environment(self, tracing=False):
-        return {name: str(int(value)) for name, value in {**vars(self), "tracing": tracing}.items()}
+@dataclasses.dataclass(frozen=True)
+class InstanceSearch(Parameters):
+    """The parameters of instances.pml, which explains them."""
+    model = INSTANCE_MODEL
+    nodes: int = 3
+    founders: int = 3
+    machines: int = 2
+    elections: int = 1
+    writes: int = 0
+    changes: int = 0
+    faults: int = 2
+    fault_kinds: Replacement = Replacement.EMPTY
+    max_records: int = 8
+    late_return: bool = False
+    old_rule: bool = False
+    not_assumed: InstanceAssumption = InstanceAssumption(0)
+    left_out: InstanceSafeguard = InstanceSafeguard(0)
+    properties: Property = Property.NO_LOST_WRITE | Property.ONE_HISTORY
 
 
 @dataclasses.dataclass(frozen=True)
 class Counterexample:
     """A search that must fail, with a trace that matches the regular expression `story`."""
-    search: Search
+    search: Parameters
     story: str = "VIOLATION"
+
+    @property
+    def model(self):
+        return self.search.model
 
 
 ROW_1 = Search(nodes=5, files=Files.EARLY_FILES, elections=1, writes=2, introductions=True)
@@ -72,6 +103,14 @@ ROW_3 = Search(files=Files.STALE_FILES, faults=2, elections=1, writes=2, introdu
 FIRST_START = Search(nodes=5, founded=False, faults=1)
 WIPES = Search(founded=False, faults=2, elections=3)
 REPLACE = Search(nodes=4, changes=1, faults=1, writes=0)
+
+EMPTY_OR_COPY = Replacement.EMPTY | Replacement.COPY
+TWO_VOTERS = InstanceSearch(nodes=2, founders=2)
+THREE_VOTERS = InstanceSearch()
+FOUR_VOTERS = InstanceSearch(nodes=4, founders=4, faults=3, max_records=2)
+FIVE_VOTERS = InstanceSearch(nodes=5, founders=5, faults=3, max_records=2)
+COPIES = InstanceSearch(fault_kinds=Replacement.COPY)
+MACHINES_RETURN = InstanceSearch(late_return=True, writes=2, max_records=4)
 
 SAFE = {
     "early-newcomers": ROW_1,
@@ -90,6 +129,12 @@ SAFE = {
     "shrink-from-five": Search(nodes=5, founders=5, changes=1, faults=1, elections=1, writes=0),
     "no-auto-bootstrap": Search(founders=1, changes=1, faults=2, writes=0, auto_bootstrap=False,
                                 not_assumed=Assumption.MEMBER_CALLS),
+    "machines-return": MACHINES_RETURN,
+    "instances-two": TWO_VOTERS.but(machines=3, elections=2, fault_kinds=EMPTY_OR_COPY),
+    "instances-three": THREE_VOTERS.but(faults=3),
+    "instances-four": FOUR_VOTERS,
+    "instances-copies": THREE_VOTERS.but(machines=3, fault_kinds=EMPTY_OR_COPY),
+    "instances-change": InstanceSearch(founders=2, changes=1, faults=1),
 }
 
 SAFE_LONG = {
@@ -103,6 +148,14 @@ SAFE_LONG = {
     "long-two-changes": Search(nodes=5, changes=2, faults=1, elections=1, writes=0),
     "long-shrink-from-five": Search(nodes=5, founders=5, changes=1, faults=2, writes=0),
     "long-grow-to-five": Search(nodes=5, changes=1, faults=1, writes=0),
+    "long-instances-two": TWO_VOTERS.but(machines=3, elections=2, faults=3, fault_kinds=EMPTY_OR_COPY),
+    "long-instances-three": THREE_VOTERS.but(elections=2, fault_kinds=EMPTY_OR_COPY),
+    "long-instances-write": THREE_VOTERS.but(writes=1, fault_kinds=EMPTY_OR_COPY),
+    "long-instances-copies": THREE_VOTERS.but(faults=3, fault_kinds=EMPTY_OR_COPY, max_records=3),
+    "long-instances-four": FOUR_VOTERS.but(faults=2, fault_kinds=EMPTY_OR_COPY, max_records=8),
+    "long-instances-five": FIVE_VOTERS,
+    "long-instances-shrink": THREE_VOTERS.but(changes=1),
+    "long-instances-grow": InstanceSearch(nodes=4, changes=1, faults=1),
 }
 
 FAILING = {
@@ -126,6 +179,20 @@ FAILING = {
     "without-intact-witnesses": Counterexample(WIPES.but(left_out=Safeguard.WITNESSES_REMEMBER)),
     "without-non-voter-witnesses": Counterexample(REPLACE.but(left_out=Safeguard.NON_VOTER_WITNESSES)),
     "without-same-voters": Counterexample(FIRST_START.but(left_out=Safeguard.SAME_VOTERS)),
+    "old-machines-return": Counterexample(MACHINES_RETURN.but(old_rule=True, properties=Property.ONE_HISTORY),
+                                          r"b starts.*b starts.*records with \{\da \da\}.*two histories serve"),
+    "limit-moved-quorum": Counterexample(COPIES.but(not_assumed=InstanceAssumption.MOVED_QUORUM_STAYS_DOWN)),
+    "limit-outdated-quorum": Counterexample(COPIES.but(not_assumed=InstanceAssumption.OLD_COPIES_ARE_NO_QUORUM,
+                                                       writes=1)),
+    "limit-old-half": Counterexample(TWO_VOTERS.but(not_assumed=InstanceAssumption.OLD_HALF_MEETS_NO_REPLACEMENTS)),
+    "without-bound-discovery": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.BOUND_DISCOVERY)),
+    "without-bound-commit": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.BOUND_COMMIT)),
+    "without-committed-table": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.COMMITTED_TABLE)),
+    "without-later-tables": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.LATER_TABLES |
+                                                            InstanceSafeguard.RETIRED_NEVER_COUNT)),
+    "without-retirement": Counterexample(TWO_VOTERS.but(left_out=InstanceSafeguard.RETIRED_NEVER_COUNT)),
+    "without-only-copies": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.ONLY_COPIES_MOVE)),
+    "without-every-voter": Counterexample(FOUR_VOTERS.but(left_out=InstanceSafeguard.HALF_NEEDS_EVERY_VOTER)),
 }
 
 
@@ -144,11 +211,12 @@ def run(command, directory, environment=None):
 class Verifier:
     """The program that spin generates from the model. It stores every state in full: no hash stands for a state."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, model):
         self.directory = directory
-        (directory / MODEL.name).write_text(MODEL.read_text())
+        directory.mkdir()
+        (directory / model.name).write_text(model.read_text())
         # -o2 keeps variables that only the embedded C code reads.
-        run(["spin", "-o2", "-a", MODEL.name], directory)
+        run(["spin", "-o2", "-a", model.name], directory)
         run(["gcc", "-O1", "-w", "-DSAFETY", "-DNOREDUCE", "-DNOFAIR", "-DNOCOMP", f"-DMEMLIM={MEMORY_LIMIT_MB}",
              "-o", "pan", "pan.c"], directory)
 
@@ -172,7 +240,7 @@ class Verifier:
         steps = re.match(r".*?VIOLATION[^\n]*", replay, re.S)
         if not steps:
             raise Failure(f"the model itself failed, perhaps because the bounds allow over 8 records:\n{replay}")
-        return re.sub(r"\{([\d ]*)\}", lambda nodes: "{" + " ".join(sorted(nodes[1].split())) + "}", steps[0])
+        return re.sub(r"\{([\w ]*)\}", lambda nodes: "{" + " ".join(sorted(nodes[1].split())) + "}", steps[0])
 
 
 def check_safe(verifier, search):
@@ -222,13 +290,14 @@ def main():
     failed = False
     with tempfile.TemporaryDirectory() as directory:
         try:
-            verifier = Verifier(pathlib.Path(directory))
+            models = {checks[name][1].model for name in names}
+            verifiers = {model: Verifier(pathlib.Path(directory, model.stem), model) for model in models}
         except FileNotFoundError as missing:
             sys.exit(f"{missing.filename} was not found: install the Debian packages spin and gcc")
         for name in names:
             check, subject = checks[name]
             try:
-                result, trace = check(verifier, subject)
+                result, trace = check(verifiers[subject.model], subject)
                 print(f"{name}: {result}" + (f"\n{trace}\n" if options.trace else ""), flush=True)
             except Failure as failure:
                 print(f"{name}: FAILED: {failure}\n", flush=True)
