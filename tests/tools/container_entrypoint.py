@@ -55,6 +55,41 @@ class EntryPoint(ZooCfgTest):
             self.assert_refused(self.run_with_own_volume(ZOOKEEPER_SERVER_ID="1", ZOOKEEPER_SERVERS="a:2888:3888;b:2888:3888", **more),
                                 "replace them with ZOO_MY_ID and ZOO_SERVERS")
 
+    def test_bitnamis_server_list_makes_one_ensemble(self):
+        base = harness.free_ports(2)
+        servers = ",".join(f"127.0.0.1:{base + 500 + i}:{base + 1000 + i}" for i in (0, 1))
+        local = "clientPortAddress=127.0.0.1"
+        ports = {"ZOO_PORT_NUMBER": str(base), "ZOO_CFG_EXTRA": local}, {"ZOO_CFG_EXTRA": f"{local} clientPort={base + 1}"}
+        nodes = [self.launch([ENTRYPOINT], self.variables(i, ZOO_SERVER_ID=str(i), ZOO_SERVERS=servers, **ports[i - 1])) for i in (1, 2)]
+        for i, node in enumerate(nodes):
+            self.wait_until_serving(node, base + i)
+        self.client(base).create("/shared")
+        self.assertIn("/shared", harness.tree_through(self.client(base + 1)))
+
+    def test_bitnamis_server_list_may_have_ids_and_roles(self):
+        lines = self.printed(self.variables(ZOO_SERVER_ID="7", ZOO_SERVERS="127.0.0.1:1:2::7; [::1]:3:4::9 127.0.0.1:5:6:observer::4"))
+        self.assertIn("id = 7", lines)
+        self.assertIn("server.9=[::1]:3:4\nserver.4=127.0.0.1:5:6:observer\n", (self.dir / "data-1/troupe-zoo.cfg").read_text())
+
+    def test_a_malformed_server_list_stops_the_start(self):
+        for servers in "a,b", "a:1:2::2,b:1:2", "server.1=a:1:2;2181 b:1:2", '"server.1=a:1:2;2181', "server1=a:1:2 server2=b:1:2":
+            self.assert_refused(self.run_with_own_volume(ZOO_SERVERS=servers), "ZOO_SERVERS has")
+
+    def test_no_variable_for_servers_authentication_or_tls_is_ignored_silently(self):
+        refused = "ZOO_SERVERS_FILE", "ZOO_ENABLE_AUTH_FILE", "ZOOKEEPER_SERVER_2", "ZOOKEEPER_SECURE_CLIENT_PORT", "ZOO_CFG_sslQuorum"
+        reported = "ZOO_SERVER_PASSWORDS", "ZOO_TLS_CLIENT_AUTH", "ZK_SERVERS", "ZOOKEEPER_AUTH_PROVIDER_1", "ALLOW_ANONYMOUS_LOGIN"
+        for more in {}, {"JVMFLAGS": "-Xmx1g"}:
+            for name in refused + reported:
+                code, _, err = self.run_with_own_volume(**{name: "hunter2"}, **more)
+                self.assertEqual(code, 2 if name in refused else 0, err)
+                self.assertIn(name, err)
+                self.assertNotIn("hunter2", err)
+        self.assertIn("KAFKA_OPTS is ignored", self.run_with_own_volume(KAFKA_OPTS="-Djava.security.auth.login.config=jaas")[2])
+        self.printed(self.variables(ZOO_SERVICE_PORT_TLS="2281", ZK_CLUSTER_PORT="tcp://127.0.0.1:2181"))
+        (self.dir / "conf").mkdir()
+        self.write(f"dataDir={self.dir}/data-1\nclientPort=2182\n", "conf/zoo.cfg")
+        self.assertIn("ZOO_SERVERS is ignored", self.run_with_own_volume(ZOO_SERVERS="a:1:2,b:1:2")[2])
+
     def test_a_myid_file_that_overrides_the_variable_is_reported(self):
         self.assertEqual(self.run_with_own_volume(ZOO_MY_ID="1")[::2], (0, ""))
         self.assertIn("ZOO_MY_ID=2 is ignored", self.run_with_own_volume(ZOO_MY_ID="2")[2])
