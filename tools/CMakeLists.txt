@@ -28,6 +28,8 @@ endif()
 set(TROUPE_EXECUTABLE_DIRECTORY ${CMAKE_BINARY_DIR} CACHE PATH "Where the executable troupe is put")
 # Plug-ins (actors/extension/plugin.hpp) find in the executable what their types and exceptions share with it.
 set_target_properties(troupe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${TROUPE_EXECUTABLE_DIRECTORY} ENABLE_EXPORTS ON)
+# Otherwise CMake pads the RUNPATH for the installation with an empty entry, which makes the loader search the working directory.
+set_target_properties(troupe PROPERTIES BUILD_WITH_INSTALL_RPATH ON)
 install(TARGETS troupe RUNTIME COMPONENT troupe)
 install(FILES ${CMAKE_SOURCE_DIR}/monitoring/alerts.yml ${CMAKE_SOURCE_DIR}/monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe/monitoring COMPONENT troupe)

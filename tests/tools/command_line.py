@@ -14,6 +14,10 @@ class CommandLine(harness.CommandTest):
             self.assertIn(f"\n  {name} ", out)
             self.assertEqual(harness.run(name, "--help")[0], 0)
 
+    def test_no_library_is_loaded_from_the_working_directory(self):
+        self.write("not a library", "libc.so.6")
+        self.assertEqual(harness.run("--version", cwd=self.dir)[::2], (0, ""))
+
     def test_version_is_the_projects(self):
         code, out, _ = harness.run("--version")
         wanted = (harness.SOURCE / "CMakeLists.txt").read_text().split("project(troupe VERSION ")[1].split()[0]
