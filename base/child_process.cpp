@@ -57,8 +57,8 @@ pid_t spawn_process(const spawn_options& options) {
   check(setup.redirect(options.input, STDIN_FILENO));
   check(setup.redirect(options.output, STDOUT_FILENO));
   check(setup.redirect(options.errors, STDERR_FILENO));
-  if (options.close_other_descriptors)
-    check(::posix_spawn_file_actions_addclosefrom_np(&setup.actions, STDERR_FILENO + 1));
+  // O_CLOEXEC is not enough: LMDB opens data.mdb without it.
+  check(::posix_spawn_file_actions_addclosefrom_np(&setup.actions, STDERR_FILENO + 1));
   if (!options.directory.empty())
     check(::posix_spawn_file_actions_addchdir_np(&setup.actions, options.directory.c_str()));
   check(setup.reset_signals_and_isolate(options.isolate));

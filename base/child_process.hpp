@@ -27,11 +27,11 @@ struct spawn_options {
   int errors = inherit;
   std::string directory{};  ///< the child's working directory; empty: the caller's
   isolation isolate = isolation::none;
-  bool close_other_descriptors = false;  ///< also those that the caller inherited without O_CLOEXEC
 };
 
-/// The child starts with default signal handling and no blocked signals, whatever the caller has set. The caller must
-/// reap it. Throws std::system_error if the program cannot be started.
+/// The child starts with default signal handling and no blocked signals, whatever the caller has set. It inherits no
+/// descriptor but the three standard ones. The caller must reap it.
+/// Throws std::system_error if the program cannot be started.
 pid_t spawn_process(const spawn_options&);
 
 /// A status from waitpid as "exit code 3" or "signal 9".

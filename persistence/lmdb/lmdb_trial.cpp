@@ -63,11 +63,11 @@ void touch_everything(const char* directory) {
   });
 }
 
-/// No last words, and no core dump.
+/// The child prints nothing, dumps no core, and holds none of its parent's locks and sockets.
 void prepare_to_die() {
   for (const int number : signals_of_damage) ::signal(number, SIG_DFL);
   ::prctl(PR_SET_DUMPABLE, 0);
-  ::close(STDERR_FILENO);
+  ::closefrom(STDERR_FILENO);
 }
 
 }  // namespace

@@ -37,6 +37,13 @@ TEST_CASE("a child gets its working directory and its redirections") {
   ::close(pipe[0]);
 }
 
+TEST_CASE("a child does not inherit a descriptor that lacks O_CLOEXEC") {
+  const int leaked = ::dup(STDERR_FILENO);
+  REQUIRE(leaked > STDERR_FILENO);
+  CHECK(wait_for_exit(spawn_process(shell("test -L /proc/$$/fd/" + std::to_string(leaked)))) == "exit code 1");
+  ::close(leaked);
+}
+
 TEST_CASE("a child does not inherit ignored signals") {
   const auto before = ::signal(SIGTERM, SIG_IGN);
   const auto child = spawn_process(shell("kill -TERM $$"));

@@ -130,8 +130,7 @@ pid_t start_node(const fs::path& config_file, const fs::path& log) {
                         .input = spawn_options::null_device,
                         .output = log_file.get(),
                         .errors = log_file.get(),
-                        .isolate = spawn_options::isolation::session,
-                        .close_other_descriptors = true});
+                        .isolate = spawn_options::isolation::session});
 }
 
 std::string tail(const fs::path& file, std::size_t lines) {
