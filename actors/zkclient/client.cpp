@@ -58,6 +58,11 @@ void set_timeout(const io::descriptor& socket, int seconds) {
 
 void empty_body(jute::writer&) {}
 
+/// Handlers refer to their callers' variables, which an exception destroys. The replies must still be consumed.
+void discard_handlers(std::deque<client::answer>& waiting) {
+  for (auto& handler : waiting) handler = [](zk::err, jute::reader&) {};
+}
+
 }  // namespace
 
 client::client(const std::string& servers, const std::vector<std::string>& identities, client_options::tls_files tls)
@@ -112,6 +117,7 @@ bool client::is_listening(const std::string& server) try {
 
 client::~client() {
   if (!socket_) return;
+  discard_handlers(waiting_);
   try {
     send(zk::op::close_session, empty_body, [](zk::err, jute::reader&) {});
     flush();
@@ -315,7 +321,12 @@ void client::take_frame() {
   if (waiting_.empty()) lose("sent a reply that matches no request");
   const auto take = std::move(waiting_.front());
   waiting_.pop_front();
-  take(error, in);
+  try {
+    take(error, in);
+  } catch (...) {
+    discard_handlers(waiting_);
+    throw;
+  }
 }
 
 void client::send(zk::op op, const std::function<void(jute::writer&)>& body, answer then) {

@@ -89,7 +89,8 @@ class client {
   static bool is_listening(const std::string& server);
 
   using answer = std::function<void(zk::err, jute::reader& body)>;
-  /// Answers come in the order of the requests, during later calls of this and of `wait`; they must not send.
+  /// Answers come in the order of the requests, during later calls of this and of `wait`; they must not send. If one throws,
+  /// or the client is destroyed, the outstanding ones are never called.
   void send(zk::op, const std::function<void(jute::writer&)>& body, answer);
   void wait();  ///< until everything is answered
 
@@ -112,6 +113,7 @@ class client {
 
   const std::string& server() const { return server_; }
   const session_ticket& session() const { return options_.session; }
+  const std::vector<client_options::identity>& initial_identities() const { return options_.identities; }
   bool read_only() const { return read_only_; }  ///< the server has lost its quorum
 
  private:

@@ -25,7 +25,8 @@ class OneNode(harness.CommandTest):
         self.store = self.dir / "store"
         self.store.mkdir()
         # Without a checkpoint after a gap, the next base backup would hold the whole log and fill the gap.
-        settings = {"backup": '{to = "%s", %s}' % (self.store, self.policy), "snapshot-distance": 1} if self.policy else None
+        settings = {"backup": '{to = "%s", %s}' % (self.store, self.policy), "snapshot-distance": 1} if self.policy else {}
+        settings["super-digest"] = '"%s"' % make_digest_acl("super", "pass").id.id
         self.node = harness.Ensemble(1, settings)
         self.addCleanup(self.node.close)
         self.data = pathlib.Path(self.node.data(1))
@@ -210,6 +211,8 @@ class Undelete(OneNode):
         last = self.client.set("/queue", b"last").mzxid
         self.client.delete("/queue", recursive=True)
 
+        self.assert_fails((*self.undelete, "/queue"), "/queue/sealed: its ACL does not give you CREATE", "superuser")
+        self.undelete += ("--auth=super:pass",)
         self.assertIn('+ /queue/sealed/secret "s"', self.output_of(*self.undelete, "/queue", "--dry-run"))
         self.assertIsNone(self.client.exists("/queue"))
         self.assertIn(f"/queue as of {last:#x} ", self.output_of(*self.undelete, "/queue"))

@@ -10,9 +10,6 @@ namespace troupe::tools {
 
 namespace {
 
-/// A server that cannot set a counter needs two changes for each step.
-constexpr std::int32_t most_counter_steps = 1'000'000;
-
 [[noreturn]] void fail_counter(const std::string& path, const std::string& why) {
   throw std::runtime_error(path + ": its sequence counter cannot be raised: " + why);
 }

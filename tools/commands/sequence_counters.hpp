@@ -13,6 +13,9 @@ namespace troupe::tools {
 
 using zkclient::next_sequence_of;
 
+/// A server that cannot set a counter needs two changes for each step.
+inline constexpr std::int32_t most_counter_steps = 1'000'000;
+
 /// The smallest counter at which new sequential siblings sort after this znode; 0 if its name has no sequence number.
 std::int32_t sequence_after(std::string_view path);
 

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/zkclient/permissions.hpp"
+#include "cluster/tree/path.hpp"
 #include "schema/zookeeper_records.hpp"
 #include "tools/commands/sequence_counters.hpp"
 
@@ -88,6 +90,13 @@ void read_znode(zkclient::client& from, const std::string& path, subtree& to) {
 subtree read_subtree(zkclient::client& from, const std::string& top) {
   auto out = read_what_is_there(from, top);
   if (!out.znodes.contains(top) && out.ephemerals == 0) throw std::runtime_error(top + ": there is no such znode");
+  zkclient::session_permissions permissions(from);
+  for (const auto& [path, line] : out.znodes) {
+    if (!zkclient::has_masked_digest(line.acl) || permissions.missing(line.acl, zk::perm::admin) == 0) continue;
+    throw std::runtime_error(path +
+                             ": its complete ACL cannot be read without ADMIN permission. Log in as a user who "
+                             "has that permission, or as a superuser (--auth, --jaas or --tls-certificate)");
+  }
   return out;
 }
 
@@ -95,6 +104,15 @@ std::size_t remove_others(zkclient::client& at, const std::string& top,
                           const std::map<std::string, znode_line, tree::walk_order>& wanted, bool dry,
                           const std::function<void(const std::string&)>& told) {
   const auto there = read_what_is_there(at, top);
+  zkclient::session_permissions permissions(at);
+  for (const auto& znode : there.znodes) {
+    if (znode.first == "/" || wanted.contains(znode.first)) continue;
+    const std::string parent(tree::parent_of(znode.first));
+    if (const auto known = there.znodes.find(parent); known != there.znodes.end())
+      permissions.require(parent, known->second.acl, zk::perm::del);
+    else
+      permissions.require(parent, zk::perm::del);
+  }
   std::size_t removed = 0;
   // Children before their parents.
   for (auto znode = there.znodes.rbegin(); znode != there.znodes.rend(); ++znode) {

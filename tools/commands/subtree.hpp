@@ -22,7 +22,7 @@ struct subtree {
 };
 
 /// `top` and all below it, without ephemerals and, for "/", without /zookeeper. What is deleted meanwhile is missing.
-/// Throws std::runtime_error for what may not be read.
+/// Throws std::runtime_error for what may not be read, including the digests of an ACL.
 subtree read_subtree(zkclient::client&, const std::string& top);
 
 struct import_result {
@@ -31,6 +31,7 @@ struct import_result {
 
 /// Makes each znode as it is in `wanted`, and touches no other. Missing parents are created, as in `ancestors` if they are there.
 /// Sequence counters are raised where they are too low, and never lowered. With `told`, says what it does; with `dry` it only says so.
+/// Checks the permissions before the first write, and never sets an ACL other than the wanted one.
 import_result write_znodes(zkclient::client&, const znode_lines& wanted, bool dry,
                            const std::function<void(const std::string&)>& told, const znode_lines& ancestors = {});
 
@@ -40,7 +41,7 @@ void read_znode(zkclient::client&, const std::string& path, subtree& to);
 /// "PATH: cannot be DOING: reason".
 std::runtime_error refused(const std::string& path, const std::string& doing, zk::err);
 
-/// Deletes what is below `top` and not in `wanted`; ephemerals stay. Returns how many.
+/// Deletes what is below `top` and not in `wanted`; ephemerals stay. Checks the permissions first. Returns how many.
 std::size_t remove_others(zkclient::client&, const std::string& top,
                           const std::map<std::string, znode_line, tree::walk_order>& wanted, bool dry,
                           const std::function<void(const std::string&)>& told);

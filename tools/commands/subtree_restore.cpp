@@ -24,6 +24,9 @@ subtree_restore::subtree_restore(const tree::database& earlier, std::string top)
 void subtree_restore::write(const server_options& server, bool remove_later, bool dry_run) const {
   client to(connection_options(server));
   const auto told = [](const std::string& what) { std::cout << what << "\n"; };
+  // A dry run checks the permissions for the writes before anything is deleted.
+  const auto quiet = [](const std::string&) {};
+  if (remove_later && !dry_run) write_znodes(to, znodes_, true, quiet, ancestors_);
   const auto removed = remove_later ? remove_others(to, top_, znodes_, dry_run, told) : 0;
   const auto done = write_znodes(to, znodes_, dry_run, told, ancestors_);
   std::cout << done.created << (dry_run ? " to create, " : " created, ") << done.changed

@@ -1,10 +1,10 @@
 /// `write_znodes` of subtree.hpp.
 
 #include <algorithm>
-#include <optional>
+#include <set>
 #include <utility>
-#include <vector>
 
+#include "actors/zkclient/permissions.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/zookeeper_records.hpp"
@@ -45,10 +45,16 @@ zkclient::client::answer must_succeed(const std::string& path, const char* doing
   };
 }
 
+bool is_readable_by_all(const zk::acl_list& acl) {
+  return acl.empty() || std::any_of(acl.begin(), acl.end(), [](const auto& entry) {
+           return entry.who.scheme == "world" && (entry.perms & zk::perm::read) != 0;
+         });
+}
+
 class subtree_writer {
  public:
   subtree_writer(zkclient::client& to, bool dry, const std::function<void(const std::string&)>& told)
-      : to_(to), dry_(dry), told_(told) {}
+      : to_(to), dry_(dry), told_(told), permissions_(to) {}
 
   import_result write(const znode_lines& wanted, const znode_lines& ancestors) {
     auto all = wanted;
@@ -61,6 +67,8 @@ class subtree_writer {
     for (const auto& one : all) read_znode(to_, one.first, there_);
     to_.wait();
     plan_counters(all, wanted);
+    check_permissions(all, wanted);
+    set_acls(early_acls_, all);
     for (const auto& [path, line] : all) {
       const auto now = there_.znodes.find(path);
       if (now == there_.znodes.end())
@@ -70,8 +78,7 @@ class subtree_writer {
     }
     for (const auto& [path, number] : counters_) told_("# " + path + " next sequence number " + std::to_string(number));
     if (!dry_) raise_sequence_counters(to_, counters_);
-    for (const auto& [line, version] : widened_) set_acl(line->path, line->acl, version);
-    to_.wait();
+    set_acls(late_acls_, all);
     return result_;
   }
 
@@ -93,54 +100,62 @@ class subtree_writer {
       const auto created = new_children_.find(path);
       const auto reached = (now == there_.znodes.end() ? 0 : now->second.sequence) +
                            (created == new_children_.end() ? 0 : created->second);
-      if (reached < number) counters_[path] = number;
+      if (reached >= number) continue;
+      counters_[path] = number;
+      needed_permissions_[path] = zk::perm::create | zk::perm::del;
+      if (number - reached > most_counter_steps) needed_permissions_[path] |= zk::perm::admin;
     }
   }
 
-  bool has_work_below(const std::string& path) const {
-    return new_children_.contains(path) || counters_.contains(path);
-  }
-
-  /// The final ACL may forbid the writes that complete a znode. Until they are done, this client gets all permissions. An anonymous
-  /// client can only give them to everybody, so it does that only for a znode that everybody may read.
-  std::optional<zk::acl_list> widened(const zk::acl_list& acl) {
-    const auto gives_world = [&](std::int32_t permissions) {
-      return std::any_of(acl.begin(), acl.end(), [&](const auto& entry) {
-        return entry.who.scheme == "world" && (entry.perms & permissions) == permissions;
-      });
-    };
-    if (acl.empty() || gives_world(zk::perm::all)) return {};
-    if (!is_authenticated()) return gives_world(zk::perm::read) ? std::optional(zk::acl_list{}) : std::nullopt;
-    auto more = acl;
-    more.push_back({zk::perm::all, {"auth", ""}});
-    return more;
-  }
-
-  bool is_authenticated() {
-    if (authenticated_) return *authenticated_;
-    const auto reply = to_.request(zk::op::who_am_i, {});
-    jute::reader in(reply.body);
-    bool found = false;
-    for (auto left = reply.error == zk::err::ok ? in.count(8) : 0; left > 0 && in.ok(); --left) {
-      const auto scheme = in.ustring();
-      in.ustring();
-      found = found || scheme == "digest" || scheme == "sasl" || scheme == "x509";
+  /// A znode only ever has its present ACL or its wanted one, so one of the two must allow all the work on it.
+  void check_permissions(const znode_lines& all, const znode_lines& wanted) {
+    for (const auto& parent : new_children_) needed_permissions_[parent.first] |= zk::perm::create;
+    if (new_children_.contains("/") && !all.contains("/")) permissions_.require("/", zk::perm::create);
+    for (const auto& [path, line] : all) {
+      const auto found = needed_permissions_.find(path);
+      const auto needed = found == needed_permissions_.end() ? 0 : found->second;
+      const auto now = there_.znodes.find(path);
+      if (now == there_.znodes.end())
+        permissions_.require(path, line.acl, needed);
+      else if (wanted.contains(path))
+        plan_update(line, now->second, needed);
+      else
+        permissions_.require(path, now->second.acl, needed);
     }
-    authenticated_ = found;
-    return found;
+  }
+
+  void plan_update(const znode_line& line, const znode_line& now, std::int32_t needed) {
+    if (now.data != line.data) needed |= zk::perm::write;
+    if (!acl_differs(line, now)) {
+      permissions_.require(line.path, line.acl, needed);
+      return;
+    }
+    permissions_.require(line.path, now.acl, zk::perm::admin);
+    // Where both orders work, a private ACL precedes the data that it protects, and a public one follows the overwrite.
+    const bool is_late = permissions_.missing(line.acl, needed) != 0 ||
+                         (is_readable_by_all(line.acl) && permissions_.missing(now.acl, needed) == 0);
+    if (is_late) permissions_.require(line.path, now.acl, needed);
+    (is_late ? late_acls_ : early_acls_).insert(line.path);
+  }
+
+  bool acl_differs(const znode_line& line, const znode_line& now) {
+    if (now.acl == line.acl) return false;
+    if (now.acl != zkclient::with_masked_digests(line.acl)) return true;
+    // The server would not have masked an ACL that gives us ADMIN.
+    if (permissions_.missing(line.acl, zk::perm::admin) == 0) return true;
+    told_("# " + line.path + " keeps its ACL, whose passwords cannot be compared without ADMIN permission");
+    return false;
   }
 
   void create(const znode_line& line) {
     ++result_.created;
     told_("+ " + line.path + " " + preview(line.data));
     if (dry_) return;
-    const auto for_now = has_work_below(line.path) ? widened(line.acl) : std::nullopt;
-    if (for_now) widened_.emplace_back(&line, 0);
     const auto mode = create_mode_of(line);
     const auto request = [&](jute::writer& out) {
       out.ustring(line.path);
       write_data(out, line);
-      write_acl(out, for_now ? *for_now : line.acl);
+      write_acl(out, line.acl);
       out.i32(mode.flags);
       if (mode.op == zk::op::create_ttl) out.i64(ttl_of(line.expiry));
     };
@@ -149,7 +164,7 @@ class subtree_writer {
 
   void update(const znode_line& line, const znode_line& now) {
     const bool other_data = now.data != line.data;
-    const bool other_acl = now.acl != line.acl;
+    const bool other_acl = early_acls_.contains(line.path) || late_acls_.contains(line.path);
     if (!other_data && !other_acl) {
       ++result_.same;
       return;
@@ -157,19 +172,21 @@ class subtree_writer {
     ++result_.changed;
     told_("~ " + line.path + (other_data ? " " + preview(now.data) + " -> " + preview(line.data) : "") +
           (other_acl ? " " + acl_text(now.acl) + " -> " + acl_text(line.acl) : ""));
-    if (dry_) return;
-    const auto versions = there_.versions.at(line.path);
-    const auto for_now = other_acl && (other_data || has_work_below(line.path)) ? widened(line.acl) : std::nullopt;
-    if (for_now) widened_.emplace_back(&line, tree::next_version(versions.second));
-    const bool acl_first = other_acl && (for_now || line.acl.empty());
-    if (acl_first) set_acl(line.path, for_now ? *for_now : line.acl, versions.second);
+    if (dry_ || !other_data) return;
     const auto request = [&](jute::writer& out) {
       out.ustring(line.path);
       write_data(out, line);
-      out.i32(versions.first);
+      out.i32(there_.versions.at(line.path).first);
     };
-    if (other_data) to_.send(zk::op::set_data, request, must_succeed(line.path, "written"));
-    if (other_acl && !acl_first) set_acl(line.path, line.acl, versions.second);
+    to_.send(zk::op::set_data, request, must_succeed(line.path, "written"));
+  }
+
+  /// Waits before and after, so that a refused request stops the writes that rely on it.
+  void set_acls(const std::set<std::string>& paths, const znode_lines& all) {
+    if (dry_) return;
+    to_.wait();
+    for (const auto& path : paths) set_acl(path, all.at(path).acl, there_.versions.at(path).second);
+    to_.wait();
   }
 
   void set_acl(const std::string& path, const zk::acl_list& acl, std::int32_t version) {
@@ -187,11 +204,13 @@ class subtree_writer {
   zkclient::client& to_;
   bool dry_;
   const std::function<void(const std::string&)>& told_;
+  zkclient::session_permissions permissions_;
   subtree there_;
   std::map<std::string, std::int64_t> new_children_;
-  std::map<std::string, std::int32_t> counters_;                     ///< to be raised
-  std::vector<std::pair<const znode_line*, std::int32_t>> widened_;  ///< with the version of the interim ACL
-  std::optional<bool> authenticated_;
+  std::map<std::string, std::int32_t> counters_;            ///< to be raised
+  std::map<std::string, std::int32_t> needed_permissions_;  ///< for a znode's children and its counter
+  std::set<std::string> early_acls_;                        ///< set before all other writes
+  std::set<std::string> late_acls_;                         ///< set after them
   import_result result_;
 };
 

@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
+#include <cstring>
 #include <iostream>
 #include <memory>
 
@@ -45,13 +47,17 @@ class live_history {
     while (archived() < zxid && !node_log_reaches(zxid)) {
       if (steady_clock_ms() >= deadline_ms) {
         const auto what = "the repository ends at " + to_hex(archived()) + ", and the ensemble is at " + to_hex(zxid);
-        if (!options_.allow_gap)
-          throw backup::archive_gap(what + "; on the machine of a node, --data=DATA-DIR reads the rest from its log");
+        const auto advice = options_.data.empty()
+                                ? "on the machine of a node, --data=DATA-DIR reads the rest from its log"
+                                : "the transaction log in " + options_.data.string() +
+                                      " does not have the rest, so try another node's --data";
+        if (!options_.allow_gap) throw backup::archive_gap(what + "; " + advice);
         complain(what);
         return;
       }
       keep_alive.idle(std::chrono::milliseconds(500));
       all_ = store_.list();
+      if (empty()) throw std::runtime_error("the repository no longer lists a base backup; check `troupe backup list`");
     }
   }
 
@@ -177,6 +183,8 @@ subtree_restore find_earlier_subtree(const undelete_options& o) {
       throw usage_error("undelete: --at=" + o.at + " is in the future: the ensemble is at " + to_hex(committed));
     while_showing("waiting for the log archive",
                   [&] { history.wait_for(when.zxid ? *when.zxid + 1 : committed, ensemble); });
+    // The wait also ends if another timeline appears in the repository.
+    history.require_same_timeline(committed_zxid(ensemble));
   }
   if (o.at.empty()) {
     const auto found = while_showing("searching the log", [&] { return history.last_deletion(); });
@@ -195,12 +203,20 @@ bool operator_agrees() {
   return std::getline(std::cin, answer) && (answer == "y" || answer == "yes");
 }
 
+bool has_readable_log(const std::filesystem::path& data_dir) {
+  const auto file = data_dir / "log" / "data.mdb";
+  if (::access(file.c_str(), R_OK) == 0) return true;
+  const int error = errno;
+  if (error != ENOENT)
+    complain(file.string() + ": cannot be read: " + std::strerror(error) + "; using only the log archive");
+  return false;
+}
+
 int undelete(undelete_options& o) {
   if (!tree::valid_path(o.path)) throw usage_error("'" + o.path + "' is not a path; one looks like /app/config");
   if (o.server.servers.empty()) throw usage_error("undelete: --server=HOST:PORT is missing: the running ensemble");
   complete(o.place);
-  if (o.data.empty() && o.place.node && ::access((o.place.node->data_dir / "log" / "data.mdb").c_str(), R_OK) == 0)
-    o.data = o.place.node->data_dir;
+  if (o.data.empty() && o.place.node && has_readable_log(o.place.node->data_dir)) o.data = o.place.node->data_dir;
   const auto earlier = find_earlier_subtree(o);
   if (earlier.empty() && !o.remove)
     throw std::runtime_error(o.path + " did not exist then, or was ephemeral; --delete removes what was created since");

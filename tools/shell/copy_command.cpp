@@ -1,5 +1,6 @@
 /// cp: a znode, or a subtree, with data and ACLs.
 
+#include "actors/zkclient/permissions.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/json_forms.hpp"
 #include "tools/shell/paths.hpp"
@@ -9,17 +10,10 @@ namespace troupe::tools::cli {
 
 namespace {
 
-/// Whoever may read, but not change an ACL, sees of passwords only an x. A copy with it would be nobody's.
-bool is_complete(const zk::acl_list& acl) {
-  for (const auto& entry : acl)
-    if (entry.who.scheme == "digest" && entry.who.name.ends_with(":x")) return false;
-  return true;
-}
-
 void copy_one(shell& in, const std::string& from, const std::string& to) {
   auto found = in.nodes().get(from);
   auto acl = in.nodes().acl(from).first;
-  if (!is_complete(acl))
+  if (zkclient::has_masked_digest(acl))
     throw command_error("Insufficient permission : " + from + ": its complete ACL cannot be read",
                         "Use addauth with an identity that has the ADMIN permission");
   std::optional<std::string> data;
