@@ -286,7 +286,8 @@ console_answer console_api::znode(const console_request& request) {
 }
 
 /// To those who may read the znode. Who made and deleted one that is gone is told to those who may read its parent, as its own changes
-/// would tell them. Earlier data is shown only if it was written under the ACL that has just admitted the caller.
+/// would tell them. Earlier data and the names of children are shown only if they were written under the ACL that has just admitted
+/// the caller. That ACL says nothing about an earlier or later znode at the same path.
 console_answer console_api::changes(const console_request& request, const console_context& context) {
   const auto path = request.parameter("path");
   own_client::reply reply{};
@@ -307,10 +308,12 @@ console_answer console_api::changes(const console_request& request, const consol
   bool same_acl = !gone && (stat.aversion == 0 || found.until >= read_at);
   json list = json::array();
   for (const auto& transaction : found.list) {
+    if (transaction.zxid < stat.czxid || transaction.zxid > read_at) continue;
     for (const auto& change : transaction.changes) {
       const bool came_or_went =
           change.what == feed::change::kind::created || change.what == feed::change::kind::deleted;
       if (gone && (change.path != path || !came_or_went)) continue;
+      if (change.path != path && !same_acl) continue;
       list.push_back({{"at_ms", transaction.time_ms},
                       {"zxid", to_hex(transaction.zxid)},
                       {"session", transaction.session == 0 ? json(nullptr) : json(to_hex(transaction.session))},
@@ -332,6 +335,12 @@ console_answer console_api::changes(const console_request& request, const consol
 console_answer console_api::export_lines(const console_request& request) {
   const auto path = request.parameter("path");
   const auto found = export_subtree(*sessions_, request.who, path);
+  if (found.masked_acl) {
+    return failure(
+        403,
+        found.failed_path +
+            ": its complete ACL cannot be read without ADMIN permission. Sign in as a user who has that permission");
+  }
   if (found.error != zk::err::ok) return refusal(found.error, found.failed_path);
   if (found.too_large) {
     return failure(413, fmt::format("{} is too large for the console, which exports up to {} znodes and {} MiB: use "

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/zkclient/permissions.hpp"
 #include "actors/zkclient/znode_line.hpp"
 #include "cluster/tree/path.hpp"
 #include "cluster/tree/walk.hpp"
@@ -120,6 +121,10 @@ class subtree_export {
     const auto reply_bytes = in.rest().size();
     znode->second.acl = zkclient::without_open_acl(zk::read_acl(in));
     if (!znode->second.acl.empty()) count(0, reply_bytes);
+    if (!zkclient::has_masked_digest(znode->second.acl)) return;
+    result_.error = zk::err::no_auth;
+    result_.failed_path = path;
+    result_.masked_acl = true;
   }
 
   void on_children(const std::string& path, zk::err error, jute::reader& in) {

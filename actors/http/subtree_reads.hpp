@@ -17,6 +17,7 @@ inline constexpr std::size_t max_exported_bytes = std::size_t{16} << 20;
 struct exported_subtree {
   zk::err error = zk::err::ok;
   std::string failed_path;
+  bool masked_acl = false;  ///< the error is that the caller may not see the digests in an ACL
   bool too_large = false;
   std::string lines;  ///< as `troupe export` prints them
   std::size_t znodes = 0;

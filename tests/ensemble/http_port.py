@@ -262,6 +262,31 @@ class HttpPort(harness.EnsembleTest):
         self.json(CONSOLE + "changes", path=home, status=403)
         self.assertEqual(self.json(CONSOLE + "changes", path=home, user="ann:apple")["changes"][0]["what"], "ACL changed")
 
+    def test_the_history_has_no_name_that_another_acl_protected(self):
+        from kazoo.security import OPEN_ACL_UNSAFE, make_digest_acl
+        client = self.client(1, auth_data=[("digest", "ann:apple")])
+        home = self.place(client)
+        recreated, opened = home + "/recreated", home + "/opened"
+        for path in recreated, opened:
+            client.create(path, acl=[make_digest_acl("ann", "apple", all=True)])
+            client.delete(client.create(path + "/secret"))
+        client.delete(recreated)
+        client.create(recreated)
+        client.set_acls(opened, OPEN_ACL_UNSAFE)
+        for path in recreated, opened:
+            child = client.create(path + "/public")
+            self.assertEqual({one["path"] for one in self.json(CONSOLE + "changes", path=path)["changes"]}, {path, child})
+        self.assertEqual(self.json(CONSOLE + "changes", path=recreated + "/secret")["changes"], [])
+
+    def test_an_export_has_no_masked_digest(self):
+        from kazoo.security import make_acl, make_digest_acl
+        client = self.client(1)
+        home = self.place(client)
+        owner = make_digest_acl("ann", "apple", all=True)
+        client.create(home + "/a", acl=[make_acl("world", "anyone", read=True), owner])
+        self.assertIn(home + "/a: its complete ACL", self.json(CONSOLE + "export", path=home, status=403)["error"])
+        self.assertIn(owner.id.id, self.json(CONSOLE + "export", path=home, user="ann:apple")["lines"])
+
     def test_the_history_has_no_data_that_another_acl_protected(self):
         from kazoo.security import OPEN_ACL_UNSAFE, make_digest_acl
         client = self.client(1, auth_data=[("digest", "ann:apple")])
