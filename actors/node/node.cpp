@@ -205,8 +205,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     ctx->broadcast = system.spawn<broadcast_actor, caf::lazy_init>(host, ctx, log_state, applied);
     ctx->election = system.spawn<election_actor, caf::lazy_init>(host, ctx);
     if (mirror_start) ctx->mirror = spawn_mirror(system, *mirror_thread.loops().front(), ctx, std::move(*mirror_start));
-    ctx->status = system.spawn<status_actor, caf::lazy_init>(
-        host, ctx, detect_deployment(config, source.file, source.is_zoo_cfg), given.membership());
+    ctx->status = system.spawn<status_actor, caf::lazy_init>(host, ctx, detect_deployment(config, source.flags),
+                                                             given.membership());
     node_tls tls(*ctx);
     if (!config.audit_file.empty()) ctx->audit = std::make_unique<audit::trail>(config.audit_file, config.audit_form);
     links.boot = static_cast<std::uint64_t>(std::random_device{}()) << 32 | std::random_device{}();

@@ -12,14 +12,14 @@
 #include <vector>
 
 #include "actors/config/configuration.hpp"
+#include "actors/node/start_record.hpp"
 
 namespace troupe {
 
 struct reload_source {
   node_config at_start;                        ///< as `load` returned it
   std::function<configuration_result()> load;  ///< reads the same files and flags again
-  std::filesystem::path file{};
-  bool is_zoo_cfg = false;
+  actors::start_flags flags{};
 };
 
 class reloader {

@@ -45,21 +45,31 @@ std::vector<std::string> issued_certificates(const node_config& config) {
   return files;
 }
 
+/// A node must start on a full disk too, so a failure is only a warning.
+void update_start_record(status::deployment& deployed, const start_flags& flags) try {
+  std::filesystem::remove(start_record_file(deployed.data_dir));
+  if (deployed.started_by != status::deployment::kind::foreground || flags.file.empty()) return;
+  write_start_record(deployed.data_dir, flags);
+  deployed.name = std::filesystem::absolute(deployed.data_dir).string();
+} catch (const std::runtime_error& e) {
+  spdlog::warn(fmt::format("`troupe status` cannot name the command that restarts this node: {}", e.what()));
+}
+
 }  // namespace
 
-status::deployment detect_deployment(const node_config& config, const std::filesystem::path& config_file,
-                                     bool is_zoo_cfg) {
+status::deployment detect_deployment(const node_config& config, const start_flags& flags) {
   using kind = status::deployment::kind;
-  const auto file = config_file.empty() ? config_file : std::filesystem::absolute(config_file).lexically_normal();
+  const auto file = flags.file.empty() ? flags.file : std::filesystem::absolute(flags.file).lexically_normal();
   status::deployment found;
   found.config_file = file.string();
-  found.is_zoo_cfg = is_zoo_cfg;
+  found.is_zoo_cfg = flags.is_zoo_cfg;
   found.data_dir = config.data_dir.string();
   found.pid = static_cast<std::uint32_t>(::getpid());
   found.issued_certificates = issued_certificates(config);
   const auto ensemble_directory = file.parent_path().parent_path();
   const char* pod = std::getenv("HOSTNAME");
-  if (file == ensemble_directory / fmt::format("node-{}/node.conf", config.id) &&
+  // `troupe up` would start the node without its --set flags.
+  if (flags.settings.empty() && file == ensemble_directory / fmt::format("node-{}/node.conf", config.id) &&
       file_exists(ensemble_directory / "lock")) {
     found.started_by = kind::troupe_up;
     found.name = ensemble_directory.string();
@@ -70,6 +80,7 @@ status::deployment detect_deployment(const node_config& config, const std::files
     found.started_by = kind::systemd;
     found.name = systemd_unit();
   }
+  update_start_record(found, flags);
   return found;
 }
 

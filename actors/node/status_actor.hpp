@@ -13,6 +13,7 @@
 
 #include "actors/io/pinned_actor.hpp"
 #include "actors/node/context.hpp"
+#include "actors/node/start_record.hpp"
 #include "cluster/status/own_report.hpp"
 #include "cluster/status/tracker.hpp"
 
@@ -32,8 +33,8 @@ struct listed_members {
   zab::membership members;
 };
 
-/// Finds out from the environment and the files how this process was started.
-status::deployment detect_deployment(const node_config&, const std::filesystem::path& config_file, bool is_zoo_cfg);
+/// Finds out from the environment and the files how this process was started, and records a start in the foreground.
+status::deployment detect_deployment(const node_config&, const start_flags&);
 
 class status_actor : public io::pinned_actor {
  public:

@@ -29,6 +29,11 @@ deployment deployed_like(const deployment& other, node_id id) {
   return guess;
 }
 
+/// The name of a node in the foreground is the directory that has the record of its start. Earlier releases record nothing.
+bool has_start_record(const deployment& deployed) {
+  return deployed.started_by == started_by::foreground && !deployed.name.empty();
+}
+
 std::string word_or(const std::string& known, const char* placeholder) {
   return known.empty() ? placeholder : shell_word(known);
 }
@@ -81,7 +86,8 @@ std::string node_commands::start() const {
     case started_by::foreground:
       break;
   }
-  return "troupe node " + config_option();
+  // The placeholder is a syntax error, so a shell runs no part of a line that would drop the node's flags.
+  return "troupe node " + config_option() + (has_start_record(deployed_) ? "" : " <ITS-OTHER-FLAGS>");
 }
 
 std::string node_commands::stop() const {
@@ -109,7 +115,9 @@ std::string node_commands::restart() const {
     case started_by::foreground:
       break;
   }
-  return "kill " + pid() + " && tail --pid=" + pid() + " -f /dev/null && " + start();
+  // The node keeps running if this user or this shell could not start it again.
+  const auto check = has_start_record(deployed_) ? start() + " --print-config > /dev/null && " : "";
+  return check + "kill " + pid() + " && tail --pid=" + pid() + " -f /dev/null && " + start();
 }
 
 std::string node_commands::forced_restart() const {
@@ -154,6 +162,7 @@ std::string node_commands::data_dir() const { return word_or(deployed_.data_dir,
 std::string node_commands::config_file() const { return word_or(deployed_.config_file, "FILE"); }
 
 std::string node_commands::config_option() const {
+  if (has_start_record(deployed_)) return "--as-started=" + shell_word(deployed_.name);
   return (deployed_.is_zoo_cfg ? "--zoo-cfg=" : "--config-file=") + config_file();
 }
 

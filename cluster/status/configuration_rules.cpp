@@ -92,12 +92,14 @@ void diagnose_releases(const ensemble_view& view, std::vector<finding>& out) {
   }
   const auto& oldest = releases.begin()->second;
   const auto next = oldest.front() == view.leader() ? oldest.back() : oldest.front();
+  // The command runs on the machine of `next`, which lacks the record of another node's start.
+  const bool is_foreground = node_commands(view, next).deployed().started_by == deployment::kind::foreground;
+  const node_commands checker(view, is_foreground ? next : command_node(view));
   finding found{"mixed-releases", severity::warning, 0, "the nodes run different releases: " + joined(parts, "; ")};
-  found.remedies.push_back(
-      {"Finish the rolling upgrade, one node at a time: install the release for " + node_text(next) +
-           ", and restart it.",
-       node_commands(view, command_node(view)).for_ensemble("status --safe-to-stop=" + std::to_string(next)) + " && " +
-           node_commands(view, next).restart()});
+  found.remedies.push_back({"Finish the rolling upgrade, one node at a time: install the release for " +
+                                node_text(next) + ", and restart it.",
+                            checker.for_ensemble("status --safe-to-stop=" + std::to_string(next)) + " && " +
+                                node_commands(view, next).restart()});
   out.push_back(std::move(found));
 }
 

@@ -92,6 +92,7 @@ void add_history_options(CLI::App& command, kept_history& to) {
       ->type_name("DATA-DIR")
       ->excludes("--repository")
       ->excludes("--config-file")
+      ->excludes("--as-started")
       ->excludes("--zoo-cfg");
 }
 

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <cerrno>
 #include <chrono>
+#include <cstring>
 #include <fstream>
 #include <iostream>
 #include <memory>
@@ -136,16 +138,36 @@ void wait_for_predecessor(const node_config& config) {
   ends_within(std::chrono::seconds(60));  // if it does not, the port or the lock that it holds is named next
 }
 
-/// In the place of this process, with its id and its arguments: whoever watches over it notices nothing.
-void start_again() {
-  std::ifstream file("/proc/self/cmdline", std::ios::binary);
-  std::vector<std::string> words;
-  for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+/// Keeps the process id, so a supervisor notices nothing. Returns only after a failure, which it has reported.
+void replace_process(const std::filesystem::path& program, std::vector<std::string> words) {
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
   for (auto& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
-  ::execv("/proc/self/exe", arguments.data());
+  ::closefrom(STDERR_FILENO + 1);
+  ::execv(program.c_str(), arguments.data());
+  const std::string reason = std::strerror(errno);
+  write_patiently(STDERR_FILENO, complaint("cannot execute " + program.string() + ": " + reason));
+}
+
+void start_again() {
+  std::ifstream file("/proc/self/cmdline", std::ios::binary);
+  std::vector<std::string> words;
+  for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+  file.close();
+  replace_process("/proc/self/exe", std::move(words));
+}
+
+/// Libraries read their variables when they are loaded, and `troupe down` recognizes a node by its arguments.
+void start_as_recorded(const node_options& options) {
+  const auto& source = options.source;
+  std::vector<std::string> words{"troupe", "node"};
+  words.push_back((source.zoo_cfg.empty() ? "--config-file=" : "--zoo-cfg=") + source.file().string());
+  for (const auto& setting : source.settings) words.push_back("--set=" + setting);
+  for (const auto& definition : source.definitions) words.push_back("--property=" + definition);
+  if (options.is_new) words.emplace_back("--new");
+  if (options.print_config) words.emplace_back("--print-config");
+  replace_process(std::filesystem::read_symlink("/proc/self/exe"), std::move(words));
 }
 
 int run(node_config& config, node_actor_config& caf, const reload_source& source) {
@@ -177,6 +199,10 @@ configuration_result load_again(const node_options& options) {
 }
 
 int node_command(const node_options& options) {
+  if (options.source.is_recorded) {
+    start_as_recorded(options);
+    return 1;
+  }
   node_actor_config caf;
   configuration_result loaded;
   if (!options.source.empty()) {
@@ -207,8 +233,9 @@ int node_command(const node_options& options) {
     persistence::make_directory(directory);
     persistence::mark_new(directory);
   }
-  const reload_source source{loaded.config, [&options] { return load_again(options); }, options.source.file(),
-                             !options.source.zoo_cfg.empty()};
+  const actors::start_flags flags{options.source.file(), !options.source.zoo_cfg.empty(), options.source.settings,
+                                  options.source.definitions};
+  const reload_source source{loaded.config, [&options] { return load_again(options); }, flags};
   return run(loaded.config, caf, source);
 }
 

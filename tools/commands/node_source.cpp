@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/kerberos/environment.hpp"
+#include "actors/node/start_record.hpp"
 #include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
@@ -21,6 +22,21 @@ void add_node_source_options(CLI::App& command, node_source& to, const std::stri
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false)
       ->needs(zoo_cfg);
+  const auto adopt = [&to](const std::string& data_dir) {
+    auto flags = actors::adopt_start_record(data_dir);
+    (flags.is_zoo_cfg ? to.zoo_cfg : to.config_file) = flags.file;
+    to.settings = std::move(flags.settings);
+    to.definitions = std::move(flags.definitions);
+    to.is_recorded = true;
+  };
+  command
+      .add_option_function<std::string>(
+          "--as-started", adopt,
+          "uses the flags, environment and working directory of a node's last start in the foreground")
+      ->type_name("DATA-DIR")
+      ->excludes(config_file)
+      ->excludes(zoo_cfg)
+      ->excludes("--set");
 }
 
 zoo_cfg_result load_node_source(const node_source& source, node_actor_config& caf) {

@@ -15,12 +15,13 @@ struct node_source {
   std::filesystem::path zoo_cfg;
   std::vector<std::string> settings;     ///< KEY=VALUE, which override the file's
   std::vector<std::string> definitions;  ///< NAME=VALUE of Java's system properties
+  bool is_recorded = false;              ///< the fields come from --as-started
 
   const std::filesystem::path& file() const { return zoo_cfg.empty() ? config_file : zoo_cfg; }
   bool empty() const { return file().empty(); }
 };
 
-/// Adds --config-file with this description, --zoo-cfg, --set and -D.
+/// Adds --config-file with this description, --zoo-cfg, --set, -D and --as-started.
 void add_node_source_options(CLI::App&, node_source&, const std::string& description);
 
 zoo_cfg_result load_node_source(const node_source&, node_actor_config&);

@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "actors/config/listen_addresses.hpp"
+#include "actors/node/start_record.hpp"
 #include "base/base64.hpp"
 #include "base/clock.hpp"
 #include "cluster/status/codec.hpp"
@@ -352,10 +353,12 @@ surveyed_ensemble survey_configured_node(const status_source& source) {
   if (!best) best = fetch_from_any(others, config.ensemble, access);
   auto now = best.value_or(status_without_reports(config.ensemble, members));
   if (auto* entry = now.view.find(config.id); entry != nullptr && !entry->deployed) {
+    const bool is_recorded = ::access(actors::start_record_file(config.data_dir).c_str(), F_OK) == 0;
     const bool is_service =
-        source.node.file().string().starts_with("/etc/") && ::access("/run/systemd/system", F_OK) == 0;
+        !is_recorded && source.node.file().string().starts_with("/etc/") && ::access("/run/systemd/system", F_OK) == 0;
     entry->deployed = {
         .started_by = is_service ? status::deployment::kind::systemd : status::deployment::kind::foreground,
+        .name = is_recorded ? std::filesystem::absolute(config.data_dir).string() : "",
         .config_file = std::filesystem::absolute(source.node.file()).string(),
         .is_zoo_cfg = !source.node.zoo_cfg.empty(),
         .data_dir = config.data_dir.string()};

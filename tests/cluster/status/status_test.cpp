@@ -386,7 +386,11 @@ TEST_CASE("commands fit the deployment, and quote what a peer has reported") {
   deployed = {deployment::kind::kubernetes, "troupe-1", "/etc/a b'; x", false, "/data", 1, {}};
   CHECK(node_commands(s.view, 2).reload() == "kubectl exec troupe-1 -- sh -c 'kill -HUP 1'");
   deployed.started_by = deployment::kind::foreground;
-  CHECK(node_commands(s.view, 2).start() == "troupe node --config-file='/etc/a b'\\''; x'");
+  deployed.name = "/my data";
+  CHECK(node_commands(s.view, 2).start() == "troupe node --as-started='/my data'");
+  CHECK(node_commands(s.view, 2).for_node("backup list") == "troupe backup list --as-started='/my data'");
+  deployed.name.clear();
+  CHECK(node_commands(s.view, 2).start() == "troupe node --config-file='/etc/a b'\\''; x' <ITS-OTHER-FLAGS>");
 }
 
 TEST_CASE("the tracker logs a finding once it lasts, repeats it rarely, and keeps its age") {

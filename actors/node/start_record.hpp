@@ -1,0 +1,30 @@
+#pragma once
+/// The flags, working directory and environment variables of a node that no service manager can start again. They may contain
+/// passwords, so they stay in a private file of the data directory, and status reports name only that directory.
+///
+/// The file `last-start` is a list of KIND=VALUE entries, each ended by a NUL. The last entry names the data directory, so a
+/// file that a crash has truncated is refused, and so is a copy in another directory.
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace troupe::actors {
+
+struct start_flags {
+  std::filesystem::path file;
+  bool is_zoo_cfg = false;
+  std::vector<std::string> settings;     ///< of --set
+  std::vector<std::string> definitions;  ///< of -D
+};
+
+std::filesystem::path start_record_file(const std::filesystem::path& data_dir);
+
+/// The caller holds the lock of the data directory, and has removed the previous record. Throws std::runtime_error.
+void write_start_record(const std::filesystem::path& data_dir, const start_flags&);
+
+/// Gives this process the recorded working directory and variables, so it must run before any other thread.
+/// Throws std::runtime_error.
+start_flags adopt_start_record(const std::filesystem::path& data_dir);
+
+}  // namespace troupe::actors
