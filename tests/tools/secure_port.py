@@ -196,7 +196,7 @@ tls-certificate = "{certificate}"
         client = self.client(ann)
         client.start(60)
         client.create("/app/entry", b"1", makepath=True)
-        acl = [make_acl("x509", "CN=ann", read=True, delete=True)]
+        acl = [make_acl("x509", "CN=ann", read=True, create=True, delete=True)]
         client.set_acls("/app", acl)
         place = (f"--repository={self.dir}/backups", f"--data={self.dir}/data")
         self.assertEqual(harness.run("backup", "now", *place)[0], 0)
