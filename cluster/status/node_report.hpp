@@ -27,7 +27,7 @@ enum class sync_state : std::uint8_t { unknown, catching_up, copying, in_sync, l
 struct deployment {
   enum class kind : std::uint8_t { foreground, troupe_up, systemd, kubernetes };
   kind started_by = kind::foreground;
-  std::string name{};  ///< the directory of `troupe up`, the systemd unit, or the pod
+  std::string name{};  ///< the directory of `troupe up` or of the start record, the systemd unit, or the pod
   std::string config_file{};
   bool is_zoo_cfg = false;
   std::string data_dir{};
