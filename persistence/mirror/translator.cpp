@@ -1,7 +1,6 @@
 #include "persistence/mirror/translator.hpp"
 
 #include <capnp/message.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <utility>
@@ -30,17 +29,12 @@ constexpr std::size_t max_listed_changes = 4096;
 constexpr std::string_view stored_usage = "count=0,bytes=0";
 bool is_quota_usage(std::string_view path) { return !tree::quotas::counted_by(path).empty(); }
 
-/// One znode's part of the tree's digest (DigestCalculator, version 2).
 std::uint64_t digest_of(const tree::database& db, std::string_view path, const tree::znode* node) {
-  if (node == nullptr || path.starts_with("/zookeeper/")) return 0;
+  if (node == nullptr) return 0;
   const auto stat = db.stat_of(*node);
-  std::string fields;
-  jute::writer(fields).numbers(stat.czxid, stat.mzxid, stat.pzxid, stat.ctime, stat.mtime, stat.version,
-                               db.creates_of(*node), stat.aversion, tree::database::owner_of(*node));
-  uLong crc = 0;
-  for (const auto part : {path == "/" ? std::string_view() : path, db.data_of(*node), std::string_view(fields)})
-    if (!part.empty()) crc = crc32_z(crc, reinterpret_cast<const Bytef*>(part.data()), part.size());
-  return crc;
+  return zookeeper::znode_digest(path, db.data_of(*node),
+                                 {stat.czxid, stat.mzxid, stat.ctime, stat.mtime, stat.version, db.creates_of(*node),
+                                  stat.aversion, tree::database::owner_of(*node), stat.pzxid});
 }
 
 std::uint64_t digest_of(const tree::database& db, const std::vector<std::string_view>& paths) {

@@ -1,16 +1,17 @@
 #include "persistence/zookeeper/files.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "persistence/store/file_io.hpp"
 #include "persistence/zookeeper/compression.hpp"
+#include "persistence/zookeeper/gap_check.hpp"
 #include "persistence/zookeeper/layout.hpp"
 #include "persistence/zookeeper/snapshot.hpp"
 #include "persistence/zookeeper/txn_log.hpp"
 
 namespace troupe::zookeeper {
 
-namespace fs = std::filesystem;
 using persistence::storage_error;
 using persistence::zxid_text;
 
@@ -44,7 +45,7 @@ void read_newest_snapshot(std::vector<numbered_file> snapshots, const file_progr
 /// Within an epoch each number is used; a new epoch begins with 1.
 bool may_follow(zxid_t last, zxid_t next) { return next <= last || persistence::follows(last, next); }
 
-void replay(const std::vector<numbered_file>& logs, const file_progress& begin, server_state& out) {
+void replay(const std::vector<numbered_file>& logs, const file_progress& begin, gap_check& gaps, server_state& out) {
   const auto from = out.tree.zxid;
   auto last = from;
   for (auto file = log_that_holds(logs, from); file != logs.end(); ++file) try {
@@ -54,12 +55,13 @@ void replay(const std::vector<numbered_file>& logs, const file_progress& begin, 
       bool at_start = true;
       while (const auto t = log.next()) {
         told(log.bytes_read(), bytes.view().size());
+        const bool begins_file = std::exchange(at_start, false);
         if (t->zxid <= from) continue;
-        if (at_start && !may_follow(last, t->zxid))
+        if (begins_file && !may_follow(last, t->zxid))
           throw storage_error(file->path.string() + ": begins with " + zxid_text(t->zxid) +
                               ", but the preceding history ends at " + zxid_text(last) +
                               ": a transaction log file is missing; copy it here, or take another server's files");
-        at_start = false;
+        gaps.add(*t, begins_file, out.tree);
         out.tree.apply(*t);
         last = t->zxid;
         ++out.transactions;
@@ -76,16 +78,6 @@ void replay(const std::vector<numbered_file>& logs, const file_progress& begin, 
 
 }  // namespace
 
-bool holds_zookeeper(const fs::path& directory) {
-  std::error_code ec;
-  for (const auto& folder : {directory, directory / "version-2"})
-    for (fs::directory_iterator at(folder, ec), end; !ec && at != end; at.increment(ec)) {
-      const auto name = at->path().filename().string();
-      if (number_of(name, "snapshot.") || number_of(name, "log.")) return true;
-    }
-  return false;
-}
-
 server_state read_server(const server_files& files, const file_progress& begin) {
   const auto listed = list_files(files);
   const auto& folder = listed.folder;
@@ -97,15 +89,31 @@ server_state read_server(const server_files& files, const file_progress& begin) 
                         zxid_text(logs.front().zxid) + "; take the files of another server of the ensemble");
   if (out.snapshot.empty())
     for (const auto* built_in : {"/", "/zookeeper", "/zookeeper/quota"}) out.tree.add(built_in, {});
-  if (!files.without_log) replay(logs, begin, out);
+  std::vector<zxid_t> snapshots(listed.snapshots.size());
+  std::ranges::transform(listed.snapshots, snapshots.begin(), &numbered_file::zxid);
+  gap_check gaps(std::move(snapshots));
+  if (!files.without_log) replay(logs, begin, gaps, out);
+  if (out.snapshot.empty() && out.transactions == 0)
+    throw storage_error(folder.string() +
+                        ": contains no snapshot, and no transaction was read; name the dataDir of zoo.cfg");
+  if (const auto finding = gaps.finding(out.tree); !finding.empty()) {
+    const auto problem = folder.string() + (out.snapshot.empty() ? ": contains no snapshot, and " : ": ") + finding;
+    if (!files.accepts_gaps)
+      throw storage_error(problem +
+                          ". Copy all snapshots and transaction logs, or take another server's files; --accept-gaps "
+                          "imports these as they are");
+    out.warnings.push_back(problem);
+  }
   try {
     if (const auto dropped = out.tree.drop_orphans())
       out.warnings.push_back(std::to_string(dropped) + " ephemeral znodes of closed sessions are skipped");
     out.tree.check();
     out.tree.count_quotas();
   } catch (const damaged& e) {
-    throw storage_error(out.snapshot + ": with its log, " + e.what() + "; take the files of another server");
+    throw storage_error((out.snapshot.empty() ? folder.string() : out.snapshot) + ": with its log, " + e.what() +
+                        "; take the files of another server");
   }
+  if (auto warning = out.tree.describe_missing_acls(); !warning.empty()) out.warnings.push_back(std::move(warning));
   out.epoch = std::max(epoch_of(out.tree.zxid), read_epochs(folder).accepted);
   return out;
 }

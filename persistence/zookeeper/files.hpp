@@ -19,9 +19,6 @@ struct server_state {
   std::vector<std::string> warnings;  ///< one line each
 };
 
-/// True if the directory has snapshots or logs of ZooKeeper.
-bool holds_zookeeper(const std::filesystem::path& directory);
-
 /// Is told of each file that is begun; what it gives back, of how far that one is read.
 using file_progress = std::function<persistence::progress(const std::filesystem::path&)>;
 inline persistence::progress no_file_progress(const std::filesystem::path&) { return persistence::no_progress; }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "persistence/store/log_store.hpp"
+#include "persistence/zookeeper/gap_check.hpp"
 #include "persistence/zookeeper/txn_log.hpp"
 
 namespace troupe::zookeeper {
@@ -93,6 +94,8 @@ server_state read_newest(std::vector<server_history>& ranked, const file_progres
     }
     if (state.tree.zxid < server->last_zxid) {
       // The name of an incomplete snapshot has promised more than the files hold.
+      warnings.push_back(server->files.data.string() + ": its intact files end at " + zxid_text(state.tree.zxid) +
+                         ", not at " + zxid_text(server->last_zxid));
       server->last_zxid = state.tree.zxid;
       sort_newest_first(ranked);
       server = ranked.begin();
@@ -113,9 +116,10 @@ std::vector<std::string> read_tail(const server_history& server, zxid_t zxid, st
   };
   // A server that gets a snapshot from its leader does not log what the snapshot covers. Within an epoch the counter shows
   // such a gap, but the next epoch begins with 1 wherever the last one ended.
-  const auto require_no_gap = [&](zxid_t last, zxid_t next) {
+  const auto require_no_gap = [&](zxid_t last, zxid_t next, bool may_lack_file) {
     const auto is_between = [&](const numbered_file& snapshot) { return last < snapshot.zxid && snapshot.zxid < next; };
-    if (persistence::follows(last, next) && std::ranges::none_of(listed.snapshots, is_between)) return;
+    if (!may_lack_file && persistence::follows(last, next) && std::ranges::none_of(listed.snapshots, is_between))
+      return;
     throw storage_error(name + ": the transaction log may lack transactions between " + zxid_text(last) + " and " +
                         zxid_text(next));
   };
@@ -128,7 +132,9 @@ std::vector<std::string> read_tail(const server_history& server, zxid_t zxid, st
     for_each_logged(log->path, [&](zxid_t next, std::string_view transaction) {
       is_in_history = is_in_history || next == zxid || next == zxid + 1;
       if (next <= last) return;
-      require_no_gap(last, next);
+      // With a digest, the node that gets the tail finds out whether the skipped epoch was empty.
+      require_no_gap(last, next,
+                     next == log->zxid && skips_an_epoch(last, next) && !read_transaction(transaction).digest);
       bytes += transaction.size();
       if (bytes > most_bytes)
         throw storage_error(name + ": has more than " + std::to_string(most_bytes) + " bytes of transactions after " +

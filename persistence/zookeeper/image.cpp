@@ -1,15 +1,29 @@
 #include "persistence/zookeeper/image.hpp"
 
+#include <zlib.h>
+
 #include <algorithm>
 
 #include "cluster/tree/acl.hpp"
 #include "schema/expiring.hpp"
+#include "schema/jute.hpp"
 
 namespace troupe::zookeeper {
 
 std::string parent_path(const std::string& path) {
   const auto slash = path.rfind('/');
   return slash == 0 ? "/" : path.substr(0, slash);
+}
+
+std::uint64_t znode_digest(std::string_view path, std::string_view data, const stored_stat& stat) {
+  if (path.starts_with("/zookeeper/")) return 0;
+  std::string fields;
+  jute::writer(fields).numbers(stat.czxid, stat.mzxid, stat.pzxid, stat.ctime, stat.mtime, stat.version, stat.creates,
+                               stat.aversion, stat.owner);
+  uLong crc = 0;
+  for (const auto part : {path == "/" ? std::string_view() : path, data, std::string_view(fields)})
+    if (!part.empty()) crc = crc32_z(crc, reinterpret_cast<const Bytef*>(part.data()), part.size());
+  return crc;
 }
 
 image::image() { intern({{zk::perm::all, {"world", "anyone"}}}); }
@@ -31,6 +45,8 @@ owner_kind image::kind_of(std::int64_t owner) const {
 void image::add(std::string path, znode_image node) {
   if (path.empty() || path.front() != '/') throw damaged("a znode has the invalid path '" + path + "'");
   if (path != "/" && !nodes.contains(parent_path(path))) throw damaged(path + " comes before its parent");
+  // An empty list would permit everything.
+  if (node.lacks_acl) node.acl = intern({{0, {"world", "anyone"}}});
   if (node.stat.owner != 0) ephemerals_[node.stat.owner].insert(path);
   if (!nodes.try_emplace(std::move(path), std::move(node)).second) throw damaged("a znode is listed twice");
 }
@@ -56,7 +72,7 @@ void image::create(const logged_change& c, const logged_transaction& t) {
   }
   if (const auto old = nodes.find(c.path); old != nodes.end()) {
     // The snapshot's table of ACLs was written before this create, so the table may lack the znode's ACL.
-    if (old->second.stat.czxid == t.zxid && old->second.stat.aversion == 0) old->second.acl = intern(c.acl);
+    if (old->second.stat.czxid == t.zxid && old->second.stat.aversion == 0) set_acl(old->second, c.acl);
     if (old->second.stat.czxid >= t.zxid) return;
     erase(old);
   }
@@ -69,6 +85,11 @@ void image::create(const logged_change& c, const logged_transaction& t) {
   node.stat.owner = c.owner;
   if (c.owner != 0) ephemerals_[c.owner].insert(c.path);
   nodes.emplace(c.path, std::move(node));
+}
+
+void image::set_acl(znode_image& node, const zk::acl_list& list) {
+  node.acl = intern(list);
+  node.lacks_acl = false;
 }
 
 void image::remove(const std::string& path, zxid_t zxid) {
@@ -101,7 +122,7 @@ void image::apply(const logged_transaction& t) {
         break;
       case logged_change::kind::set_acl:
         if (!older) break;
-        at->second.acl = intern(c.acl);
+        set_acl(at->second, c.acl);
         at->second.stat.aversion = c.number;
         break;
       case logged_change::kind::open_session:
@@ -160,6 +181,27 @@ void image::count_quotas() {
       }
   for (const auto& [path, used] : found)
     used.shown->data = "count=" + std::to_string(used.znodes) + ",bytes=" + std::to_string(used.bytes);
+}
+
+std::uint64_t image::digest() const {
+  std::uint64_t sum = 0;
+  for (const auto& [path, node] : nodes) sum += znode_digest(path, node.data, node.stat);
+  return sum;
+}
+
+std::string image::describe_missing_acls() const {
+  constexpr std::size_t most_named = 100;
+  std::vector<std::string_view> paths;
+  for (const auto& [path, node] : nodes)
+    if (node.lacks_acl && path != "/zookeeper/config") paths.emplace_back(path);
+  if (paths.empty()) return {};
+  std::ranges::sort(paths);
+  std::string text =
+      "ZooKeeper's snapshot lacks the ACL of these znodes (ZOOKEEPER-3306), so they are closed to all until a "
+      "superuser sets one:";
+  for (std::size_t i = 0; i < std::min(paths.size(), most_named); ++i) text.append(" ").append(paths[i]);
+  if (paths.size() > most_named) text += " and " + std::to_string(paths.size() - most_named) + " more";
+  return text;
 }
 
 void image::check() const {

@@ -43,7 +43,11 @@ struct znode_image {
   bool null_data = false;
   std::uint32_t acl = 0;  ///< index into image::acls
   stored_stat stat;
+  bool lacks_acl = false;  ///< Neither the snapshot's table nor the log has its ACL, so `acl` permits nothing.
 };
+
+/// One znode's part of the tree's digest (DigestCalculator, version 2).
+std::uint64_t znode_digest(std::string_view path, std::string_view data, const stored_stat&);
 
 /// One transaction of the log.
 struct logged_change {
@@ -87,6 +91,10 @@ class image {
   void count_quotas();
   /// Throws `damaged` unless it is a tree: each znode has a name and a parent.
   void check() const;
+  /// As ZooKeeper logs it with each transaction.
+  std::uint64_t digest() const;
+  /// A warning that names the znodes with `lacks_acl`. Empty if there are none.
+  std::string describe_missing_acls() const;
 
   zxid_t zxid = 0;
   std::map<session_id, std::int32_t> sessions;         ///< with their timeouts in ms
@@ -95,6 +103,7 @@ class image {
 
  private:
   void create(const logged_change&, const logged_transaction&);
+  void set_acl(znode_image&, const zk::acl_list&);
   void remove(const std::string& path, zxid_t);
   void erase(std::unordered_map<std::string, znode_image>::iterator);
 

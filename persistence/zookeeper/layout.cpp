@@ -27,11 +27,17 @@ std::vector<numbered_file> files_of(const fs::path& directory, std::string_view 
   return out;
 }
 
+bool is_folder(const fs::path& path) {
+  std::error_code error;
+  const auto status = fs::status(path, error);
+  if (!fs::status_known(status)) persistence::fail_file(path, "read", error.value());
+  return fs::is_directory(status);
+}
+
 /// Where the files of a version stand: dataDir has them in a folder of its own.
 fs::path folder_of(const fs::path& given) {
   const auto inner = given / "version-2";
-  std::error_code ignored;
-  return fs::is_directory(inner, ignored) ? inner : given;
+  return is_folder(inner) ? inner : given;
 }
 
 std::optional<std::int64_t> number_in(const fs::path& file) {
@@ -39,7 +45,11 @@ std::optional<std::int64_t> number_in(const fs::path& file) {
   if (!fd) return {};
   const auto text = persistence::read_at(fd, file, 32, 0);
   std::int64_t number = 0;
-  if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc()) return {};
+  const auto* end = text.data() + std::min(text.find_first_of(" \t\r\n"), text.size());
+  const auto parsed = std::from_chars(text.data(), end, number);
+  if (parsed.ec != std::errc() || parsed.ptr != end)
+    throw storage_error(file.string() +
+                        ": does not contain a number; copy it again, or take the files of another server");
   return number;
 }
 
@@ -56,9 +66,16 @@ std::optional<zxid_t> number_of(const std::string& name, std::string_view prefix
   return static_cast<zxid_t>(zxid);
 }
 
+bool holds_zookeeper(const fs::path& directory) {
+  const auto has_files = [](const fs::path& folder) {
+    return is_folder(folder) && (!files_of(folder, "snapshot.").empty() || !files_of(folder, "log.").empty());
+  };
+  return has_files(directory) || has_files(directory / "version-2");
+}
+
 file_list list_files(const server_files& files) {
   for (const auto& directory : {files.data, files.log})
-    if (!directory.empty() && !fs::is_directory(directory))
+    if (!directory.empty() && !is_folder(directory))
       throw storage_error(directory.string() + ": is not a directory; name the dataDir or dataLogDir of zoo.cfg");
   file_list out;
   out.folder = folder_of(files.data);
@@ -88,8 +105,9 @@ stored_epochs read_epochs(const fs::path& folder) {
 }
 
 std::optional<std::int64_t> read_server_id(const fs::path& folder) {
-  std::error_code ignored;
-  const auto whole = fs::canonical(folder, ignored);
+  std::error_code error;
+  const auto whole = fs::canonical(folder, error);
+  if (error) persistence::fail_file(folder, "read", error.value());
   if (whole.filename() != "version-2") return {};
   return number_in(whole.parent_path() / "myid");
 }

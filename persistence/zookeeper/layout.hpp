@@ -15,6 +15,7 @@ struct server_files {
   std::filesystem::path data;  ///< dataDir, or the folder version-2 in it
   std::filesystem::path log;   ///< dataLogDir; empty: the same
   bool without_log = false;    ///< a snapshot alone will do
+  bool accepts_gaps = false;   ///< a finding of gap_check is only a warning
 };
 
 /// A log is named after its first transaction, a snapshot after the last one that was applied when it was begun.
@@ -32,13 +33,16 @@ struct file_list {
 /// Refuses a directory without ZooKeeper's data, and one without a log unless a snapshot alone will do.
 file_list list_files(const server_files&);
 
+/// True if the directory has snapshots or logs of ZooKeeper. Refuses a directory that cannot be read.
+bool holds_zookeeper(const std::filesystem::path& directory);
+
 /// The zxid in a name that begins with `prefix`, "log." or "snapshot."; nothing for other files.
 std::optional<zxid_t> number_of(const std::string& name, std::string_view prefix);
 
 /// The log that may hold `zxid`, or the oldest one if they all begin later.
 std::vector<numbered_file>::const_iterator log_that_holds(const std::vector<numbered_file>& logs, zxid_t zxid);
 
-/// Both are 0 for a standalone server, which has no such files.
+/// Both are 0 for a standalone server, which has no such files. Refuses a file that has no number.
 struct stored_epochs {
   epoch_t current = 0;   ///< of the last leader with which the server has synchronized
   epoch_t accepted = 0;  ///< the highest that it has promised to a leader; not below `current`

@@ -14,6 +14,7 @@ namespace {
 constexpr std::int32_t snapshot_magic = 0x5a4b534e;  // "ZKSN"
 constexpr std::int32_t snapshot_version = 2;
 constexpr std::int64_t snapshot_database = -1;
+constexpr std::int64_t open_acl_key = -1;
 constexpr std::size_t piece_bytes = std::size_t{1} << 20;
 constexpr std::size_t zxid_trailer_bytes = 8 + 8 + 4 + 1;  // A zxid, a checksum and the string "/".
 
@@ -86,8 +87,11 @@ znode_image read_znode(jute::reader& in, const std::unordered_map<std::int64_t, 
   s.aversion = in.i32();
   s.owner = in.i64();
   s.pzxid = in.i64();
-  // -1 is open to all. What is not in the table was set after the table had been written: the log has it.
-  if (const auto at = acls.find(acl); at != acls.end()) node.acl = at->second;
+  // An ACL that was set after the table had been written is in the log. Any other that the table lacks is lost.
+  if (const auto at = acls.find(acl); at != acls.end())
+    node.acl = at->second;
+  else
+    node.lacks_acl = acl != open_acl_key;
   return node;
 }
 
@@ -172,7 +176,7 @@ void write_snapshot(const tree::database& db, const std::function<void(std::stri
     else
       out.buffer(data);
     const auto acl = db.acl_of(node);
-    out.i64(acl ? keys.at(acl.get()) : -1);
+    out.i64(acl ? keys.at(acl.get()) : open_acl_key);
     out.i64(stat.czxid);
     out.i64(stat.mzxid);
     out.i64(stat.ctime);

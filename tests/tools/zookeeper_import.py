@@ -26,12 +26,12 @@ def sealed(bytes_):
     return bytes_ + struct.pack(">q", zlib.adler32(bytes_)) + text(b"/")
 
 
-def snapshot(*names, data=b"data"):
+def snapshot(*names, data=b"data", acl_key=-1):
     """Of a server with a znode for each name, of zxid 1 and so on."""
     bytes_ = b"ZKSN" + struct.pack(">iqii", 2, -1, 0, 0)
     for number, path in enumerate((b"", b"/zookeeper", b"/zookeeper/quota", *names)):
         zxid = max(0, number - 2)
-        bytes_ += text(path) + text(data) + struct.pack(">qqqqqiiiqq", -1, zxid, zxid, 0, 0, 0, 0, 0, 0, zxid)
+        bytes_ += text(path) + text(data) + struct.pack(">qqqqqiiiqq", acl_key if zxid else -1, zxid, zxid, 0, 0, 0, 0, 0, 0, zxid)
     return sealed(bytes_ + text(b"/"))
 
 
@@ -144,6 +144,48 @@ class ZooKeeperImport(harness.CommandTest):
         self.put("log.5", log((5, b"/c")))
         self.assert_failed(self.run_import(), "log.5: begins with 0x5", "ends at 0x2")
         self.assertFalse(self.target.exists())
+
+    def test_a_log_without_a_snapshot_must_begin_with_the_history(self):
+        self.put("log.200000001", log((0x200000001, b"/b")))
+        self.assert_failed(self.run_import(), "no snapshot", "before 0x200000001")
+        self.put("log.100000001", log((0x100000001, b"/a")))
+        self.assert_failed(self.run_import("--without-log"), "no snapshot")
+        self.assertEqual(self.run_import()[::2], (0, ""))
+
+    def test_a_skipped_epoch_without_digests_needs_the_users_word(self):
+        self.put("snapshot.0", snapshot())
+        self.put("log.100000001", log((0x100000001, b"/a")))
+        self.put("log.300000001", log((0x300000001, b"/c")))
+        self.assert_failed(self.run_import(), "between 0x100000001 and 0x300000001", "--accept-gaps")
+        code, _, err = self.run_import("--accept-gaps")
+        self.assertEqual(code, 0, err)
+        self.assertIn("may be missing", err)
+
+    def test_a_znode_whose_acl_is_neither_in_the_snapshot_nor_in_the_log_is_closed_and_reported(self):
+        self.put("snapshot.1", snapshot(b"/lost", b"/logged", acl_key=7))
+        self.put("log.2", log((2, b"/logged")))
+        code, _, err = self.run_import()
+        self.assertEqual(code, 0, err)
+        self.assertRegex(err, "lacks the ACL .*: /lost\n")
+        logged, lost = harness.run("export", f"--data={self.target}")[1].splitlines()[-2:]
+        self.assertNotIn("acl", logged)
+        self.assertIn('"acl":[{"scheme":"world","id":"anyone","perms":""}]', lost)
+
+    def test_an_epoch_file_is_not_ignored(self):
+        self.put("log.100000001", log((0x100000001, b"/a")))
+        self.put("currentEpoch", b"\0\0")
+        self.assert_failed(self.run_import(), "currentEpoch: does not contain a number")
+        self.put("currentEpoch", b"2\n")
+        self.assertIn("no transaction of its last epoch, 2", self.run_import()[2])
+
+    def test_a_voter_whose_line_cannot_be_parsed_still_counts(self):
+        port = harness.free_ports(1)
+        members = b"server.1=127.0.0.1:%d:%d\nserver.2=?\nserver.3=?" % (port + 500, port)
+        self.put("snapshot.1", snapshot(b"/zookeeper/config", data=members))
+        self.assertIn("not the files of a majority", self.run_import("--without-log")[2])
+
+    def test_json_lines_that_cannot_be_read_are_not_taken_for_empty(self):
+        self.assert_refused(harness.run("import", f"--server=127.0.0.1:{harness.free_ports(1)}", str(self.dir)), "cannot be read")
 
     def test_a_damaged_log_is_refused(self):
         whole = log((1, b"/a"), (2, b"/b"), (3, b"/c"))

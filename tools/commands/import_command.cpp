@@ -1,6 +1,7 @@
 /// `troupe import`: data from elsewhere.
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <fstream>
 #include <iostream>
@@ -53,6 +54,13 @@ void warn_of_minority(const std::vector<zookeeper::server_history>& servers, zoo
       "the leader's files. Repeat --zookeeper for a copy of each other server's dataDir");
 }
 
+/// Stopping an ensemble often causes a last election, and one server's files cannot tell that from a missing last log.
+void warn_of_empty_epoch(const zookeeper::server_history& server, zookeeper::server_state& read) {
+  if (server.files.without_log || server.epochs.current <= epoch_of(server.last_zxid)) return;
+  read.warnings.push_back(server.files.data.string() + ": has no transaction of its last epoch, " +
+                          std::to_string(server.epochs.current) + "; check that the newest transaction log was copied");
+}
+
 zookeeper::server_state read_newest_files(const std::vector<zookeeper::server_files>& servers) {
   std::vector<zookeeper::server_history> ranked;
   zookeeper::server_state read;
@@ -73,6 +81,7 @@ zookeeper::server_state read_newest_files(const std::vector<zookeeper::server_fi
     }
   }
   if (ranked.size() > 1) std::cout << migration::describe_histories(ranked);
+  if (ranked.size() == 1) warn_of_empty_epoch(ranked.front(), read);
   warn_of_minority(ranked, read);
   return read;
 }
@@ -140,6 +149,9 @@ std::map<std::string, znode_line, tree::walk_order> read_lines(std::istream& in,
       throw usage_error(name + ", line " + std::to_string(number) + ": " + e.what());
     }
   }
+  // std::cin reads through stdio, and takes its errors for the end of the input.
+  if (in.bad() || std::ferror(stdin) != 0)
+    throw usage_error(name + ": cannot be read after line " + std::to_string(number) + "; nothing was imported");
   return out;
 }
 
@@ -178,6 +190,7 @@ run_command add_import(CLI::App& app) {
   add_zookeeper_directories(*command, options->from, "--zookeeper");
   command->add_flag("--rehearsal", options->rehearsal, "imports although ZooKeeper still runs; only for a test");
   command->add_flag("--without-log", options->from.without_log, "imports a snapshot without a transaction log");
+  command->add_flag("--accept-gaps", options->from.accepts_gaps, "imports although transactions may be missing");
   command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of an ensemble")
       ->type_name("DATA-DIR")
       ->allow_extra_args(false);

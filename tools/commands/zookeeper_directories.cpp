@@ -12,7 +12,7 @@ std::vector<zookeeper::server_files> zookeeper_directories::servers() const {
   std::vector<zookeeper::server_files> out;
   out.reserve(data.size());
   for (std::size_t i = 0; i < data.size(); ++i)
-    out.push_back({data[i], logs.empty() ? std::filesystem::path() : logs[i], without_log});
+    out.push_back({data[i], logs.empty() ? std::filesystem::path() : logs[i], without_log, accepts_gaps});
   return out;
 }
 

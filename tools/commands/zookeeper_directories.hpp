@@ -13,6 +13,7 @@ namespace troupe::tools {
 struct zookeeper_directories {
   std::vector<std::filesystem::path> data, logs;
   bool without_log = false;
+  bool accepts_gaps = false;
 
   /// Throws usage_error unless there is one log directory for each server, or none.
   std::vector<zookeeper::server_files> servers() const;

@@ -68,6 +68,9 @@ void advise_on_members(const member_list& members, advice& to) {
                      std::to_string(members.servers.size() - members.voters()) + " observers");
   auto voters = members.servers;
   std::erase_if(voters, [](const auto& one) { return one.second.observer; });
+  if (std::erase_if(voters, [](const auto& one) { return one.second.address.host.empty(); }) != 0)
+    to.settings.emplace_back(
+        "some server lines of /zookeeper/config could not be parsed: add those voters to `mirror` yourself");
   to.settings.push_back("set mirror = \"" +
                         joined(voters, ",", [](const auto& one) { return one.second.address.text(); }) + "\"");
   const auto is_wildcard = [](const auto& one) { return one.second.address.host == "0.0.0.0"; };

@@ -1,6 +1,7 @@
 #include "tools/migration/member_list.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 
 #include "actors/config/java_properties.hpp"
 #include "actors/config/zoo_cfg_translation.hpp"
@@ -20,8 +21,12 @@ member_list parse_member_list(std::string_view text) {
     if (line.key.starts_with("group.")) out.has_groups = true;
     if (!line.key.starts_with(prefix)) continue;
     const auto id = zoo::parse_number(line.key.substr(prefix.size()));
-    const auto server = parse_server_line(line.value);
-    if (id && server) out.servers[*id] = *server;
+    if (!id)
+      throw std::runtime_error("ZooKeeper's member list has the invalid key " + line.key +
+                               "; correct /zookeeper/config");
+    server_line unparsed;
+    unparsed.observer = line.value.find(":observer") != std::string::npos;
+    out.servers[*id] = parse_server_line(line.value).value_or(unparsed);
   }
   return out;
 }

@@ -17,7 +17,7 @@ struct member_list {
   std::size_t voters() const;
 };
 
-/// Skips lines that it does not understand.
+/// A server whose line cannot be parsed has no address, but still counts: leaving it out would make a majority smaller.
 member_list parse_member_list(std::string_view);
 
 }  // namespace troupe::migration
