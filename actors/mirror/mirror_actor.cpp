@@ -19,17 +19,24 @@ namespace {
 
 constexpr std::int64_t mirror_tick_ms = 50;
 
+std::vector<std::string> mirror_addresses_of(const node_config& config) {
+  std::vector<std::string> addresses;
+  for (const auto& server : parse_mirror_servers(config.mirror_servers)) addresses.push_back(server.text());
+  return addresses;
+}
+
 mirror::settings mirror_settings_of(const node_context& ctx) {
   const auto& config = ctx.config;
   mirror::settings s;
   s.self = config.id;
   for (const auto& member : config.membership().members)
     if (!member.observer) s.voters.push_back(member.id);
-  for (const auto& server : parse_mirror_servers(config.mirror_servers)) s.servers.push_back(server.text());
+  s.servers = mirror_addresses_of(config);
   s.id_base = config.mirror_id_base;
   s.sasl_user = config.mirror_sasl_user;
   s.sasl_password = mirror_password_of(config);
   s.seed = ctx.around->random_number();
+  s.seal_seed = ctx.around->random_number();
   s.init_timeout_ms = config.init_timeout_ms;
   s.sync_timeout_ms = config.sync_timeout_ms;
   s.chunk_bytes = config.chunk_bytes;
@@ -220,7 +227,7 @@ void recopy_if_requested(const node_config& config) {
 std::optional<mirror_start> mirror_start_of(const node_config& config, persistence::storage& storage) {
   auto log = persistence::state_of(storage);
   const auto found = mirror::read_note(config.data_dir, persistence::system_medium());
-  const auto note = mirror::note_at_start(config.data_dir, found, log, config.mirrors());
+  const auto note = mirror::note_at_start(config.data_dir, found, log, mirror_addresses_of(config));
   if (!note) return {};
   if (note->taken_over) return mirror_start{*note, std::move(log), nullptr};
   if (!log.damaged.empty())

@@ -39,6 +39,7 @@ std::string encode(const order& given) {
   out.numbers(static_cast<std::int32_t>(given.what), given.lease_ms, given.offset, given.after, given.end, given.epoch);
   out.boolean(given.ignores_digest);
   out.buffer(given.piece);
+  out.boolean(given.wants_random_seal_id);
   return bytes;
 }
 
@@ -56,6 +57,7 @@ std::optional<order> decode_order(std::string_view bytes) {
   out.epoch = static_cast<epoch_t>(in.i32());
   out.ignores_digest = in.boolean();
   out.piece = in.buffer();
+  out.wants_random_seal_id = !in.at_end() && in.boolean();
   if (!in.ok()) return {};
   return out;
 }
@@ -81,6 +83,8 @@ std::string encode(const answer& given) {
   out.i32(static_cast<std::int32_t>(now.zookeeper_servers.size()));
   for (const auto& server : now.zookeeper_servers) out.ustring(server);
   out.ustring(now.member_list);
+  out.i64(now.seal_id);
+  out.boolean(now.has_found_no_leader);
   return bytes;
 }
 
@@ -118,6 +122,11 @@ std::optional<answer> decode_answer(std::string_view bytes) {
   now.zookeeper_servers.resize(in.count(4));
   for (auto& server : now.zookeeper_servers) server = in.ustring();
   now.member_list = in.ustring();
+  now.is_earlier_release = in.at_end();
+  if (!now.is_earlier_release) {
+    now.seal_id = in.i64();
+    now.has_found_no_leader = in.boolean();
+  }
   if (!in.ok()) return {};
   return out;
 }

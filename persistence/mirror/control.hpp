@@ -40,14 +40,14 @@ enum class digest_check : std::int32_t { none, agrees, differs };
 
 struct voter {
   node_id id = 0;
-  std::int64_t server_id = 0;  ///< in ZooKeeper's member list
+  std::int64_t server_id = 0;  ///< the fixed one, by `mirror-id-base`
 };
 
 struct status {
   node_id node = 0;
   mirror::phase phase = mirror::phase::starting;
   cut_over how = cut_over::none;
-  std::vector<voter> voters;  ///< The seal must list exactly these as participants.
+  std::vector<voter> voters;  ///< The seal must have one participant for each of these.
   std::string leader;         ///< "host:port" of ZooKeeper's leader; empty: not connected
   epoch_t epoch = 0;          ///< the newest of ZooKeeper that the node has been in sync with
   zxid_t last_zxid = 0;       ///< of the last transaction that the node has; 0: it has no copy yet
@@ -65,6 +65,10 @@ struct status {
 
   std::vector<std::string> zookeeper_servers;  ///< the entries of the key `mirror`
   std::string member_list;                     ///< ZooKeeper's last committed one before a seal; empty: unknown
+
+  bool is_earlier_release = false;   ///< The node sends none of the fields below, and knows no random seal ids.
+  std::int64_t seal_id = 0;          ///< by which a seal must name this node (seal.hpp); 0: it was never prepared
+  bool has_found_no_leader = false;  ///< Each address in `mirror` was tried since one last answered as a leader.
 };
 
 /// Pieces of a log tail must not be larger, so that an order fits every `max-request-size` that is of any use.
@@ -87,9 +91,10 @@ struct order {
   /// The tail is a sequence of jute buffers, each a transaction (header, record, digest) as in ZooKeeper's log. It has all
   /// transactions after `after` up to `end`, uncommitted ones included. The node itself cuts it off at a seal.
   std::string piece{};
-  zxid_t after = 0;   ///< finish: status::last_zxid, which the caller has found in ZooKeeper's history
-  zxid_t end = 0;     ///< finish: the last zxid of that history
-  epoch_t epoch = 0;  ///< finish: the highest acceptedEpoch of the servers
+  zxid_t after = 0;                   ///< finish: status::last_zxid, which the caller has found in ZooKeeper's history
+  zxid_t end = 0;                     ///< finish: the last zxid of that history
+  epoch_t epoch = 0;                  ///< finish: the highest acceptedEpoch of the servers
+  bool wants_random_seal_id = false;  ///< prepare; false if the command or a node is of an earlier release
 };
 
 struct answer {

@@ -16,6 +16,7 @@ constexpr std::int64_t max_lease_ms = 600'000;
 constexpr std::size_t max_tail_bytes = std::size_t{1} << 30;
 constexpr std::int64_t announcement_interval_ms = 500;
 constexpr std::int64_t alarm_interval_ms = 60'000;
+constexpr std::int64_t max_leader_linger_ms = 60'000;
 constexpr auto misfit_remedy =
     "Check that the files are those of the mirrored ensemble. Then restart the node, and keep its data directory";
 
@@ -56,7 +57,7 @@ std::string machine::carry_out(const order& given, effects& fx) {
     case order::kind::status:
       return {};
     case order::kind::prepare:
-      return prepare(given);
+      return prepare(given, fx);
     case order::kind::hold:
       hold_until_ms_ = now_ms_ + lease_of(given);
       return {};
@@ -74,13 +75,15 @@ std::string machine::check_digest(const order& given) const {
          "; create the file `recopy` in its data directory, and restart the node";
 }
 
-std::string machine::prepare(const order& given) {
+std::string machine::prepare(const order& given, effects& fx) {
   // Only a connection tells the release, and 3.4 would count the acknowledgements of any follower.
   if (!is_in_sync() && !is_switching_) return "this node is not in sync with ZooKeeper; see `troupe migrate status`";
   if (is_release_3_4_) return "ZooKeeper 3.4 has no reconfig; use the guided cut-over";
   if (auto refusal = check_digest(given); !refusal.empty()) return refusal;
-  if (std::ranges::find(settings_.voters, settings_.self) != settings_.voters.end())
-    follower_until_ms_ = now_ms_ + lease_of(given);
+  if (std::ranges::find(settings_.voters, settings_.self) == settings_.voters.end()) return {};
+  follower_until_ms_ = now_ms_ + lease_of(given);
+  const auto seal_id = given.wants_random_seal_id ? random_seal_id(settings_) : settings_.server_id_of(settings_.self);
+  if (std::exchange(note_.seal_id, seal_id) != seal_id) fx.note = note_;
   return {};
 }
 
@@ -113,7 +116,13 @@ std::string machine::finish(const order& given, effects& fx) {
   try {
     const auto tail = read_tail(std::string_view(tail_bytes_).substr(0, given.offset), given.after, given.end);
     // Nothing after a seal can be committed, and the nodes that have its proof end their history before it.
-    for (auto next = tail.begin(); next != tail.end() && !ends_history(*next, epoch_of(given.end)); ++next) {
+    const auto seal =
+        std::ranges::find_if(tail, [&](const auto& one) { return ends_history(one, epoch_of(given.end)); });
+    if (seal != tail.end() && !was_prepared_for(members_set_by(*seal)))
+      return "ZooKeeper's seal " + to_hex(seal->zxid) +
+             " does not name this node, so another Troupe ensemble may have taken over. Finish the cut-over with the "
+             "nodes for which it was begun";
+    for (auto next = tail.begin(); next != seal; ++next) {
       auto made = translate(*next);
       records.push_back(std::move(made.records.stored));
       if (made.is_ours) answers.add(next->zxid, std::move(made.records.delivered), std::move(made.failure));
@@ -144,13 +153,33 @@ std::string machine::reject_tail(const std::string& why) {
 /// ZooKeeper's servers take their member list from their configuration files, not from their logs. If those files are reset, as in a
 /// new container, the servers elect a leader without Troupe's votes. The seal is then in the history, but has fenced nothing.
 bool machine::ends_history(const zookeeper::logged_transaction& transaction, epoch_t newest) const {
-  return epoch_of(transaction.zxid) == newest && is_seal(transaction, settings_);
+  return epoch_of(transaction.zxid) == newest && is_seal(members_set_by(transaction), settings_);
 }
 
 void machine::note_seal(zxid_t seal, effects& fx) {
   if (std::exchange(note_.seal, seal) == seal) return;
   fx.note = note_;
   fx.log.push_back("ZooKeeper proposes the seal " + to_hex(seal));
+}
+
+bool machine::was_prepared_for(const member_list& seal) const {
+  if (note_.seal != 0 && note_.seal == seal.version) return true;
+  // An earlier release recorded neither the source nor the order `prepare`.
+  const bool is_unrecorded = note_.source.empty() && copy_.last() != 0;
+  return is_seal_for(is_unrecorded ? settings_.server_id_of(settings_.self) : note_.seal_id, seal, settings_);
+}
+
+void machine::on_seal_pending(const member_list& seal, effects& fx) {
+  if (was_prepared_for(seal))
+    note_seal(seal.version, fx);
+  else
+    foreign_seal_ = seal.version;
+}
+
+/// The recorded seal id is not enough here, because a copy of the data directory has it too.
+void machine::on_seal_committed(const zookeeper::logged_transaction& seal, effects& fx) {
+  if (!link_->has_seal()) throw seal_pending(members_set_by(seal));
+  on_sealed(seal.zxid, fx);
 }
 
 void machine::on_sealed(zxid_t seal, effects& fx) {
@@ -200,6 +229,14 @@ void machine::advance_take_over(effects& fx) {
   fx.take_over = copy_.hand_over();
   fx.take_over->answers = std::exchange(tail_answers_, {});
   fx.log.push_back("taking over from ZooKeeper at " + to_hex(copy_.last()));
+}
+
+/// The leader that has committed the seal listens for another moment. Another ZooKeeper may be in the same epoch, but it stays.
+void machine::on_leader_after_take_over(effects& fx) {
+  if (!leader_lingers_since_ms_) leader_lingers_since_ms_ = now_ms_;
+  const bool may_have_sealed =
+      note_.how == cut_over::joined || (note_.how == cut_over::sealed && link_->epoch() == epoch_of(note_.seal));
+  if (!may_have_sealed || now_ms_ - *leader_lingers_since_ms_ > max_leader_linger_ms) raise_alarm(fx);
 }
 
 void machine::raise_alarm(effects& fx) {

@@ -13,20 +13,12 @@ namespace {
 
 constexpr std::int32_t protocol_version = 0x10000;
 
-bool lists_a_node(std::string_view members, const settings& config) {
-  const auto list = parse_member_list(members);
+bool lists_a_node(const member_list& list, std::int64_t seal_id, const settings& config) {
+  if (seal_id != 0 && std::ranges::binary_search(list.participants, seal_id)) return true;
   const auto is_listed = [&](node_id id) {
     return std::ranges::binary_search(list.participants, config.server_id_of(id));
   };
   return is_listed(config.self) || std::ranges::any_of(config.voters, is_listed);
-}
-
-bool lists_the_voters(const member_list& list, const settings& config) {
-  std::vector<std::int64_t> voters;
-  voters.reserve(config.voters.size());
-  for (const auto voter : config.voters) voters.push_back(config.server_id_of(voter));
-  std::ranges::sort(voters);
-  return !list.has_groups && list.participants == voters;
 }
 
 /// ZooKeeper logs a request that fails as a transaction without any effect, and nobody may delete the root.
@@ -40,13 +32,9 @@ void request_empty_transaction(node_id self, std::string& out) {
 
 }  // namespace
 
-bool is_seal(const zookeeper::logged_transaction& transaction, const settings& config) {
-  return transaction.op == zk::op::reconfig &&
-         lists_the_voters(parse_member_list(transaction.changes.front().data), config);
-}
-
-leader_link::leader_link(const settings& config, bool as_follower, zxid_t last, std::uint64_t number, std::string& out)
-    : settings_(config), is_follower_(as_follower), has_copy_(last != 0), last_(last) {
+leader_link::leader_link(const settings& config, std::int64_t seal_id, zxid_t last, std::uint64_t number,
+                         std::string& out)
+    : settings_(config), seal_id_(seal_id), has_copy_(last != 0), last_(last) {
   if (settings_.sasl_user.empty()) {
     introduce(out);
     return;
@@ -58,8 +46,9 @@ leader_link::leader_link(const settings& config, bool as_follower, zxid_t last, 
 void leader_link::introduce(std::string& out) {
   stage_ = stage::discovery;
   std::string info;
-  jute::writer(info).numbers(settings_.server_id_of(settings_.self), protocol_version, std::int64_t{0});
-  write_packet(out, is_follower_ ? packet_type::follower_info : packet_type::observer_info, 0, info);
+  const auto server_id = is_follower() ? seal_id_ : settings_.server_id_of(settings_.self);
+  jute::writer(info).numbers(server_id, protocol_version, std::int64_t{0});
+  write_packet(out, is_follower() ? packet_type::follower_info : packet_type::observer_info, 0, info);
 }
 
 void leader_link::add(std::string_view bytes) {
@@ -150,11 +139,12 @@ void leader_link::on_placement(const packet& received) {
 
 void leader_link::on_new_leader(const packet& received, std::string& out) {
   is_release_3_4_ = received.data.data() == nullptr;
-  if (is_release_3_4_ && is_follower_) throw link_error("ZooKeeper 3.4 would count this node as a voter");
+  if (is_release_3_4_ && is_follower()) throw link_error("ZooKeeper 3.4 would count this node as a voter");
   // With a Troupe node in the list, the acknowledgement would be a vote for this leader.
-  if (const auto list = parse_member_list(received.data); has_copy_ && lists_the_voters(list, settings_))
-    throw seal_pending(list.version);
-  if (lists_a_node(received.data, settings_))
+  const auto list = parse_member_list(received.data);
+  const bool is_listed = lists_a_node(list, seal_id_, settings_);
+  if (is_seal(list, settings_) && (has_copy_ || !is_listed)) throw seal_pending(list);
+  if (is_listed)
     throw link_error(
         "it lists the server id of a Troupe node as a voter. Unless a cut-over is in progress, set another "
         "`mirror-id-base` than " +
@@ -185,12 +175,14 @@ std::optional<leader_link::event> leader_link::finish_history() {
 
 std::optional<leader_link::event> leader_link::on_proposal(const packet& received, std::string& out) {
   const auto& proposed = proposals_.emplace_back(zookeeper::read_transaction(received.data));
-  if (!is_follower_ || !is_new_leader_acknowledged_ || seal_ != 0) return {};
-  if (proposed.op != zk::op::reconfig || !lists_a_node(proposed.changes.front().data, settings_)) {
+  if (!is_follower() || !is_new_leader_acknowledged_ || seal_ != 0) return {};
+  const auto list = members_set_by(proposed);
+  if (is_seal(list, settings_) && !std::ranges::binary_search(list.participants, seal_id_)) throw seal_pending(list);
+  if (!lists_a_node(list, seal_id_, settings_)) {
     write_packet(out, packet_type::ack, proposed.zxid);
     return {};
   }
-  if (!is_seal(proposed, settings_))
+  if (!is_seal_for(seal_id_, list, settings_))
     throw link_error(
         "the reconfig " + to_hex(proposed.zxid) +
         " makes a Troupe node a voter, but its voters are not exactly those of `members`. All nodes need the same "

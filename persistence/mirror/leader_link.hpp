@@ -10,22 +10,21 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include "persistence/mirror/packets.hpp"
 #include "persistence/mirror/quorum_login.hpp"
+#include "persistence/mirror/seal.hpp"
 #include "persistence/mirror/snapshot_stream.hpp"
 
 namespace troupe::mirror {
 
-/// True for a reconfig whose participants are exactly the voters of the Troupe ensemble.
-bool is_seal(const zookeeper::logged_transaction&, const settings&);
-
-/// The leader waits for a seal that was proposed before this connection began.
+/// The leader has a seal that was not proposed to this connection, so its outcome gives this node no right to take over.
 struct seal_pending : link_error {
-  explicit seal_pending(zxid_t seal) : link_error("it has proposed the seal"), zxid(seal) {}
-  zxid_t zxid;
+  explicit seal_pending(member_list seal) : link_error("it has proposed a seal"), members(std::move(seal)) {}
+  member_list members;
 };
 
 class leader_link {
@@ -51,7 +50,8 @@ class leader_link {
   using event = std::variant<found_leader, synchronized, committed, seal_proposed, ping, sync_reply, revalidated>;
 
   /// Writes the first bytes. `last`: the last zxid that this node has; 0 asks for a snapshot. `number`: of this connection.
-  leader_link(const settings&, bool as_follower, zxid_t last, std::uint64_t number, std::string& out);
+  /// `seal_id`: the server id under which the node follows; 0: it observes.
+  leader_link(const settings&, std::int64_t seal_id, zxid_t last, std::uint64_t number, std::string& out);
 
   void add(std::string_view bytes);
   /// Nothing until more bytes are added. Throws link_error and zookeeper::damaged.
@@ -63,7 +63,8 @@ class leader_link {
 
   epoch_t epoch() const { return epoch_; }  ///< 0 until the server has answered as a leader
   bool is_synchronized() const { return stage_ == stage::broadcast; }
-  bool is_follower() const { return is_follower_; }
+  bool is_follower() const { return seal_id_ != 0; }
+  bool follows_as(std::int64_t seal_id) const { return is_follower() && seal_id_ == seal_id; }
   bool has_seal() const { return seal_ != 0; }
   const std::string& members() const { return members_; }  ///< of NEWLEADER
   bool is_release_3_4() const { return is_release_3_4_; }
@@ -84,7 +85,7 @@ class leader_link {
   bool has_transaction_of_epoch() const { return epoch_of(last_) == epoch_ && counter_of(last_) != 0; }
 
   const settings& settings_;
-  const bool is_follower_;
+  const std::int64_t seal_id_;
   const bool has_copy_;
   stage stage_ = stage::discovery;
   std::string input_;

@@ -24,7 +24,7 @@ constexpr session_id probe_session = 0;
 
 machine::machine(settings config, note found, const zab::log_state& log, std::unique_ptr<tree::database> checkpoint)
     : settings_(std::move(config)),
-      note_(found),
+      note_(std::move(found)),
       copy_(log, checkpoint ? checkpoint->zxid() : log.last, settings_.chunk_bytes),
       requests_(settings_) {
   translator_.start_from(std::move(checkpoint));
@@ -45,7 +45,8 @@ void machine::on_connected(std::int64_t now_ms, effects& fx) {
   now_ms_ = now_ms;
   heard_ms_ = now_ms;
   is_connecting_ = false;
-  link_.emplace(settings_, wants_to_follow(), translator_.has_tree() ? copy_.last() : 0, ++connections_, fx.send);
+  const auto seal_id = wants_to_follow() ? note_.seal_id : 0;
+  link_.emplace(settings_, seal_id, translator_.has_tree() ? copy_.last() : 0, ++connections_, fx.send);
 }
 
 void machine::on_bytes(std::string_view bytes, std::int64_t now_ms, effects& fx) {
@@ -59,7 +60,7 @@ void machine::on_bytes(std::string_view bytes, std::int64_t now_ms, effects& fx)
       on_event(*happened, fx);
     }
   } catch (const seal_pending& e) {
-    if (!has_ended()) note_seal(e.zxid, fx);
+    if (!has_ended()) on_seal_pending(e.members, fx);
     fail_link(e.what(), fx);
   } catch (const link_error& e) {
     fail_link(e.what(), fx);
@@ -111,7 +112,7 @@ void machine::settle(effects& fx) {
   if (!note_.taken_over) copy_.continue_replay(fx);
   if (has_ended()) {
     advance_take_over(fx);
-    if (note_.taken_over && note_.how != cut_over::joined) connect_if_due(fx);
+    if (note_.taken_over) connect_if_due(fx);
     return;
   }
   if (link_ && copy_.backlog_bytes() > settings_.max_backlog_bytes)
@@ -189,8 +190,7 @@ void machine::on_event(leader_link::event& happened, effects& fx) {
 void machine::on_found_leader(effects& fx) {
   search_.on_leader();
   if (note_.taken_over) {
-    // The leader that has committed the seal listens for another moment.
-    if (note_.how != cut_over::sealed || link_->epoch() != epoch_of(note_.seal)) raise_alarm(fx);
+    on_leader_after_take_over(fx);
     fx.send.clear();  // An answer would make it send a snapshot.
     throw link_error("it leads");
   }
@@ -212,12 +212,13 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
     note_.seal = 0;
     fx.note = note_;
   }
+  if (epoch > epoch_of(foreign_seal_)) foreign_seal_ = 0;
   if (epoch != served_epoch_ || has_lost_requests_) stop_serving(fx);
   if (auto& image = history.snapshot) {
     // The seal ends the history, and is not a part of it.
     const auto seal =
         std::ranges::find_if(history.transactions, [&](const auto& one) { return ends_history(one, epoch); });
-    if (seal != history.transactions.end()) return on_sealed(seal->zxid, fx);
+    if (seal != history.transactions.end()) return on_seal_committed(*seal, fx);
     for (const auto& transaction : std::exchange(history.transactions, {})) image->apply(transaction);
     if (image->zxid < copy_.last() || (image->zxid == copy_.last() && !translator_.has_tree()))
       throw link_error("its snapshot ends at " + to_hex(image->zxid) + ", not after this node's copy at " +
@@ -225,6 +226,7 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
     if (image->zxid > copy_.last()) {
       fx.log.push_back("storing ZooKeeper's snapshot at " + to_hex(image->zxid) + " with " +
                        std::to_string(image->nodes.size()) + " znodes");
+      if (auto warning = image->describe_missing_acls(); !warning.empty()) fx.warnings.push_back(std::move(warning));
       stop_serving(fx);
       requests_.forget_requests();
       auto chunks = translator_.load(std::move(*image), settings_.chunk_bytes);
@@ -232,6 +234,10 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
       copy_.accept_epoch(epoch, fx);
       copy_.install(std::move(chunks), fx);
     }
+  }
+  if (note_.source != settings_.servers) {
+    note_.source = settings_.servers;
+    fx.note = note_;
   }
   copy_.accept_epoch(epoch, fx);
   for (const auto& transaction : history.transactions)
@@ -241,9 +247,9 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
 }
 
 void machine::on_committed(const zookeeper::logged_transaction& transaction, effects& fx) {
-  if (ends_history(transaction, copy_.epoch())) return on_sealed(transaction.zxid, fx);
+  if (ends_history(transaction, copy_.epoch())) return on_seal_committed(transaction, fx);
   if (transaction.zxid <= copy_.last()) return;
-  if (transaction.op == zk::op::reconfig && !is_seal(transaction, settings_))
+  if (transaction.op == zk::op::reconfig && !is_seal(members_set_by(transaction), settings_))
     members_ = transaction.changes.front().data;
   const bool differed = translator_.digest() == digest_check::differs;
   auto [records, failure, is_ours] = translate(transaction);
@@ -273,7 +279,7 @@ void machine::serve(effects& fx) {
   }
   if (link_->has_seal()) {
     if (link_->awaits_seal_ack() && copy_.is_settled()) link_->acknowledge_seal(fx.send);
-  } else if (!wants_to_follow() || link_->is_follower()) {
+  } else if (!wants_to_follow() || link_->follows_as(note_.seal_id)) {
     requests_.send_waiting(translator_.tree(), is_release_3_4_, fx);
   } else if (!requests_.has_in_flight()) {
     is_switching_ = true;
@@ -293,19 +299,24 @@ phase machine::phase() const {
   if (has_ended()) return phase::taking_over;
   if (copy_.is_replaying()) return phase::starting;
   if (note_.seal != 0) return link_ && link_->has_seal() ? phase::sealing : phase::in_doubt;
-  if (is_in_sync()) return link_->is_follower() ? phase::prepared : phase::mirroring;
+  if (is_in_sync()) return link_->follows_as(note_.seal_id) ? phase::prepared : phase::mirroring;
   return copy_.is_installing() || (link_ && link_->epoch() != 0) ? phase::copying : phase::searching;
 }
 
 std::string machine::problem() const {
   if (zookeeper_is_back_)
     return "ZooKeeper has had a leader since the cut-over. Stop its servers for good: the writes that they accept do "
-           "not reach Troupe. Then restart this node to clear the alert";
+           "not reach Troupe. Then restart this node to clear the alert. But if the cut-over was a rehearsal with "
+           "another ZooKeeper, leave this one running: stop all nodes, and empty their data directories";
   if (has_ended()) return {};
   if (phase() == phase::in_doubt)
     return "the seal " + to_hex(note_.seal) +
            " was proposed, but this node does not know whether it was committed, so it does not take over. Start all "
            "nodes: one may know. Otherwise stop ZooKeeper and finish with the guided `troupe migrate cutover`";
+  if (foreign_seal_ != 0)
+    return "ZooKeeper's seal " + to_hex(foreign_seal_) +
+           " does not name this node, so it takes over only if its peers do. If the cut-over was to another Troupe "
+           "ensemble, move the clients there and stop this node";
   if (const auto errors = search_.errors(); !errors.empty() && !is_in_sync())
     return "not in sync with a leader of ZooKeeper (" + errors + ")";
   if (translator_.digest() != digest_check::differs) return {};
@@ -347,6 +358,8 @@ status machine::status() const {
   now.problem = problem();
   now.zookeeper_servers = settings_.servers;
   now.member_list = members_;
+  now.seal_id = note_.seal_id;
+  now.has_found_no_leader = search_.has_found_nobody();
   return now;
 }
 

@@ -4,8 +4,8 @@
 ///
 /// The node hands its log to ZAB only if ZooKeeper can commit nothing more, and every quorum of Troupe has a node with all that it
 /// did commit:
-/// - sealed: the leader that proposed the seal has committed it. That took a majority of Troupe's voters, each with all earlier
-///   transactions on disk.
+/// - sealed: the leader has committed a seal that names this process or a peer (seal.hpp). That took a majority of this ensemble's
+///   voters, each with all earlier transactions on disk.
 /// - guided: the operator has stopped ZooKeeper, no server answers as a leader, and this node has the whole log tail.
 /// - joined: the other nodes have committed a record in an epoch of their own.
 
@@ -90,7 +90,7 @@ class machine {
   // ---- cut_over.cpp
   /// These return the refusal, or nothing.
   std::string carry_out(const order&, effects&);
-  std::string prepare(const order&);
+  std::string prepare(const order&, effects&);
   std::string add_to_tail(const order&);
   std::string finish(const order&, effects&);
   std::string reject_tail(const std::string& why);
@@ -101,8 +101,12 @@ class machine {
   bool ends_history(const zookeeper::logged_transaction&, epoch_t newest) const;
   void end_history(cut_over how, epoch_t, effects&);
   void note_seal(zxid_t seal, effects&);
+  bool was_prepared_for(const member_list& seal) const;
+  void on_seal_pending(const member_list& seal, effects&);
+  void on_seal_committed(const zookeeper::logged_transaction&, effects&);
   void on_sealed(zxid_t seal, effects&);
   void advance_take_over(effects&);
+  void on_leader_after_take_over(effects&);
   void raise_alarm(effects&);
 
   const settings settings_;
@@ -138,6 +142,8 @@ class machine {
   epoch_t first_epoch_ = 0;  ///< with which the log goes to ZAB
   bool has_entered_epoch_ = false;
   std::int64_t announcement_due_ms_ = 0;
+  zxid_t foreign_seal_ = 0;  ///< a seal that does not name this node; 0: none
+  std::optional<std::int64_t> leader_lingers_since_ms_;
   bool zookeeper_is_back_ = false;
 };
 

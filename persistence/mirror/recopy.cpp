@@ -11,7 +11,7 @@ namespace {
 std::string obstacle_to_recopy(const std::optional<note>& found, const std::function<bool()>& is_leader_reachable) {
   if (!found) return "the node has no copy of ZooKeeper's data";
   // From the proposal of the seal on, a quorum may depend on this node's data.
-  if (*found != note{}) return "the cut-over has begun; the node keeps its data";
+  if (found->has_cut_over_begun()) return "the cut-over has begun; the node keeps its data";
   // ZooKeeper may be stopped for a guided cut-over, which needs the copies of a majority of the nodes.
   if (!is_leader_reachable())
     return "no address in `mirror` accepts a connection; the node keeps its data. Repeat the request while ZooKeeper "

@@ -17,6 +17,7 @@ struct settings {
   std::int64_t id_base = 1000;
   std::string sasl_user{}, sasl_password{};  ///< empty: no SASL
   std::uint64_t seed = 0;                    ///< random, and another one at each start
+  std::uint64_t seal_seed = 0;               ///< the same, but public: the seal id shows it
 
   std::int64_t connect_timeout_ms = 2'000;
   std::int64_t init_timeout_ms = 20'000;  ///< of silence while the leader synchronizes this node

@@ -9,6 +9,7 @@ if(TARGET chaos_log_dump)
 
   troupe_migration_test(migration_runbook ensemble migration_runbook.py)
   troupe_migration_test(migration_guards ensemble migration_guards.py)
+  troupe_migration_test(migration_mix_ups ensemble migration_mix_ups.py)
   troupe_migration_test(migration_doubt ensemble migration_faults.py -k doubt)
   troupe_migration_test(migration_kills "ensemble;soak" migration_faults.py -k outlives)
   add_dependencies(ensemble_tests chaos_log_dump history_check)

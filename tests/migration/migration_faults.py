@@ -93,7 +93,7 @@ class Faults(MigrationCase):
         self.troupe.wait_until_ready()
         self.begin_seal().kill()
         logs = self.zookeeper.data(self.leader) / "version-2"
-        harness.wait_until(lambda: any(b"server.1001" in log.read_bytes() for log in logs.glob("log.*")), "the seal is logged")
+        harness.wait_until(lambda: any(b"server.7" in log.read_bytes() for log in logs.glob("log.*")), "the seal is logged")
         self.restart_with_old_members()
         self.assertIn("Ready for the cut-over", self.troupe.wait_until_ready())
         writer = clients.connect(self.zookeeper.host(self.leader))

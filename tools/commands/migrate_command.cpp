@@ -126,7 +126,9 @@ int cut_over(const migrate_options& o) try {
            "  3. Run this command again, with --zookeeper-data=DIR for each copy.\n"
            "If you leave ZooKeeper running instead, run this command with --cancel.\n";
   } else {
-    migration::await_take_over(nodes, options);
+    client_options zookeeper;
+    if (!o.zookeeper.servers.empty()) zookeeper = zookeeper_of(o);
+    migration::confirm_earlier_take_over(nodes, zookeeper, options);
   }
   return 0;
 } catch (const migration::refused& e) {

@@ -5,9 +5,30 @@
 #include <algorithm>
 #include <thread>
 
+#include "persistence/mirror/seal.hpp"
 #include "tools/migration/status_text.hpp"
+#include "tools/migration/survey.hpp"
 
 namespace troupe::migration {
+
+namespace {
+
+constexpr auto earlier_take_over_advice =
+    "The nodes had taken over before this run. If that was a rehearsal with another ZooKeeper, leave this ZooKeeper "
+    "running: stop all nodes, empty their data directories, and mirror it. Otherwise stop its servers at once: their "
+    "clients' writes do not reach Troupe.";
+
+std::string why_server_serves(zkclient::client_options zookeeper) {
+  zookeeper.reply_timeout_s = 5;
+  for (const auto& address : addresses_of(zookeeper)) {
+    const auto server = ask_server(zookeeper, address);
+    if (!server.mode.empty() && server.mode != "read-only" && !server.is_troupe)
+      return "ZooKeeper still serves at " + address;
+  }
+  return {};
+}
+
+}  // namespace
 
 waiting::waiting(const cut_over_options& options) : options_(options), begun_(std::chrono::steady_clock::now()) {}
 
@@ -52,6 +73,23 @@ void await_take_over(const mirror_nodes& nodes, const cut_over_options& options)
         "migrate status`, and run this command again. An interrupted guided cut-over needs --guided and "
         "--zookeeper-data again.");
   }
+}
+
+void confirm_earlier_take_over(const mirror_nodes& nodes, const zkclient::client_options& zookeeper,
+                               const cut_over_options& options) {
+  for (waiting wait(options);;) {
+    std::vector<mirror::status> answers;
+    for (const auto& node : nodes.ask_all().nodes)
+      if (node.status) answers.push_back(*node.status);
+    if (std::ranges::any_of(answers, &mirror::status::zookeeper_is_back))
+      throw std::runtime_error(std::string("ZooKeeper has had a leader since the cut-over\n") +
+                               earlier_take_over_advice);
+    auto reason = mirror::why_source_may_serve(answers);
+    if (reason.empty()) reason = why_server_serves(zookeeper);
+    if (reason.empty()) break;
+    wait.because(reason, earlier_take_over_advice);
+  }
+  await_take_over(nodes, options);
 }
 
 }  // namespace troupe::migration

@@ -44,6 +44,10 @@ ensemble_view hold_clients(const mirror_nodes&);
 /// Once a node has left ZooKeeper: waits until the ensemble accepts writes.
 void await_take_over(const mirror_nodes&, const cut_over_options&);
 
+/// The same for a take-over that this run has not caused, and that may have been from another ZooKeeper. It first waits until
+/// neither the nodes nor this command find a ZooKeeper that serves. `zookeeper.servers` may be empty.
+void confirm_earlier_take_over(const mirror_nodes&, const zkclient::client_options& zookeeper, const cut_over_options&);
+
 /// By a reconfig that makes the nodes ZooKeeper's only voters. A member of ZooKeeper needs two more ports, at which nothing has
 /// to listen: they count up from `unused_port`.
 void seal(const mirror_nodes&, const zkclient::client_options& zookeeper, std::uint16_t unused_port,

@@ -4,6 +4,7 @@
 #include <future>
 
 #include "base/hex.hpp"
+#include "persistence/mirror/seal.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/migration/cut_over.hpp"
 #include "tools/migration/running_server.hpp"
@@ -65,9 +66,13 @@ struct zookeeper_voters {
   /// Nodes that were restarted after ZooKeeper's stop know no members, and `mirror` tells neither observers nor omitted voters.
   void complete_from(std::vector<zookeeper::server_history>& ranked, const ensemble_view& view) {
     if (!members.servers.empty()) return;
+    // Only the member list is used here. The log tail has its own check for gaps.
+    for (auto& server : ranked) server.files.accepts_gaps = true;
     auto stored = members_in(zookeeper::read_newest(ranked).tree);
     const auto is_listed = [&](const mirror::voter& voter) { return stored.servers.contains(voter.server_id); };
-    const bool is_seal = std::ranges::any_of(view.voters(), is_listed);
+    const auto has_seal_id = [](const auto& server) { return mirror::is_random_seal_id(server.first); };
+    const bool is_seal =
+        std::ranges::any_of(view.voters(), is_listed) || std::ranges::any_of(stored.servers, has_seal_id);
     if (!is_seal) members = std::move(stored);
   }
 
@@ -106,18 +111,19 @@ class guide {
   guide(const mirror_nodes& nodes, const std::vector<zookeeper::server_files>& files, const cut_over_options& options)
       : nodes_(nodes), files_(files), options_(options) {}
 
-  void run() {
+  /// False if a majority had taken over without this run.
+  bool run() {
     const auto before = nodes_.ask_all();
     was_holding_ = std::ranges::any_of(before.nodes, is_holding);
     has_clients_ = std::ranges::any_of(before.nodes, has_sessions);
     for (waiting wait(options_);;) {
       const auto view = hold_clients(nodes_);
       if (!may_have_finished_) consequence_ = consequence_of(view);
-      if (is_majority(view, &node_answer::has_left_zookeeper)) return;
+      if (is_majority(view, &node_answer::has_left_zookeeper)) return may_have_finished_;
       if (const auto contradiction = view.contradiction(options_.ignores_digest); !contradiction.empty())
         throw refused(contradiction);
       const auto reason = try_to_finish(view);
-      if (reason.empty()) return;
+      if (reason.empty()) return true;
       wait.because(reason, consequence_);
     }
   }
@@ -298,8 +304,10 @@ void cancel_guided(const mirror_nodes& nodes) {
 
 void finish_guided(const mirror_nodes& nodes, const std::vector<zookeeper::server_files>& files,
                    const cut_over_options& options) {
-  guide(nodes, files, options).run();
-  await_take_over(nodes, options);
+  if (guide(nodes, files, options).run())
+    await_take_over(nodes, options);
+  else
+    confirm_earlier_take_over(nodes, {}, options);
 }
 
 }  // namespace troupe::migration

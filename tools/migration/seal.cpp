@@ -27,6 +27,13 @@ bool is_loopback_name(const std::string& host) {
   return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
+bool is_of_earlier_release(const node_answer& node) { return node.status && node.status->is_earlier_release; }
+
+std::int64_t seal_id_of(const mirror::voter& voter, const ensemble_view& view) {
+  const auto& node = *view.find(voter.id);
+  return is_of_earlier_release(node) ? voter.server_id : node.status->seal_id;
+}
+
 /// Curator reads the client addresses from this list.
 std::string sealing_list(const ensemble_view& view, std::uint16_t unused_port) {
   std::string list;
@@ -37,7 +44,7 @@ std::string sealing_list(const ensemble_view& view, std::uint16_t unused_port) {
     if (!clients) throw refused(view.find(voter.id)->address + " is not HOST:PORT");
     on_loopback += is_loopback_name(clients->host) ? 1 : 0;
     const endpoint quorum{clients->host, unused_port++};
-    list.append(list.empty() ? "server." : ",server.").append(std::to_string(voter.server_id));
+    list.append(list.empty() ? "server." : ",server.").append(std::to_string(seal_id_of(voter, view)));
     list.append("=").append(quorum.text()).append(":").append(std::to_string(unused_port++));
     list.append(":participant;").append(clients->text());
   }
@@ -74,10 +81,11 @@ class sealer {
     zookeeper_.wait_for_close = false;
   }
 
-  void run() {
+  /// True if this run has sent the seal.
+  bool run() {
     for (waiting wait(options_);;) {
       const auto view = nodes_.ask_all();
-      if (view.has_left_zookeeper()) return;
+      if (view.has_left_zookeeper()) return was_sent_;
       if (const auto contradiction = view.contradiction(options_.ignores_digest); !contradiction.empty())
         throw refused(contradiction);
       const auto* in_doubt = view.first_in(mirror::phase::in_doubt);
@@ -104,26 +112,32 @@ class sealer {
   }
 
   /// Returns what is to be waited for.
-  std::string try_to_seal(const ensemble_view& view) try {
+  std::string try_to_seal(ensemble_view view) try {
     if (auto why = view.why_not_in_sync(); !why.empty()) return why;
-    was_sent_ = false;  // With every voter in sync, ZooKeeper has a leader that has no seal in progress.
-    const auto list = sealing_list(view, unused_port_);
+    was_sent_ = false;                 // With every voter in sync, ZooKeeper has a leader that has no seal in progress.
+    sealing_list(view, unused_port_);  // Refuses unusable addresses before any node is prepared.
     if (!session_) {
       session_.emplace(zookeeper_);
       require_reconfig(*session_, read_members(*session_));
     }
     if (auto why = prepare(view); !why.empty()) return why;
-    return send_reconfig(list);
+    if (!has_reported_ && std::ranges::any_of(view.nodes, is_of_earlier_release))
+      options_.report(
+          "warning: a node runs an earlier release, so the seal has the fixed server ids. Any other mirror of that "
+          "release with the same ids takes over too: stop it.");
+    return send_reconfig(sealing_list(view, unused_port_));
   } catch (const zkclient::connection_lost& e) {
     session_.reset();
     return std::string("ZooKeeper: ") + e.what();
   }
 
-  std::string prepare(const ensemble_view& view) const {
+  /// Puts the answers of the prepared nodes, which have their seal ids, into `view`.
+  std::string prepare(ensemble_view& view) const {
     mirror::order order;
     order.what = mirror::order::kind::prepare;
     order.lease_ms = prepare_lease_ms;
     order.ignores_digest = options_.ignores_digest;
+    order.wants_random_seal_id = std::ranges::none_of(view.nodes, is_of_earlier_release);
     std::string why;
     for (const auto& voter : view.voters()) {
       const auto answer = nodes_.ask(view.find(voter.id)->address, order);
@@ -132,6 +146,8 @@ class sealer {
         why = answer.problem;
       else if (!answer.is_in(mirror::phase::prepared))
         why = answer.name() + " reconnects to ZooKeeper's leader as a follower";
+      else
+        *std::ranges::find(view.nodes, answer.address, &node_answer::address) = answer;
     }
     return why;
   }
@@ -181,8 +197,11 @@ class sealer {
 
 void seal(const mirror_nodes& nodes, const zkclient::client_options& zookeeper, std::uint16_t unused_port,
           const cut_over_options& options) {
-  sealer(nodes, zookeeper, unused_port, options).run();
-  await_take_over(nodes, options);
+  const bool has_sent_seal = sealer(nodes, zookeeper, unused_port, options).run();
+  if (has_sent_seal)
+    await_take_over(nodes, options);
+  else
+    confirm_earlier_take_over(nodes, zookeeper, options);
 }
 
 }  // namespace troupe::migration

@@ -67,7 +67,8 @@ std::string problem_of(const ensemble_view& view) {
     if (node.status && node.status->zookeeper_is_back)
       return "ZooKeeper has had a leader since the cut-over, and its clients' writes do not reach Troupe: stop its "
              "servers "
-             "at once";
+             "at once. But if the cut-over was a rehearsal with another ZooKeeper, stop the nodes and empty their data "
+             "directories";
   for (const auto& node : view.nodes)
     if (!node.is_in(mirror::phase::taken_over))
       return node.name() + " has not taken over yet: start it, or run `troupe migrate cutover` again";
@@ -86,22 +87,24 @@ std::string describe_nodes(const ensemble_view& view) {
 
 std::string describe_zookeeper(const zkclient::client_options& options) {
   std::string text;
-  for (const auto& address : addresses_of(options)) {
-    const auto server = ask_server(options, address);
-    if (!server.problem.empty()) {
-      text += "ZooKeeper " + server.problem + "\n";
-      continue;
+  for (const auto& address : addresses_of(options)) try {
+      const auto server = ask_server(options, address);
+      if (!server.problem.empty()) {
+        text += "ZooKeeper " + server.problem + "\n";
+        continue;
+      }
+      text += "ZooKeeper " + address + ": " + server.mode + ", zxid " + to_hex(server.zxid) + ", " +
+              std::to_string(server.znodes) + " znodes, clients: " + std::to_string(server.connections) + "\n";
+      if (server.connections == 0) continue;
+      const auto clients = ask_for_clients(options, address);
+      if (!clients) {
+        text += "  add cons to 4lw.commands.whitelist to see who they are\n";
+        continue;
+      }
+      for (const auto& client : *clients) text += "  " + client.address + ", session " + client.session + "\n";
+    } catch (const zkclient::connection_lost& e) {
+      text += std::string("  its clients could not be listed: ") + e.what() + "\n";
     }
-    text += "ZooKeeper " + address + ": " + server.mode + ", zxid " + to_hex(server.zxid) + ", " +
-            std::to_string(server.znodes) + " znodes, clients: " + std::to_string(server.connections) + "\n";
-    if (server.connections == 0) continue;
-    const auto clients = ask_for_clients(options, address);
-    if (!clients) {
-      text += "  add cons to 4lw.commands.whitelist to see who they are\n";
-      continue;
-    }
-    for (const auto& client : *clients) text += "  " + client.address + ", session " + client.session + "\n";
-  }
   return text;
 }
 

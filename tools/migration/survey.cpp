@@ -106,7 +106,7 @@ server_report ask_server(const zkclient::client_options& options, const std::str
 }
 
 std::optional<std::vector<client_report>> ask_for_clients(const zkclient::client_options& options,
-                                                          const std::string& address) try {
+                                                          const std::string& address) {
   const auto answer = ask_word(options, address, "cons");
   if (!answer.starts_with(" /")) return {};
   std::vector<client_report> out;
@@ -119,12 +119,11 @@ std::optional<std::vector<client_report>> ask_for_clients(const zkclient::client
     out.push_back({line.substr(2, line.rfind('[', session) - 2), id});
   }
   return out;
-} catch (const zkclient::connection_lost&) {
-  return {};
 }
 
 member_list read_members(zkclient::client& from) {
   member_list out;
+  auto result = zk::err::ok;
   const auto without_watch = [](jute::writer& w) {
     w.ustring(members::config_path);
     w.boolean(false);
@@ -132,9 +131,13 @@ member_list read_members(zkclient::client& from) {
   from.send(
       zk::op::sync, [](jute::writer& w) { w.ustring(members::config_path); }, [](zk::err, jute::reader&) {});
   from.send(zk::op::get_data, without_watch, [&](zk::err error, jute::reader& in) {
+    result = error;
     if (error == zk::err::ok) out = parse_member_list(in.buffer());
   });
   from.wait();
+  if (result != zk::err::ok && result != zk::err::no_node)
+    throw std::runtime_error("/zookeeper/config cannot be read: " + zkclient::text_of(result) +
+                             "; try again with ZooKeeper's superuser in --auth");
   return out;
 }
 

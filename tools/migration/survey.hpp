@@ -33,7 +33,7 @@ struct client_report {
   std::string session;  ///< "0x..."
 };
 
-/// The answer to `cons`; nothing if the server does not allow that word.
+/// The answer to `cons`; nothing if the server does not allow that word. Throws zkclient::connection_lost.
 std::optional<std::vector<client_report>> ask_for_clients(const zkclient::client_options&, const std::string& address);
 
 /// The entries of `client_options::servers`.
@@ -59,7 +59,7 @@ struct ensemble_survey {
   std::optional<tree_survey> tree;
 };
 
-/// Empty before 3.5, and for a standalone server.
+/// Empty before 3.5, and for a standalone server. Throws std::runtime_error if the list exists but cannot be read.
 member_list read_members(zkclient::client&);
 
 /// Whether this client could send the sealing reconfig. It asks with requests that cannot succeed.

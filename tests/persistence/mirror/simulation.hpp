@@ -27,9 +27,11 @@ class simulation {
   std::map<node_id, simulated_node> nodes;
   plan operator_plan = plan::only_mirror;
   std::size_t max_backlog_bytes = 1 << 20;
+  bool uses_random_seal_ids = true;  ///< false: the command is of an earlier release
   node_id stalled_disk = 0;
   std::int64_t now_ms = 1;
   std::vector<std::string> alarms;
+  std::vector<std::string> warnings;
   std::set<std::string> acknowledged;  ///< paths that clients of the nodes have created
   bool was_in_doubt = false;
   std::size_t answered_by_tail = 0;
@@ -56,6 +58,16 @@ class simulation {
     const auto sent = decode_order(encode(given)).value();
     call(id, [&](machine& mirror, effects& fx) { result = mirror.on_order(sent, from_superuser, now_ms, fx); });
     return decode_answer(encode(result)).value();
+  }
+
+  void prepare_all() {
+    for (const auto id : ids)
+      give(id, {.what = order::kind::prepare, .lease_ms = 60'000, .wants_random_seal_id = uses_random_seal_ids});
+  }
+
+  void run_for(std::int64_t duration_ms) {
+    const auto until_ms = now_ms + duration_ms;
+    run_until([&] { return now_ms > until_ms; });
   }
 
   void crash(node_id id) {
@@ -106,9 +118,10 @@ class simulation {
     auto& node = nodes[id];
     node.stored.settle_install();
     const auto log = node.stored.log.state();
-    const auto found = note_at_start("data", node.stored.note, log, true).value();
     settings config{id, {ids.begin(), ids.end()}, {"zk1:2888", "zk2:2888"}};
+    const auto found = note_at_start("data", node.stored.note, log, config.servers).value();
     config.seed = random();
+    config.seal_seed = config.seed;
     config.chunk_bytes = 600;
     config.max_backlog_bytes = max_backlog_bytes;
     node.running =
@@ -132,6 +145,7 @@ class simulation {
     if (fx.log_read) self.log_read = fx.log_read;
     if (fx.install) self.chunk = fx.install;
     alarms.insert(alarms.end(), fx.alarms.begin(), fx.alarms.end());
+    warnings.insert(warnings.end(), fx.warnings.begin(), fx.warnings.end());
     if (fx.announce_seal != 0) announced_seal_ = fx.announce_seal;
     bool begins_to_serve = false;
     for (const auto& op : fx.local) begins_to_serve |= deliver(id, op);
@@ -300,8 +314,9 @@ class simulation {
     const bool is_in_doubt = status_of(id).phase == phase::in_doubt || zookeeper.now == state::stuck;
     if (operator_plan == plan::seal && is_in_doubt && random() % 8 == 0) operator_plan = plan::guided;
     if (operator_plan == plan::seal) {
-      for (const auto each : ids) give(each, {.what = order::kind::prepare, .lease_ms = 60'000});
-      if (all_are(phase::prepared)) zookeeper.reconfig({1001, 1002, 1003});
+      prepare_all();
+      if (all_are(phase::prepared))
+        zookeeper.reconfig({status_of(1).seal_id, status_of(2).seal_id, status_of(3).seal_id});
     } else if (zookeeper.now != state::stopped && zookeeper.now != state::sealed) {
       for (const auto each : ids) give(each, {.what = order::kind::hold, .lease_ms = 60'000});
       zookeeper.stop();

@@ -87,6 +87,7 @@ TEST_CASE("Migrations survive random crashes, elections and broken connections")
     CAPTURE(seed);
     simulation world(seed);
     world.zookeeper.is_release_3_4 = seed % 6 == 0;
+    world.uses_random_seal_ids = seed % 5 != 0;
     const auto step_with_faults = [&](unsigned one_in) {
       world.step();
       if (world.random() % one_in != 0) return;
@@ -259,15 +260,112 @@ TEST_CASE("A log tail keeps the writes that ZooKeeper has committed in an epoch 
   CHECK(epoch_of(std::max(world.status_of(1).last_zxid, world.status_of(2).last_zxid)) == world.zookeeper.epoch);
 }
 
+TEST_CASE("Nodes never take over by the seal of another ensemble with the same node ids") {
+  const std::vector<std::int64_t> fixed_ids{1001, 1002, 1003};
+  const std::vector<std::int64_t> random_ids{random_seal_id({1}), random_seal_id({2}), random_seal_id({3})};
+  for (const auto& others : {fixed_ids, random_ids})
+    for (const bool is_prepared : {false, true}) {
+      simulation world(14);
+      mirror_under_load(world);
+      if (is_prepared) {
+        world.prepare_all();
+        world.run_until([&] { return world.all_are(phase::prepared); });
+      }
+      world.zookeeper.seal_for_others(others);
+      world.run_for(5'000);
+      CHECK(world.all_are(phase::searching));
+      CHECK(world.status_of(1).problem.find("does not name this node") != std::string::npos);
+
+      strike(world, 5);
+      world.operator_plan = plan::guided;
+      world.run_for(10'000);
+      CHECK(world.all_are(phase::searching));
+    }
+}
+
+TEST_CASE("A node that is wiped during the seal takes over with its peers") {
+  simulation world(15);
+  mirror_under_load(world);
+  world.operator_plan = plan::seal;
+  world.run_until([&] { return world.zookeeper.has_proposed_seal(); });
+  world.operator_plan = plan::only_mirror;
+  world.crash(3);
+  world.nodes.erase(3);
+  world.nodes.try_emplace(3);
+  finish_migration(world);
+  CHECK(world.status_of(3).seal_id == 0);
+}
+
+TEST_CASE("Nodes that are upgraded while ZooKeeper waits for their seal finish by the guided cut-over") {
+  simulation world(16);
+  world.uses_random_seal_ids = false;
+  mirror_under_load(world);
+  world.operator_plan = plan::seal;
+  world.run_until([&] { return world.zookeeper.has_proposed_seal(); });
+  strike(world, 5);
+  for (const auto id : simulation::ids) world.nodes[id].stored.note = note{};
+  world.operator_plan = plan::only_mirror;
+  world.run_until([&] { return world.all_are(phase::in_doubt); });
+  world.operator_plan = plan::guided;
+  finish_migration(world);
+}
+
+TEST_CASE("A leader in the epoch of the seal keeps the take-over unconfirmed, and raises the alarm if it stays") {
+  simulation world(17);
+  mirror_under_load(world);
+  world.operator_plan = plan::seal;
+  finish_migration(world);
+  world.operator_plan = plan::only_mirror;
+  const auto is_confirmed = [&] { return why_source_may_serve(std::array{world.status_of(1)}).empty(); };
+  world.run_until(is_confirmed);
+  world.zookeeper.now = zookeeper_ensemble::state::leading;
+  world.run_until([&] { return !is_confirmed(); });
+  world.run_until([&] { return is_confirmed() || world.status_of(1).zookeeper_is_back; });
+  CHECK(!is_confirmed());
+}
+
+TEST_CASE("The key mirror must have an address of the ZooKeeper that the data comes from") {
+  const zab::log_state log{1, 0, 0, make_zxid(1, 5)};
+  for (note found : {note{}, note{make_zxid(1, 6), cut_over::sealed, true}}) {
+    CHECK(note_at_start("data", found, log, {"production:2888"}).has_value());
+    found.source = {"staging1:2888", "staging2:2888"};
+    CHECK(note_at_start("data", found, log, {"staging2:2888", "staging3:2888"}).has_value());
+    CHECK_THROWS(note_at_start("data", found, log, {"production:2888"}));
+  }
+}
+
+TEST_CASE("Orders and answers of the release without seal ids are understood") {
+  auto bytes = encode(order{.wants_random_seal_id = true});
+  bytes.pop_back();
+  CHECK(!decode_order(bytes).value().wants_random_seal_id);
+  bytes = encode(answer{});
+  CHECK(!decode_answer(bytes).value().status.is_earlier_release);
+  bytes.resize(bytes.size() - sizeof(std::int64_t) - 1);
+  CHECK(decode_answer(bytes).value().status.is_earlier_release);
+}
+
+TEST_CASE("A node reports an ACL that ZooKeeper's snapshot lacks, and closes the znode") {
+  simulation world(18);
+  for (int writes = 0; writes < 30; ++writes) world.zookeeper.write_of_own_client();
+  world.zookeeper.log_proposals();
+  while (!world.zookeeper.proposals.empty()) world.zookeeper.commit_next();
+  world.zookeeper.znode_without_acl = "/zookeeper";
+  mirror_under_load(world);
+  const auto& copy = *world.nodes[1].running->tree;
+  CHECK(!tree::allowed(copy.acl_of(*copy.find("/zookeeper")), zk::perm::all, {}));
+  REQUIRE(!world.warnings.empty());
+  CHECK(world.warnings.front().ends_with("a superuser sets one: /zookeeper"));
+}
+
 TEST_CASE("The key mirror must fit the data directory") {
   const zab::log_state empty;
   const zab::log_state mirrored{1, 0, 0, make_zxid(1, 5)};
   const zab::log_state voted{101, 101, 0, make_zxid(1, 5)};
-  CHECK(!note_at_start("data", {}, voted, false).has_value());
-  CHECK(note_at_start("data", {}, empty, true).has_value());
-  CHECK_THROWS(note_at_start("data", {}, voted, true));
-  CHECK_THROWS(note_at_start("data", note{}, mirrored, false));
-  CHECK(!note_at_start("data", note{0, cut_over::guided, false}, voted, false).has_value());
+  CHECK(!note_at_start("data", {}, voted, {}).has_value());
+  CHECK(note_at_start("data", {}, empty, {"zk1:2888"}).has_value());
+  CHECK_THROWS(note_at_start("data", {}, voted, {"zk1:2888"}));
+  CHECK_THROWS(note_at_start("data", note{}, mirrored, {}));
+  CHECK(!note_at_start("data", note{0, cut_over::guided, false}, voted, {}).has_value());
 }
 
 }  // namespace troupe::mirror::model

@@ -55,6 +55,7 @@ class zookeeper_ensemble {
   std::size_t diff_length = 12;  ///< a learner that lacks more gets a snapshot
   bool is_release_3_4 = false;
   std::uint64_t digest_error = 0;  ///< is added to each digest
+  std::string znode_without_acl;   ///< has a key that a snapshot's table lacks
   std::string members = "server.1=zk1:2888:3888:participant\nserver.2=zk2:2888:3888:participant\nversion=0";
   std::function<void(node_id, zxid_t)> on_seal_ack = [](node_id, zxid_t) {};
 
@@ -94,10 +95,22 @@ class zookeeper_ensemble {
 
   /// False if ZooKeeper refuses the reconfig.
   bool reconfig(const std::vector<std::int64_t>& voters) {
-    const auto is_synced = [](const auto& one) {
-      return one.second.is_follower && one.second.at == connection::stage::serving && !one.second.is_closed;
+    const auto is_synced = [&](const auto& one) {
+      return std::ranges::count(voters, one.second.server_id) != 0 && one.second.is_follower &&
+             one.second.at == connection::stage::serving && !one.second.is_closed;
     };
     if (now != state::leading || has_proposed_seal() || std::ranges::count_if(connections, is_synced) < 2) return false;
+    propose_seal(voters);
+    return true;
+  }
+
+  /// The voters are those of another ensemble, which acknowledge at once.
+  void seal_for_others(const std::vector<std::int64_t>& voters) {
+    propose_seal(voters);
+    proposals.back().acks.insert(voters.begin(), voters.end());
+  }
+
+  void propose_seal(const std::vector<std::int64_t>& voters) {
     proposed_members_.clear();
     for (const auto id : voters) proposed_members_ += "server." + std::to_string(id) + "=t:1:2:participant;t:2181\n";
     proposed_members_ += "version=" + to_hex_digits(static_cast<std::uint64_t>(make_zxid(epoch, counter_ + 1)));
@@ -107,7 +120,6 @@ class zookeeper_ensemble {
     out.buffer(proposed_members_);
     out.i32(-1);
     propose(0x100, 1, zk::op::reconfig, body);
-    return true;
   }
 
   void log_proposals() {
@@ -250,6 +262,8 @@ class zookeeper_ensemble {
     if (seal == proposals.end() || zxid < seal->zxid) return;
     require(zxid == seal->zxid, "a node acknowledged a proposal after the seal");
     require(seal == proposals.begin(), "a node acknowledged the seal before all else was committed");
+    require(proposed_members_.find("server." + std::to_string(link.server_id) + "=") != std::string::npos,
+            "a node acknowledged a seal that does not name it");
     on_seal_ack(node, zxid);
     seal->acks.insert(link.server_id);
   }
@@ -355,8 +369,8 @@ class zookeeper_ensemble {
       out.ustring(path == "/" ? "" : path);
       out.buffer(node.data);
       const auto& s = node.stat;
-      out.numbers(std::int64_t{node.acl}, s.czxid, s.mzxid, s.ctime, s.mtime, s.version, s.creates, s.aversion, s.owner,
-                  s.pzxid);
+      const std::int64_t acl_key = path == znode_without_acl ? INT32_MAX : node.acl;
+      out.numbers(acl_key, s.czxid, s.mzxid, s.ctime, s.mtime, s.version, s.creates, s.aversion, s.owner, s.pzxid);
     }
     out.ustring("/");
     out.ustring("BenWasHere");
