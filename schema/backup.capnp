@@ -91,6 +91,7 @@ struct BackupHeartbeat {
   assignment @3 :BackupAssignment;
   record @4 :ArchiveRecord;
   lagMs @5 :Int64;
+  keys @6 :List(Text);  # cluster/backup/key_ids.hpp
 }
 
 struct SavedArchiveRecord {

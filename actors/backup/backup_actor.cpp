@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/backup/archive_file.hpp"
+#include "persistence/backup/store.hpp"
 
 namespace troupe::actors {
 
@@ -56,6 +57,7 @@ caf::behavior backup_actor::make_behavior() {
 
 void backup_actor::on_progress(const msg::progress& now) {
   read_reports();
+  read_keys();
   backup::node_progress node;
   node.serving = now.role != commit::role::looking;
   node.leading = now.role == commit::role::leading;
@@ -63,6 +65,7 @@ void backup_actor::on_progress(const msg::progress& now) {
   node.committed = now.committed;
   node.legacy_worker = now.legacy_backup_worker;
   node.tree_bytes = now.tree_bytes;
+  node.keys = *keys_;
   const auto effects = coordinator_.on_tick(node, read_clocks(*ctx_));
 
   for (const auto& line : effects.log) log_notice(line);
@@ -88,6 +91,25 @@ void backup_actor::on_heartbeat(const msg::peer_frame& frame) {
     warn_again_ms_ = now_ms + heartbeat_warning_ms;
     spdlog::warn(fmt::format("backup: ignoring a malformed heartbeat from node {}: {}", frame.from, e.what()));
   }
+}
+
+/// A restore will use the key file as it is now, so the backup process must not go on with keys that the file has lost.
+void backup_actor::read_keys() {
+  constexpr std::int64_t read_every_ms = 1000;
+  if (keys_ && ctx_->monotonic_ms() < read_keys_again_ms_) return;
+  read_keys_again_ms_ = ctx_->monotonic_ms() + read_every_ms;
+  const auto& file = ctx_->config.backup.key_file;
+  backup::key_ids keys;
+  try {
+    keys = file.empty() ? backup::key_ids{""} : backup::read_secret(file).ids();
+  } catch (const persistence::storage_error& e) {
+    if (keys_ != keys) spdlog::warn(fmt::format("backup: {}", e.what()));
+  }
+  if (keys_ && keys_ != keys && !keys.empty()) {
+    spdlog::info("backup: the key file has changed; new files are encrypted with the key " + keys.front());
+    if (process_) process_->stop();
+  }
+  keys_ = std::move(keys);
 }
 
 void backup_actor::read_reports() {

@@ -25,6 +25,7 @@ class backup_actor : public io::event_based_actor {
  private:
   void on_progress(const msg::progress&);
   void on_heartbeat(const msg::peer_frame&);
+  void read_keys();
   void read_reports();
   void supervise_process();
   void on_process_failure(const std::string& why);
@@ -34,6 +35,8 @@ class backup_actor : public io::event_based_actor {
   backup::coordinator coordinator_;
   std::optional<backup_process> process_;
   backup::assignment process_job_;  ///< for which the process was last started
+  std::optional<backup::key_ids> keys_;
+  std::int64_t read_keys_again_ms_ = 0;
   std::int64_t start_again_ms_ = 0;
   std::int64_t warn_again_ms_ = 0;  ///< of malformed heartbeats
 };

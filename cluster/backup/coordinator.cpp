@@ -63,7 +63,7 @@ coordinator::effects coordinator::on_tick(const node_progress& node, clock_readi
 
 void coordinator::on_heartbeat(node_id from, const heartbeat& beat, std::int64_t now_ms) {
   if (beat.serving) {
-    candidates_[from] = {beat.incarnation, true, beat.leading, now_ms};
+    candidates_[from] = {beat.incarnation, true, beat.leading, now_ms, beat.keys};
   } else if (const auto known = candidates_.find(from); known != candidates_.end()) {
     known->second = {beat.incarnation, false, false, known->second.served_ms};
   }
@@ -123,9 +123,23 @@ status coordinator::current_status(std::int64_t now_ms) const {
   now.active = job().has_value() && !node_.legacy_worker;
   now.lag_ms = lag_.lag_ms();
   now.late = lag_.late();
+  if (const auto problem = key_problem(now_ms); !problem.empty())
+    now.archive.problem = std::string(key_problem_prefix) + problem;
   now.healthy = now.worker != 0 && !worker_is_silent(now_ms) && !now.late && now.archive.restorable() &&
                 now.archive.failed_verifications == 0 && now.archive.problem.empty();
   return now;
+}
+
+/// Any node may be the next worker, or the only one left for a restore, so each must be able to read what the others write.
+std::string coordinator::key_problem(std::int64_t now_ms) const {
+  const auto self = "node " + std::to_string(settings_.self);
+  if (node_.keys.empty()) return self + " cannot read its key file";
+  for (const auto& [id, peer] : candidates_) {
+    if (!is_available(peer, now_ms) || peer.keys.empty() || has_key(node_.keys, peer.keys.front())) continue;
+    return self + " uses " + key_text(node_.keys.front()) + " and cannot read the backups of node " +
+           std::to_string(id) + ", which uses " + key_text(peer.keys.front());
+  }
+  return {};
 }
 
 // ---- who takes the backups
@@ -245,7 +259,7 @@ void coordinator::announce(std::int64_t now_ms, effects& fx) {
   if (!changed_ && now_ms - announced_ms_ < settings_.heartbeat_ms) return;
   changed_ = false;
   announced_ms_ = now_ms;
-  fx.broadcast = heartbeat{incarnation_, node_.serving, node_.leading, assigned_, record_, lag_.lag_ms()};
+  fx.broadcast = heartbeat{incarnation_, node_.serving, node_.leading, assigned_, record_, lag_.lag_ms(), node_.keys};
 }
 
 void coordinator::save(clock_reading now, effects& fx) {

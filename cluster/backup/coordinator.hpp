@@ -32,7 +32,7 @@ struct coordinator_settings {
   std::int64_t silence_ms = 300'000;
 };
 
-/// What the commit actor knows.
+/// What the node knows of itself.
 struct node_progress {
   bool serving = false;  ///< it leads or follows
   bool leading = false;
@@ -41,6 +41,7 @@ struct node_progress {
   /// A node of release 0.2 takes the backups. It has elected itself, and cannot be told to stop.
   bool legacy_worker = false;
   std::uint64_t tree_bytes = 0;
+  key_ids keys{""};  ///< empty: the key file cannot be read
 };
 
 struct clock_reading {
@@ -80,6 +81,7 @@ class coordinator {
     bool serving = false;
     bool leading = false;
     std::int64_t served_ms = 0;  ///< when it was last known to serve
+    key_ids keys{};
   };
 
   void adopt(const assignment&, std::int64_t now_ms);
@@ -87,6 +89,7 @@ class coordinator {
   bool is_available(const candidate&, std::int64_t now_ms) const;
   bool worker_is_alive(std::int64_t now_ms) const;
   bool worker_is_silent(std::int64_t now_ms) const;
+  std::string key_problem(std::int64_t now_ms) const;
   bool is_assigner(std::int64_t now_ms) const;
   void assign(std::int64_t now_ms, effects&);
   node_id next_worker(bool or_leader, std::int64_t now_ms) const;

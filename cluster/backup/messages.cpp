@@ -152,6 +152,8 @@ shared_bytes encode(const heartbeat& from) {
   write(to.initAssignment(), from.assigned);
   write(to.initRecord(), from.record);
   to.setLagMs(from.lag_ms);
+  auto keys = to.initKeys(static_cast<unsigned>(from.keys.size()));
+  for (unsigned i = 0; i < keys.size(); ++i) keys.set(i, from.keys[i].c_str());
   return wire::flatten(message);
 }
 
@@ -163,8 +165,11 @@ heartbeat decode_heartbeat(const shared_bytes& bytes) {
   wire::flat_message message(bytes);
   const auto from = message.get<wire::BackupHeartbeat>();
   if (from.getLagMs() < 0) throw std::runtime_error("the lag is negative");
-  return {from.getIncarnation(),      from.getServing(),      from.getLeading(),
-          read(from.getAssignment()), read(from.getRecord()), from.getLagMs()};
+  if (from.getKeys().size() > max_keys) throw std::runtime_error("the list of keys is too long");
+  key_ids keys;
+  for (const auto id : from.getKeys()) keys.push_back(shortened_name(wire::view(id)));
+  return {from.getIncarnation(),  from.getServing(), from.getLeading(), read(from.getAssignment()),
+          read(from.getRecord()), from.getLagMs(),   std::move(keys)};
 }
 
 shared_bytes encode(const saved_record& from) {

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "cluster/backup/archive_state.hpp"
+#include "cluster/backup/key_ids.hpp"
 #include "schema/bytes.hpp"
 
 namespace troupe::backup {
@@ -42,6 +43,7 @@ struct heartbeat {
   assignment assigned{};
   archive_record record{};
   std::int64_t lag_ms = 0;
+  key_ids keys{};
 };
 
 /// Node -> its data directory.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/backup/key_ids.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
@@ -31,6 +32,26 @@ remedy check_repository(node_id id, const node_commands& node) {
   return {"Check the mount, the free space and the credentials of the repository on " + node_text(id) +
               ". Its server log has the error.",
           node.for_node("backup list")};
+}
+
+bool has_key_problem(const backup::status& state) {
+  return state.archive.problem.starts_with(backup::key_problem_prefix);
+}
+
+/// Each node compares its own keys with those of its peers, so the worker's report is not enough.
+std::optional<finding> mismatched_keys(const ensemble_view& view) {
+  for (const auto& node : view.nodes) {
+    if (!node.report || !node.report->backups || !has_key_problem(*node.report->backups)) continue;
+    const auto& archive = node.report->backups->archive;
+    finding found{"backup-key-mismatch", archive.unavailable ? severity::critical : severity::warning, 0,
+                  archive.problem};
+    found.remedies.push_back(
+        {"Give every node the same key file: the current key on the first line, and earlier keys below it. This lists "
+         "the key of each backup.",
+         node_commands(view, node.id).for_node("backup list")});
+    return found;
+  }
+  return std::nullopt;
 }
 
 /// Nothing while the backups are current, and also before the first one is due.
@@ -97,6 +118,7 @@ void diagnose_backups(const ensemble_view& view, std::vector<finding>& out) {
   }
   const auto id = backup_node(view, *state);
   const node_commands node(view, id);
+  if (auto found = mismatched_keys(view)) out.push_back(std::move(*found));
   if (auto found = backup_failure(*state, id, node)) out.push_back(std::move(*found));
   if (state->late) out.push_back(late_backups(*state, id, node));
   if (state->archive.gaps != 0) out.push_back(archive_gap(*state, node));

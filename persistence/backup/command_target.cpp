@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "base/child_process.hpp"
+#include "persistence/backup/private_directory.hpp"
 #include "persistence/backup/target.hpp"
 #include "persistence/store/file_io.hpp"
 
@@ -55,8 +56,8 @@ std::string last_line(const std::string& text) {
 class child {
  public:
   child(const std::string& command, const fs::path& directory, const fs::path& output, const fs::path& errors) {
-    const auto output_file = persistence::open_file(output, O_WRONLY | O_CREAT | O_TRUNC);
-    const auto errors_file = persistence::open_file(errors, O_WRONLY | O_CREAT | O_TRUNC);
+    const auto output_file = persistence::open_file(output, O_WRONLY | O_CREAT | O_EXCL);
+    const auto errors_file = persistence::open_file(errors, O_WRONLY | O_CREAT | O_EXCL);
     try {
       id_ = spawn_process({.program = "/bin/sh",
                            .arguments = {"sh", "-c", command},
@@ -81,6 +82,7 @@ class child {
   bool ended(int& status) {
     const auto found = ::waitpid(id_, &status, WNOHANG);
     ended_ = found == id_ || (found < 0 && errno != EINTR);
+    if (ended_ && found < 0) fail_file("/bin/sh", "get the exit status of a repository command", errno);
     return ended_;
   }
 
@@ -91,9 +93,9 @@ class child {
 
 class command_target : public target {
  public:
-  explicit command_target(const target_options& o) : options_(o) { options_.scratch = scratch_directory(o); }
+  explicit command_target(const target_options& o) : options_(o), scratch_(scratch_directory(o)) {}
 
-  const fs::path& scratch() const override { return options_.scratch; }
+  const fs::path& scratch() const override { return scratch_.path(); }
 
   void put(const fs::path& made, const std::string& name) override {
     run("put", options_.commands.put, name, made.filename());
@@ -147,7 +149,7 @@ class command_target : public target {
 
   void put_marker(const std::string& why) const {
     const fetched marker(unique("marker"), true);
-    persistence::write_at(persistence::open_file(marker.file(), O_WRONLY | O_CREAT | O_TRUNC), marker.file(),
+    persistence::write_at(persistence::open_file(marker.file(), O_WRONLY | O_CREAT | O_EXCL), marker.file(),
                           "This is a backup repository of Troupe.\n", 0);
     try {
       run("put", options_.commands.put, "troupe-repository.txt", marker.file().filename());
@@ -158,7 +160,7 @@ class command_target : public target {
 
   fs::path unique(const char* what) const {
     static std::atomic<unsigned> number{0};
-    return options_.scratch / ("new-" + std::to_string(::getpid()) + "-" + what + std::to_string(++number));
+    return scratch_.path() / ("new-" + std::to_string(::getpid()) + "-" + what + std::to_string(++number));
   }
 
   /// Returns what it printed.
@@ -168,7 +170,7 @@ class command_target : public target {
     const auto begun = std::chrono::steady_clock::now();
     const auto said = name.empty() ? std::string(what) : what + (" of " + name);
     int status = 0;
-    child process(filled_in(command, name, local.empty() ? "" : "./" + local.string()), options_.scratch, output.file(),
+    child process(filled_in(command, name, local.empty() ? "" : "./" + local.string()), scratch_.path(), output.file(),
                   errors.file());
     while (!process.ended(status)) {
       if (options_.cancelled()) throw storage_error(said + ": cancelled");
@@ -185,12 +187,16 @@ class command_target : public target {
   }
 
   static std::string content_of(const fs::path& file) {
-    const auto fd = persistence::open_file(file, O_RDONLY, true);
-    // Room is made for all that is asked for, however little there is.
-    return fd ? persistence::read_at(fd, file, std::min<std::size_t>(fs::file_size(file), longest_output), 0) : "";
+    const auto fd = persistence::open_file(file, O_RDONLY);
+    const auto size = fs::file_size(file);
+    // A truncated listing would look like lost files.
+    if (size > longest_output)
+      throw storage_error("a repository command printed more than 64 MiB; list only the files of this repository");
+    return persistence::read_at(fd, file, size, 0);
   }
 
   target_options options_;
+  private_directory scratch_;
   mutable bool has_listed_ = false;
 };
 

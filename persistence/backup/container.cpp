@@ -66,8 +66,8 @@ void container_writer::add(part what, std::string_view bytes) {
 
 void container_writer::flush() { compressor_->take({}, ZSTD_e_flush); }
 
-void container_writer::finish() {
-  add(part::end, {});
+void container_writer::finish(std::string_view label) {
+  add(part::end, label);
   compressor_->take({}, ZSTD_e_end);
 }
 
@@ -132,6 +132,7 @@ std::optional<std::pair<part, std::string>> container_reader::next() {
     throw std::runtime_error("the file is truncated or corrupted");
   const auto what = static_cast<part>(header[0]);
   if (what == part::end) {
+    label_ = from.take(length);
     while (!from.whole && from.refill()) {
     }
     if (!from.whole) throw std::runtime_error("the file ends before its checksum");

@@ -1,11 +1,11 @@
 #pragma once
 /// The file of a backup: parts one after another, compressed by zstd with a checksum at the end. Pure.
 ///
-/// Uncompressed: "TROUPE-BACKUP 1\n"; then for each part u8 what, u32 length, bytes, little-endian; the last part is `end`
-/// and has none.
+/// Uncompressed: "TROUPE-BACKUP 1\n"; then for each part u8 what, u32 length, bytes, little-endian; the last part is `end`.
 ///
 ///   rows      a StateChunk (records.capnp): rows of the checkpoint, in the order in which a learner takes them
 ///   records   of the log: i64 zxid, u32 length, payload, repeated
+///   end       the label: in a log file, its lineage (lineage.hpp). Earlier releases write no label and skip it
 
 #include <cstdint>
 #include <functional>
@@ -29,7 +29,7 @@ class container_writer {
   void add(part, std::string_view bytes);
   /// Compresses what was added now, instead of much of it at once later.
   void flush();
-  void finish();
+  void finish(std::string_view label = {});
 
  private:
   struct compressor;
@@ -43,10 +43,13 @@ class container_reader {
   ~container_reader();
   /// The next part; nothing at the end. Throws std::runtime_error with what is wrong.
   std::optional<std::pair<part, std::string>> next();
+  /// Known once `next` has reached the end.
+  const std::string& label() const { return label_; }
 
  private:
   struct decompressor;
   std::unique_ptr<decompressor> decompressor_;
+  std::string label_;
 };
 
 void append_record(std::string& records, const log_record&);

@@ -40,6 +40,17 @@ zxid_t next_log_file(const contents& all, zxid_t end) {
   return first;
 }
 
+bool begins_timeline(const contents& all, const gap& between) {
+  const auto& before = *std::ranges::find(all.bases, between.after, [&](const auto& base) { return all.end_of(base); });
+  const auto& after = *std::ranges::find(all.bases, between.resumes, &manifest::checkpoint);
+  if (before.history.id != 0 && after.history.id != 0) {
+    if (!diverge(lineage_of(before), lineage_of(after))) return false;
+    if (!between.cuts_off_log()) return true;
+  }
+  // A listing shows no id for backups of earlier releases, nor for a log file whose base backup is gone.
+  return epoch_of(between.until) - epoch_of(between.after) >= persistence::epochs_between_histories;
+}
+
 }  // namespace
 
 std::string gap::text() const {
@@ -66,8 +77,7 @@ coverage coverage_of(const contents& all, zxid_t known_archived) {
     if (next.resumes != 0 && (next.until == 0 || next.until > next.resumes)) next.until = next.resumes;
     if (next.until == 0 && known_archived > next.after) next.until = known_archived;
     if (next.until == 0) continue;
-    next.new_timeline =
-        next.resumes != 0 && epoch_of(next.until) - epoch_of(next.after) >= persistence::epochs_between_histories;
+    next.new_timeline = next.resumes != 0 && begins_timeline(all, next);
     out.gaps.push_back(next);
   }
   return out;

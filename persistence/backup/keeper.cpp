@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "persistence/backup/admission.hpp"
 #include "persistence/backup/restoring.hpp"
-#include "persistence/backup/taking.hpp"
 
 namespace troupe::backup {
 
@@ -118,10 +118,12 @@ void keeper::take_base() {
     now_.base_wanted = false;
     publish();
   };
-  const auto m = store_.take(node_, begun_at_, begun, step_done, ends_at, now_.damaged);
+  const auto before_put = [this](const contents& all) { require_no_new_owner(listing_, all, admitted_); };
+  const auto m = store_.take(node_, begun_at_, begun, step_done, ends_at, now_.damaged, before_put);
   require_repository_id(store_, state_.repository_id);
   now_.base_ms = begun;  // it may be the last one again, if nobody has written since
   now_.damaged = false;
+  now_.base_outdated = false;
   starts_timeline_ = false;
   if (now_.kept <= m.last) now_.behind_base = 0;
   list_again();
@@ -135,7 +137,9 @@ void keeper::take_base() {
 
 void keeper::list_again() {
   const auto work = std::exchange(long_work_, step::nothing);  // a piece that was added meanwhile would be missed
-  set_listing(store_.list());
+  auto all = store_.list();
+  require_no_new_owner(listing_, all, admitted_);
+  set_listing(std::move(all));
   long_work_ = work;
   publish();
 }
@@ -202,7 +206,7 @@ void keeper::keep_log() {
       continue;
     }
     if (records.empty()) break;  // not on our disk yet
-    const auto piece = store_.add_log(now_.kept, records);
+    const auto piece = store_.add_log(now_.kept, records, log.lineage_at(now_.committed));
     now_.kept = piece.last;
     kept_ms_ = time_of(records.back());
     now_.behind_base += records.size();
@@ -257,6 +261,12 @@ void keeper::prove() {
       if (memory_shortage_.empty()) throw;
     }
     if (!found) check_files(all, newest);
+  } catch (const unreadable_file& e) {
+    // The next survey finds out whether the file is lost.
+    now_.test_requested = true;
+    now_.prove_after_ms =
+        callbacks_.now_ms() + std::min(settings_.when.prove_every_ms, settings_.when.check_every_ms());
+    throw unreadable_file(std::string(e.what()) + "; the restore test will be repeated");
   } catch (const std::exception& e) {  // Cap'n Proto has its own exceptions for corrupted data
     callbacks_.check_cancelled();      // a test that was cancelled says nothing
     now_.prove_after_ms = 0;
@@ -287,9 +297,10 @@ void keeper::prove() {
 
 /// Reads every file that a restore would need, without building the tree.
 void keeper::check_files(const contents& all, const manifest& base) {
-  const auto read_through = [](container_reader& parts) {
+  const auto read_through = [&](container_reader& parts) {
     while (parts.next()) {
     }
+    require_log_of(base, parts.label());
   };
   store_.open(base).check_sum(base, no_progress);
   for (const auto& piece : pieces_after(base.last, all.log)) store_.open(piece).read(read_through, no_progress);

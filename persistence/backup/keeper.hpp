@@ -25,7 +25,7 @@ struct keeper_settings {
   /// Long work is hurried once the ensemble has gone on by so many transactions. While a checkpoint is read, the node can use
   /// none of its pages again.
   zxid_t hurry_after = 50'000;
-  /// A node that stays behind the repository for so long does not lag: it belongs to another ensemble.
+  /// A node that stays behind the repository for so long reports a failure.
   std::int64_t lag_patience_ms = 10'000;
   std::int64_t longest_retry_ms = 60'000;
   std::uint32_t location = 0;  ///< archive_state::location of the configured repository
@@ -65,19 +65,10 @@ class keeper {
   archive_state state() const;
 
  private:
-  /// Tells a transaction from one with the same zxid in another history.
-  struct landmark {
-    zxid_t zxid = 0;
-    std::int64_t time_ms = 0;
-    bool surely_committed = false;  ///< the end of a backup that was taken by hand need not be
-  };
-
   // ---- keeper_survey.cpp: what the repository holds
   bool survey(bool may_write);
   bool read_repository(bool may_write);
-  std::optional<landmark> check_last_pieces(contents&, bool may_write);
-  std::optional<landmark> end_of_piece(const log_piece&, bool warn);
-  bool node_has_reached(const landmark&);
+  bool lease_has_expired(bool may_write);
   void wait_for_node(zxid_t end);
   void accept_repository(std::optional<std::uint64_t> id, bool may_write);
   void plan_from_listing(bool may_write);
@@ -111,6 +102,7 @@ class keeper {
 
   bool surveyed_ = false;  ///< `listing_` and `now_` describe the repository
   contents listing_;
+  lineage admitted_;                 ///< of the node, at the last survey
   bool starts_timeline_ = false;     ///< the newest base backup in `listing_` is from before a restore or recovery
   std::vector<log_piece> unmerged_;  ///< that follow on each other
   std::optional<std::int64_t> lags_since_ms_;

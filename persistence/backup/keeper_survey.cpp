@@ -4,19 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "persistence/backup/admission.hpp"
 #include "persistence/backup/coverage.hpp"
 #include "persistence/backup/keeper.hpp"
 #include "persistence/backup/lease.hpp"
-#include "persistence/backup/taking.hpp"
 
 namespace troupe::backup {
 
 namespace {
-
-[[noreturn]] void refuse_other_history(zxid_t end) {
-  throw persistence::storage_error("the repository has backups of another ensemble of this name, up to " +
-                                   persistence::zxid_text(end) + "; give each ensemble its own repository");
-}
 
 /// From where on the log is still to be archived. Not simply from the newest base backup: the log of the one before it goes on.
 zxid_t end_of_archived_log(const contents& all) {
@@ -25,7 +20,9 @@ zxid_t end_of_archived_log(const contents& all) {
   if (end != newest.last || all.bases.size() < 2) return end;
   const auto& previous = all.bases[all.bases.size() - 2];
   const auto before = all.end_of(previous);
-  return before >= newest.checkpoint && previous.timeline == newest.timeline ? std::min(before, newest.last) : end;
+  return before >= newest.checkpoint && same_timeline(lineage_of(previous), lineage_of(newest))
+             ? std::min(before, newest.last)
+             : end;
 }
 
 /// A gap in the log after the newest base backup.
@@ -89,38 +86,33 @@ bool keeper::read_repository(bool may_write) {
   if (may_write)
     for (const auto& problem : all.problems) callbacks_.log({severity::warning, problem});
 
-  // An ensemble that has backups elsewhere was not restored just now: it has been given the wrong repository.
-  const bool may_start_timeline = state_.base_name.empty() || id == state_.repository_id;
-  const bool new_timeline = may_start_timeline && needs_new_timeline(node_, all.bases);
-  std::optional<landmark> end;
-  if (new_timeline) {
-    const auto lease = check_foreign_lease(store_, node_, now_.now_ms, may_write);
-    lease.require_not_renewed();
-    if (lease.remaining_ms != 0) {
-      if (may_write && !lease.remembered)
-        callbacks_.log({severity::info, "waiting " + std::to_string(lease.remaining_ms / 1000 + 1) +
-                                            " s for the previous ensemble's lease on the repository to expire"});
-      return false;
-    }
-    // The log of the earlier timeline must not seem to continue our base backup.
-    const auto earlier_end = all.end_of(all.bases.back());
-    if (now_.committed <= earlier_end) {
-      wait_for_node(earlier_end);
-      return false;
-    }
-  } else if (!all.bases.empty()) {
-    require_same_ensemble(node_, all.bases.back());
-    end = check_last_pieces(all, may_write);
-    if (end && !node_has_reached(*end)) return false;
+  if (node_log(node_).is_replaced()) return false;
+  const auto admitted = admit(store_, all, id, {node_, now_.committed, state_});
+  if (admitted.new_timeline && !lease_has_expired(may_write)) return false;
+  if (now_.committed < admitted.must_reach) {
+    wait_for_node(admitted.must_reach);
+    return false;
   }
+  for (const auto& [piece, problem] : admitted.corrupted) {
+    std::erase(all.log, piece);
+    if (!may_write) continue;
+    callbacks_.log({severity::warning, problem + "; it is written again"});
+    store_.remove(piece);
+  }
+  for (const auto& base : all.bases)
+    if (may_write && !base.key.empty() && !store_.can_read(base))
+      callbacks_.log({severity::warning, "the backup " + base.name + " cannot be restored until the key " + base.key +
+                                             " is added to the key file"});
 
   accept_repository(id, may_write);
-  starts_timeline_ = new_timeline;
-  if (new_timeline && may_write)
+  admitted_ = admitted.writer;
+  starts_timeline_ = admitted.new_timeline;
+  if (starts_timeline_ && may_write)
     callbacks_.log({severity::info, "this ensemble was restored or recovered: its backups start a new timeline after " +
                                         all.bases.back().name});
   const auto archived_before = state_.archived;
   set_listing(std::move(all));
+  const auto& end = admitted.end;
   if (end && end->zxid == state_.archived) state_.archived_ms = end->time_ms;
   if (state_.archived < archived_before && may_write)
     callbacks_.failed("the repository has lost files: it could be restored up to " +
@@ -130,59 +122,22 @@ bool keeper::read_repository(bool may_write) {
   return true;
 }
 
-/// A command may have been cut off in its `put`: of the last piece, or of a merged one whose parts are still there. Such a piece is
-/// dropped from the listing. Returns the last transaction that is known to be in the repository.
-std::optional<keeper::landmark> keeper::check_last_pieces(contents& all, bool may_write) {
-  const auto& newest = all.bases.back();
-  std::optional<landmark> end;
-  if (newest.records != 0) end = landmark{newest.last, newest.last_ms, false};
-  if (newest.key != store_.key_id()) return end;  // the pieces cannot be read, and a new base backup follows
-  const auto pieces = pieces_after(newest.last, all.log);
-  for (const auto& piece : pieces) {
-    const auto is_part = [&](const log_piece& other) { return other.after == piece.after && other.last < piece.last; };
-    if (piece != pieces.back() && std::none_of(all.log.begin(), all.log.end(), is_part)) continue;
-    end = end_of_piece(piece, may_write);
-    if (end) continue;
-    if (may_write) store_.remove(piece);
-    std::erase(all.log, piece);
-    return check_last_pieces(all, may_write);
-  }
-  return end;
-}
-
-/// Nothing: it is corrupted. A failure to fetch it says nothing about its content, and is thrown.
-std::optional<keeper::landmark> keeper::end_of_piece(const log_piece& piece, bool warn) {
-  std::optional<log_record> last;
-  const auto read_through = [&](container_reader& parts) {
-    while (const auto next = parts.next()) for_each_record(next->second, [&](log_record r) { last = std::move(r); });
-  };
-  try {
-    store_.open(piece).read(read_through, no_progress);
-  } catch (const damaged_file& e) {
-    if (warn) callbacks_.log({severity::warning, std::string(e.what()) + "; it is written again"});
-    return {};
-  }
-  if (!last) return {};
-  return landmark{last->zxid, time_of(*last), true};
-}
-
-/// Most ensembles have the same name, and all begin with the same zxids: the log of one must not go on in that of another.
-bool keeper::node_has_reached(const landmark& end) {
-  if (now_.committed < end.zxid) {
-    wait_for_node(end.zxid);
-    return false;
-  }
-  node_log log(node_);
-  if (log.is_replaced()) return false;
-  const auto ours = log.record_at(end.zxid);
-  if (ours && time_of(*ours) != end.time_ms) refuse_other_history(end.zxid);
-  if (!ours && end.surely_committed && log.spans(end.zxid)) refuse_other_history(end.zxid);
-  return true;
+bool keeper::lease_has_expired(bool may_write) {
+  const auto lease = check_foreign_lease(store_, node_, now_.now_ms, may_write);
+  lease.require_not_renewed();
+  if (lease.remaining_ms != 0 && may_write && !lease.remembered)
+    callbacks_.log({severity::info, "waiting " + std::to_string(lease.remaining_ms / 1000 + 1) +
+                                        " s for the previous ensemble's lease on the repository to expire"});
+  return lease.remaining_ms == 0;
 }
 
 void keeper::wait_for_node(zxid_t end) {
   if (!lags_since_ms_) lags_since_ms_ = now_.now_ms;
-  if (now_.now_ms - *lags_since_ms_ > settings_.lag_patience_ms) refuse_other_history(end);
+  if (now_.now_ms - *lags_since_ms_ <= settings_.lag_patience_ms) return;
+  throw persistence::storage_error("the repository goes up to " + persistence::zxid_text(end) +
+                                   ", and this node only to " + persistence::zxid_text(now_.committed) +
+                                   ". Unless the node is catching up, the backups are of another ensemble of this "
+                                   "name; give each ensemble its own repository");
 }
 
 void keeper::accept_repository(std::optional<std::uint64_t> id, bool may_write) {
@@ -207,7 +162,9 @@ void keeper::plan_from_listing(bool may_write) {
   now_.log_ms = 0;
   const auto* base = newest_base();
   now_.base_ms = base != nullptr ? std::min(base->taken_ms, now_.now_ms) : 0;
-  now_.base_wanted = base != nullptr && base->key != store_.key_id();
+  now_.base_wanted = base != nullptr && !store_.can_read(*base);
+  const auto id = admitted_.history.id;
+  now_.base_outdated = base != nullptr && (base->key != store_.key_id() || (id != 0 && base->history.id != id));
   now_.kept = base != nullptr ? end_of_archived_log(listing_) : 0;
   if (base == nullptr) {
     now_.proven_ms = 0;
@@ -256,6 +213,7 @@ bool keeper::listing_is_unchanged() {
   require_repository_id(store_, state_.repository_id);
   auto all = store_.list();
   if (all.bases.empty() || all.bases.back().name != state_.base_name) return false;
+  if (node_log(node_).lineage_at(now_.committed).history.id != admitted_.history.id) return false;
   const auto end = all.end_of(all.bases.back());
   if (end != state_.archived || end < now_.kept || open_gap_in(all)) return false;
   set_listing(std::move(all));

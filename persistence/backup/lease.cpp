@@ -47,7 +47,9 @@ std::optional<lease_record> parse_lease(std::string_view text) {
 std::optional<lease_record> read_lease_copy(const node_files& node) {
   constexpr std::size_t longest_copy = 1024;
   const auto file = node.on->open(node.data / lease_copy_name, persistence::medium::mode::read);
-  return file ? parse_lease(file->read_at(longest_copy, 0)) : std::nullopt;
+  if (!file) return std::nullopt;
+  // A corrupted copy differs from every lease, so a drill stays refused.
+  return parse_lease(file->read_at(longest_copy, 0)).value_or(lease_record{});
 }
 
 }  // namespace
@@ -69,11 +71,12 @@ void foreign_lease::require_not_renewed() const {
       "ensemble, stop it and run `troupe backup now --take-over --config-file=FILE` on a node of this ensemble");
 }
 
-foreign_lease check_foreign_lease(const store& repository, const node_files& node, std::int64_t now_ms, bool remember) {
+foreign_lease check_foreign_lease(const store& repository, const node_files& node, std::int64_t now_ms, bool remember,
+                                  bool refused) {
   if (!repository.has(lease_name)) return {};
   // A `put` command may be writing the file right now, so an unreadable lease counts as a running one.
   const auto lease = parse_lease(repository.get_text(lease_name)).value_or(lease_record{{}, 0, INT64_MAX});
-  if (lease.timeline == persistence::read_mark(node.data, *node.on)) return {};
+  if (!refused && lease.timeline == persistence::read_mark(node.data, *node.on)) return {};
   const auto copy = read_lease_copy(node);
   foreign_lease found;
   found.remembered = copy.has_value();

@@ -30,7 +30,9 @@ struct foreign_lease {
   void require_not_renewed() const;
 };
 
-/// With `remember`, the node keeps a copy of a running lease unless it has one.
-foreign_lease check_foreign_lease(const store&, const node_files&, std::int64_t now_ms, bool remember);
+/// With `remember`, the node keeps a copy of a running lease unless it has one. `refused`: the node's ensemble cannot have written
+/// the lease, whatever its timeline.
+foreign_lease check_foreign_lease(const store&, const node_files&, std::int64_t now_ms, bool remember,
+                                  bool refused = false);
 
 }  // namespace troupe::backup

@@ -91,6 +91,7 @@ std::string to_json(const manifest& m) {
   out["sha256"] = m.sha256;
   if (!m.key.empty()) out["key"] = m.key;
   if (!m.timeline.empty()) out["timeline"] = m.timeline;
+  if (m.history.id != 0) out["history"] = m.history.text();
   return out.dump(2) + "\n";
 }
 
@@ -98,7 +99,7 @@ manifest parse_manifest(std::string_view text) {
   try {
     const auto in = nlohmann::json::parse(text);
     if (in.at("format").get<int>() > manifest_format || in.value("level", 0) > known_level)
-      throw std::runtime_error("the file has a newer format; use the release of Troupe that wrote it, or a later one");
+      throw newer_format("the file has a newer format; use the release of Troupe that wrote it, or a later one");
     manifest m;
     m.name = in.at("name").get<std::string>();
     m.source = in.at("source").get<std::string>();
@@ -116,6 +117,11 @@ manifest parse_manifest(std::string_view text) {
     m.sha256 = in.at("sha256").get<std::string>();
     m.key = in.value("key", "");
     m.timeline = in.value("timeline", "");
+    if (in.contains("history")) {
+      const auto history = zab::parse_history_identity(in.at("history").get<std::string>());
+      if (!history) throw std::runtime_error("its 'history' is malformed");
+      m.history = *history;
+    }
     m.level = in.value("level", first_level);
     return m;
   } catch (const nlohmann::json::exception& e) {

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include <stdexcept>
+#include "cluster/members/history_identity.hpp"
 #include "schema/ids.hpp"
 #include "schema/levels.hpp"
 
@@ -29,6 +31,13 @@ struct manifest {
   level_t level = first_level;  ///< of the rows: releases that know less can't read them
   /// The mark of the restore or recovery that founded the ensemble (ensemble_mark.hpp); empty: there was none.
   std::string timeline{};
+  zab::history_identity history{};
+};
+
+/// A later release wrote the manifest. The backup may well be intact.
+class newer_format : public std::runtime_error {
+ public:
+  using runtime_error::runtime_error;
 };
 
 std::string to_json(const manifest&);

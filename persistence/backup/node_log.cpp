@@ -3,6 +3,11 @@
 #include <algorithm>
 #include <optional>
 
+#include <limits>
+#include "cluster/members/members_record.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/history_file.hpp"
+#include "persistence/directory/origin.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/records.capnp.h"
 
@@ -42,7 +47,8 @@ std::int64_t time_of(const log_record& r) {
 }
 
 node_log::node_log(const node_files& node)
-    : journal_(node.data / "log" / "journal"),
+    : data_(node.data),
+      journal_(node.data / "log" / "journal"),
       on_(node.on),
       log_({.directory = node.data / "log", .map_size_bytes = log_map_size, .journaled = true}, *node.on) {}
 
@@ -77,6 +83,37 @@ bool node_log::read(zxid_t after, zxid_t upto, const std::function<bool(const lo
   }
   throw storage_error(journal_.parent_path().string() +
                       ": changes faster than it can be read; try again, or on a follower");
+}
+
+zxid_t node_log::last() {
+  log_.refresh();
+  auto found = log_.state().last;
+  const bool complete = read(found, std::numeric_limits<zxid_t>::max(), [&](const log_record& record) {
+    found = record.zxid;
+    return true;
+  });
+  return complete ? found : log_.state().last;  // The node has trimmed or truncated the log meanwhile.
+}
+
+bool node_log::decides_alone() const {
+  // ZooKeeper's leader decides for a mirror.
+  if (on_->exists(data_ / persistence::origin_file) || on_->exists(data_ / "mirror")) return false;
+  const auto state = log_.state();
+  return std::ranges::all_of(state.members, [](const auto& kept) {
+    const auto listed = members::read_members(kept.record).value().members;
+    return listed.members.size() == 1 && listed.former.empty();
+  });
+}
+
+persistence::lineage node_log::lineage_at(zxid_t committed) const {
+  const auto state = log_.state();
+  auto history = persistence::history_of(data_, state.members, committed, *on_);
+  const bool founded = std::ranges::any_of(state.members, [&](const auto& kept) {
+    return members::read_members(kept.record).value().members.identity.id == history.id;
+  });
+  // The other nodes may have another DIR/history, or none, so that file cannot identify their ensemble.
+  if (!founded && on_->exists(data_ / persistence::origin_file)) history = history.child(0, committed);
+  return {std::move(history), persistence::read_mark(data_, *on_)};
 }
 
 std::optional<log_record> node_log::record_at(zxid_t zxid) {

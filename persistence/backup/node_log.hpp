@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 
+#include "persistence/directory/founding.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/log/lmdb_log.hpp"
 
@@ -39,8 +40,15 @@ class node_log {
   /// It begins before this zxid and ends behind it.
   bool spans(zxid_t zxid) const { return log_.state().base < zxid && zxid < log_.state().last; }
   epoch_t epoch() const { return log_.state().accepted_epoch; }
+  /// The last record, committed or not.
+  zxid_t last();
+  /// True if no other node has a say, so that every durable record is committed.
+  bool decides_alone() const;
+  /// The id is 0 in an ensemble whose founding record is not committed, as below feature level 5.
+  persistence::lineage lineage_at(zxid_t committed) const;
 
  private:
+  std::filesystem::path data_;
   std::filesystem::path journal_;
   persistence::medium* on_;
   persistence::lmdb_log log_;

@@ -12,7 +12,7 @@ bool base_is_due(const policy& p, const situation& s) {
   const bool many = p.every_transactions != 0 && s.behind_base >= p.every_transactions;
   // At once only the first time: new ones that fail as well must not drive out the old ones.
   const bool failed_its_trial = s.damaged && (s.failed_trials == 1 || old);
-  return (old && something_new) || many || failed_its_trial;
+  return (old && something_new) || many || failed_its_trial || s.base_outdated;
 }
 
 bool trial_is_due(const policy& p, const situation& s) {

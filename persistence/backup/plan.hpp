@@ -24,7 +24,7 @@ struct policy {
 struct situation {
   std::int64_t now_ms = 0;
   std::int64_t base_ms = 0;       ///< the newest base backup
-  bool base_wanted = false;       ///< the log does not lead on from what there is, or it has another key
+  bool base_wanted = false;       ///< the log does not lead on from what there is, or encryption begins
   std::uint64_t behind_base = 0;  ///< transactions since then
   std::int64_t log_ms = 0;        ///< the log was last looked at
   zxid_t kept = 0;                ///< the last transaction that is safe
@@ -35,6 +35,7 @@ struct situation {
   bool damaged = false;             ///< no base backup was taken since then
   std::int64_t prove_after_ms = 0;  ///< no restore test starts earlier
   bool test_requested = false;      ///< a restore test by hand has failed
+  bool base_outdated = false;       ///< the newest base backup lacks the current key or history id
 };
 
 enum class step : std::uint8_t { nothing, base, log, prove };

@@ -71,8 +71,9 @@ class restoration {
     persistence::hand_over<unpacked>(much && copy != nullptr, build, [&](const unpacked& next) { rows.add(next); });
     rows.finish();
   }
-  void read_log(container_reader& parts) {
+  void read_log(container_reader& parts, const manifest& base) {
     for (auto next = parts.next(); next; next = parts.next()) add_records(next->second);
+    require_log_of(base, parts.label());
   }
   bool done() const { return done_; }
 
@@ -126,10 +127,10 @@ void require_nothing_later(const contents& all, const manifest& m, const moment&
                       (better ? "; use the backup " + better->name : ""));
 }
 
-/// Of the same key: what has another one can be read only with that.
-const manifest* base_before(const contents& all, const manifest& m) {
+const manifest* base_before(const store& from, const contents& all, const manifest& m) {
   const auto leads_there = [&](const manifest& other) {
-    return other.checkpoint < m.checkpoint && m.checkpoint <= all.end_of(other) && other.key == m.key;
+    return other.checkpoint < m.checkpoint && m.checkpoint <= all.end_of(other) && from.can_read(other) &&
+           !diverge(lineage_of(other), lineage_of(m));
   };
   const auto found = std::find_if(all.bases.rbegin(), all.bases.rend(), leads_there);
   return found == all.bases.rend() ? nullptr : &*found;
@@ -166,9 +167,11 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
     if (to.done() || (when.zxid && piece.after >= *when.zxid)) break;
     const auto good = out->tree().zxid();
     try {
-      from.open(piece).read([&](container_reader& parts) { to.read_log(parts); }, no_progress);
+      from.open(piece).read([&](container_reader& parts) { to.read_log(parts, m); }, no_progress);
     } catch (const damaged_file& e) {
       throw damaged_file(e.what() + hint_of(m, good));
+    } catch (const unreadable_file& e) {
+      throw unreadable_file(e.what() + hint_of(m, good));
     } catch (const storage_error& e) {
       throw storage_error(e.what() + hint_of(m, good));
     }
@@ -194,9 +197,14 @@ void for_each_record(const store& from, const contents& all, zxid_t first,
         });
   };
   for (const auto& m : all.bases) {
+    const auto end = all.end_of(m);
+    const auto take_log = [&](container_reader& parts) {
+      take(parts);
+      if (last <= end) require_log_of(m, parts.label());
+    };
     if (m.last > last && wanted) from.open(m).read(take, no_progress);
     for (const auto& piece : pieces_after(std::max(m.last, last), all.log))
-      if (wanted) from.open(piece).read(take, no_progress);
+      if (wanted) from.open(piece).read(take_log, no_progress);
   }
 }
 
@@ -227,7 +235,7 @@ verdict verify(const store& from, const contents& all, const manifest& m, const 
     out.znodes = tree.node_count();
     out.sessions = tree.session_count();
   }
-  const auto* other = base_before(all, m);
+  const auto* other = base_before(from, all, m);
   if (other == nullptr) return out;
   std::unique_ptr<replay> restored;
   try {

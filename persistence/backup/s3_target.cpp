@@ -7,6 +7,7 @@
 #include <atomic>
 
 #include "base/clock.hpp"
+#include "persistence/backup/private_directory.hpp"
 #include "persistence/backup/s3_client.hpp"
 #include "persistence/backup/s3_reply.hpp"
 #include "persistence/backup/target.hpp"
@@ -23,7 +24,7 @@ class s3_target : public target {
  public:
   explicit s3_target(const target_options& options) : client_(options), scratch_(scratch_directory(options)) {}
 
-  const fs::path& scratch() const override { return scratch_; }
+  const fs::path& scratch() const override { return scratch_.path(); }
 
   void put(const fs::path& made, const std::string& name) override {
     const auto file = persistence::open_file(made, O_RDONLY);
@@ -39,7 +40,7 @@ class s3_target : public target {
 
   fetched get(const std::string& name) const override {
     static std::atomic<unsigned> number{0};
-    fetched out(scratch_ / ("new-" + std::to_string(::getpid()) + "-object" + std::to_string(++number)), true);
+    fetched out(scratch() / ("new-" + std::to_string(::getpid()) + "-object" + std::to_string(++number)), true);
     send({.method = "GET", .key = key_of(name), .download_to = out.file()});
     return out;
   }
@@ -146,7 +147,7 @@ class s3_target : public target {
   }
 
   mutable s3_client client_;
-  fs::path scratch_;
+  private_directory scratch_;
 };
 
 }  // namespace

@@ -9,6 +9,8 @@
 #include <cstring>
 #include <stdexcept>
 
+#include <sstream>
+#include "base/crc32c.hpp"
 #include "base/hex.hpp"
 
 namespace troupe::backup {
@@ -50,25 +52,44 @@ std::array<unsigned char, nonce_bytes> nonce_of(std::uint64_t number, bool last)
   return out;
 }
 
+constexpr std::size_t random_salt_bytes = 24, key_id_bytes = 4;
+
+std::string id_of_key(std::string_view key) { return derive(key, "", "troupe backup id").substr(0, key_id_bytes); }
+
+std::string with_checksum(std::string bytes) {
+  const std::uint32_t sum = persistence::crc32c(bytes);
+  bytes.append(reinterpret_cast<const char*>(&sum), sizeof sum);
+  return bytes;
+}
+
+/// Nothing if an earlier release wrote the salt, or if the salt is corrupted.
+std::optional<std::string> key_named_by(const std::string& salt) {
+  if (with_checksum(salt.substr(0, random_salt_bytes + key_id_bytes)) != salt) return std::nullopt;
+  return bytes_to_hex(salt.substr(random_salt_bytes, key_id_bytes));
+}
+
 }  // namespace
 
 secret::secret(std::string_view content) {
   if (content.size() == key_bytes) {
-    bytes_ = content;
+    keys_.emplace_back(content);
     return;
   }
   if (content.starts_with("\xef\xbb\xbf")) content.remove_prefix(3);  // some editors mark UTF-8
-  while (!content.empty() && std::string_view(" \t\r\n").find(content.back()) != std::string_view::npos)
-    content.remove_suffix(1);
-  bytes_ = hex_to_bytes(content).value_or("");
-  if (bytes_.size() != key_bytes)
+  std::istringstream lines{std::string(content)};
+  for (std::string digits; lines >> digits;) keys_.push_back(hex_to_bytes(digits).value_or(""));
+  if (keys_.empty() || std::ranges::any_of(keys_, [](const auto& key) { return key.size() != key_bytes; }))
     throw std::runtime_error(
         "is not a key file; it must hold 64 hexadecimal digits, such as the output of `openssl rand -hex 32`");
+  if (keys_.size() > max_keys)
+    throw std::runtime_error("has more than " + std::to_string(max_keys) + " keys; remove those that no backup uses");
 }
 
-std::string secret::id() const {
-  const auto digest = derive(bytes_, "", "troupe backup id");
-  return bytes_to_hex(digest.substr(0, 4));
+key_ids secret::ids() const {
+  key_ids all;
+  all.reserve(keys_.size());
+  for (const auto& key : keys_) all.push_back(bytes_to_hex(id_of_key(key)));
+  return all;
 }
 
 // ---- writing
@@ -94,9 +115,10 @@ struct sealer::state {
 
 sealer::sealer(const secret& with, std::function<void(std::string_view)> out) : state_(std::make_unique<state>()) {
   state_->out = std::move(out);
-  std::string salt(salt_bytes, '\0');
-  require(RAND_bytes(raw(salt), salt_bytes) == 1);
-  const auto key = derive(with.bytes(), salt, "troupe backup file");
+  std::string salt(random_salt_bytes, '\0');
+  require(RAND_bytes(raw(salt), random_salt_bytes) == 1);
+  salt = with_checksum(salt + id_of_key(with.keys().front()));
+  const auto key = derive(with.keys().front(), salt, "troupe backup file");
   require(state_->cipher &&
           EVP_EncryptInit_ex(state_->cipher.get(), EVP_aes_256_gcm(), nullptr, raw(key), nullptr) == 1);
   state_->out(sealed_magic);
@@ -138,12 +160,17 @@ struct opener::state {
     if (!is_sealed) return;
     if (!waiting.starts_with(sealed_magic))
       throw std::runtime_error("the file was encrypted by a newer release of Troupe; use that release, or a later one");
-    if (!with) throw std::runtime_error("the file is encrypted; name its key: --key-file=FILE");
+    if (!with) throw missing_key("the file is encrypted; name its key: --key-file=FILE");
     fill(sealed_magic.size() + salt_bytes);
     if (waiting.size() < sealed_magic.size() + salt_bytes) throw std::runtime_error("the file is truncated");
-    const auto key =
-        derive(with->bytes(), std::string_view(waiting).substr(sealed_magic.size(), salt_bytes), "troupe backup file");
+    salt = waiting.substr(sealed_magic.size(), salt_bytes);
     waiting.erase(0, sealed_magic.size() + salt_bytes);
+    if (const auto named = key_named_by(salt); named && !has_key(with->ids(), *named))
+      throw missing_key("the file is encrypted with the key " + *named + "; add that key to the key file");
+    use_next_key();
+  }
+  void use_next_key() {
+    const auto key = derive(with->keys().at(keys_tried++), salt, "troupe backup file");
     cipher.reset(EVP_CIPHER_CTX_new());
     require(cipher && EVP_DecryptInit_ex(cipher.get(), EVP_aes_256_gcm(), nullptr, raw(key), nullptr) == 1);
   }
@@ -153,8 +180,19 @@ struct opener::state {
     done = waiting.size() <= piece_bytes + tag_bytes;
     const auto sealed = done ? waiting.size() : piece_bytes + tag_bytes;
     if (sealed < tag_bytes) throw std::runtime_error("the file is truncated");
-    const auto nonce = nonce_of(number++, done);
-    const auto size = sealed - tag_bytes;
+    while (!decrypt(sealed - tag_bytes)) {
+      if (number != 0 || keys_tried == with->keys().size())
+        throw std::runtime_error(number == 0 && !key_named_by(salt)
+                                     ? "the file was encrypted with another key, or is corrupted"
+                                     : "the file is truncated or corrupted");
+      use_next_key();
+    }
+    ++number;
+    waiting.erase(0, sealed);
+    return plain;
+  }
+  bool decrypt(std::size_t size) {
+    const auto nonce = nonce_of(number, done);
     plain.resize(size);
     int written = 0;
     int rest = 0;
@@ -162,17 +200,14 @@ struct opener::state {
             EVP_DecryptUpdate(cipher.get(), raw(plain), &written, raw(std::string_view(waiting)),
                               static_cast<int>(size)) == 1 &&
             EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_SET_TAG, tag_bytes, raw(waiting) + size) == 1);
-    if (EVP_DecryptFinal_ex(cipher.get(), raw(plain) + written, &rest) != 1)
-      throw std::runtime_error(number == 1 ? "the file was encrypted with another key, or is corrupted"
-                                           : "the file is truncated or corrupted");
-    waiting.erase(0, sealed);
-    return plain;
+    return EVP_DecryptFinal_ex(cipher.get(), raw(plain) + written, &rest) == 1;
   }
 
   std::optional<secret> with;
   std::function<std::string_view()> more;
   context cipher{nullptr, &EVP_CIPHER_CTX_free};
-  std::string waiting, plain;
+  std::string salt, waiting, plain;
+  std::size_t keys_tried = 0;
   std::uint64_t number = 0;
   bool begun = false, ended = false, done = false;
 };

@@ -1,29 +1,42 @@
 #pragma once
 /// Encryption of a backup's files: AES-256-GCM, which also tells who wrote them. Pure.
 ///
-/// "TROUPE-SEALED 1\n", 32 random bytes; then pieces of 64 KiB, the last one shorter, each followed by its tag of 16 bytes.
-/// A file's own key is HKDF-SHA256 of the secret with those bytes as salt. A piece's nonce is its number (u64,
+/// "TROUPE-SEALED 1\n", a salt of 32 bytes; then pieces of 64 KiB, the last one shorter, each followed by its tag of 16 bytes.
+/// A file's own key is HKDF-SHA256 of the secret with that salt. A piece's nonce is its number (u64,
 /// little-endian) and a u32 that is 1 for the last one: pieces that are moved, repeated or cut off are refused.
+///
+/// The salt names the key: 24 random bytes, the 4 bytes of the key's id, and the CRC32C of both. Earlier releases write 32 random bytes,
+/// and read both forms.
 
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
+#include <vector>
+#include "cluster/backup/key_ids.hpp"
 
 namespace troupe::backup {
 
-/// What a key file holds: 32 random bytes, or 64 hexadecimal digits of them.
+/// The file is encrypted with a key that the reader lacks, which does not mean that the file is corrupted.
+class missing_key : public std::runtime_error {
+ public:
+  using runtime_error::runtime_error;
+};
+
+/// What a key file holds: 32 random bytes, or one key of 64 hexadecimal digits on each line. The first key encrypts.
 class secret {
  public:
   /// Throws std::runtime_error with what is wrong; the text never has the secret.
   explicit secret(std::string_view content_of_file);
-  /// Tells two secrets apart, and says nothing of them.
-  std::string id() const;
-  const std::string& bytes() const { return bytes_; }
+  /// Of the key that encrypts.
+  std::string id() const { return ids().front(); }
+  key_ids ids() const;
+  const std::vector<std::string>& keys() const { return keys_; }
 
  private:
-  std::string bytes_;
+  std::vector<std::string> keys_;
 };
 
 class sealer {

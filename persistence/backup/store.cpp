@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
-#include <chrono>
 #include <set>
 #include <stdexcept>
 
@@ -27,12 +26,22 @@ constexpr std::size_t read_gently = std::size_t{64} << 10;
 constexpr std::size_t longest_text = 64 << 10;
 constexpr auto proof_name = "proof.json";
 
+/// A failure of `access` says nothing about the content of the file.
+template <class Access>
+auto or_unreadable(const Access& access) {
+  try {
+    return access();
+  } catch (const storage_error& e) {
+    throw unreadable_file(e.what());
+  }
+}
+
 /// A file in pieces, from its beginning.
 class pieces {
  public:
   pieces(fs::path name, const progress& told, const std::function<void()>& between_steps)
       : name_(std::move(name)),
-        fd_(persistence::open_file(name_, O_RDONLY)),
+        fd_(or_unreadable([this] { return persistence::open_file(name_, O_RDONLY); })),
         told_(told),
         between_steps_(between_steps) {
     ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_SEQUENTIAL);
@@ -41,7 +50,8 @@ class pieces {
     size_ = static_cast<std::uint64_t>(st.st_size);
   }
   std::string_view next() {
-    piece_ = persistence::read_at(fd_, name_, between_steps_ ? read_gently : read_at_once, at_);
+    piece_ = or_unreadable(
+        [this] { return persistence::read_at(fd_, name_, between_steps_ ? read_gently : read_at_once, at_); });
     at_ += piece_.size();
     told_(at_, size_);
     if (between_steps_) between_steps_();
@@ -84,26 +94,25 @@ std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std:
   return names;
 }
 
-/// True if a manifest is listed but not `known`, unless it is certainly corrupted.
-bool has_unfetched_manifest(const store& in, const std::vector<std::string>& names,
-                            const std::map<std::string, manifest>& known) {
-  return std::any_of(names.begin(), names.end(), [&](const std::string& name) {
-    if (!is_backup_name(name, ".json") || known.contains(name)) return false;
-    try {
-      return described_by(parse_manifest(in.get_text(name))) == name;
-    } catch (const storage_error&) {
-      return true;
-    } catch (const std::runtime_error&) {
-      return false;
-    }
-  });
-}
-
 }  // namespace
 
 zxid_t contents::end_of(const manifest& m) const {
   const auto behind = pieces_after(m.last, log);
   return behind.empty() ? m.last : behind.back().last;
+}
+
+zxid_t contents::last_listed() const {
+  zxid_t last = 0;
+  for (const auto& base : bases) last = std::max(last, base.last);
+  for (const auto& piece : log) last = std::max(last, piece.last);
+  return last;
+}
+
+void contents::require_newest() const {
+  if (unreadable.empty()) return;
+  const auto& [name, problem] = *unreadable.rbegin();
+  if (bases.empty() || name > described_by(bases.back()))
+    throw unreadable_file("the newest manifest cannot be read: " + problem);
 }
 
 // ---- reading
@@ -135,6 +144,8 @@ void saved_file::read(const std::function<void(container_reader&)>& f, const pro
     f(parts);
   } catch (const storage_error&) {
     throw;
+  } catch (const missing_key& e) {
+    throw unreadable_file(std::string(key_problem_prefix) + place_ + ": " + e.what());
   } catch (const std::runtime_error& e) {
     throw damaged_file(place_ + ": " + e.what());
   }
@@ -174,8 +185,8 @@ class store::making {
     parts_.flush();
     store_.give_way_();
   }
-  void finish() {
-    parts_.finish();
+  void finish(std::string_view label = {}) {
+    parts_.finish(label);
     if (sealed_) sealed_->finish();
     bytes_ = file_->size();
     file_->finish();
@@ -217,6 +228,12 @@ void store::step_done() const {
 }
 
 contents store::list() {
+  auto all = list_readable();
+  all.require_newest();
+  return all;
+}
+
+contents store::list_readable() {
   contents out;
   const auto names = target_->list();
   const std::set<std::string> there(names.begin(), names.end());
@@ -237,6 +254,10 @@ contents store::list() {
       out.bases.push_back(at->second);
     } catch (const storage_error& e) {
       out.problems.emplace_back(e.what());
+      out.unreadable[name] = out.problems.back();
+    } catch (const newer_format& e) {
+      out.problems.push_back(target_->place(name) + ": " + e.what());
+      out.unreadable[name] = out.problems.back();
     } catch (const std::runtime_error& e) {
       out.problems.push_back(target_->place(name) + ": " + e.what());
     }
@@ -245,23 +266,33 @@ contents store::list() {
 }
 
 manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told,
-                     const std::function<void(zxid_t)>& ends_at, bool replace) {
-  remove_unfinished();
+                     const std::function<void(zxid_t)>& ends_at, bool replace,
+                     const std::function<void(const contents&)>& before_put) {
+  target_->remove_unfinished();
   making file(*this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
   auto m = read_node(node, committed, now_ms, file.parts(), {told, ends_at});
   file.finish();
   m.bytes = file.bytes();
   m.sha256 = file.sum();
   m.key = key_id();
-  for (const auto& other : list().bases)
-    if (other.name == m.name && other.key == m.key && !replace) return other;  // nothing was written since
-  file.put(file_of(m));
+  const auto all = list();
+  before_put(all);
+  const auto same = std::ranges::find(all.bases, m.name, &manifest::name);
+  if (same == all.bases.end() || same->key != m.key || replace) {
+    file.put(file_of(m));
+  } else {
+    // Nothing was written since that backup, which lacks at most the identity.
+    if (same->history.id == m.history.id || m.history.id == 0) return *same;
+    const auto history = m.history;
+    m = *same;
+    m.history = history;
+  }
   put_text(described_by(m), to_json(m));
   known_.erase(described_by(m));
   return m;
 }
 
-log_piece store::add_log(zxid_t after, const log_records& records) {
+log_piece store::add_log(zxid_t after, const log_records& records, const lineage& of) {
   making file(*this, persistence::new_file::small_flushes);
   std::string part;
   for (const auto& r : records) {
@@ -271,7 +302,7 @@ log_piece store::add_log(zxid_t after, const log_records& records) {
     part.clear();
   }
   if (!part.empty()) file.parts().add(part::records, part);
-  file.finish();
+  file.finish(to_label(of));
   const log_piece out{after, records.back().zxid};
   file.put(out.name());
   return out;
@@ -279,13 +310,17 @@ log_piece store::add_log(zxid_t after, const log_records& records) {
 
 log_piece store::merge(const std::vector<log_piece>& all) {
   making file(*this, persistence::new_file::small_flushes);
+  lineage merged;
   for (const auto& piece : all)
     open(piece).read(
         [&](container_reader& parts) {
           for (auto next = parts.next(); next; next = parts.next()) file.add_in_a_step(next->first, next->second);
+          const auto own = parse_label(parts.label());
+          if (diverge(merged, own)) throw std::runtime_error("the file is of another ensemble than the log before it");
+          if (own.history.id != 0) merged = own;
         },
         no_progress);
-  file.finish();
+  file.finish(to_label(merged));
   const log_piece out{all.front().after, all.back().last};
   file.put(out.name());
   for (const auto& piece : all) remove(piece);
@@ -293,11 +328,16 @@ log_piece store::merge(const std::vector<log_piece>& all) {
 }
 
 saved_file store::open(const manifest& m) const {
-  return {target_->get(file_of(m)), target_->place(file_of(m)), secret_, between_steps_};
+  if (secret_ && !m.key.empty() && !can_read(m))
+    throw unreadable_file(std::string(key_problem_prefix) + "the backup " + m.name + " is encrypted with the key " +
+                          m.key + "; add that key to the key file");
+  return fetch(file_of(m));
 }
 
-saved_file store::open(const log_piece& piece) const {
-  return {target_->get(piece.name()), target_->place(piece.name()), secret_, between_steps_};
+saved_file store::open(const log_piece& piece) const { return fetch(piece.name()); }
+
+saved_file store::fetch(const std::string& name) const {
+  return {or_unreadable([&] { return target_->get(name); }), target_->place(name), secret_, between_steps_};
 }
 
 // ---- small files
@@ -336,20 +376,6 @@ void store::keep_proof(const proof& p) { put_text(proof_name, to_json(p)); }
 
 // ---- removing
 
-/// What was interrupted has left in scratch. It may also be something that is being made.
-void store::remove_unfinished() const {
-  const auto long_ago = fs::file_time_type::clock::now() - std::chrono::hours(24);
-  std::vector<fs::path> old;
-  std::error_code ec;
-  for (fs::directory_iterator at(target_->scratch(), ec), end; !ec && at != end; at.increment(ec)) {
-    std::error_code gone;
-    const auto changed = at->last_write_time(gone);
-    if (!gone && changed < long_ago && at->path().filename().string().starts_with("new-")) old.push_back(at->path());
-  }
-  for (const auto& file : old) fs::remove(file, ec);
-  target_->remove_unfinished();
-}
-
 std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,
                                    std::int64_t period_ms) {
   const auto all = list();
@@ -364,7 +390,7 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
       needed = std::min(needed, m.last);
   // A manifest that could not be fetched may belong to an intact backup, which still needs its log. Without a certain answer,
   // the log waits for the next pruning.
-  if (!all.problems.empty() && has_unfetched_manifest(*this, target_->list(), known_)) needed = 0;
+  if (!all.unreadable.empty()) needed = 0;
   for (const auto& m : old) {
     target_->remove(described_by(m));  // first: without it there is no backup
     target_->remove(file_of(m));
@@ -375,7 +401,7 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
   // One that stands behind the newest may be on its way.
   for (const auto& name : all.unfinished)
     if (!all.bases.empty() && name < all.bases.back().name) target_->remove(name);
-  remove_unfinished();
+  target_->remove_unfinished();
   return old;
 }
 

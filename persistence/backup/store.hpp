@@ -10,6 +10,7 @@
 
 #include "base/progress.hpp"
 #include "persistence/backup/container.hpp"
+#include "persistence/backup/lineage.hpp"
 #include "persistence/backup/manifest.hpp"
 #include "persistence/backup/node_log.hpp"
 #include "persistence/backup/sealing.hpp"
@@ -26,6 +27,12 @@ class damaged_file : public persistence::storage_error {
   using storage_error::storage_error;
 };
 
+/// A file cannot be fetched or decrypted now. It may well be intact, so it counts neither as absent nor as corrupted.
+class unreadable_file : public persistence::storage_error {
+ public:
+  using storage_error::storage_error;
+};
+
 /// For a store beside a node that serves. The first two may add to the log, and may throw, which ends the work.
 struct interludes {
   std::function<void()> between_steps;  ///< of reading, which are shorter than a write takes; empty: all at full speed
@@ -38,8 +45,14 @@ struct contents {
   std::vector<log_piece> log;           ///< in no order
   std::vector<std::string> unfinished;  ///< files of backups that never came to be listed
   std::vector<std::string> problems;    ///< what could not be read, one line each
+  /// The problems of those manifests that may be intact, by file name.
+  std::map<std::string, std::string> unreadable;
   /// The last transaction that can be restored from a base backup.
   zxid_t end_of(const manifest&) const;
+  /// The last transaction in any base backup or log file, even after a gap.
+  zxid_t last_listed() const;
+  /// Throws unreadable_file if the newest base backup may be missing from `bases`.
+  void require_newest() const;
 };
 
 /// A file of the store, here to be read.
@@ -66,17 +79,21 @@ class store {
   /// For those who work with what they have read.
   void step_done() const;
 
+  /// Throws unreadable_file if the newest manifest cannot be read, because that manifest names the repository's owner.
   contents list();
+  /// For callers that deal with contents::unreadable themselves.
+  contents list_readable();
   /// The next listing reads every manifest again.
   void forget_manifests() { known_.clear(); }
   /// Takes a base backup of a node's data; it is listed on return, or nothing is there. `committed`: what is behind it is
   /// left out, since it may come to nothing. `ends_at` is told early what its last transaction will be. `replace`: an existing
-  /// backup of the same name is corrupted.
+  /// backup of the same name is corrupted. `before_put` sees the latest listing, and may throw.
   manifest take(
       const node_files&, zxid_t committed, std::int64_t now_ms, const progress& = no_progress,
-      const std::function<void(zxid_t)>& ends_at = [](zxid_t) {}, bool replace = false);
+      const std::function<void(zxid_t)>& ends_at = [](zxid_t) {}, bool replace = false,
+      const std::function<void(const contents&)>& before_put = [](const contents&) {});
   /// Records that follow on `after`.
-  log_piece add_log(zxid_t after, const log_records&);
+  log_piece add_log(zxid_t after, const log_records&, const lineage&);
   /// One file in the place of several, which follow on each other.
   log_piece merge(const std::vector<log_piece>&);
   saved_file open(const manifest&) const;
@@ -96,10 +113,11 @@ class store {
                               std::int64_t period_ms = 0);
   /// Of the key that new files are encrypted with; empty: none.
   std::string key_id() const { return secret_ ? secret_->id() : ""; }
+  bool can_read(const manifest& base) const { return secret_ ? has_key(secret_->ids(), base.key) : base.key.empty(); }
 
  private:
   class making;
-  void remove_unfinished() const;
+  saved_file fetch(const std::string& name) const;
 
   std::unique_ptr<target> target_;
   std::optional<secret> secret_;

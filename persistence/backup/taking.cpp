@@ -76,6 +76,7 @@ std::vector<std::string> read_log(const node_files& node, zxid_t checkpoint, zxi
                         ": the transaction log after the checkpoint was trimmed while it was read; try again");
   if (newest) m.last_ms = time_of(*newest);
   m.epoch = log.epoch();
+  m.history = log.lineage_at(m.last).history;
   return parts;
 }
 
@@ -119,20 +120,8 @@ std::string ensemble_in(const std::string& owner) {
 
 }  // namespace
 
-bool needs_new_timeline(const node_files& node, const std::vector<manifest>& bases) {
-  const auto timeline = persistence::read_mark(node.data, *node.on);
-  if (timeline.empty() || bases.empty()) return false;
-  return std::none_of(bases.begin(), bases.end(), [&](const manifest& m) { return m.timeline == timeline; });
-}
-
-void require_same_ensemble(const node_files& node, const manifest& m) {
-  // Release 0.2 records no timeline.
-  if (!m.timeline.empty() && m.timeline != persistence::read_mark(node.data, *node.on))
-    throw storage_error("the repository is used by another ensemble, which was restored or recovered (timeline " +
-                        m.timeline + "); give each ensemble its own repository");
-  if (m.ensemble.empty() || m.ensemble == ensemble_in(persistence::describe_owner(node.data, *node.on))) return;
-  throw storage_error("the repository has backups of another ensemble, '" + m.ensemble +
-                      "'; give each ensemble its own repository");
+std::string ensemble_name_of(const node_files& node) {
+  return ensemble_in(persistence::describe_owner(node.data, *node.on));
 }
 
 manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms, container_writer& to,

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
-#include <vector>
+#include <string>
 
 #include "persistence/backup/container.hpp"
 #include "persistence/backup/manifest.hpp"
@@ -12,11 +12,8 @@
 
 namespace troupe::backup {
 
-/// True if the node's ensemble was restored or recovered, and none of these backups is its own. Its name may differ from theirs.
-bool needs_new_timeline(const node_files&, const std::vector<manifest>& bases);
-
-/// Throws persistence::storage_error if the backup is of an ensemble of another name or timeline than the node's.
-void require_same_ensemble(const node_files&, const manifest&);
+/// The name of the node's ensemble; empty if no node has started on the directory.
+std::string ensemble_name_of(const node_files&);
 
 /// What is told on the way, on the caller's thread.
 struct taking_news {

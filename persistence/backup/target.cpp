@@ -12,6 +12,7 @@
 
 #include "persistence/backup/lease.hpp"
 #include "persistence/backup/manifest.hpp"
+#include "persistence/backup/private_directory.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/new_file.hpp"
 
@@ -47,7 +48,7 @@ class directory_target : public target {
       throw storage_error(directory_.string() + ": is not a directory; create or mount the backup repository");
   }
 
-  const fs::path& scratch() const override { return scratch_; }
+  const fs::path& scratch() const override { return scratch_.path(); }
 
   void put(const fs::path& made, const std::string& name) override {
     const auto to = directory_ / name;
@@ -98,7 +99,8 @@ class directory_target : public target {
     [[maybe_unused]] const int ignored = ::lchown(file.c_str(), st.st_uid, st.st_gid);
   }
 
-  fs::path directory_, scratch_;
+  fs::path directory_;
+  private_directory scratch_;
 };
 
 }  // namespace

@@ -28,7 +28,7 @@ class fetched {
 class target {
  public:
   virtual ~target() = default;
-  /// Where files are made before they are put.
+  /// Where files are made before they are put. No other program uses this directory.
   virtual const std::filesystem::path& scratch() const = 0;
   /// `made` is in scratch(), whole and on the disk. Afterwards it is there under its name, and no more in scratch().
   virtual void put(const std::filesystem::path& made, const std::string& name) = 0;
@@ -60,7 +60,8 @@ struct target_options {
   std::filesystem::path directory;  ///< empty: S3, or the commands
   s3_options s3;
   target_commands commands;
-  std::filesystem::path scratch;  ///< empty: the directory itself; or what the system has for temporary files
+  /// The parent of target::scratch(). Empty: `directory`, or else the system's directory for temporary files.
+  std::filesystem::path scratch;
   std::int64_t patience_ms = std::int64_t{60} * 60 * 1000;  ///< a command that takes longer is ended
   bool read_only = false;  ///< the caller only reads, so an empty repository is not initialized
   /// Asked while a command runs: true ends it.

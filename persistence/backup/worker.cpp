@@ -38,7 +38,7 @@ void worker::step(zxid_t committed, bool observe_only) {
   }
   warn_of_age();
   auto state = keeper_->state();
-  if (state_.problem.empty() || state.unavailable || state.failed_verifications != 0) {
+  if (state_.problem.empty() || state.unavailable || state.failed_verifications != 0 || keeper_->now().test_requested) {
     state_.consecutive_failures = 0;
     return;
   }

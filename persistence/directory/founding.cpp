@@ -11,6 +11,7 @@
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/history_file.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/log/journaled_log.hpp"
@@ -25,14 +26,14 @@ namespace {
 
 constexpr auto unfinished = "unfinished";
 /// In this order: a directory with an identity is whole.
-constexpr std::array parts{"log", "state", mark_file, origin_file, "identity"};
+constexpr std::array parts{"log", "state", mark_file, history_file, origin_file, "identity"};
 
 void require_empty(const fs::path& directory) {
   std::error_code ec;
   for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec)) {
     const auto name = at->path().filename().string();
     if (name == unfinished || name == "lock" || name == "lost+found" || name == "new") continue;
-    if (name.starts_with(set_aside_prefix)) continue;
+    if (name.starts_with(set_aside_prefix) || name.starts_with(temporary_prefix)) continue;
     if (std::find(parts.begin(), parts.end(), name) != parts.end() && fs::exists(directory / unfinished)) continue;
     throw storage_error(directory.string() + ": is not empty, it has '" + name +
                         "'; use an empty data directory, or move its contents away, as `restore --replace` does");
@@ -131,17 +132,15 @@ bool belongs_to_nobody(const fs::path& directory) {
   return false;
 }
 
-void found_directory(const fs::path& directory, epoch_t epoch, const std::function<void(state_store&)>& fill,
-                     const std::string& mark, bool among_others) {
-  const auto fill_and_mark = [&](state_store& state) {
+void found_directory(const fs::path& directory, epoch_t epoch, const std::function<void(state_store&)>& fill) {
+  found_marked_directory(directory, epoch, [&](state_store& state) {
     fill(state);
-    return mark;
-  };
-  found_marked_directory(directory, epoch, fill_and_mark, among_others);
+    return lineage{.history = {system_medium().fresh_id()}};
+  });
 }
 
-void found_marked_directory(const fs::path& directory, epoch_t epoch,
-                            const std::function<std::string(state_store&)>& fill, bool among_others) {
+void found_marked_directory(const fs::path& directory, epoch_t epoch, const std::function<lineage(state_store&)>& fill,
+                            bool among_others) {
   const bool existed = check_directory(directory);
   if (existed) require_empty(directory);
   make_directory(directory);
@@ -152,13 +151,14 @@ void found_marked_directory(const fs::path& directory, epoch_t epoch,
     const auto made = directory / unfinished;
     make_directory(made);
     zxid_t checkpoint = 0;
-    std::string mark;
+    lineage founded;
     const auto level = write_stores(made, epoch, [&](state_store& state) {
-      mark = fill(state);
+      founded = fill(state);
       checkpoint = state.zxid();
     });
     if (among_others) establish_origin(made, false, checkpoint);
-    write_mark(made, mark);
+    write_mark(made, founded.mark);
+    write_history_file(made, founded.history);
     {
       slot_file identity(made / "identity");
       identity.write(nobody(level), true);  // twice: both slots

@@ -10,20 +10,26 @@
 #include <filesystem>
 #include <functional>
 
+#include "cluster/members/history_identity.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe::persistence {
 
-/// `mark`: of a restored ensemble (ensemble_mark.hpp). DIRECTORY is created, or is empty. `fill` writes the checkpoint. `epoch`: the last one whose leader may have written
+/// The data gets a random identity without ancestors. DIRECTORY is created, or is empty. `fill` writes the checkpoint. `epoch`: the last one whose leader may have written
 /// something, at least 1. Reads what was written, and verifies it. Throws storage_error, and leaves the directory as it was.
-/// `among_others`: other directories get the same state, so no configuration file may let this one decide alone (origin.hpp).
 void found_directory(const std::filesystem::path& directory, epoch_t epoch,
-                     const std::function<void(state_store&)>& fill, const std::string& mark = {},
-                     bool among_others = false);
+                     const std::function<void(state_store&)>& fill);
 
-/// The same for a mark that depends on the data: `fill` returns it.
+/// The history that data belongs to, and the restore or recovery that began it.
+struct lineage {
+  zab::history_identity history{};  ///< history_file.hpp
+  std::string mark{};               ///< ensemble_mark.hpp; empty: there was none
+};
+
+/// The same for restored or recovered data, whose lineage `fill` returns.
+/// `among_others`: other directories get the same state, so no configuration file may let this one decide alone (origin.hpp).
 void found_marked_directory(const std::filesystem::path& directory, epoch_t epoch,
-                            const std::function<std::string(state_store&)>& fill, bool among_others = false);
+                            const std::function<lineage(state_store&)>& fill, bool among_others = false);
 
 /// Throws storage_error unless the directory is empty, or can be made: asked of all before the first is founded.
 void require_foundable(const std::filesystem::path& directory);

@@ -32,6 +32,7 @@ std::vector<std::string> names_to_set_aside(const fs::path& directory) {
   std::vector<std::string> names;
   for (const auto& entry : fs::directory_iterator(directory)) {
     auto name = entry.path().filename().string();
+    if (name.starts_with(temporary_prefix)) continue;
     if (name != "lock" && name != "lost+found" && !name.starts_with(set_aside_prefix)) names.push_back(std::move(name));
   }
   std::stable_partition(names.begin(), names.end(), [](const std::string& name) { return name != "identity"; });

@@ -11,6 +11,8 @@
 namespace troupe::persistence {
 
 inline constexpr std::string_view set_aside_prefix = "before-";
+/// A restore may keep its temporary files in the directory that it fills. They are not part of the data.
+inline constexpr std::string_view temporary_prefix = ".troupe-tmp-";
 
 /// Throws storage_error if a node runs there, or if the directory holds something other than the data of a node.
 void require_replaceable(const std::filesystem::path& directory);

@@ -6,10 +6,11 @@
 #include <optional>
 #include <tuple>
 
-#include "cluster/members/members_record.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
+#include "persistence/directory/history_file.hpp"
+#include "persistence/directory/origin.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/log/journal.hpp"
@@ -86,8 +87,10 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
       about.last = state.last;
       about.current_epoch = state.current_epoch;
       about.accepted_epoch = state.accepted_epoch;
-      if (!state.members.empty() && state.members.front().committed)
-        about.ensemble_id = members::read_members(state.members.front().record).value().members.identity.id;
+      about.history = history_of(directory, state.members, about.checkpoint);
+      // Until the founding record, each node of an imported ensemble has another id.
+      if (!std::filesystem::exists(directory / origin_file) || about.history != read_history_file(directory))
+        about.ensemble_id = about.history.id;
     });
     if (!from.log) continue;
     attempt([&] {
@@ -99,6 +102,10 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
         from.journal.push_back(std::move(r));
       }
       newest.require_intact_end();
+    });
+    attempt([&] {
+      if (const auto last = from.find(about.last))
+        about.last_ms = wire::flat_message(*last).get<wire::Transaction>().getTimeMs();
     });
     attempt([&] { from.log->check_high_water(about.last, (directory / "log").string()); });
     attempt([&] {

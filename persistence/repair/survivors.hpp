@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/progress.hpp"
+#include "cluster/members/history_identity.hpp"
 #include "cluster/tree/database.hpp"
 #include "persistence/store/state_store.hpp"
 #include "schema/ids.hpp"
@@ -22,7 +23,9 @@ struct survivor {
   zxid_t checkpoint = 0;
   zxid_t first = 0, last = 0;  ///< of the log: it begins behind `first`
   epoch_t current_epoch = 0, accepted_epoch = 0;
-  std::uint64_t ensemble_id = 0;  ///< 0: its log has no committed founding record
+  std::int64_t last_ms = 0;  ///< the time of `last`; 0: unknown
+  zab::history_identity history;
+  std::uint64_t ensemble_id = 0;  ///< 0: the nodes of its ensemble have not agreed on an id
 };
 
 class survivors {

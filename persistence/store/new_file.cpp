@@ -2,15 +2,26 @@
 
 #include <fcntl.h>
 
+#include <unistd.h>
 #include <cerrno>
 #include <cstdio>
 
 namespace troupe::persistence {
 
+namespace {
+
+/// A crash may have left a file of this name. It is never opened, because it may also be a link to another file.
+unique_fd create_exclusively(const std::filesystem::path& name) {
+  ::unlink(name.c_str());
+  return open_file(name, O_RDWR | O_CREAT | O_EXCL);
+}
+
+}  // namespace
+
 new_file::new_file(std::filesystem::path name, std::size_t flushed_at_once)
     : name_(std::move(name)),
       temporary_(name_.string() + ".unfinished"),
-      fd_(open_file(temporary_, O_RDWR | O_CREAT | O_TRUNC)),
+      fd_(create_exclusively(temporary_)),
       flushed_at_once_(flushed_at_once) {}
 
 new_file::~new_file() {

@@ -33,7 +33,7 @@ ALLOWED = {
     "persistence/repair": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
                           "persistence/checkpoint persistence/directory",
     "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "
-                          "persistence/directory cluster/backup",
+                          "persistence/directory persistence/repair cluster/backup cluster/members",
     "persistence/zookeeper": "cluster/tree persistence/store",
     "persistence/mirror": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/directory persistence/zookeeper",
 

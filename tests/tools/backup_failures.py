@@ -1,6 +1,7 @@
 """Scheduled backups neither stop nor lose data silently: under other settings, and when the worker, a file or the mount is lost."""
 import json
 import os
+import pathlib
 import shutil
 import signal
 import unittest
@@ -293,6 +294,105 @@ class NewTimeline(ScheduledBackups):
     def test_after_a_restore_to_an_earlier_point(self):
         tree = self.go_on_after(lambda _, early: ("restore", f"--from={self.repository}", f"--to-zxid={early:#x}"), {})
         self.assertIn("early, continued", tree)
+
+
+class Identity(ScheduledBackups):
+    def start_without_schedule(self):
+        self.ensemble = harness.Ensemble(3, {"ballast": "false"})
+        self.addCleanup(self.ensemble.close)
+
+    def back_up(self, node):
+        return self.ensemble.tool("backup", "now", f"--data={self.ensemble.data(node)}", f"--to={self.repository}")
+
+    def test_staging_with_a_later_epoch_and_a_trimmed_log_is_refused(self):
+        self.start()
+        self.archive(self.client(), b"production")
+        self.ensemble.kill(1)
+        bases = self.files("*.backup")
+        self.ensemble = staging = harness.Ensemble(1, {"ballast": "false"})
+        self.addCleanup(staging.close)
+        staging.down()
+        staging.tool("recover", f"--data={staging.data(1)}", "--in-place")
+        (self.repository / "lease.json").unlink(missing_ok=True)
+        staging.configure(1, self.settings)
+        self.restart()
+        self.wait_until("a refusal, or a backup", lambda: "another ensemble" in self.logs() or self.files("*.backup") != bases)
+        self.assertEqual(self.files("*.backup"), bases)
+
+    def test_a_backup_of_a_crashed_leader_has_nothing_uncommitted(self):
+        self.start_without_schedule()
+        leader, followers = self.ensemble.leader(), self.ensemble.followers()
+        client = self.client(leader)
+        client.create("/acknowledged")
+        self.assertNotIn("left out", self.back_up(leader))
+        for node in followers:
+            self.ensemble.pause(node)
+        client.create_async("/uncommitted")
+        log = pathlib.Path(self.ensemble.data(leader), "log")
+        self.wait_until("the leader has logged it", lambda: any(b"/uncommitted" in file.read_bytes() for file in log.iterdir()))
+        for node in (leader, *followers):
+            self.ensemble.kill(node)
+        said = self.back_up(leader)
+        tree = self.ensemble.tool("tree", f"--repository={self.repository}")
+        self.assertIn("/acknowledged", tree)
+        self.assertNotIn("/uncommitted", tree)
+        self.assertIn("left out", said)
+
+    def test_a_second_restore_expires_the_sessions_of_the_first_and_writes_nothing_to_the_repository(self):
+        def restore():
+            self.ensemble.down()
+            for node in self.ensemble.nodes:
+                shutil.rmtree(self.ensemble.data(node))
+            self.ensemble.tool("restore", f"--get=cp {self.repository}/%f %p", f"--list=ls {self.repository}", "--put=false",
+                               "--remove=false", *(f"--into={self.ensemble.data(node)}" for node in self.ensemble.nodes))
+            self.ensemble.up()
+
+        self.start_without_schedule()
+        self.back_up(self.ensemble.leader())
+        restore()
+        client, states = self.client(), []
+        client.add_listener(states.append)
+        for _ in range(20):
+            client.set("/", b"undone")
+        restore()
+        self.wait_until("the session has expired", lambda: "LOST" in states)
+
+
+class Keys(ScheduledBackups):
+    def set_keys(self, digits, name="key"):
+        (self.dir / "next").write_text("".join(digit * 64 + "\n" for digit in digits))
+        return (self.dir / "next").rename(self.dir / name)
+
+    def has_finding(self):
+        return "backup-key-mismatch" in self.ensemble.tool("status", f"--dir={self.ensemble.directory}", "--json", check=False)
+
+    def test_a_replaced_key_is_a_finding_and_a_rotated_key_restores_every_backup(self):
+        key = self.set_keys("a")
+        self.start(place=f'to = "{self.repository}", key-file = "{key}"')
+        client = self.client()
+        self.wait_for_restore_test()
+        self.archive(client)
+        code, _, err = harness.run("backup", "now", f"--data={self.ensemble.data(1)}", f"--to={self.repository}")
+        self.assertEqual(code, 1)
+        self.assertIn("the repository is encrypted", err)
+        self.set_keys("b")
+        self.wait_until("the finding", self.has_finding)
+        self.set_keys("ba")
+        self.wait_until("a backup with the new key", lambda: len(self.files("0*.json")) == 2 and self.metric(1, "healthy"))
+        self.archive(client)
+        for base in self.files("*.backup"):
+            self.ensemble.tool("backup", "verify", f"--to={self.repository}", f"--key-file={key}", base.stem)
+
+    def test_another_key_on_a_node_that_takes_no_backups_is_a_finding(self):
+        self.start(3, place=f'to = "{self.repository}", key-file = "{self.set_keys("a")}"')
+        self.wait_for_restore_test()
+        idle = next(node for node in self.ensemble.followers() if not self.metric(node, "here"))
+        self.ensemble.kill(idle)
+        self.ensemble.configure(idle, {"backup": f'{{to = "{self.repository}", key-file = "{self.set_keys("b", "other")}"}}'})
+        self.restart(idle)
+        self.wait_until("the finding", self.has_finding)
+        self.set_keys("ab", "other")
+        self.wait_until("its end", lambda: not self.has_finding())
 
 
 class RestoreDrill(ScheduledBackups):

@@ -311,12 +311,27 @@ class NewEnsemble(OneNode):
         recover = ("recover", f"--data={survivor}", f"--repository={self.store}")
         self.assertRegex(self.output_of(*recover), "--use=data loses the transactions after .* in the repository")
         self.assert_fails((*recover, "--in-place"), "the repository is ahead")
-        for name, source, value in (("1", "data", "first"), ("2", "data", "first"), ("3", "repository", "later")):
-            self.output_of(*recover, f"--use={source}", f"--into={self.dir / name}")
+        mark = re.search(r"--mark=[^,]+", self.output_of(*recover, "--use=data", f"--into={self.dir}/1"))[0]
+        self.output_of(*recover, "--use=data", mark, f"--into={self.dir}/2")
+        self.assert_fails((*recover, "--use=repository", mark, f"--into={self.dir}/3"), "another tree")
+        self.output_of(*recover, "--use=repository", f"--into={self.dir}/3")
+        for name, value in (("1", "first"), ("2", "first"), ("3", "later")):
             self.assertIn(f'/a "{value}"', self.output_of("tree", f"--data={self.dir / name}"))
-        marks = [(self.dir / name / "restored").read_text() for name in "123"]
-        self.assertEqual(marks[0], marks[1])
-        self.assertNotEqual(marks[0], marks[2])
+        for file in ("restored", "history"):
+            first, beside, other = ((self.dir / name / file).read_text() for name in "123")
+            self.assertEqual(first, beside)
+            self.assertNotEqual(first, other)
+
+    def test_a_recovery_stops_at_an_unreadable_repository(self):
+        key = self.write("a" * 64, "key")
+        self.output_of("backup", "now", f"--data={self.data}", f"--to={self.store}", f"--key-file={key}")
+        self.stop()
+        for repository in (self.store, self.dir / "unmounted"):
+            recover = ("recover", f"--data={self.data}", f"--repository={repository}", "--in-place")
+            files = set(self.data.iterdir())
+            self.assert_fails(recover, "cannot be read", "--use=data")
+            self.assertEqual(set(self.data.iterdir()), files)
+            self.output_of(*recover, "--use=data")
 
     def test_a_recovery_does_not_make_the_survivor_look_newer_than_the_repository(self):
         self.stop()
@@ -394,6 +409,17 @@ class Repositories(OneNode):
             self.assert_fails(("backup", "now", f"--data={self.data}", f"--to={self.store}"), "is of another ensemble")
         self.assertEqual(len(list(self.store.iterdir())), 2)
 
+    def test_files_of_other_programs_survive_in_tmpdir_and_in_the_repository(self):
+        files = [directory / "new-customers.csv" for directory in (self.dir, self.store)]
+        for file in files:
+            file.touch()
+            os.utime(file, (0, 0))
+        options = [f"--{name}={command}" for name, command in self.commands().items()]
+        self.output_of("backup", "now", f"--data={self.data}", *options, TMPDIR=str(self.dir))
+        self.back_up()
+        self.assertEqual([file.exists() for file in files], [True, True])
+        self.assertEqual(list(self.dir.rglob(".troupe-tmp-*")), [])
+
     def test_writes_during_a_backup_are_not_taken_for_corruption(self):
         done = threading.Event()
 
@@ -412,6 +438,8 @@ class Repositories(OneNode):
         keys = ", ".join(f'{name} = "{command}"' for name, command in self.commands().items())
         conf = self.write(f'[troupe]\ndata-dir = "{self.data}"\nbackup = {{{keys}}}\n')
         self.assertIn(name, self.output_of("backup", "list", f"--config-file={conf}", TMPDIR=str(self.dir / "missing")))
+        self.stop()
+        self.output_of("restore", f"--config-file={conf}", f"--into={self.data}", "--replace", TMPDIR=str(self.dir / "missing"))
 
     def test_an_older_backup_does_not_stand_in_for_a_lost_newest_one(self):
         self.back_up()

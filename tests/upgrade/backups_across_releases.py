@@ -1,10 +1,15 @@
 """Scheduled backups go on in the same repository while three nodes of an earlier release (TROUPE_FORMER) become nodes of this one."""
 
+import json
 import os
 import pathlib
+import subprocess
 import sys
 import tempfile
+import threading
 import unittest
+
+from kazoo.exceptions import KazooException
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "ensemble"))
 import harness  # noqa: E402
@@ -21,8 +26,12 @@ class BackupsAcrossReleases(harness.EnsembleTest):
     def setUpClass(cls):
         directory = tempfile.TemporaryDirectory()
         cls.addClassCleanup(directory.cleanup)
-        cls.repository = pathlib.Path(directory.name)
-        cls.settings = {"backup": '{to = "%s", log-every = 200ms}' % cls.repository, "max-session-timeout": "6s"}
+        cls.repository = pathlib.Path(directory.name, "repository")
+        cls.repository.mkdir()
+        key = pathlib.Path(directory.name, "key")
+        key.write_text("a" * 64)
+        cls.key = "--key-file=%s" % key
+        cls.settings = {"backup": '{to = "%s", key-file = "%s", log-every = 200ms}' % (cls.repository, key), "max-session-timeout": "6s"}
         harness.EXECUTABLE = FORMER
         super().setUpClass()
 
@@ -30,22 +39,99 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
         return int(dict(line.split("\t", 1) for line in lines if "\t" in line).get("zk_backup_" + name, 0))
 
-    def test_they_go_on_at_every_step_and_the_new_nodes_know_the_recovery_point(self):
-        harness.wait_until((self.repository / "proof.json").exists, "the former release has tested a backup")
-        bases = sorted(self.repository.glob("*.backup"))
+    def manifests(self):
+        return [json.loads(file.read_text()) for file in sorted(self.repository.glob("0*.json"))]
+
+    def keep_writing(self):
+        """Returns a function that stops the writes."""
+        client, done = self.client(), threading.Event()
+
+        def write():
+            while not done.wait(0.02):
+                try:
+                    client.set_async("/", b"load").get(timeout=5)
+                except (KazooException, client.handler.timeout_exception):
+                    pass  # its node was killed
+
+        def stop():
+            done.set()
+            writer.join()
+        writer = threading.Thread(target=write)
+        writer.start()
+        self.addCleanup(stop)
+        return stop
+
+    def start_foreign_ensemble(self):
+        """It has the same name and repository, a later epoch, and no log that could be compared."""
+        foreign = harness.Ensemble(1, {"ballast": "false"})
+        self.addCleanup(foreign.close)
+        foreign.down()
+        foreign.tool("recover", "--data=" + foreign.data(1), "--in-place")
+        os.remove(foreign.path(1, "data", "restored"))
+        foreign.configure(1, self.settings)
+        foreign.up()
+        harness.wait_until(lambda: "another ensemble" in foreign.log(1), "the foreign ensemble is refused")
+        return foreign
+
+    def replace(self, node, executable):
+        harness.EXECUTABLE = executable
+        self.ensemble.kill(node)
+        self.ensemble.restart(node)
         harness.EXECUTABLE = TODAY
-        for node in (1, 2, 3):
-            self.ensemble.kill(node)
-            self.ensemble.restart(node)
-            self.ensemble.wait_for_all()
-            client = self.client(node)
-            zxid = client.create("/%d" % node, include_data=True)[1].czxid
-            harness.close_client(client)
-            harness.wait_until(lambda: all(self.metric(n, "archived_zxid") >= zxid for n in range(1, node + 1)),
-                               "%#x is archived" % zxid)
+        self.ensemble.wait_for_all()
+
+    def write_through(self, node):
+        client = self.client(node)
+        zxid = client.create("/%d-" % node, sequence=True, include_data=True)[1].czxid
+        harness.close_client(client)
+        return zxid
+
+    def wait_for_log_file(self, zxid):
+        harness.wait_until(lambda: any(int(file.stem[17:], 16) >= zxid for file in self.repository.glob("*.log")), "%#x is archived" % zxid)
+
+    def roll_back_after_a_new_worker(self):
+        """Nodes 1 and 2 run this release, and one of them archives while node 3 is down."""
+        self.ensemble.kill(3)
+        self.ensemble.wait_for_all([1, 2])
+        harness.wait_until(lambda: self.metric(1, "here") or self.metric(2, "here"), "an upgraded node takes the backups")
+        self.wait_for_log_file(self.write_through(1))
+        harness.EXECUTABLE = FORMER
+        self.ensemble.restart(3)
+        self.ensemble.wait_for_all()
+        for node in (1, 2):
+            self.replace(node, FORMER)
+        self.wait_for_log_file(self.write_through(1))
+        for base in self.manifests():
+            subprocess.run([FORMER, "backup", "verify", "--to=%s" % self.repository, self.key, base["name"]], check=True)
+
+    def test_they_go_on_at_every_step_get_their_ids_and_refuse_a_foreign_ensemble(self):
+        harness.wait_until((self.repository / "proof.json").exists, "the former release has tested a backup")
+        first = self.manifests()[0]["name"]
+        harness.EXECUTABLE = TODAY
+        stop_writing = self.keep_writing()
+        self.wait_for_log_file(self.write_through(1))
+        foreign = self.start_foreign_ensemble()
+
+        def upgrade(*nodes):
+            for node in nodes:
+                self.replace(node, TODAY)
+                zxid = self.write_through(node)
+                harness.wait_until(lambda: all(self.metric(n, "archived_zxid") >= zxid for n in range(1, node + 1)), "%#x is archived" % zxid)
+                self.assertIn("another ensemble", foreign.tool("backup", "now", "--config-file=" + foreign.path(1, "node.conf"), check=False))
+
+        upgrade(1, 2)
+        self.roll_back_after_a_new_worker()
+        upgrade(1, 2, 3)
+        harness.wait_until(lambda: "history" in self.manifests()[-1], "the repository has an id")
+        stop_writing()
+        self.wait_for_log_file(self.write_through(3))
         harness.wait_until(lambda: all(self.metric(n, "healthy") for n in (1, 2, 3)), "all nodes report healthy backups")
-        self.assertEqual(sorted(self.repository.glob("*.backup")), bases)
-        self.assertIn("/3", self.ensemble.tool("tree", "--backup=%s" % self.repository))
+        self.assertIn(self.manifests()[-1]["history"].split()[0], pathlib.Path(self.ensemble.data(1), "members").read_text())
+        self.assertEqual(len(self.manifests()), 2)
+        place = ("--repository=%s" % self.repository, self.key)
+        self.assertNotIn("gap", self.ensemble.tool("backup", "list", *place))
+        self.ensemble.tool("backup", "verify", *place, first)
+        self.assertIn("/3-", self.ensemble.tool("tree", *place))
 
 
 if __name__ == "__main__":

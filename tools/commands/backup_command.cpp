@@ -1,24 +1,21 @@
 /// `troupe backup now|list|verify|prune`.
 
 #include <iostream>
-#include <limits>
 #include <memory>
+#include <thread>
 
 #include "actors/backup/backup_service.hpp"
 #include "base/clock.hpp"
-#include "persistence/backup/lease.hpp"
+#include "persistence/backup/manual_backup.hpp"
 #include "persistence/backup/plan.hpp"
 #include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/restoring.hpp"
-#include "persistence/backup/taking.hpp"
-#include "persistence/directory/founding.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/backup_place.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common_options.hpp"
 #include "tools/commands/ensemble_directory.hpp"
-#include "tools/commands/probe.hpp"
 #include "tools/commands/progress_bar.hpp"
 
 namespace troupe::tools {
@@ -27,7 +24,7 @@ using persistence::zxid_text;
 
 namespace {
 
-constexpr int probe_patience_ms = 1000;
+constexpr std::int64_t commit_point_timeout_ms = 3000;
 constexpr std::int64_t ms_per_day = std::int64_t{24} * 60 * 60 * 1000;
 
 struct backup_options {
@@ -37,37 +34,12 @@ struct backup_options {
   std::size_t keep = 0;
   std::int64_t keep_days = 0;
   bool take_over = false;
+  bool new_key = false;
 };
 
 std::string described(const backup::manifest& m, zxid_t end) {
   return m.name + " " + utc_text(m.taken_ms) + " " + m.source + ", " + zxid_text(m.checkpoint) + " to " +
          zxid_text(end) + ", " + std::to_string(m.bytes) + " bytes" + (m.key.empty() ? "" : ", key " + m.key);
-}
-
-/// Most ensembles have the same name, and all begin with the same zxids. A restore would pass over a backup of another history, or
-/// apply the wrong log to it. `last`: the last transaction of the new backup.
-void require_same_history(const std::filesystem::path& data, zxid_t last, const backup::contents& all) {
-  backup::node_log log(data);
-  const auto own_end = log.record_at(last);
-  for (const auto& base : all.bases) {
-    const auto ours = base.records != 0 && base.last <= last ? log.record_at(base.last) : std::nullopt;
-    const bool differs = ours && backup::time_of(*ours) != base.last_ms;
-    const bool went_back = last < base.last && own_end && backup::time_of(*own_end) > base.taken_ms;
-    if (differs || went_back)
-      throw persistence::storage_error("the backup " + base.name + " is of another ensemble than " + data.string() +
-                                       "; give each ensemble its own repository");
-  }
-}
-
-/// A restore drill may run the same cron job as the ensemble whose backup it has restored.
-void require_previous_ensemble_stopped(const backup::store& in, const std::filesystem::path& data, bool take_over) {
-  const auto lease = backup::check_foreign_lease(in, data, system_clock_ms(), false);
-  if (!take_over) lease.require_not_renewed();
-  if (lease.remaining_ms == 0) return;
-  throw persistence::storage_error("another ensemble holds the lease on the repository for " +
-                                   std::to_string(lease.remaining_ms / 1000 + 1) +
-                                   " s more. Name another repository, or stop that ensemble and retry when its lease "
-                                   "(lease.json) has expired");
 }
 
 int take_now(backup_options& o) {
@@ -80,18 +52,22 @@ int take_now(backup_options& o) {
   if (ec) persistence::fail_file(o.place.config.to, "create", ec.value());
   auto to = open_store(o.place);
   require_known_repository(o.place, data, to);
-  const auto all = to.list();
-  // A restored directory that no node has started on may be a trial, which must not take the repository over.
-  const bool starts_timeline = backup::needs_new_timeline(data, all.bases) && !persistence::belongs_to_nobody(data);
-  if (!all.bases.empty() && !starts_timeline) backup::require_same_ensemble(data, all.bases.back());
-  if (starts_timeline) require_previous_ensemble_stopped(to, data, o.take_over);
-  // What the node has on disk may be ahead of what the ensemble has committed, by some milliseconds.
-  auto committed = std::numeric_limits<zxid_t>::max();
-  const auto report = o.place.node ? probe(*o.place.node, probe_patience_ms) : std::nullopt;
-  if (report) committed = report->zxid;
-  const auto ends_at = [&](zxid_t last) { require_same_history(data, last, all); };
-  const auto m = with_progress(
-      "backup", [&](const auto& told) { return to.take(data, committed, system_clock_ms(), told, ends_at); });
+  std::optional<std::int64_t> deadline_ms;
+  const auto wait = [&] {
+    if (!deadline_ms) deadline_ms = steady_clock_ms() + commit_point_timeout_ms;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    return steady_clock_ms() < *deadline_ms;
+  };
+  const backup::write_request request{
+      .node = data, .recorded = recorded_backups(data), .take_over = o.take_over, .new_key = o.new_key};
+  backup::manual_backup operation(to, request, system_clock_ms(), wait);
+  const auto& plan = operation.plan();
+  const auto m = with_progress("backup", [&](const auto& told) { return operation.execute(system_clock_ms(), told); });
+  if (m.last < plan.logged)
+    complain("the transactions after " + zxid_text(m.last) + " up to " + zxid_text(plan.logged) +
+             " are left out, because this node does not know that they are committed; back up a node that serves");
+  if (!plan.admitted.proven && !o.take_over)
+    complain("the earlier backups in this repository have no history id; check that they are of this ensemble");
   std::cout << described(m, m.last) << "\n";
   return 0;
 }
@@ -113,7 +89,7 @@ void print_coverage(const backup::store& from, const backup::contents& all, cons
 int list(const backup_options& o) {
   auto from = open_store(o.place, true);
   const auto known_archived = known_archived_zxid(o.place, from);
-  const auto all = list_known_repository(o.place, from);
+  const auto all = list_known_repository(o.place, from, true);
   for (const auto& m : all.bases) std::cout << described(m, all.end_of(m)) << "\n";
   const auto proof = from.last_proof();
   if (proof)
@@ -121,7 +97,7 @@ int list(const backup_options& o) {
               << zxid_text(proof->last) << "\n";
   print_coverage(from, all, backup::coverage_of(all, known_archived));
   if (all.bases.empty()) complain("the repository has no base backup: nothing can be restored");
-  return std::cout.flush() ? 0 : 1;
+  return std::cout.flush() && all.unreadable.empty() ? 0 : 1;
 }
 
 /// Otherwise the ensemble would report healthy backups until its next scheduled restore test.
@@ -148,7 +124,7 @@ backup::verdict run_restore_test(backup::store& from, const backup::contents& al
 int verify(const backup_options& o) {
   auto from = open_store(o.place, true);
   const auto known_archived = known_archived_zxid(o.place, from);
-  const auto all = list_known_repository(o.place, from);
+  const auto all = list_known_repository(o.place, from, !o.name.empty());
   const auto m = wanted(all, o.name, {});
   for (const auto& gap : backup::coverage_of(all, known_archived).gaps) {
     if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
@@ -222,8 +198,9 @@ run_command add_backup(CLI::App& app) {
   auto* now = add("now", "Takes a base backup of a running or stopped node.");
   now->add_option("--data", options->data, "the data-dir of a node, on this machine")->type_name("DATA-DIR");
   now->add_flag("--take-over", options->take_over,
-                "starts the timeline of a restored ensemble that was refused as a restore drill; stop the\n"
-                "original ensemble first");
+                "claims a repository that has refused this ensemble, for example as a restore drill; stop\n"
+                "the previous ensemble first");
+  now->add_flag("--new-key", options->new_key, "encrypts with the given key although the repository's key is lost");
   auto* listing = add("list", "Prints the base backups, the time ranges that can be restored, and the gaps.");
   auto* verifying = add("verify", "Runs a restore test: loads a base backup and its archived log into memory.");
   verifying->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");

@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <utility>
 
+#include <thread>
 #include "actors/backup/archive_file.hpp"
 #include "actors/backup/backup_repository.hpp"
 #include "base/clock.hpp"
 #include "base/hex.hpp"
+#include "persistence/backup/new_timeline.hpp"
 #include "persistence/backup/repository_id.hpp"
 #include "tools/commands/commands.hpp"
 
@@ -35,19 +37,9 @@ std::filesystem::path scratch_of(const backup_place& place) {
   }
 }
 
-backup::archive_state recorded_state(const std::filesystem::path& data) {
-  if (::access(data.c_str(), R_OK | X_OK) != 0) return {};
-  try {
-    return actors::read_archive_file(data).record.state;
-  } catch (const std::exception& e) {
-    complain(e.what());  // no restore depends on that file
-  }
-  return {};
-}
-
 /// What the node has recorded of the repository at this place; empty if it uses another one, or none.
 backup::archive_state recorded_state(const backup_place& place, const std::filesystem::path& data) {
-  auto state = recorded_state(data);
+  auto state = recorded_backups(data);
   if (state.location != backup_service::location_of(place.config)) return {};
   return state;
 }
@@ -129,8 +121,10 @@ backup::contents list_with_warnings(backup::store& from) {
   return all;
 }
 
-backup::contents list_known_repository(const backup_place& place, backup::store& from) {
-  auto all = list_with_warnings(from);
+backup::contents list_known_repository(const backup_place& place, backup::store& from, bool older_will_do) {
+  auto all = from.list_readable();
+  if (!older_will_do || all.bases.empty()) all.require_newest();
+  for (const auto& problem : all.problems) complain(problem);
   if (all.bases.empty() && place.node) require_known_repository(place, place.node->data_dir, from);
   return all;
 }
@@ -157,7 +151,7 @@ void require_known_repository(const backup_place& place, const std::filesystem::
 inherited_repository::inherited_repository(const backup_place& place,
                                            const std::vector<std::filesystem::path>& old_data) {
   for (const auto& data : old_data) {
-    const auto recorded = recorded_state(data);
+    const auto recorded = recorded_backups(data);
     id_ = recorded.repository_id;
     location_ = recorded.location;
     if (id_ != 0) return;
@@ -193,12 +187,18 @@ backup::manifest wanted(const backup::contents& all, const std::string& name, co
   throw usage_error("no backup reaches that moment; `troupe backup list` prints the restorable time ranges");
 }
 
-epoch_t last_epoch_of(const backup::contents& all, const backup::manifest& m) {
-  auto epoch = std::max(m.epoch, epoch_of(all.end_of(m)));
-  if (m.name != all.bases.back().name) return epoch;
-  // Clients have also seen the transactions after a gap.
-  for (const auto& piece : all.log) epoch = std::max(epoch, epoch_of(piece.last));
-  return epoch;
+backup::archive_state recorded_backups(const std::filesystem::path& data) {
+  try {
+    return actors::read_archive_file(data).record.state;
+  } catch (const std::exception& e) {
+    complain(std::string(e.what()) + "; going on without the node's record of its backups");
+  }
+  return {};
+}
+
+void wait_for_next_epoch(std::int64_t planned_ms) {
+  const auto now_ms = std::max(planned_ms, system_clock_ms());
+  std::this_thread::sleep_for(std::chrono::milliseconds(backup::next_epoch_ms(planned_ms) - now_ms));
 }
 
 std::string moment_text(zxid_t zxid, std::int64_t time_ms) {

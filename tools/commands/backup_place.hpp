@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/config/configuration.hpp"
+#include "cluster/backup/archive_state.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "tools/commands/node_source.hpp"
 #include "tools/commands/progress_bar.hpp"
@@ -33,11 +34,12 @@ void complete(backup_place&);
 /// Ctrl-C cancels the repository's commands. Throws usage_error.
 backup::store open_store(const backup_place&, bool read_only = false);
 
-/// Lists the repository, and prints the files that cannot be read.
+/// Lists the repository, and prints the files that cannot be read. Throws backup::unreadable_file if the newest manifest is one.
 backup::contents list_with_warnings(backup::store&);
 
-/// The same for a restore. Throws persistence::storage_error if the repository that the node of the configuration file knows is missing.
-backup::contents list_known_repository(const backup_place&, backup::store&);
+/// With `older_will_do`, any readable base backup is enough.
+/// Also throws persistence::storage_error if the repository that the node of the configuration file knows is missing.
+backup::contents list_known_repository(const backup_place&, backup::store&, bool older_will_do = false);
 
 /// The last transaction that the repository once held, by the names of its manifests, its last restore test, and the record of the node
 /// of the configuration file; 0 if unknown.
@@ -63,8 +65,11 @@ class inherited_repository {
 /// The newest that reaches to the moment, or the one that is named. Throws usage_error or backup::archive_gap.
 backup::manifest wanted(const backup::contents&, const std::string& name, const backup::moment&);
 
-/// The highest epoch that this base backup and its log show.
-epoch_t last_epoch_of(const backup::contents&, const backup::manifest&);
+/// What the node with this data directory has recorded of its backups. Prints a warning if the record cannot be read.
+backup::archive_state recorded_backups(const std::filesystem::path& data);
+
+/// Returns once another restore or recovery would get a higher epoch than one that was planned at this time.
+void wait_for_next_epoch(std::int64_t planned_ms);
 
 /// "0x100000005 (2026-01-31T23:59:59.123Z)"; without the time if it is 0.
 std::string moment_text(zxid_t, std::int64_t time_ms);

@@ -1,16 +1,11 @@
 /// `troupe restore`: a backup as the beginning of nodes, or a part of it into a running ensemble.
 
-#include <charconv>
 #include <iostream>
 #include <memory>
 #include <random>
 
 #include "base/clock.hpp"
-#include "base/hex.hpp"
-#include "persistence/backup/restoring.hpp"
-#include "persistence/directory/founding.hpp"
-#include "persistence/directory/new_history.hpp"
-#include "persistence/directory/set_aside.hpp"
+#include "persistence/backup/ensemble_restore.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup_place.hpp"
 #include "tools/commands/commands.hpp"
@@ -26,9 +21,6 @@ using persistence::zxid_text;
 
 namespace {
 
-/// So far ahead of the old ensemble's epochs the restored one begins: what its clients have seen since the backup is older then.
-constexpr epoch_t epochs_ahead = 1000;
-
 struct restore_options {
   backup_place place;
   std::vector<fs::path> into;
@@ -36,38 +28,6 @@ struct restore_options {
   server_options server;
   bool replace = false, dry_run = false, remove = false, allow_gap = false;
 };
-
-/// A mark tells the restored ensemble from the original, and from those that were restored before. A generated one reads
-/// "RANDOM-at-ZXID-epoch-EPOCH", so that each machine gets the same tree and epoch, whatever its clock and the repository say by then.
-constexpr std::string_view before_zxid = "-at-", before_epoch = "-epoch-";
-
-std::string new_mark(zxid_t zxid, epoch_t epoch) {
-  return to_hex_digits(std::random_device{}(), 8) + std::string(before_zxid) + zxid_text(zxid) +
-         std::string(before_epoch) + std::to_string(epoch);
-}
-
-std::optional<zxid_t> zxid_in_mark(std::string_view mark) {
-  const auto begin = mark.find(before_zxid);
-  if (begin == std::string_view::npos) return {};
-  mark.remove_prefix(begin + before_zxid.size());
-  return mark.starts_with("0x") ? parse_hex(mark.substr(0, mark.find('-'))) : std::nullopt;
-}
-
-epoch_t first_epoch(const std::string& mark, const backup::contents& all, const backup::manifest& m) {
-  epoch_t epoch = 0;
-  if (mark.empty()) {
-    // Also beyond an ensemble that was restored before, and has backed itself up here.
-    for (const auto& one : all.bases) epoch = std::max(epoch, last_epoch_of(all, one) + epochs_ahead);
-    return epoch;
-  }
-  const auto at = mark.rfind(before_epoch);
-  if (at == std::string::npos) return last_epoch_of(all, m) + epochs_ahead;
-  std::from_chars(mark.data() + at + before_epoch.size(), mark.data() + mark.size(), epoch);
-  if (epoch <= last_epoch_of(all, m))
-    throw usage_error("the backup " + m.name + " is younger than the mark " + mark +
-                      ": that ensemble runs already; start this node on an empty data-dir");
-  return epoch;
-}
 
 backup::moment moment_of(const restore_options& o) {
   backup::moment out;
@@ -83,19 +43,16 @@ class restore_job {
   explicit restore_job(const restore_options& options)
       : options_(options), when_(moment_of(options)), store_(open_store(options.place, true)) {
     when_.known_archived = known_archived_zxid(options.place, store_);
-    all_ = list_known_repository(options.place, store_);
-    if (const auto marked = zxid_in_mark(options.mark)) follow_mark(*marked);
+    all_ = list_known_repository(options.place, store_, options.allow_gap || !options.name.empty());
+    if (const auto marked = backup::zxid_in_mark(options.mark)) follow_mark(*marked);
     base_ = wanted(all_, options.name, when_);
   }
 
   void restore_nodes() {
-    const auto epoch = first_epoch(options_.mark, all_, base_);
-    for (const auto& directory : options_.into) {
-      if (options_.replace)
-        persistence::require_replaceable(directory);
-      else
-        persistence::require_foundable(directory);
-    }
+    const auto now_ms = system_clock_ms();
+    const backup::restore_request request{base_, when_, {options_.into, options_.replace}, options_.mark};
+    const backup::ensemble_restore operation(store_, all_, request, now_ms, std::random_device{}());
+    for (const auto& warning : operation.plan().warnings) complain(warning);
     if (options_.dry_run) {
       const auto restored = read_tree();
       std::cout << counted(restored->tree().node_count(), "znode") << " as of " << zxid_text(reached_)
@@ -103,12 +60,13 @@ class restore_job {
       print_reached();
       return;
     }
-    auto mark = options_.mark;
+    std::string mark;
     const inherited_repository repository(options_.place, options_.into);
     for (const auto& directory : options_.into) {
-      restore_node(directory, epoch, mark);
+      mark = restore_node(operation, directory);
       repository.record_in(directory);
     }
+    wait_for_next_epoch(now_ms);
     print_reached();
     report_shortfall();
     std::cout << "On another machine: the same with --mark=" << mark << ", or an empty data-dir\n";
@@ -130,7 +88,8 @@ class restore_job {
       throw usage_error("the mark " + options_.mark + " belongs to a restore up to " + zxid_text(marked) +
                         "; leave --to-zxid out");
     // Without a moment the newest backup is meant, which may be one of the restored ensemble itself.
-    if (!when_.zxid && !when_.time_ms) first_epoch(options_.mark, all_, wanted(all_, options_.name, {}));
+    if (!when_.zxid && !when_.time_ms)
+      backup::require_older_than_mark(all_, wanted(all_, options_.name, {}), options_.mark);
     when_ = {.zxid = marked};
   }
 
@@ -143,28 +102,15 @@ class restore_job {
     return restored;
   }
 
-  /// Sets `mark` if it is empty.
-  void restore_node(const fs::path& directory, epoch_t epoch, std::string& mark) {
-    std::string summary;
-    const auto found = [&] {
-      progress_bar bar("restoring");
-      persistence::found_marked_directory(directory, epoch, [&](persistence::state_store& to) {
-        const auto restored = backup::restore(store_, all_, base_, when_, &to, std::ref(bar));
-        note_reached(*restored);
-        persistence::begin_new_history(restored->tree(), epoch, to);
-        summary = counted(restored->tree().node_count(), "znode") + " as of " + zxid_text(reached_);
-        bar(1, 1);  // the last moment at which it can be interrupted
-        if (mark.empty()) mark = new_mark(reached_, epoch);
-        return mark;
-      });
-    };
-    fs::path aside;
-    if (options_.replace)
-      aside = persistence::replace_data(directory, found);
-    else
-      found();
-    std::cout << directory.string() << ": " << summary << ", ready for a node to start on"
-              << (aside.empty() ? "" : "; its previous files are in " + aside.string()) << "\n";
+  /// Returns the mark.
+  std::string restore_node(const backup::ensemble_restore& operation, const fs::path& directory) {
+    const auto made = with_progress("restoring", [&](const auto& told) { return operation.execute(directory, told); });
+    reached_ = made.zxid;
+    reached_text_ = moment_text(made.zxid, made.time_ms);
+    std::cout << directory.string() << ": " << counted(made.znodes, "znode") << " as of " << zxid_text(made.zxid)
+              << ", ready for a node to start on"
+              << (made.set_aside.empty() ? "" : "; its previous files are in " + made.set_aside.string()) << "\n";
+    return made.mark;
   }
 
   void note_reached(const backup::replay& restored) {
@@ -208,6 +154,8 @@ int restore_command(restore_options& o) {
       job.restore_subtree();
     else
       job.restore_nodes();
+  } catch (const backup::invalid_request& e) {
+    throw usage_error(e.what());
   } catch (const backup::archive_gap& e) {
     throw backup::archive_gap(std::string(e.what()) +
                               "\nnothing was restored; --allow-gap restores the last state before the gap, and "

@@ -11,102 +11,13 @@
 
 #include "persistence/backup/restoring.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/history_file.hpp"
 #include "persistence/directory/storage.hpp"
 #include "schema/flat_message.hpp"
-#include "tests/persistence/fixture.hpp"
+#include "tests/persistence/backup/kept_node.hpp"
 
 namespace troupe::backup {
 namespace {
-
-struct kept_node {
-  persistence::scratch data, backups;
-  persistence::storage node =
-      persistence::open_storage({.directory = data.path, .journal_bytes = 1 << 20, .ballast = false});
-  store kept{directory_of(backups.path), {}};
-  std::uint32_t counter = 0;
-  std::int64_t now_ms = 1'000'000'000;
-  keeper_settings settings{.when = {.every_ms = 3'600'000, .log_every_ms = 1'000, .prove_every_ms = 3'600'000}};
-  keeper_callbacks around{[this] { return now_ms; }, [](const notice&) {}};
-
-  static std::unique_ptr<target> directory_of(const std::filesystem::path& path) {
-    target_options options;
-    options.directory = path;
-    return open_target(options);
-  }
-
-  /// With a checkpoint of several parts, and a record behind it.
-  kept_node() {
-    persistence::establish(*node.log, 1);
-    for (int i = 0; i < 10; ++i) create();
-    node.state->write(node.database->take_delta());
-    create();
-  }
-
-  zxid_t last() const { return make_zxid(1, counter); }
-
-  void create() {
-    capnp::MallocMessageBuilder message;
-    auto transaction = message.initRoot<wire::Transaction>();
-    transaction.setTimeMs(now_ms);
-    auto change = transaction.initChanges(1)[0];
-    change.setPath("/" + std::to_string(++counter));
-    change.initCreate().initData(100'000);
-    commit(message);
-  }
-
-  /// As the last one.
-  void commit(capnp::MessageBuilder& message) {
-    std::vector<tree::applied_change> applied;
-    node.database->apply(last(), message.getRoot<wire::Transaction>().asReader(), applied);
-    persistence::write(*node.log, {zab::append_records{{{last(), wire::flatten(message)}}}});
-  }
-
-  /// The node goes on, and trims what no store has.
-  void lose_log() {
-    create();
-    create();
-    node.state->write(node.database->take_delta());
-    node.log->trim(last());
-    create();
-    while (node.log->trim_pending()) node.log->write({});
-  }
-
-  /// From now on there is something new for the log whenever the keeper asks, so many times.
-  void keep_writing(std::uint32_t times = 1000) {
-    around.committed = [this, end = counter + times] {
-      if (counter < end) create();
-      now_ms += settings.when.log_every_ms;
-      return last();
-    };
-  }
-
-  void record_proof() { kept.keep_proof({now_ms, kept.list().bases.back().name, 0}); }
-
-  /// A base backup that is proven, and two pieces of the log.
-  void fill_store() {
-    kept.take(data.path, last(), now_ms);
-    record_proof();
-    keeper k(kept, data.path, settings, around);
-    for (int i = 0; i < 2; ++i) {
-      now_ms += settings.when.log_every_ms;
-      create();
-      k.work(last());
-    }
-  }
-
-  /// The same files as `kept`. What stands before a command finds their directory in $store.
-  store by_commands(const std::string& before_put, const std::string& before_get) const {
-    const auto begin = "store=" + backups.path.string() + "; ";
-    target_options options;
-    options.scratch = data.path;
-    options.patience_ms = 20'000;
-    options.commands = {begin + before_put + "cp %p $store/%f", begin + before_get + "cp $store/%f %p",
-                        begin + "ls $store", begin + "rm -f $store/%f"};
-    return {open_target(options), {}};
-  }
-
-  void cut_off(const std::string& name) const { std::filesystem::resize_file(backups.path / name, 20); }
-};
 
 TEST_CASE_FIXTURE(kept_node, "a base backup is whole though the node trims its log meanwhile") {
   const auto begun_at = last();
@@ -374,7 +285,8 @@ TEST_CASE_FIXTURE(kept_node, "a merged piece that was cut off is removed, though
   CHECK(verify(kept, all, all.bases[0]).last == last());
 }
 
-TEST_CASE_FIXTURE(kept_node, "an ensemble does not go on in the backups of another one of its name") {
+TEST_CASE_FIXTURE(kept_node, "an ensemble does not go on in the backups of another one of its name, also without ids") {
+  std::filesystem::remove(data.path / persistence::history_file);
   fill_store();
   const auto end = last();
   kept_node other;
@@ -383,7 +295,7 @@ TEST_CASE_FIXTURE(kept_node, "an ensemble does not go on in the backups of anoth
   now_ms += 60'000;
   CHECK_THROWS_WITH(k.work(other.last()), doctest::Contains("another ensemble of this name"));
   while (other.last() <= end) other.create();
-  CHECK_THROWS_WITH(k.work(other.last()), doctest::Contains("another ensemble of this name"));
+  CHECK_THROWS_WITH(k.work(other.last()), doctest::Contains("transaction log differs"));
   CHECK(kept.list().log.size() == 2);
 }
 
@@ -493,6 +405,7 @@ TEST_CASE_FIXTURE(kept_node, "a restored ensemble starts a timeline, and the one
   kept_node restored;
   while (restored.last() <= last()) restored.create();
   persistence::write_mark(restored.data.path, "1a2b3c4d");
+  persistence::write_history_file(restored.data.path, kept.list().bases.back().history.child(7, last()));
 
   archive_state has_backups_elsewhere;
   has_backups_elsewhere.base_name = "00000001-0000000100000001";

@@ -55,8 +55,10 @@ TEST_CASE("a file that was changed, cut off or encrypted with another key is ref
   CHECK_THROWS_WITH(opened(changed, secret(digits)), "the file is truncated or corrupted");
   CHECK_THROWS_WITH(opened(file.substr(0, head + 2 * piece), secret(digits)), "the file is truncated or corrupted");
   CHECK_THROWS_WITH(opened(file.substr(0, 20), secret(digits)), "the file is truncated");
-  CHECK_THROWS_WITH(opened(file, secret(std::string(64, 'b'))),
-                    "the file was encrypted with another key, or is corrupted");
+  CHECK_THROWS_AS(opened(file, secret(std::string(64, 'b'))), missing_key);
+  auto changed_id = file;
+  changed_id[16 + 24] ^= 1;
+  CHECK_THROWS_WITH(opened(changed_id, secret(digits)), "the file was encrypted with another key, or is corrupted");
   CHECK_THROWS_WITH(opened(file, {}), "the file is encrypted; name its key: --key-file=FILE");
   CHECK_THROWS_WITH(opened(plain, secret(digits)), "the file is not encrypted; if you trust it, read it without a key");
   CHECK(opened(plain, {}) == plain);
@@ -69,4 +71,8 @@ TEST_CASE("a key file is taken as people save it") {
   CHECK(secret(std::string(64, 'b')).id() != id);
   CHECK_THROWS(secret("password"));
   CHECK_THROWS(secret(""));
+  std::string most;
+  for (std::size_t i = 0; i < max_keys; ++i) most += digits + "\n";
+  CHECK(secret(most).ids().size() == max_keys);
+  CHECK_THROWS(secret(most + digits));
 }

@@ -1,0 +1,91 @@
+#include "persistence/backup/manual_backup.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+#include <algorithm>
+#include <cerrno>
+#include "persistence/backup/lease.hpp"
+#include "persistence/backup/repository_id.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/log/commit_point.hpp"
+#include "persistence/store/file_io.hpp"
+
+namespace troupe::backup {
+
+using persistence::storage_error;
+
+namespace {
+
+/// A running node may have written a record that it has not synced yet. A read-only file system has nothing to sync.
+void sync_journal(const std::filesystem::path& data) {
+  const auto name = data / "log" / "journal";
+  const auto journal = persistence::open_file(name, O_RDONLY, true);
+  if (journal && ::fdatasync(journal.get()) != 0 && errno != EROFS && errno != EINVAL)
+    persistence::fail_file(name, "sync", errno);
+}
+
+zxid_t recorded_commit_point(const node_files& node) {
+  const auto point = persistence::read_commit_point(node.data, *node.on);
+  // Only the record itself proves that the log before it is the committed history.
+  const bool is_logged = point != 0 && node_log(node).record_at(point);
+  const persistence::lmdb_state checkpoint(node.data / "state", persistence::storage_settings{}.map_size_bytes,
+                                           *node.on);
+  return std::max(checkpoint.zxid(), is_logged ? point : 0);
+}
+
+}  // namespace
+
+manual_backup::manual_backup(store& repository, write_request request, std::int64_t now_ms,
+                             const std::function<bool()>& wait)
+    : store_(repository), request_(std::move(request)), listing_(repository.list()) {
+  find_commit_point(wait);
+  request_.committed = plan_.committed;
+  request_.by_hand = true;
+  plan_.admitted = admit(store_, listing_, read_repository_id(store_), request_);
+  if (plan_.admitted.new_timeline || (request_.take_over && !plan_.admitted.proven)) check_take_over(now_ms);
+}
+
+void manual_backup::find_commit_point(const std::function<bool()>& wait) {
+  const auto& node = request_.node;
+  if (node_log(node).is_replaced())
+    throw storage_error(node.data.string() +
+                        ": the node has not finished copying the leader's data; back up another node");
+  plan_.logged = node_log(node).last();
+  if (node_log(node).decides_alone()) {
+    sync_journal(node.data);
+    plan_.committed = plan_.logged;
+    return;
+  }
+  do {
+    plan_.committed = recorded_commit_point(node);
+  } while (plan_.committed < plan_.logged && wait());
+  if (plan_.committed == 0 && plan_.logged != 0)
+    throw storage_error(
+        node.data.string() +
+        ": no transaction is known to be committed; back up a node that serves, or see `troupe recover`");
+}
+
+/// A restore drill may run the same cron job as the ensemble whose backup it has restored.
+void manual_backup::check_take_over(std::int64_t now_ms) const {
+  if (persistence::belongs_to_nobody(request_.node.data))
+    throw storage_error("the repository has backups of another ensemble, and no node has started on " +
+                        request_.node.data.string() + "; start the node first, or name another repository");
+  const auto lease = check_foreign_lease(store_, request_.node, now_ms, false, !plan_.admitted.proven);
+  if (!request_.take_over) lease.require_not_renewed();
+  if (lease.remaining_ms != 0)
+    throw storage_error(
+        "another ensemble holds the lease on the repository for " + std::to_string(lease.remaining_ms / 1000 + 1) +
+        " s more. Name another repository, or stop that ensemble and retry when its lease (lease.json) has expired");
+  if (plan_.committed < plan_.admitted.must_reach || node_log(request_.node).epoch() < listing_.bases.back().epoch)
+    throw storage_error("the repository has backups of another ensemble with later zxids than " +
+                        persistence::zxid_text(plan_.committed) +
+                        ", which a restore would prefer; name another repository");
+}
+
+manifest manual_backup::execute(std::int64_t now_ms, const progress& told) {
+  const auto before_put = [this](const contents& all) { require_no_new_owner(listing_, all, plan_.admitted.writer); };
+  return store_.take(
+      request_.node, plan_.committed, now_ms, told, [](zxid_t) {}, false, before_put);
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,83 @@
+#include "persistence/backup/new_timeline.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include "persistence/backup/restoring.hpp"
+#include "persistence/directory/new_history.hpp"
+#include "persistence/directory/set_aside.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+constexpr std::string_view before_epoch = "-epoch-";
+/// For the elections that the source has missed.
+constexpr std::int64_t epochs_ahead = 1000;
+static_assert(epochs_ahead >= persistence::epochs_between_histories);
+/// Zxids are signed, and the new ensemble needs room for its own elections.
+constexpr std::int64_t highest_first_epoch = 0x7ff00000;
+
+}  // namespace
+
+epoch_t first_epoch(const std::vector<known_epoch>& sources, std::int64_t now_ms) {
+  std::int64_t first = 0;
+  for (const auto& source : sources) {
+    const auto age_s = source.time_ms <= 0 ? 0 : std::max<std::int64_t>(now_ms / 1000 - source.time_ms / 1000, 0);
+    first = std::max(first, source.epoch + epochs_ahead + age_s);
+  }
+  if (first > highest_first_epoch)
+    throw persistence::storage_error(
+        "the new epoch " + std::to_string(first) +
+        " is too high; check this machine's clock, or move the tree with `troupe export` and `troupe import`");
+  return static_cast<epoch_t>(first);
+}
+
+known_epoch known_epoch_of(const store& from, const contents& all) {
+  const auto epoch = std::max(all.bases.back().epoch, epoch_of(all.last_listed()));
+  try {
+    return {epoch, end_time_ms(from, all, coverage_of(all).ranges.back())};
+  } catch (const persistence::storage_error&) {
+    // An earlier time only raises the epoch. A restore that needs the file reports the error.
+    return {epoch, all.bases.back().last_ms};
+  }
+}
+
+std::string mark_with_epoch(const std::string& prefix, epoch_t epoch) {
+  return prefix + std::string(before_epoch) + std::to_string(epoch);
+}
+
+std::optional<epoch_t> epoch_in_mark(std::string_view mark) {
+  const auto at = mark.rfind(before_epoch);
+  if (at == std::string_view::npos) return std::nullopt;
+  epoch_t epoch = 0;
+  const auto parsed = std::from_chars(mark.data() + at + before_epoch.size(), mark.data() + mark.size(), epoch);
+  if (parsed.ec != std::errc{} || epoch > highest_first_epoch)
+    throw invalid_request("the mark " + std::string(mark) +
+                          " has no valid epoch; copy it from the first command's output");
+  return epoch;
+}
+
+lineage branch_from(const zab::history_identity& parent, zxid_t branch_zxid, const std::string& mark, epoch_t epoch) {
+  // An operator may choose the same word for several restores.
+  const auto id =
+      derived_id(mark_with_epoch(mark, epoch) + " " + history_id_text(parent) + " " + std::to_string(branch_zxid));
+  return {parent.child(epoch_in_mark(mark) ? derived_id(mark) : id, branch_zxid), mark};
+}
+
+void destinations::require_usable() const {
+  for (const auto& directory : directories) {
+    if (replace)
+      persistence::require_replaceable(directory);
+    else
+      persistence::require_foundable(directory);
+  }
+}
+
+std::filesystem::path destinations::fill(const std::filesystem::path& directory,
+                                         const std::function<void()>& found) const {
+  if (replace) return persistence::replace_data(directory, found);
+  found();
+  return {};
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,133 @@
+// Who may write to a repository, with which key, and what a restore may chain together.
+
+#include "persistence/backup/admission.hpp"
+#include "persistence/backup/manual_backup.hpp"
+#include "persistence/backup/restoring.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/history_file.hpp"
+#include "tests/persistence/backup/kept_node.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+struct two_ensembles : kept_node {
+  kept_node staging;
+
+  /// No transaction is left that could be compared with the repository.
+  two_ensembles() {
+    for (int i = 0; i < 3; ++i) staging.lose_log();
+  }
+  void work_as_staging(store& repository) {
+    keeper(repository, staging.data.path, settings, around).work(staging.last());
+  }
+};
+
+TEST_CASE_FIXTURE(two_ensembles, "a foreign ensemble with later zxids and a trimmed log is refused") {
+  SUBCASE("by the ids") {}
+  SUBCASE("if the backups have no id") { std::filesystem::remove(data.path / persistence::history_file); }
+  SUBCASE("if it has no id") { std::filesystem::remove(staging.data.path / persistence::history_file); }
+  SUBCASE("if it was restored from other backups") {
+    persistence::write_mark(staging.data.path, "elsewhere");
+    persistence::write_history_file(staging.data.path, {7, {{8, 1}}});
+  }
+  fill_store();
+  CHECK_THROWS_WITH(work_as_staging(kept), doctest::Contains("another ensemble"));
+  CHECK_THROWS_WITH(manual_backup(kept, {staging.data.path}, now_ms), doctest::Contains("another ensemble"));
+  CHECK(kept.list().last_listed() == last());
+}
+
+TEST_CASE_FIXTURE(two_ensembles, "a repository whose manifest is unreadable or corrupted is not empty") {
+  fill_store();
+  auto failing = by_commands("", "case %f in 0*.json) exit 1;; esac; ");
+  CHECK_THROWS_AS(work_as_staging(failing), unreadable_file);
+  cut_off(kept.list().bases.back().name + ".json");
+  CHECK_THROWS_WITH(work_as_staging(kept), doctest::Contains("another ensemble"));
+}
+
+TEST_CASE_FIXTURE(two_ensembles, "of two ensembles that find a repository empty, the slower one is refused") {
+  manual_backup slower(kept, {staging.data.path}, now_ms);
+  fill_store();
+  CHECK_THROWS_WITH(slower.execute(now_ms), doctest::Contains("another ensemble"));
+}
+
+TEST_CASE_FIXTURE(two_ensembles, "the operator can give a repository to another ensemble") {
+  fill_store();
+  manual_backup(kept, {.node = staging.data.path, .take_over = true}, now_ms).execute(now_ms);
+  work_as_staging(kept);
+  CHECK(coverage_of(kept.list()).gaps.at(0).new_timeline);
+  CHECK_THROWS_WITH(keeper(kept, data.path, settings, around).work(last()), doctest::Contains("another ensemble"));
+}
+
+TEST_CASE_FIXTURE(kept_node, "a restore does not apply the log of another history, merged or not") {
+  const auto base = kept.take(data.path, last(), now_ms);
+  for (int i = 0; i < 2; ++i) {
+    create();
+    const auto record = node_log(data.path).record_at(last()).value();
+    kept.add_log(last() - 1, {record}, {.history = {7}});
+  }
+  CHECK_THROWS_WITH(restore(kept, kept.list(), base, {}), doctest::Contains("another ensemble"));
+  kept.merge(kept.list().log);
+  CHECK_THROWS_WITH(restore(kept, kept.list(), base, {}), doctest::Contains("another ensemble"));
+}
+
+TEST_CASE_FIXTURE(kept_node, "backups go on without a gap when the history gets a new id") {
+  SUBCASE("as its own child") {}
+  SUBCASE("by an upgrade") { std::filesystem::remove(data.path / persistence::history_file); }
+  fill_store();
+  const auto identity = persistence::read_history_file(data.path).child(7, last());
+  persistence::write_history_file(data.path, identity);
+  create();
+  keeper k(kept, data.path, settings, around);
+  for (int step = 0; step < 3; ++step) k.work(last());
+  const auto all = kept.list();
+  CHECK(all.bases.back().history == identity);
+  CHECK(verify(kept, all, all.bases.front()).last == last());
+}
+
+TEST_CASE_FIXTURE(kept_node, "an outage during a restore test is not taken for corruption") {
+  kept.take(data.path, last(), now_ms);
+  auto failing = by_commands("", "case %f in *.backup) test -e $store/back || exit 1;; esac; ");
+  keeper k(failing, data.path, settings, around);
+  CHECK_THROWS_AS(k.work(last()), unreadable_file);
+  CHECK(k.state().failed_verifications == 0);
+  CHECK(k.state().restorable());
+  kept.put_text("back", "");
+  now_ms += settings.when.check_every_ms();
+  k.work(last());
+  CHECK(k.state().verified_ms == now_ms);
+}
+
+TEST_CASE_FIXTURE(kept_node, "a writer needs the key of the repository, and a rotation keeps every backup restorable") {
+  const std::string old_key(64, 'a');
+  const std::string new_key(64, 'b');
+  store with_old(directory_of(backups.path), secret(old_key));
+  store with_new(directory_of(backups.path), secret(new_key));
+  store with_both(directory_of(backups.path), secret(new_key + "\n" + old_key));
+  const auto archive = [&](store& repository) {
+    create();
+    keeper k(repository, data.path, settings, around);
+    for (int step = 0; step < 3; ++step) k.work(last());
+  };
+  archive(with_old);
+  archive(with_old);
+  CHECK_THROWS_WITH(archive(with_new), doctest::Contains("backup key mismatch"));
+  CHECK_THROWS_WITH(manual_backup(kept, {.node = data.path, .new_key = true}, now_ms),
+                    doctest::Contains("would use no key"));
+  SUBCASE("by a rotation") {
+    archive(with_both);
+    const auto all = kept.list();
+    CHECK(verify(with_both, all, all.bases.front()).last == last());
+    CHECK_THROWS_AS(verify(with_old, all, all.bases.front()), unreadable_file);
+  }
+  SUBCASE("unless that key is lost") {
+    manual_backup(with_new, {.node = data.path, .new_key = true}, now_ms).execute(now_ms);
+  }
+  archive(with_new);
+  const auto all = kept.list();
+  CHECK(verify(with_new, all, all.bases.back()).last == last());
+}
+
+}  // namespace
+
+}  // namespace troupe::backup
