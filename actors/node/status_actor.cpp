@@ -8,6 +8,7 @@
 #include <fstream>
 #include <utility>
 
+#include "cluster/backup/key_ids.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/wording.hpp"
@@ -189,7 +190,8 @@ void status_actor::add_statistics(status::node_report& report) {
   report.certificate_expires_s = stats.certificate_ends_s;
   if (!stats.backups.wanted) return;
   auto backups = stats.backups.get();
-  backups.archive.problem.clear();  // it may quote the operator's commands, and the status needs no login
+  // Other problems may quote the operator's commands, and the status needs no login.
+  if (!backups.archive.problem.starts_with(backup::key_problem_prefix)) backups.archive.problem.clear();
   backups.archive.catalog = {};
   report.backups = std::move(backups);
 }

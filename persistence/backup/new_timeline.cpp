@@ -35,7 +35,7 @@ epoch_t first_epoch(const std::vector<known_epoch>& sources, std::int64_t now_ms
 known_epoch known_epoch_of(const store& from, const contents& all) {
   const auto epoch = std::max(all.bases.back().epoch, epoch_of(all.last_listed()));
   try {
-    return {epoch, end_time_ms(from, all, coverage_of(all).ranges.back())};
+    return {epoch, std::max(all.bases.back().last_ms, end_time_ms(from, all, coverage_of(all).ranges.back()))};
   } catch (const persistence::storage_error&) {
     // An earlier time only raises the epoch. A restore that needs the file reports the error.
     return {epoch, all.bases.back().last_ms};

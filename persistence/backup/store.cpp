@@ -145,7 +145,8 @@ void saved_file::read(const std::function<void(container_reader&)>& f, const pro
   } catch (const storage_error&) {
     throw;
   } catch (const missing_key& e) {
-    throw unreadable_file(std::string(key_problem_prefix) + place_ + ": " + e.what());
+    // The status shows this text without a login, so it omits the location of the repository.
+    throw unreadable_file(std::string(key_problem_prefix) + fs::path(place_).filename().string() + ": " + e.what());
   } catch (const std::runtime_error& e) {
     throw damaged_file(place_ + ": " + e.what());
   }
