@@ -68,9 +68,9 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         foreign.down()
         foreign.tool("recover", "--data=" + foreign.data(1), "--in-place")
         os.remove(foreign.path(1, "data", "restored"))
-        foreign.configure(1, self.settings)
+        foreign.configure(1, {**self.settings, "ensemble": '"%s"' % self.manifests()[0]["ensemble"]})
         foreign.up()
-        harness.wait_until(lambda: "another ensemble" in foreign.log(1), "the foreign ensemble is refused")
+        harness.wait_until(lambda: "nothing links the backup" in foreign.log(1), "the foreign ensemble is refused")
         return foreign
 
     def replace(self, node, executable):
