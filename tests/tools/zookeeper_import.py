@@ -209,7 +209,7 @@ class ZooKeeperImport(harness.CommandTest):
         config = self.write(f'[troupe]\ndata-dir = "{self.target}"\nclient-port = {harness.free_ports(1)}\n')
         self.assertIn("did not finish", harness.run("node", f"--config-file={config}")[2])
         self.assertEqual(self.run_import()[0], 0)
-        self.assertEqual(sorted(p.name for p in self.target.iterdir()), ["identity", "lock", "log", "state"])
+        self.assertEqual(sorted(p.name for p in self.target.iterdir()), ["history", "identity", "lock", "log", "state"])
 
     def test_a_terminal_shows_what_is_read_and_an_interruption_leaves_nothing(self):
         self.put("snapshot.1", snapshot(b"/a"))
