@@ -49,6 +49,14 @@ zxid_t archivable_on(const node& n) {
   return std::min<zxid_t>(n.processor->database().zxid(), n.ctx->stats.commit_point);
 }
 
+/// A worker that has never heard of the repository may have nothing that links it to backups without a history id. The worker is then
+/// rightly refused, until the work moves to a node that remembers the repository.
+bool lacks_proof(const backup::archive_state& state, memory_repository& repository) {
+  if (!state.unavailable || state.repository_id != 0) return false;
+  const auto all = repository.inspect().list();
+  return !all.bases.empty() && all.bases.back().history.id == 0;
+}
+
 }  // namespace
 
 /// The backup actor and the backup process of one node, for one life of that node.
@@ -208,7 +216,7 @@ void backups::run_worker(agent& a) {
   const auto& state = a.reported;
   const bool failed = state.consecutive_failures > before.consecutive_failures;
   world_.count(failed ? "work on backups that failed" : "work on backups");
-  if (failed && !a.host.damaged && !repository_.ever_disturbed())
+  if (failed && !a.host.damaged && !repository_.ever_disturbed() && !lacks_proof(state, repository_))
     world_.breach("backups_restore", "node " + std::to_string(a.host.id) + ": " + state.problem);
   if (repository_.take_stray_upload() && before.repository_id != 0)
     world_.breach("backups_current", "node " + std::to_string(a.host.id) + " writes into an empty mount point");
