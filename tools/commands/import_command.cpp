@@ -134,17 +134,24 @@ int import_zookeeper(const import_options& o) {
   return 0;
 }
 
+struct imported_lines {
+  znode_lines wanted;
+  znode_lines ancestors;  ///< A missing parent is created with its own ACL.
+};
+
 /// All of it is read before the first change.
-std::map<std::string, znode_line, tree::walk_order> read_lines(std::istream& in, const std::string& name,
-                                                               const std::string& top) {
-  std::map<std::string, znode_line, tree::walk_order> out;
+imported_lines read_lines(std::istream& in, const std::string& name, const std::string& top) {
+  imported_lines out;
   std::size_t number = 0;
   for (std::string line; std::getline(in, line);) {
     if (++number == 1 && line.starts_with("\xef\xbb\xbf")) line.erase(0, 3);  // some editors mark UTF-8
     if (line.find_first_not_of(" \t\r") == std::string::npos || line.front() == '#') continue;
     try {
       auto znode = parse_znode(line);
-      if (top == "/" || znode.path == top || znode.path.starts_with(top + "/")) out.insert_or_assign(znode.path, znode);
+      if (top == "/" || znode.path == top || znode.path.starts_with(top + "/"))
+        out.wanted.insert_or_assign(znode.path, znode);
+      else if (top.starts_with(znode.path + "/"))
+        out.ancestors.insert_or_assign(znode.path, znode);
     } catch (const std::runtime_error& e) {
       throw usage_error(name + ", line " + std::to_string(number) + ": " + e.what());
     }
@@ -161,10 +168,12 @@ int import_lines(const import_options& o) {
     file.open(o.file);
     if (!file) throw usage_error(o.file + ": cannot be read: " + std::strerror(errno));
   }
-  const auto wanted = read_lines(o.file.empty() ? std::cin : file, o.file.empty() ? "standard input" : o.file, o.path);
+  const auto [wanted, ancestors] =
+      read_lines(o.file.empty() ? std::cin : file, o.file.empty() ? "standard input" : o.file, o.path);
   if (wanted.empty()) throw usage_error("import: the input has no znode" + (o.path == "/" ? "" : " at " + o.path));
   client to(connection_options(o.server));
-  const auto done = write_znodes(to, wanted, o.dry_run, [](const std::string& what) { std::cout << what << "\n"; });
+  const auto done = write_znodes(
+      to, wanted, o.dry_run, [](const std::string& what) { std::cout << what << "\n"; }, ancestors);
   std::cout << done.created << (o.dry_run ? " to create, " : " created, ") << done.changed
             << (o.dry_run ? " to change, " : " changed, ") << done.same << " as they were\n";
   return 0;
