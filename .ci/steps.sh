@@ -14,6 +14,20 @@
   cores=$(nproc)
 }
 
+# A new cloud machine runs apt by itself for some minutes. apt can wait only for the lock of dpkg, not for its own locks.
+when_apt_is_free() {
+  local errors deadline=$((SECONDS + 900))
+  until { errors=$("$@" 2>&1 >&3); } 3>&1; do
+    if [[ $errors != *"Could not get lock"* ]] || [ "$SECONDS" -ge "$deadline" ]; then
+      echo "$errors" >&2
+      return 1
+    fi
+    echo "Waiting for apt: $(grep -m 1 "Could not get lock" <<< "$errors")"
+    sleep 5
+  done
+  [ -z "$errors" ] || echo "$errors" >&2
+}
+
 install_packages() {
   command -v dpkg-query > /dev/null || {
     echo "This is not Debian or a relative of it: install what is the same as Debian 12's $* yourself." >&2
@@ -39,8 +53,9 @@ install_packages() {
     exit 2
   fi
   echo "Installing: ${missing[*]}"
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get update -q
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"
+  local apt=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -q)
+  when_apt_is_free "${apt[@]}" update
+  when_apt_is_free "${apt[@]}" install -y --no-install-recommends "${missing[@]}"
 }
 
 configure() {
