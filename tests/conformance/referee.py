@@ -89,7 +89,7 @@ def main():
     parser.add_argument("--nodes", type=int, default=3, help="of Troupe")
     asked = parser.parse_args()
     if not servers.can_start_zookeeper():
-        print("needs java and Debian's package zookeeper")
+        print("SKIPPED: needs java and Debian's package zookeeper")
         sys.exit(77)
     zookeeper = servers.ZooKeeper()
     try:

@@ -240,7 +240,7 @@ TEST_CASE("a log stops for good at the first failed sync or write, whichever it 
 TEST_CASE("a full disk stops the log with advice, and room lets it go on after a restart") {
   scratch dir;
   if (::mount("tmpfs", dir.path.c_str(), "tmpfs", 0, "size=2m") != 0) {
-    MESSAGE("no right to mount a small file system: left out");
+    MESSAGE("SKIPPED: no right to mount a small file system");
     return;
   }
   CHECK_FALSE(has(advice(ENOSPC, dir.path / "data.mdb"), "ballast"));

@@ -23,7 +23,10 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/support"))  # other folders import this file by a symbolic link
 
 import ports  # noqa: E402
+import skips  # noqa: E402
 from processes import PATIENCE_S, alive, end_processes_of, kill_and_wait, processes_of, start_guard, wait_until  # noqa: E402
+
+unittest.TextTestRunner.resultclass = skips.ReportingResult
 
 free_ports = ports.claim
 is_free = ports.is_free
