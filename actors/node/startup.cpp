@@ -1,5 +1,7 @@
 #include "actors/node/startup.hpp"
 
+#include <spdlog/spdlog.h>
+
 #include "actors/peer/admission.hpp"
 #include "cluster/zab/member_history.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
@@ -46,8 +48,13 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   history.committed(opened.database->zxid());
   o.instance = opened.instance;
   o.mark = persistence::read_mark(c.data_dir, on);
-  o.history = persistence::history_of(c.data_dir, history.kept(), opened.committed, on);
   o.fresh = opened.database->zxid() == 0 && opened.log->state().last == 0;
+  try {
+    o.history = persistence::history_of(c.data_dir, history.kept(), opened.committed, on);
+  } catch (const persistence::storage_error& e) {
+    if (!o.fresh && !opened.lost) throw;
+    spdlog::warn(fmt::format("{}. This node copies its data from its peers, and starts without that file", e.what()));
+  }
   peer::take_membership(o, history.now());
   o.joined = [directory = c.data_dir, &on](const std::string& mark, const zab::history_identity& joined) {
     // After a crash in between, the node is still free to leave for any descendant.

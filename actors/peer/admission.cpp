@@ -33,4 +33,21 @@ bool replaces_connection(const options& own, const hello_result& peer, zab::inst
   return !peer_dialled || peer.from > own.self;
 }
 
+void duplicate_guard::on_refused(const options& own, const hello_result& peer, std::int64_t now_ms) {
+  if (moved_) return;
+  if (boot_ != peer.boot) since_ms_ = now_ms;
+  boot_ = peer.boot;
+  is_duplicate_ = now_ms - since_ms_ > own.timeout_ms + own.heartbeat_ms;
+}
+
+void duplicate_guard::on_moved() {
+  boot_.reset();
+  moved_ = true;
+}
+
+bool duplicate_guard::bars(const options& own, const hello_result& peer) const {
+  const auto bound = own.instances.of(peer.from);
+  return is_duplicate_ && boot_ == peer.boot && bound != 0 && bound != peer.instance;
+}
+
 }  // namespace troupe::peer

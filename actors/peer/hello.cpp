@@ -155,6 +155,7 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     first_message message(o, body);
     const auto h = message.as<wire::Hello>();
     out.history = zab::parse_history_identity(h.getHistory().cStr()).value_or(zab::history_identity{});
+    out.boot = h.getBoot();
     out.instance = h.getInstance();
     out.we_are_retired = o.instance != 0 && h.getRetired() == o.instance;
     if (h.getVersion() < first_level)

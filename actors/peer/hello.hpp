@@ -34,6 +34,7 @@ struct hello_result {
   bool peer_too_old = false, we_too_old = false;  ///< nothing else is wrong: `error` says it
   zab::history_identity history{};
   zab::instance_id instance = 0;
+  std::uint64_t boot = 0;
   bool peer_is_retired = false;  ///< `error` says it
   bool we_are_retired = false;   ///< to be believed only once the peer is authenticated
 

@@ -7,8 +7,6 @@
 #include <caf/actor_cast.hpp>
 #include <stdexcept>
 
-#include "actors/peer/admission.hpp"
-
 namespace troupe::peer {
 
 peer_links::peer_links(caf::actor_config& cfg, io::io_thread* loop, io::listener l, options o, node_stats* stats)
@@ -185,7 +183,10 @@ void peer_links::on_members(const zab::membership& now) {
     if (m.id == options_.self) continue;
     auto* known = find(m.id);
     if (!known) known = &peers_.emplace_back();
-    if (known->who.host != m.address.host || known->who.port != m.address.port) known->listed = {};
+    if (known->who.host != m.address.host || known->who.port != m.address.port) {
+      known->listed = {};
+      if (known->who.port != 0) known->duplicates.on_moved();
+    }
     known->who = {m.id, m.address.host, m.address.port};
     known->stranger = false;
   }

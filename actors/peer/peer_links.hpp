@@ -27,6 +27,7 @@
 #include "actors/io/resolver.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/messages.hpp"
+#include "actors/peer/admission.hpp"
 #include "actors/peer/hello.hpp"
 #include "actors/peer/link.hpp"
 #include "actors/peer/options.hpp"
@@ -75,6 +76,7 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
     bool dials_configured = false;     ///< the present or the last dial goes there
     bool stranger = false;             ///< it is not a member: it calls us, unless the file lists it
     bool dial_open = false;            ///< the next time: it does not speak TLS yet
+    duplicate_guard duplicates{};
 
     dial_target& target() { return dials_configured ? configured : listed; }
   };
@@ -128,6 +130,7 @@ class peer_links final : public io::pinned_actor, public io::turn_hook, public i
   void receive(link&);
   void receive_some(link&);
   bool take_hello(link&, const shared_bytes& body);
+  std::string wrong_with_instance(const link&, const hello_result&);
   bool take_proof(link&, const shared_bytes& body);
   std::string wrong_with_secret(const link&, const hello_result&) const;
   static std::string another_secret(node_id from);

@@ -113,11 +113,8 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
   auto from = said.from;
   auto& error = said.error;
   bool accepted = l.state == link::phase::accepted;
-  const auto* known = find(from);
   if (said.wrong_id && from == options_.self) error = claimed_twice(from, l.address, own_address(l, listener_.port));
-  if (error.empty() && known && known->up && !replaces_connection(options_, said, known->up->instance, accepted))
-    error = fmt::format("node {} is already connected; if this recurs, {}", from,
-                        claimed_twice(from, known->up->address, l.address));
+  if (error.empty()) error = wrong_with_instance(l, said);
   if (error.empty() && !accepted && from != l.peer)
     error = fmt::format("expected node {}, but node {} answered: correct `members` on this node or `id` on that node",
                         l.peer, from);
@@ -159,6 +156,22 @@ bool peer_links::take_hello(link& l, const shared_bytes& body) {
   return true;
 }
 
+/// Empty: no other node has a better claim to the peer's id.
+std::string peer_links::wrong_with_instance(const link& l, const hello_result& said) {
+  auto* known = find(said.from);
+  if (!known) return {};
+  if (known->duplicates.bars(options_, said))
+    return fmt::format(
+        "a second node with the id {} has run beside the member: give it its own `id`. If it is meant to replace the "
+        "member, stop the member and restart that node",
+        said.from);
+  const bool peer_dialled = l.state != link::phase::answering;
+  if (!known->up || replaces_connection(options_, said, known->up->instance, peer_dialled)) return {};
+  if (said.instance != known->up->instance) known->duplicates.on_refused(options_, said, loop_.now_ms());
+  return fmt::format("node {} is already connected; if this recurs, {}", said.from,
+                     claimed_twice(said.from, known->up->address, l.address));
+}
+
 /// Empty: nothing, as far as its Hello can tell.
 std::string peer_links::wrong_with_secret(const link& l, const hello_result& said) const {
   const auto& [challenge, proof] = said.secret;
@@ -185,6 +198,13 @@ bool peer_links::take_proof(link& l, const shared_bytes& body) {
     drop(l, another_secret(said.from));
     return false;
   }
+  // Another instance may have connected since the Hello.
+  const auto* known = find(said.from);
+  const bool is_contested = known && known->up && known->up->instance != said.instance;
+  if (const auto error = is_contested ? wrong_with_instance(l, said) : ""; !error.empty()) {
+    drop(l, error);
+    return false;
+  }
   welcome(l, said);
   return true;
 }
@@ -201,6 +221,7 @@ void peer_links::welcome(link& l, const hello_result& said) {
                              said.from, l.address));
   }
   stats_.others.set_handshake(said.from, said.says.known, said.clients);
+  find(said.from)->duplicates.on_connected();
   establish(l, said.from);
   tell_release(said.from, true, said);
 }

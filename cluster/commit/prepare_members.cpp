@@ -30,11 +30,11 @@ bool can_bind(const ensemble_view& ensemble, const zab::membership& list) {
 }
 
 /// The identity for the next members record, which binds the synchronized members of `list`.
-zab::ensemble_identity with_instances(const ensemble_view& ensemble, const zab::membership& list) {
+zab::ensemble_identity with_instances(const ensemble_view& ensemble, const zab::membership& list, node_id except = 0) {
   auto identity = ensemble.members.identity;
   identity.instances = ensemble.instances();
   for (const auto& one : ensemble.synchronized)
-    if (lacks_binding(ensemble, list, one)) identity.instances.bind(one);
+    if (one.node != except && lacks_binding(ensemble, list, one)) identity.instances.bind(one);
   return identity;
 }
 
@@ -148,10 +148,13 @@ void preparation::bind_instances(level_t applied_level, std::int64_t now_ms, std
   if (!ensemble.binds_instances || now.identity.id == 0 || ensemble.changing || !now.former.empty()) return;
   const auto is_unbound = [&](const auto& one) { return lacks_binding(ensemble, now, one); };
   if (std::ranges::none_of(ensemble.synchronized, is_unbound) || !can_bind(ensemble, now)) return;
-  // A leader by itself may be an old copy of a single voter. Its record would supersede those of the ensemble that has grown since.
-  const auto is_other_member = [&](const auto& one) { return one.node != ensemble.self && now.find(one.node); };
-  if (std::ranges::none_of(ensemble.synchronized, is_other_member)) return;
-  const auto identity = with_instances(ensemble, now);
+  // A leader without another voter may be an old copy of a single voter, which must not retire the original.
+  const auto is_other_voter = [&](const auto& one) { return one.node != ensemble.self && now.votes(one.node); };
+  const auto is_other_unbound = [&](const auto& one) { return one.node != ensemble.self && is_unbound(one); };
+  const bool is_alone = std::ranges::none_of(ensemble.synchronized, is_other_voter);
+  if (is_alone && std::ranges::none_of(ensemble.synchronized, is_other_unbound)) return;
+  const bool keeps_original = is_alone && ensemble.instances().of(ensemble.self) != 0;
+  const auto identity = with_instances(ensemble, now, keeps_original ? ensemble.self : 0);
   ensemble.proposed_instances = identity.instances;
   restate_members(identity, now_ms, out);
 }

@@ -84,9 +84,9 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
 
 remedy confirm_copy(const ensemble_view& view, node_id id) {
   const node_commands node(view, id);
-  return {
-      "If " + node_text(id) + " was moved, and never ran again on its old files, declare the copy to be the original.",
-      node.on_node("rm " + node.data_dir() + "/log/original") + " && " + node.restart()};
+  return {"If " + node_text(id) +
+              " was moved, and never ran again on its old files, erase those and declare the copy to be the original.",
+          node.on_node("rm " + node.data_dir() + "/log/original") + " && " + node.restart()};
 }
 
 void add_copy_remedies(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {

@@ -50,6 +50,13 @@ std::string forgetful_voters_text(const discovery_quorum& facts) {
   return text;
 }
 
+bool followers_suffice(const discovery_quorum& facts) {
+  std::vector<node_id> intact;
+  for (const auto& answer : facts.voters)
+    if (answer.data == voter_data::intact) intact.push_back(answer.id);
+  return facts.members.quorum(intact);
+}
+
 void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, effects& fx) {
   switch (verdict) {
     case discovery_verdict::needs_every_voter:
@@ -202,6 +209,10 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
   const auto verdict = facts.verdict();
   if (verdict == discovery_verdict::needs_later_epoch)
     return self_.end("epoch " + std::to_string(epoch_) + " had been accepted before");
+  if (verdict == discovery_verdict::needs_every_voter && followers_suffice(facts)) {
+    self_.stands_aside = true;
+    return self_.end("this node would have to wait for every voter, while the others present are a quorum without it");
+  }
   if (!enters_epoch(verdict)) {
     if (std::exchange(reported_, verdict) != verdict) report_waiting(verdict, facts, fx);
     return;

@@ -46,7 +46,7 @@ void leader::review_health(std::int64_t now_ms, effects& fx) {
   const bool is_slow = transfer->why == health::transfer::reason::slow_disk;
   fx.warnings.push_back("transferring leadership to node " + std::to_string(transfer->to) +
                         ": the disk of this node is " + (is_slow ? "slow" : "nearly full"));
-  self_.leaves_bad_disk = hand_over(transfer->to, fx);
+  self_.stands_aside = hand_over(transfer->to, fx);
 }
 
 }  // namespace troupe::zab

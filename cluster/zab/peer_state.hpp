@@ -84,7 +84,7 @@ struct peer_state {
   health::node_health own_health;
   health::transfer_policy transfers{settings.sync_timeout_ms};
   bool can_transfer = false;
-  bool leaves_bad_disk = false;       ///< this leadership is being transferred because of our disk
+  bool stands_aside = false;          ///< this leadership ends because of our disk or our data
   health::write_limits write_limits;  ///< as the commit processor was last told
 
   checkpoint_install install;

@@ -47,10 +47,12 @@ struct zab_peer::impl {
   }
 
   void retire(effects& fx) {
-    fx.fatal = "this data directory (instance " + instance_text(self.settings.instance) +
-               ") is retired: the ensemble has replaced node " + std::to_string(self.id()) +
-               " by a node with another data directory. Keep this node stopped. To use this machine again, stop the "
-               "replacement, then start this node with an empty data directory";
+    fx.fatal =
+        "this data directory (instance " + instance_text(self.settings.instance) +
+        ") is retired: the ensemble has replaced node " + std::to_string(self.id()) +
+        " by a node with another data directory. Nothing was deleted; keep this node stopped. To use this machine "
+        "again, stop the replacement and move this directory away. If the ensemble was started on older copies by "
+        "mistake, compare the data with `troupe diff`, and use `troupe recover`";
     fx.retired = true;
     fx.set_aside = false;
     stopped = true;
@@ -91,7 +93,7 @@ struct zab_peer::impl {
     if (self.role != commit::role::looking) self.set_role(commit::role::looking, 0, 0, fx);
     self.leader = 0;
     // Our vote may be the best one, and would bring leadership back to the same disk. The others are a quorum without us.
-    if (std::exchange(self.leaves_bad_disk, false)) rests_until_ms = now_ms + self.settings.answer_timeout_ms;
+    if (std::exchange(self.stands_aside, false)) rests_until_ms = now_ms + self.settings.answer_timeout_ms;
     resting = true;
     fx.rest = true;
     maybe_look(now_ms, fx);

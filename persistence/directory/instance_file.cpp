@@ -1,5 +1,6 @@
 #include "persistence/directory/instance_file.hpp"
 
+#include "base/crc32c.hpp"
 #include "base/hex.hpp"
 #include "persistence/store/log_store.hpp"
 
@@ -17,20 +18,32 @@ std::string first_line_of(const file& from) {
   return text.substr(0, text.find('\n'));
 }
 
+std::string instance_line(zab::instance_id instance) {
+  const auto id = zab::instance_text(instance);
+  return id + ' ' + to_hex_digits(crc32c(id), 8);
+}
+
 }  // namespace
 
-zab::instance_id establish_instance(const std::filesystem::path& directory, bool copied, bool has_data, medium& on) {
-  if (copied) return zab::make_instance(on.fresh_id(), has_data);
-  const auto stored = on.open(instance_path(directory), medium::mode::read);
-  auto instance = stored ? parse_hex_digits(first_line_of(*stored)).value_or(0) : 0;
-  if (instance != 0) return instance;
-  instance = zab::make_instance(on.fresh_id(), has_data);
-  write_instance(directory, instance, on);
-  return instance;
+established_instance establish_instance(const std::filesystem::path& directory, bool copied, bool has_data,
+                                        medium& on) {
+  if (copied) return {zab::make_instance(on.fresh_id(), has_data)};
+  established_instance result;
+  if (const auto stored = on.open(instance_path(directory), medium::mode::read)) {
+    const auto line = first_line_of(*stored);
+    result.id = parse_hex_digits(line.substr(0, line.find(' '))).value_or(0);
+    if (line == instance_line(result.id)) return result;
+    result.warning = instance_path(directory).string() +
+                     ": is corrupt, so this node gets a new instance id. It votes again once the other voters have "
+                     "committed that id";
+  }
+  result.id = zab::make_instance(on.fresh_id(), has_data);
+  write_instance(directory, result.id, on);
+  return result;
 }
 
 void write_instance(const std::filesystem::path& directory, zab::instance_id instance, medium& on) {
-  on.replace(instance_path(directory), zab::instance_text(instance) + "\n");
+  on.replace(instance_path(directory), instance_line(instance) + "\n");
 }
 
 void mark_retired(const std::filesystem::path& directory, const std::string& reason, medium& on) {

@@ -1,7 +1,7 @@
 #pragma once
 /// The instance id of a data directory (cluster/members/instances.hpp).
 ///
-///   DIR/log/instance   the id, in hexadecimal. It lies beside the transaction log, so that data which is set aside takes it along.
+///   DIR/log/instance   the id and its CRC32C, in hexadecimal. It lies beside the transaction log, so that data which is set aside takes it along.
 ///   DIR/log/retired    the ensemble has replaced this instance. The file holds the reason, and no node starts while it exists.
 ///
 /// Both are renamed into place, so a crash leaves them complete or missing. A directory whose id is missing or corrupt gets a new one,
@@ -15,10 +15,15 @@
 
 namespace troupe::persistence {
 
+struct established_instance {
+  zab::instance_id id = 0;
+  std::string warning{};
+};
+
 /// A copy gets a new id, which the node stores only when it enters an epoch. Until then the operator can declare the copy to be the
 /// original (older_copies.hpp).
-zab::instance_id establish_instance(const std::filesystem::path& directory, bool copied, bool has_data,
-                                    medium& = system_medium());
+established_instance establish_instance(const std::filesystem::path& directory, bool copied, bool has_data,
+                                        medium& = system_medium());
 void write_instance(const std::filesystem::path& directory, zab::instance_id, medium& = system_medium());
 
 void mark_retired(const std::filesystem::path& directory, const std::string& reason, medium& = system_medium());

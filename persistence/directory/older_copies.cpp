@@ -35,7 +35,8 @@ std::string advice_on_copy(const std::filesystem::path& directory) {
   return directory.string() +
          ": these files are a copy, which may lack writes that this node has acknowledged, so the node serves only "
          "once "
-         "every other voter is present. If a voter cannot come back, and this node never ran on later data, delete " +
+         "every other voter is present. If a voter cannot come back, and this node never ran on later data, erase the "
+         "original, delete " +
          original_of(directory).string() + " and restart the node";
 }
 

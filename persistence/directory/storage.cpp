@@ -75,7 +75,9 @@ void open_stores(const storage_settings& s, medium& on, storage& out) {
 void look_for_copy(const storage_settings& s, medium& on, storage& out) {
   out.reached = read_reached(s.directory, on);
   out.copied = is_copy(s.directory, on);
-  out.instance = establish_instance(s.directory, out.copied, out.log->state().current_epoch != 0, on);
+  const auto instance = establish_instance(s.directory, out.copied, out.log->state().current_epoch != 0, on);
+  out.instance = instance.id;
+  if (!instance.warning.empty()) out.warning += (out.warning.empty() ? "" : "; ") + instance.warning;
   if (!out.copied) mark_original(s.directory, on);
   out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last, on);
   out.is_new = !out.lost && !out.copied && is_marked_new(s.directory, on);

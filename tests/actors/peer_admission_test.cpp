@@ -46,6 +46,21 @@ TEST_CASE("only the bound instance takes the connection from another instance of
   CHECK_FALSE(replaces(22, 23));
 }
 
+TEST_CASE("a node that has run beside the member stays refused until it restarts, or the member moves") {
+  auto member = admitting_node(1, 10);
+  member.instances.bind({2, 21});
+  auto second = hello_from(admitting_node(2, 22), member);
+  peer::duplicate_guard guard;
+  guard.on_refused(member, second, 0);
+  guard.on_refused(member, second, member.timeout_ms);
+  CHECK_FALSE(guard.bars(member, second));
+  guard.on_refused(member, second, 2 * member.timeout_ms);
+  CHECK(guard.bars(member, second));
+  SUBCASE("restart") { ++second.boot; }
+  SUBCASE("move") { guard.on_moved(); }
+  CHECK_FALSE(guard.bars(member, second));
+}
+
 TEST_CASE("a node without data ends up with the later of two recovered ensembles, whichever it meets first") {
   auto earlier = admitting_node(2, 20);
   earlier.mark = "first";

@@ -73,13 +73,29 @@ class RetiredMachines(ChangingTest):
         e.stop(1, 2, 5)
         e.restart(3)
         self.wait_for_retirement(3, times=2)
+        code, _, err = harness.run("check", "--data=" + e.data(3))
+        self.assertEqual(code, 1)
+        self.assertIn(RETIRED % 3, err)
+
+    def test_a_corrupt_instance_id_is_reported_and_replaced(self):
+        e = self.ensemble
+        e.stop(3)
+        file = pathlib.Path(e.data(3), "log/instance")
+        file.write_text("0123456789abcdef" + file.read_text()[16:])
+        e.start(3)
+        e.wait_for_service(3)
+        self.assertIn("log/instance: is corrupt", e.log(3))
 
     def test_a_second_node_with_the_id_of_a_running_member_does_not_replace_it(self):
         e = self.ensemble
         logged = len(e.log(3))
         e.start(self.install(3))
-        harness.wait_until(lambda: all("both claim to be node 3" in e.log(node) for node in (1, 2)), "the second node is refused")
+        harness.wait_until(lambda: all("a second node with the id 3" in e.log(node) for node in (1, 2)), "the second node is refused")
         self.assertNotIn("is looking", e.log(3)[logged:])
+        e.stop(3)
+        e.wait_for_all([1, 2])
+        e.start(3)
+        e.wait_for_service(3)
         self.assertEqual(e.modes(5), {})
 
     def test_a_replacement_counts_as_soon_as_it_serves(self):

@@ -87,7 +87,7 @@ class RollingUpgrade(harness.EnsembleTest):
     def check_instance_is_bound(self, node):
         """Only an instance that was bound can be retired."""
         e = self.ensemble
-        instance = pathlib.Path(e.data(node), "log/instance").read_text().strip()
+        instance = pathlib.Path(e.data(node), "log/instance").read_text().split()[0]
         e.kill(node)
         shutil.rmtree(e.data(node))
         e.restart(node)

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/instance_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/directory/storage.hpp"
@@ -71,6 +72,7 @@ int check_command(const std::filesystem::path& data) {
       return "the transaction log matches the checkpoint, " + counted(tree->node_count(), "znode") + ", " +
              counted(tree->session_count(), "session") + "; the data of " + directory->owner();
     });
+  if (whole) persistence::refuse_retired(data);
   if (whole && persistence::is_copy(data))
     std::cout << "These files are a copy: their node serves once every other voter of its ensemble is present.\n";
   std::cout << (whole ? "A node can start on this data." : what_is_done) << std::endl;

@@ -161,4 +161,9 @@ TEST_CASE_FIXTURE(changing, "a leader binds all voters at first, and then each r
   CHECK(proposed_for({{1, 10}, {3, 31}}).bound.empty());
   CHECK(proposed_for({{1, 10}, {3, 30}}).bound.empty());
   CHECK(proposed_for({{1, 11}}).bound.empty());
+
+  founded.members[1].observer = founded.members[2].observer = true;
+  e.at(1).on_members(founded);
+  CHECK(proposed_for({{1, 11}, {2, 20}}).bound.empty());
+  CHECK(proposed_for({{1, 11}, {2, 21}}) == zab::instance_table{{{1, 10}, {2, 21}, {3, 31}}, {30, 20}});
 }

@@ -82,6 +82,15 @@ TEST_CASE("a quorum of unbound instances serves only if all of them are copies")
   CHECK_FALSE(leads_with(3, original(1), {{2, wiped(2)}, {3, wiped(3)}}));
 }
 
+TEST_CASE("an unbound leader stands aside for bound voters that are a quorum") {
+  elected_node leader(5, copy_of(1));
+  leader.meet({{2, original(2)}, {3, original(3)}});
+  CHECK(leader.peer.pending_discovery(0));
+  leader.meet({{4, original(4)}});
+  CHECK_FALSE(leader.peer.pending_discovery(0));
+  CHECK(leader.peer.current_epoch() == 1);
+}
+
 TEST_CASE("a replacement neither commits nor serves until the others have committed its binding") {
   elected_node leader(3);
   leader.meet({{2, original(2)}, {3, wiped(3)}});
