@@ -52,9 +52,11 @@ zxid_t archivable_on(const node& n) {
 /// A worker that has never heard of the repository may have nothing that links it to backups without a history id. The worker is then
 /// rightly refused, until the work moves to a node that remembers the repository.
 bool lacks_proof(const backup::archive_state& state, memory_repository& repository) {
-  if (!state.unavailable || state.repository_id != 0) return false;
-  const auto all = repository.inspect().list();
-  return !all.bases.empty() && all.bases.back().history.id == 0;
+  if (!state.unavailable) return false;
+  auto store = repository.inspect();
+  const auto all = store.list();
+  return !all.bases.empty() && all.bases.back().history.id == 0 &&
+         backup::read_repository_id(store) != state.repository_id;
 }
 
 }  // namespace
@@ -223,6 +225,12 @@ void backups::run_worker(agent& a) {
   const bool verified = repository_.proofs_written() != proofs && !failed;
   const bool listed = state.checked_ms != before.checked_ms && world_.times("wall clock jump") == 0;
   if (verified || (listed && chance_.one_in(4))) check_.restore_reported(state, verified);
+  if (!calm_ || !failed || !lacks_proof(state, repository_)) return;
+  // No node may be left that remembers the repository. This stands in for `troupe backup now --take-over`.
+  auto vouched = state;
+  vouched.repository_id = backup::read_repository_id(repository_.inspect()).value_or(0);
+  a.coordinator.on_report(*a.job, vouched, a.host.ctx->monotonic_ms());
+  start_worker(a);
 }
 
 void backups::end_faults() {
