@@ -111,7 +111,9 @@ bool keeper::read_repository(bool may_write) {
     callbacks_.log({severity::info, "this ensemble was restored or recovered: its backups start a new timeline after " +
                                         all.bases.back().name});
   const auto archived_before = state_.archived;
+  const auto base_before = state_.base_name;
   set_listing(std::move(all));
+  if (state_.base_name != base_before || now_.base_ms == 0) now_.base_ms = now_.now_ms;
   const auto& end = admitted.end;
   if (end && end->zxid == state_.archived) state_.archived_ms = end->time_ms;
   if (state_.archived < archived_before && may_write)
@@ -161,7 +163,8 @@ void keeper::plan_from_listing(bool may_write) {
   now_.behind_base = 0;
   now_.log_ms = 0;
   const auto* base = newest_base();
-  now_.base_ms = base != nullptr ? std::min(base->taken_ms, now_.now_ms) : 0;
+  // A backup that a faster clock has dated ages from when it was first seen. Otherwise each survey would postpone its replacement.
+  now_.base_ms = base != nullptr ? std::min(base->taken_ms, now_.base_ms) : 0;
   now_.base_wanted = base != nullptr && !store_.can_read(*base);
   const auto id = admitted_.history.id;
   now_.base_outdated = base != nullptr && (base->key != store_.key_id() || (id != 0 && base->history.id != id));

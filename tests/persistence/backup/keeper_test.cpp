@@ -343,6 +343,22 @@ TEST_CASE_FIXTURE(kept_node, "a corrupted base backup is replaced although nobod
   CHECK(k.state().verified_ms == now_ms);
 }
 
+// Seed 7101860 of release fd93213.
+TEST_CASE_FIXTURE(kept_node, "a corrupted base backup is replaced although a faster clock has dated it") {
+  settings.when.prove_every_ms = settings.when.every_ms / 4;
+  cut_off(kept.take(data.path, last(), now_ms + 100 * settings.when.every_ms).name + ".backup");
+  archive_state known;
+  known.failed_verifications = 1;  // The immediate replacement has been lost.
+  keeper k(kept, data.path, settings, around, known);
+  for (int test = 0; test < 4; ++test) {
+    CHECK_THROWS_WITH(k.work(last()), doctest::Contains("has failed its restore test"));
+    now_ms += settings.when.prove_every_ms;
+  }
+  k.work(last());
+  k.work(last());
+  CHECK(k.state().verified_ms == now_ms);
+}
+
 TEST_CASE_FIXTURE(kept_node, "an empty directory in the place of the known repository is refused") {
   keeper first(kept, data.path, settings, around);
   first.work(last());
