@@ -131,8 +131,12 @@ class admission_check {
     if (result_.proven || request_.take_over) return;
     const bool may_catch_up = !request_.by_hand && request_.committed < result_.must_reach;
     // A cron job of an earlier release has recorded nothing that could serve as proof, and must keep working.
-    const bool only_by_hand = request_.by_hand && !id_ && all_.log.empty() &&
-                              std::ranges::all_of(all_.bases, [](const auto& one) { return one.history.id == 0; });
+    // During a rolling upgrade or after a rollback, its backups follow those that have an id.
+    const auto may_be_ours = [&](const manifest& one) {
+      return one.history.id == 0 || one.history.id == history.id || history.descends_from(one.history.id);
+    };
+    const bool only_by_hand =
+        request_.by_hand && !id_ && all_.log.empty() && std::ranges::all_of(all_.bases, may_be_ours);
     if (!may_catch_up && !only_by_hand) refuse_unproven();
   }
 

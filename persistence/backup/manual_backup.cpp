@@ -33,6 +33,29 @@ zxid_t recorded_commit_point(const node_files& node) {
   return std::max(checkpoint.zxid(), is_logged ? point : 0);
 }
 
+/// Backups are ordered by the node's accepted epoch first, which a node learns before it has caught up.
+void require_no_step_back(const contents& all, const node_files& node, zxid_t committed) {
+  if (all.bases.empty()) return;
+  const auto& newest = all.bases.back();
+  if (committed >= newest.last || node_log(node).epoch() <= newest.epoch) return;
+  throw storage_error(node.data.string() + ": is known to be committed only up to " +
+                      persistence::zxid_text(committed) + ", and its backup would supersede the more complete backup " +
+                      newest.name + "; back up a node that serves");
+}
+
+/// If nothing was written since a backup, that backup stands in for the new one.
+bool repeats_corrupted_backup(const store& repository, const contents& all, const std::string& name,
+                              const progress& told) {
+  const auto same = std::ranges::find(all.bases, name, &manifest::name);
+  if (same == all.bases.end() || same->key != repository.key_id()) return false;
+  try {
+    repository.open(*same).check_sum(*same, told);
+  } catch (const damaged_file&) {
+    return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 manual_backup::manual_backup(store& repository, write_request request, std::int64_t now_ms,
@@ -43,6 +66,7 @@ manual_backup::manual_backup(store& repository, write_request request, std::int6
   request_.by_hand = true;
   plan_.admitted = admit(store_, listing_, read_repository_id(store_), request_);
   if (plan_.admitted.new_timeline || (request_.take_over && !plan_.admitted.proven)) check_take_over(now_ms);
+  require_no_step_back(listing_, request_.node, plan_.committed);
 }
 
 void manual_backup::find_commit_point(const std::function<bool()>& wait) {
@@ -84,8 +108,10 @@ void manual_backup::check_take_over(std::int64_t now_ms) const {
 
 manifest manual_backup::execute(std::int64_t now_ms, const progress& told) {
   const auto before_put = [this](const contents& all) { require_no_new_owner(listing_, all, plan_.admitted.writer); };
+  const auto name = name_of(node_log(request_.node).epoch(), plan_.committed);
+  const bool replace = repeats_corrupted_backup(store_, listing_, name, told);
   return store_.take(
-      request_.node, plan_.committed, now_ms, told, [](zxid_t) {}, false, before_put);
+      request_.node, plan_.committed, now_ms, told, [](zxid_t) {}, replace, before_put);
 }
 
 }  // namespace troupe::backup

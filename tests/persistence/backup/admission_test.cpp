@@ -85,6 +85,17 @@ TEST_CASE_FIXTURE(kept_node, "backups go on without a gap when the history gets 
   CHECK(verify(kept, all, all.bases.front()).last == last());
 }
 
+TEST_CASE_FIXTURE(two_ensembles, "backups by hand go on after an earlier release has added one without an id") {
+  const auto identity = kept.take(data.path, last(), now_ms).history;
+  std::filesystem::remove(data.path / persistence::history_file);
+  create();
+  kept.take(data.path, last(), now_ms);
+  persistence::write_history_file(data.path, identity);
+  lose_log();
+  CHECK_THROWS_WITH(manual_backup(kept, {staging.data.path}, now_ms), doctest::Contains("another ensemble"));
+  CHECK(manual_backup(kept, {data.path}, now_ms).execute(now_ms).last == last());
+}
+
 TEST_CASE_FIXTURE(kept_node, "an outage during a restore test is not taken for corruption") {
   kept.take(data.path, last(), now_ms);
   auto failing = by_commands("", "case %f in *.backup) test -e $store/back || exit 1;; esac; ");

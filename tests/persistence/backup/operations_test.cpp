@@ -32,6 +32,19 @@ TEST_CASE_FIXTURE(kept_node, "a backup by hand of one of several voters ends at 
   CHECK(operation.execute(now_ms).last == committed);
 }
 
+TEST_CASE_FIXTURE(kept_node, "a backup by hand replaces a corrupted backup of the same transaction") {
+  cut_off(kept.take(data.path, last(), now_ms).name + ".backup");
+  const auto again = manual_backup(kept, {data.path}, now_ms).execute(now_ms);
+  CHECK(verify(kept, kept.list(), again).last == last());
+}
+
+TEST_CASE_FIXTURE(kept_node, "a backup by hand of a lagging node in a later epoch does not become the newest") {
+  kept.take(data.path, last(), now_ms);
+  persistence::establish_origin(data.path, false, 0);
+  persistence::establish(*node.log, 2);
+  CHECK_THROWS_WITH(manual_backup(kept, {data.path}, now_ms), doctest::Contains("would supersede"));
+}
+
 TEST_CASE_FIXTURE(kept_node, "a later restore has a higher epoch and another id, unless it has the same mark") {
   fill_store();
   const auto all = kept.list();
