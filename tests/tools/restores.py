@@ -190,6 +190,16 @@ class Archive(OneNode):
         self.output_of("undelete", "/a", f"--repository={self.store}", *self.server)
         self.assertEqual(self.client.get("/a")[0], b"first")
 
+    def test_a_recovery_stops_at_an_empty_mount_point_under_another_path(self):
+        name = min(self.store.glob("*.backup")).stem
+        record = self.data / "archive"
+        harness.wait_until(lambda: record.exists() and name.encode() in record.read_bytes(), "the node has recorded it")
+        self.stop()
+        (self.dir / "mnt").mkdir()
+        recover = ("recover", f"--data={self.data}", f"--repository={self.dir}/mnt", "--in-place")
+        self.assert_fails(recover, "remembers the backup", "--use=data")
+        self.output_of(*recover, "--use=data")
+
 
 class Undelete(OneNode):
     """The base backup is older than all that happens, so everything comes from the node's log."""
@@ -233,6 +243,51 @@ class Undelete(OneNode):
         self.client.create("/a/later")
         self.output_of(*self.undelete, "/a", f"--at={time_text(bad.mtime)}", "--delete")
         self.assertEqual((self.client.get("/a")[0], self.client.get_children("/a")), (b"first", []))
+
+    def test_the_server_the_repository_and_the_data_must_be_of_one_ensemble(self):
+        other = harness.Ensemble(1, {"local-sessions": "true"})
+        self.addCleanup(other.close)
+        client = KazooClient(other.connect)
+        client.start(60)
+        self.addCleanup(harness.close_client, client)
+        client.create("/a", b"other")
+        repository, data, server = f"--repository={self.dir}/other", f"--data={other.data(1)}", f"--server={other.connect}"
+        self.output_of("backup", "now", repository, data)
+        for one, writes in (client, 5), (self.client, 30):
+            one.delete("/a")
+            for _ in range(writes):
+                one.set("/", b"")
+        ours = (f"--repository={self.store}", f"--data={self.data}")
+        for sources in ours, (ours[0], data), (repository, ours[1]):
+            self.assert_fails(("undelete", "/a", server, *sources), "another ensemble")
+        self.back_up()
+        self.assert_fails(("undelete", "/a", server, ours[0]), "another ensemble")
+        self.assertIsNone(client.exists("/a"))
+        self.assertEqual(self.run_troupe("undelete", "/a", server, repository, data)[::2], (0, ""))
+        self.assertEqual(client.get("/a")[0], b"other")
+
+    def test_a_deletion_that_a_restore_has_undone_does_not_count(self):
+        self.client.delete(self.client.create("/inherited"))
+        before = self.client.set("/a", b"old").mzxid
+        self.client.delete("/a")
+        self.back_up()
+        self.stop()
+        self.output_of("restore", f"--from={self.store}", f"--into={self.data}", "--replace", f"--to-zxid={before:#x}")
+        self.node.up()
+        client = self.connect()
+        client.set("/a", b"new")
+        self.back_up()
+        self.assert_fails((*self.undelete, "/a"), "was not deleted")
+        self.assertEqual(client.get("/a")[0], b"new")
+        self.output_of(*self.undelete, "/inherited")
+
+    def test_backups_from_before_the_key_do_not_block_the_later_ones(self):
+        key = f"--key-file={self.write('a' * 64, 'key')}"
+        self.client.set("/a", b"secret")
+        self.output_of("backup", "now", f"--data={self.data}", f"--to={self.store}", key)
+        self.client.delete("/a")
+        self.output_of(*self.undelete, "/a", key)
+        self.assertEqual(self.client.get("/a")[0], b"secret")
 
     def test_what_cannot_be_found_is_said(self):
         self.assert_fails((*self.undelete, "/a"), "/a was not deleted since")

@@ -67,6 +67,15 @@ void survey_data(const recover_options& o, backup::recovery& operation) {
   std::cout << "They hold: " << counted(data.znodes, "znode") << " as of " << moment_of_source(data) << "\n";
 }
 
+/// For an empty repository. On another machine its path differs from the recorded one, and it may not be mounted.
+void require_no_backups_expected(const backup_place& place, const std::filesystem::path& data, backup::store& in) {
+  require_known_repository(place, data, in);
+  const auto name = recorded_backups(data).base_name;
+  if (name.empty()) return;
+  throw persistence::storage_error("it has no base backup, although " + data.string() + " remembers the backup " +
+                                   name + "; check its location, and that it is mounted");
+}
+
 void survey_repository(const recover_options& o, backup::recovery& operation) {
   if (!o.place.is_named()) {
     std::cout << "No backup repository was considered; --repository names one, which may have later transactions.\n";
@@ -79,7 +88,7 @@ void survey_repository(const recover_options& o, backup::recovery& operation) {
     while_reading("reading the backup",
                   [&](const auto& told) { operation.survey_repository(from, known_archived, told); });
     if (!archive.rows && archive.problem.empty())
-      for (const auto& directory : o.data) require_known_repository(o.place, directory, from);
+      for (const auto& directory : o.data) require_no_backups_expected(o.place, directory, from);
   } catch (const persistence::storage_error& e) {
     operation.note_unreadable_repository(e.what());
   }

@@ -14,6 +14,7 @@
 #include "cluster/tree/path.hpp"
 #include "persistence/backup/deletion_search.hpp"
 #include "persistence/backup/node_log.hpp"
+#include "persistence/backup/own_history.hpp"
 #include "tools/commands/backup_place.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common_options.hpp"
@@ -41,32 +42,41 @@ class live_history {
         store_(open_store(options.place, true)),
         all_(list_known_repository(options.place, store_)) {}
 
-  /// Returns once the history reaches `zxid`: by the node's log, or because the ensemble has archived it.
-  void wait_for(zxid_t zxid, client& keep_alive) {
+  /// Returns once the history reaches `needed`. Waits for `own` too if it can arrive, because it identifies the ensemble.
+  void wait_for(zxid_t needed, const backup::own_transaction& own, client& keep_alive) {
     const auto deadline_ms = steady_clock_ms() + std::int64_t{options_.wait_s} * 1000;
-    while (archived() < zxid && !node_log_reaches(zxid)) {
-      if (steady_clock_ms() >= deadline_ms) {
-        const auto what = "the repository ends at " + to_hex(archived()) + ", and the ensemble is at " + to_hex(zxid);
-        const auto advice = options_.data.empty()
-                                ? "on the machine of a node, --data=DATA-DIR reads the rest from its log"
-                                : "the transaction log in " + options_.data.string() +
-                                      " does not have the rest, so try another node's --data";
-        if (!options_.allow_gap) throw backup::archive_gap(what + "; " + advice);
-        complain(what);
-        return;
-      }
+    const auto awaited = all_.log.empty() && options_.data.empty() ? needed : own.last;
+    while (!reaches(awaited) && steady_clock_ms() < deadline_ms) {
       keep_alive.idle(std::chrono::milliseconds(500));
       all_ = store_.list();
       if (empty()) throw std::runtime_error("the repository no longer lists a base backup; check `troupe backup list`");
     }
+    if (live_end_ != 0 || reaches(needed)) return;
+    const auto what = "the repository ends at " + to_hex(archived()) + ", and the ensemble is at " + to_hex(needed);
+    const auto advice = options_.data.empty() ? "on the machine of a node, --data=DATA-DIR reads the rest from its log"
+                                              : "the transaction log in " + options_.data.string() +
+                                                    " does not have the rest, so try another node's --data";
+    if (!options_.allow_gap) throw backup::archive_gap(what + "; " + advice);
+    complain(what);
+  }
+
+  /// A key that was lost, or backups from before encryption, must not block the use of the later backups.
+  void skip_backups_without_key() {
+    const auto lacks_key = [&](const backup::manifest& base) { return !store_.can_read(base); };
+    const auto last = std::find_if(all_.bases.rbegin(), all_.bases.rend(), lacks_key);
+    if (last == all_.bases.rend() || last == all_.bases.rbegin()) return;
+    complain("the backups up to " + last->name + " are not used, because that backup needs " +
+             backup::key_text(last->key));
+    all_.bases.erase(all_.bases.begin(), last.base());
   }
 
   backup::deletion last_deletion() const {
+    const backup::inherited_log inherited(all_);
     // Most deletions are recent, so the search begins at the newest base backup, and doubles its reach.
     for (std::size_t bases = 1;; bases = std::min(2 * bases, all_.bases.size())) {
       backup::deletion_search search(options_.path);
       const auto add = [&](const log_record& record) {
-        search.add(record);
+        if (inherited.contains(record.zxid)) search.add(record);
         return true;
       };
       backup::for_each_record(store_, all_, all_.bases[all_.bases.size() - bases].checkpoint + 1, add);
@@ -85,6 +95,7 @@ class live_history {
     auto in_archive = when;
     if (live_end_ != 0 && when.zxid) in_archive.zxid = std::min(*when.zxid, archived());
     const auto base = wanted(all_, "", in_archive);
+    backup::require_related_to_newest(all_, base);
     if (live_end_ != 0 && all_.end_of(base) == archived()) in_archive.allow_gap = true;
     const auto restored = with_progress("reading the backup", [&](const auto& told) {
       return backup::restore(store_, all_, base, in_archive, nullptr, told);
@@ -100,18 +111,35 @@ class live_history {
   }
 
   /// Another ensemble may have started a timeline in the repository, and its deletions and data are not ours.
-  void require_same_timeline(zxid_t committed) const {
-    if (epoch_of(archived()) <= epoch_of(committed)) return;
+  /// `committed` must be more recent than the listing.
+  void require_not_ahead_of(zxid_t committed) const {
+    if (archived() <= committed) return;
     throw std::runtime_error("the repository ends at " + to_hex(archived()) + ", and the ensemble is only at " +
                              to_hex(committed) +
                              ": its newest backups are of another ensemble or timeline. Name this ensemble's "
                              "repository, or use `troupe restore --path` with --to-zxid");
   }
 
+  void require_same_ensemble(const backup::own_transaction& own) const {
+    using backup::log_owner;
+    if (!options_.data.empty()) backup::require_backups_of(options_.data, own.last, store_, all_);
+    const auto of_node = options_.data.empty() ? log_owner::unknown : backup::owner_of(options_.data, own);
+    const auto of_archive = backup::owner_of(store_, all_, own);
+    if (of_node == log_owner::another_ensemble || of_archive == log_owner::another_ensemble)
+      throw std::runtime_error((of_node == log_owner::another_ensemble ? options_.data.string() : "the repository") +
+                               " is of another ensemble or timeline than " + options_.server.servers +
+                               "; check --server. To copy between ensembles, use `troupe restore --path`");
+    if (of_node == log_owner::unknown && of_archive == log_owner::unknown)
+      complain("cannot confirm that the repository belongs to the ensemble at " + options_.server.servers +
+               "; on the machine of a running node, --data=DATA-DIR checks that");
+  }
+
   bool empty() const { return all_.bases.empty(); }
 
  private:
   zxid_t archived() const { return empty() ? 0 : all_.end_of(all_.bases.back()); }
+
+  bool reaches(zxid_t zxid) { return archived() >= zxid || node_log_reaches(zxid); }
 
   bool node_log_reaches(zxid_t zxid) {
     if (options_.data.empty()) return false;
@@ -160,6 +188,26 @@ zxid_t committed_zxid(client& of) {
   return of.session().last_zxid;
 }
 
+/// A multi with one check changes nothing, but it is logged, even for a local session.
+backup::own_transaction log_own_transaction(client& ensemble) {
+  const auto after = ensemble.session().last_zxid;
+  std::string body;
+  jute::writer out(body);
+  const auto add_header = [&](std::int32_t operation, bool done) {
+    out.i32(operation);
+    out.boolean(done);
+    out.i32(-1);
+  };
+  const auto check = static_cast<std::int32_t>(zk::op::check);
+  add_header(check, false);
+  out.ustring("/zookeeper/config");
+  out.i32(-1);  // any version
+  add_header(-1, true);
+  const auto reply = ensemble.request(zk::op::multi, body);
+  const bool logged = reply.error == zk::err::ok && jute::reader(reply.body).i32() == check;
+  return {ensemble.session().id, after, logged ? ensemble.session().last_zxid : after};
+}
+
 /// Just before the transaction or the time of --at; neither is set without that option.
 backup::moment moment_before(const undelete_options& o) {
   backup::moment when;
@@ -175,17 +223,21 @@ subtree_restore find_earlier_subtree(const undelete_options& o) {
   auto when = moment_before(o);
   live_history history(o);
   if (history.empty()) throw usage_error("undelete: the repository has no base backup yet");
+  backup::own_transaction own;
   {
     client ensemble(connection_options(o.server));
     const auto committed = committed_zxid(ensemble);
-    history.require_same_timeline(committed);
+    history.require_not_ahead_of(committed);
     if (when.zxid && *when.zxid >= committed)
       throw usage_error("undelete: --at=" + o.at + " is in the future: the ensemble is at " + to_hex(committed));
+    own = log_own_transaction(ensemble);
     while_showing("waiting for the log archive",
-                  [&] { history.wait_for(when.zxid ? *when.zxid + 1 : committed, ensemble); });
+                  [&] { history.wait_for(when.zxid ? *when.zxid + 1 : committed, own, ensemble); });
     // The wait also ends if another timeline appears in the repository.
-    history.require_same_timeline(committed_zxid(ensemble));
+    history.require_not_ahead_of(committed_zxid(ensemble));
   }
+  history.skip_backups_without_key();
+  history.require_same_ensemble(own);
   if (o.at.empty()) {
     const auto found = while_showing("searching the log", [&] { return history.last_deletion(); });
     std::cout << o.path << " was deleted by session " << to_hex(found.session) << " at "
