@@ -249,7 +249,16 @@ bool ensemble_operator::may_have_forgotten(node_id id) {
 
 bool ensemble_operator::is_quorum_lost() {
   if (!has_served_ || nodes_.leader() != 0) return false;
-  const auto members = newest_members();
+  // An observer may have a newer members record than any node that can be elected.
+  auto candidates = nodes_.ids();
+  std::erase_if(candidates, [&](node_id id) { return nodes_.at(id).up && !nodes_.at(id).zab->members().may_lead(id); });
+  if (lacks_quorum(newest_members())) return true;
+  if (candidates.empty()) return false;
+  const auto& best = nodes_.at(best_survivor(candidates));
+  return best.up && has_data(best.id) && !best.zab->members().former.empty() && lacks_quorum(best.zab->members());
+}
+
+bool ensemble_operator::lacks_quorum(const zab::membership& members) {
   std::vector<node_id> forgetful;
   bool any_wiped = false;
   for (auto id : nodes_.ids()) {

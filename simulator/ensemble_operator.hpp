@@ -60,6 +60,7 @@ class ensemble_operator {
   zab::membership newest_members();
   bool may_have_forgotten(node_id);
   bool is_quorum_lost();
+  bool lacks_quorum(const zab::membership&);
   node_id best_survivor(const std::vector<node_id>& among);
   std::vector<node_id> shuffled_members();
   std::vector<node_id> shuffled_spares();
