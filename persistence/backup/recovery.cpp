@@ -110,25 +110,19 @@ void recovery::require_data_is_newest() const {
                         "the files back, or accept the loss with --use=data");
 }
 
-recovery_plan recovery::plan(recovery_choice choice, destinations into, std::string mark, std::int64_t now_ms,
-                             std::uint32_t random) const {
+recovery_plan recovery::plan(recovery_choice choice, destinations into, std::int64_t now_ms) const {
   if (choice == recovery_choice::undecided) require_data_is_newest();
   const recovery_source* source = &data_;
   if (choice == recovery_choice::repository) source = &archive_;
   if (!source->rows) throw storage_error("nothing can be recovered from that source; nothing was changed");
   into.require_usable();
   // The mark names the tree, so that nodes with different trees never serve together.
-  const auto prefix = "recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8) + "-";
-  if (mark.empty())
-    mark =
-        mark_with_epoch(prefix + to_hex_digits(random, 8),
-                        first_epoch({data_.last_epoch, archive_.last_epoch, {epoch_of(archive_.once_held)}}, now_ms));
-  const auto epoch = epoch_in_mark(mark);
-  if (!mark.starts_with(prefix) || !epoch || *epoch <= source->last_epoch.epoch)
-    throw invalid_request("the mark " + mark +
-                          " belongs to the recovery of another tree; name copies of the same inputs, or start this "
-                          "node on an empty data-dir");
-  return {source, *epoch, branch_from(source->parent, source->zxid, mark, *epoch), std::move(into)};
+  const auto epoch =
+      std::max(data_.last_epoch.epoch, archive_.last_epoch.epoch) + persistence::epochs_between_histories;
+  const auto mark =
+      mark_with_epoch("recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8), epoch);
+  const auto accepted = first_epoch({data_.last_epoch, archive_.last_epoch, {epoch_of(archive_.once_held)}}, now_ms);
+  return {source, epoch, accepted, branch_from(source->parent, source->zxid, mark, epoch), std::move(into)};
 }
 
 std::filesystem::path recovery::execute(const recovery_plan& plan, const std::filesystem::path& directory,
@@ -144,8 +138,9 @@ std::filesystem::path recovery::execute(const recovery_plan& plan, const std::fi
     return plan.founded;
   };
   const bool among_others = plan.into.directories.size() > 1;
-  return plan.into.fill(directory,
-                        [&] { persistence::found_marked_directory(directory, plan.epoch, fill, among_others); });
+  return plan.into.fill(directory, [&] {
+    persistence::found_marked_directory(directory, plan.epoch, fill, among_others, plan.accepted_epoch);
+  });
 }
 
 }  // namespace troupe::backup

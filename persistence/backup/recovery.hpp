@@ -38,7 +38,9 @@ enum class recovery_choice : std::uint8_t { undecided, data, repository };
 
 struct recovery_plan {
   const recovery_source* source = nullptr;
-  epoch_t epoch = 0;
+  epoch_t epoch = 0;  ///< Of the recovered data. The same inputs give the same epoch and mark, on any machine.
+  epoch_t accepted_epoch =
+      0;  ///< The first leader begins above it, and so above an earlier recovery from the same inputs.
   lineage founded;
   destinations into;
 };
@@ -57,9 +59,9 @@ class recovery {
   /// If so, zxids do not tell which source has more writes.
   bool sources_differ_in_timeline() const;
 
-  /// `mark`: of the same recovery on another machine, or empty. Throws invalid_request if only the operator can choose the source, and
+  /// Throws invalid_request if only the operator can choose the source, and
   /// persistence::storage_error if a source or a directory is unusable. The plan refers to this object.
-  recovery_plan plan(recovery_choice, destinations, std::string mark, std::int64_t now_ms, std::uint32_t random) const;
+  recovery_plan plan(recovery_choice, destinations, std::int64_t now_ms) const;
   /// Fills one of the plan's directories. Returns where its previous files are, or an empty path.
   static std::filesystem::path execute(const recovery_plan&, const std::filesystem::path& directory,
                                        const progress& = no_progress);

@@ -42,7 +42,8 @@ void require_empty(const fs::path& directory) {
 }
 
 /// Returns the level of the checkpoint.
-level_t write_stores(const fs::path& where, epoch_t epoch, const std::function<void(state_store&)>& fill) {
+level_t write_stores(const fs::path& where, epoch_t epoch, epoch_t accepted_epoch,
+                     const std::function<void(state_store&)>& fill) {
   for (const auto* part : {"log", "state"}) make_directory(where / part);
   const storage_settings usual;
   zxid_t checkpoint = 0;
@@ -56,8 +57,8 @@ level_t write_stores(const fs::path& where, epoch_t epoch, const std::function<v
     state.for_each_row([&](const stored_entry& row) { level = level_in(row).value_or(level); });
   }
   journaled_log log({.directory = where / "log", .map_size_bytes = usual.map_size_bytes});
-  const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{epoch}, zab::reset_log{checkpoint},
-                                             zab::set_current_epoch{epoch}};
+  const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{std::max(epoch, accepted_epoch)},
+                                             zab::reset_log{checkpoint}, zab::set_current_epoch{epoch}};
   log.write(begin);
   return level;
 }
@@ -140,7 +141,7 @@ void found_directory(const fs::path& directory, epoch_t epoch, const std::functi
 }
 
 void found_marked_directory(const fs::path& directory, epoch_t epoch, const std::function<lineage(state_store&)>& fill,
-                            bool among_others) {
+                            bool among_others, epoch_t accepted_epoch) {
   const bool existed = check_directory(directory);
   if (existed) require_empty(directory);
   make_directory(directory);
@@ -152,7 +153,7 @@ void found_marked_directory(const fs::path& directory, epoch_t epoch, const std:
     make_directory(made);
     zxid_t checkpoint = 0;
     lineage founded;
-    const auto level = write_stores(made, epoch, [&](state_store& state) {
+    const auto level = write_stores(made, epoch, accepted_epoch, [&](state_store& state) {
       founded = fill(state);
       checkpoint = state.zxid();
     });

@@ -28,8 +28,10 @@ struct lineage {
 
 /// The same for restored or recovered data, whose lineage `fill` returns.
 /// `among_others`: other directories get the same state, so no configuration file may let this one decide alone (origin.hpp).
+/// The first leader takes an epoch above both `epoch` and `accepted_epoch`.
 void found_marked_directory(const std::filesystem::path& directory, epoch_t epoch,
-                            const std::function<lineage(state_store&)>& fill, bool among_others = false);
+                            const std::function<lineage(state_store&)>& fill, bool among_others = false,
+                            epoch_t accepted_epoch = 0);
 
 /// Throws storage_error unless the directory is empty, or can be made: asked of all before the first is founded.
 void require_foundable(const std::filesystem::path& directory);

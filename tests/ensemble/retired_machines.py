@@ -105,6 +105,26 @@ class RetiredMachines(ChangingTest):
         e.wait_for_all([2, 5])
         self.check_one_tree([2, 5], "/first")
 
+    def test_a_recovery_that_is_repeated_for_each_machine_gives_one_ensemble_also_from_a_retired_directory(self):
+        e = self.ensemble
+        self.check_one_tree([1, 2, 3], "/first")
+        self.replace(3)
+        e.restart(3)
+        self.wait_for_retirement(3)
+        e.stop(1, 2, 5)
+        survivor = shutil.move(e.data(3), e.path(3, "survivor"))
+        epochs = []
+        for _ in range(2):
+            for node in 1, 2, 3:
+                shutil.rmtree(e.data(node), ignore_errors=True)
+                e.tool("recover", "--data=" + survivor, "--into=" + e.data(node))
+            e.start(1, 2, 3)
+            e.wait_for_all([1, 2, 3])
+            self.create(1, "/recovered")
+            epochs.append(self.check_one_tree([1, 2, 3], "/first")["/recovered"][1].czxid >> 32)
+            e.stop(1, 2, 3)
+        self.assertLess(*epochs)
+
 
 class UnreadableMembers(harness.CommandTest):
     def test_an_address_that_the_transaction_log_cannot_hold_is_refused_at_the_start(self):

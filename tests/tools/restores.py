@@ -366,11 +366,8 @@ class NewEnsemble(OneNode):
         recover = ("recover", f"--data={survivor}", f"--repository={self.store}")
         self.assertRegex(self.output_of(*recover), "--use=data loses the transactions after .* in the repository")
         self.assert_fails((*recover, "--in-place"), "the repository is ahead")
-        mark = re.search(r"--mark=[^,]+", self.output_of(*recover, "--use=data", f"--into={self.dir}/1"))[0]
-        self.output_of(*recover, "--use=data", mark, f"--into={self.dir}/2")
-        self.assert_fails((*recover, "--use=repository", mark, f"--into={self.dir}/3"), "another tree")
-        self.output_of(*recover, "--use=repository", f"--into={self.dir}/3")
-        for name, value in (("1", "first"), ("2", "first"), ("3", "later")):
+        for name, source, value in (("1", "data", "first"), ("2", "data", "first"), ("3", "repository", "later")):
+            self.output_of(*recover, f"--use={source}", f"--into={self.dir / name}")
             self.assertIn(f'/a "{value}"', self.output_of("tree", f"--data={self.dir / name}"))
         for file in ("restored", "history"):
             first, beside, other = ((self.dir / name / file).read_text() for name in "123")

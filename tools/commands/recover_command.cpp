@@ -5,7 +5,6 @@
 #include <memory>
 #include <set>
 
-#include <random>
 #include "base/clock.hpp"
 #include "cluster/members/membership.hpp"
 #include "persistence/backup/recovery.hpp"
@@ -24,7 +23,7 @@ using persistence::zxid_text;
 struct recover_options {
   std::vector<std::filesystem::path> data, into;
   backup_place place;
-  std::string use, mark;
+  std::string use;
   bool in_place = false;
 };
 
@@ -133,7 +132,7 @@ backup::recovery_plan plan_recovery(const recover_options& o, const backup::reco
   auto choice = backup::recovery_choice::undecided;
   if (!o.use.empty()) choice = o.use == "data" ? backup::recovery_choice::data : backup::recovery_choice::repository;
   try {
-    return operation.plan(choice, {directories_to_fill(o), o.in_place}, o.mark, now_ms, std::random_device{}());
+    return operation.plan(choice, {directories_to_fill(o), o.in_place}, now_ms);
   } catch (const backup::invalid_request& e) {
     throw usage_error(e.what());
   }
@@ -154,7 +153,6 @@ void found_ensemble(const recover_options& o, const backup::recovery& operation)
               << (aside.empty() ? "" : "; its previous files are in " + aside.string()) << "\n";
   }
   wait_for_next_epoch(now_ms);
-  std::cout << "On another machine: the same inputs with --mark=" << plan.founded.mark << ", or an empty data-dir\n";
 }
 
 int recover(recover_options& o) {
@@ -211,8 +209,6 @@ run_command add_recover(CLI::App& app) {
       ->add_option("--use", options->use, "`data` or `repository`; required if the repository is ahead or unreadable")
       ->type_name("SOURCE")
       ->check(CLI::IsMember({"data", "repository"}));
-  command->add_option("--mark", options->mark, "the mark that the same recovery printed on another machine")
-      ->type_name("MARK");
   return [options] { return recover(*options); };
 }
 

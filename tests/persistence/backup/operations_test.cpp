@@ -85,10 +85,12 @@ TEST_CASE_FIXTURE(kept_node, "a recovery does without a repository that it canno
   operation.survey_data(persistence::survivors({survivor.path}));
   operation.survey_repository(kept, 0);
   const destinations in_place{{survivor.path}, true};
-  CHECK_THROWS_WITH(operation.plan(recovery_choice::undecided, in_place, "", now_ms, 1),
+  CHECK_THROWS_WITH(operation.plan(recovery_choice::undecided, in_place, now_ms),
                     doctest::Contains("accept the loss with --use=data"));
-  const auto plan = operation.plan(recovery_choice::data, in_place, "", now_ms, 1);
-  CHECK(operation.plan(recovery_choice::data, in_place, "", next_epoch_ms(now_ms), 1).epoch > plan.epoch);
+  const auto plan = operation.plan(recovery_choice::data, in_place, now_ms);
+  const auto repeated = operation.plan(recovery_choice::data, in_place, next_epoch_ms(now_ms));
+  CHECK(repeated.founded.mark == plan.founded.mark);
+  CHECK(repeated.accepted_epoch > plan.accepted_epoch);
   recovery::execute(plan, survivor.path);
   CHECK(persistence::read_history_file(survivor.path) ==
         all.bases.back().history.child(plan.founded.history.id, survived));
