@@ -134,6 +134,7 @@ TEST_CASE_FIXTURE(changing, "a change takes two transactions, and is answered wi
 }
 
 TEST_CASE_FIXTURE(changing, "a leader proposes no members record that its reader would refuse") {
+  e.allow_level(known_level);
   REQUIRE(sign_in("token") == err::ok);
   e.at(1).on_client_address(2, {"b,c", 2181});
   CHECK(reconfigure("", "3") == err::bad_arguments);
@@ -145,6 +146,7 @@ TEST_CASE_FIXTURE(changing, "a leader proposes no members record that its reader
 }
 
 TEST_CASE_FIXTURE(changing, "a leader binds all voters at first, and then each replacement once") {
+  e.allow_level(known_level);
   zab::membership founded{members::parse_lines("server.1=a:1:1,server.2=b:1:1,server.3=c:1:1").members};
   founded.identity = {0xa, 1};
   e.at(1).on_members(founded);
