@@ -17,7 +17,8 @@ finding mirror_not_in_sync(const ensemble_view& view, node_id id) {
   finding found{"mirror-not-in-sync", severity::warning, id, node_text(id) + " is not in sync with a ZooKeeper leader"};
   if (view.is_serving()) {
     found.remedies.push_back({"The other nodes have taken over, so keep ZooKeeper stopped. Wait until " +
-                                  node_text(id) + " has joined them.",
+                                  node_text(id) +
+                                  " has joined them. If their cut-over was a rehearsal, stop them instead.",
                               wait});
     return found;
   }
@@ -62,6 +63,10 @@ finding zookeeper_is_back(const ensemble_view& view, node_id id) {
        "restart " +
            node_text(id) + " to clear this finding.",
        node_commands(view, id).safe_restart()});
+  found.remedies.push_back(
+      {"But if the cut-over was a rehearsal with another ZooKeeper, leave this one running: stop all nodes, and empty "
+       "their data directories.",
+       "", true});
   return found;
 }
 

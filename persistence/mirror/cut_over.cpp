@@ -192,16 +192,44 @@ void machine::on_peer_sealed(zxid_t seal, std::int64_t now_ms, effects& fx) {
   now_ms_ = now_ms;
   // A node with a later transaction mirrors a ZooKeeper that was revived, and the peer is left over from before.
   if (has_ended() || seal <= copy_.last() || epoch_of(seal) >= zab::max_epoch - epochs_after_zookeeper) return;
-  on_sealed(seal, fx);
+  verify_end_of_source(fx);
+  if (may_follow_peers()) on_sealed(seal, fx);
   settle(fx);
 }
 
 void machine::on_ensemble_exists(zxid_t zxid, std::int64_t now_ms, effects& fx) {
   now_ms_ = now_ms;
   if (has_ended() || epoch_of(zxid) <= copy_.epoch()) return;
+  have_peers_founded_ = true;
+  verify_end_of_source(fx);
+  settle(fx);
+}
+
+/// A peer may be left over from a rehearsal with another ZooKeeper, so this node needs evidence of its own.
+bool machine::may_follow_peers() const {
+  if (has_rival_peer_) return false;
+  return note_.seal != 0 || foreign_seal_ != 0 || wants_to_follow() || is_holding() || search_.has_found_nobody();
+}
+
+/// The present connection may only lag. A new one shows whether ZooKeeper still leads.
+void machine::verify_end_of_source(effects& fx) {
+  if (std::exchange(has_peer_taken_over_, true)) return;
+  if (!may_follow_peers() && link_ && link_->epoch() != 0) fail_link("a peer reports a cut-over", fx);
+}
+
+void machine::join_peers_if_due(effects& fx) {
+  if (has_ended() || !have_peers_founded_ || !may_follow_peers()) return;
   fx.log.emplace_back("the other nodes have taken over from ZooKeeper; this node joins them");
   end_history(cut_over::joined, copy_.epoch(), fx);
-  settle(fx);
+}
+
+/// Either the peer is stale or ZooKeeper was revived. Only the operator knows, so the node serves neither history.
+void machine::require_no_rival_peer(const leader_link::synchronized& history, effects& fx) {
+  const auto is_end = [&](const auto& transaction) { return ends_history(transaction, link_->epoch()); };
+  if (!has_peer_taken_over_ || std::ranges::any_of(history.transactions, is_end)) return;
+  has_rival_peer_ = true;
+  fx.alarms.push_back(problem());
+  throw link_error("it leads although a peer has taken over");
 }
 
 void machine::end_history(cut_over how, epoch_t first_epoch, effects& fx) {

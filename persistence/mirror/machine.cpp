@@ -109,6 +109,7 @@ void machine::forward(epoch_t epoch, std::vector<commit::forwarded_request> requ
 }
 
 void machine::settle(effects& fx) {
+  join_peers_if_due(fx);
   if (!note_.taken_over) copy_.continue_replay(fx);
   if (has_ended()) {
     advance_take_over(fx);
@@ -194,6 +195,10 @@ void machine::on_found_leader(effects& fx) {
     fx.send.clear();  // An answer would make it send a snapshot.
     throw link_error("it leads");
   }
+  if (has_rival_peer_) {
+    fx.send.clear();
+    throw link_error("it leads although a peer has taken over");
+  }
   if (link_->epoch() < copy_.epoch())
     throw link_error("it leads epoch " + std::to_string(link_->epoch()) + ", but this node has mirrored epoch " +
                      std::to_string(copy_.epoch()) +
@@ -203,6 +208,7 @@ void machine::on_found_leader(effects& fx) {
 // ---- the history
 
 void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
+  require_no_rival_peer(history, fx);
   const auto epoch = link_->epoch();
   is_release_3_4_ = link_->is_release_3_4();
   members_ = link_->members();
@@ -309,6 +315,10 @@ std::string machine::problem() const {
            "not reach Troupe. Then restart this node to clear the alert. But if the cut-over was a rehearsal with "
            "another ZooKeeper, leave this one running: stop all nodes, and empty their data directories";
   if (has_ended()) return {};
+  if (has_rival_peer_)
+    return "a peer has taken over, but ZooKeeper has had a leader since, so this node serves neither. If that peer is "
+           "left over from a rehearsal, stop it and empty its data directory. Otherwise stop ZooKeeper's servers for "
+           "good. Then restart this node";
   if (phase() == phase::in_doubt)
     return "the seal " + to_hex(note_.seal) +
            " was proposed, but this node does not know whether it was committed, so it does not take over. Start all "

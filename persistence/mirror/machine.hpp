@@ -105,6 +105,10 @@ class machine {
   void on_seal_pending(const member_list& seal, effects&);
   void on_seal_committed(const zookeeper::logged_transaction&, effects&);
   void on_sealed(zxid_t seal, effects&);
+  bool may_follow_peers() const;
+  void verify_end_of_source(effects&);
+  void join_peers_if_due(effects&);
+  void require_no_rival_peer(const leader_link::synchronized&, effects&);
   void advance_take_over(effects&);
   void on_leader_after_take_over(effects&);
   void raise_alarm(effects&);
@@ -143,6 +147,10 @@ class machine {
   bool has_entered_epoch_ = false;
   std::int64_t announcement_due_ms_ = 0;
   zxid_t foreign_seal_ = 0;  ///< a seal that does not name this node; 0: none
+  bool has_peer_taken_over_ = false;
+  bool have_peers_founded_ = false;
+  /// ZooKeeper led after a peer's take-over. The flag stays set, or an election would look like ZooKeeper's end.
+  bool has_rival_peer_ = false;
   std::optional<std::int64_t> leader_lingers_since_ms_;
   bool zookeeper_is_back_ = false;
 };

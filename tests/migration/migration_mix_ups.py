@@ -10,6 +10,10 @@ from mirror_nodes import MirrorNodes
 from zookeeper_ensemble import ZooKeeperEnsemble
 
 
+def files_of(zookeeper):
+    return ["--zookeeper-data=%s" % zookeeper.data(server) for server in zookeeper.nodes]
+
+
 class MixUps(MigrationCase):
     def close_later(self, ensemble):
         self.addCleanup(lambda: ensemble.close(failed=not self.passed))
@@ -34,7 +38,7 @@ class MixUps(MigrationCase):
         trial.wait_for_status("does not name this node")
         self.zookeeper.kill()
         trial.wait_for_status("searching  ", count=3)
-        files = ["--zookeeper-data=%s" % self.zookeeper.data(server) for server in self.zookeeper.nodes]
+        files = files_of(self.zookeeper)
         harness.wait_until(lambda: "another Troupe ensemble may have taken over" in trial.attempt("cutover", "--guided", "--wait=0", *files)[1],
                            "the trial refuses the sealed log", pause_s=0.2)
         self.assertEqual(trial.attempt("status")[1].count("searching, holding"), 3)
@@ -45,6 +49,7 @@ class MixUps(MigrationCase):
         self.cut_over()
         self.zookeeper.kill()
         self.troupe.migrate("cutover", "--guided")
+        self.troupe.migrate("cutover", "--guided", *files_of(self.zookeeper))
         production = self.close_later(ZooKeeperEnsemble("reconfigEnabled=true"))
         production.start()
         production.wait_for_leader()
@@ -63,6 +68,41 @@ class MixUps(MigrationCase):
         self.troupe.wait_for_all()
         self.assert_fails(self.troupe.attempt(*seal), "rehearsal")
         self.assert_fails(self.troupe.attempt("cutover", "--wait=0", "--guided"), "rehearsal")
+        self.passed = True
+
+    def rehearse(self):
+        """Returns production, which runs."""
+        self.start_zookeeper("reconfigEnabled=true")
+        self.cut_over()
+        self.zookeeper.kill()
+        production = self.close_later(ZooKeeperEnsemble("standaloneEnabled=false", size=1))
+        production.start()
+        production.wait_for_leader()
+        writer = clients.connect(production.connect)
+        writer.create("/production")
+        harness.close_client(writer)
+        return production
+
+    def test_a_guided_cut_over_after_a_rehearsal_does_not_ignore_the_files(self):
+        production = self.rehearse()
+        production.kill()
+        self.assert_fails(self.troupe.attempt("cutover", "--guided", *files_of(production)), "no node confirms")
+        self.passed = True
+
+    def test_an_emptied_node_joins_its_peers_only_if_its_zookeeper_has_ended(self):
+        production = self.rehearse()
+        self.troupe.kill(3)
+        shutil.rmtree(self.troupe.data(3))
+        self.troupe.configure(3, {"mirror": '"%s"' % production.quorum_ports})
+        self.troupe.start(3)
+        self.troupe.wait_for_status("a peer has taken over, but ZooKeeper")
+        self.assertFalse(self.troupe.mode(3))
+
+        self.troupe.kill(3)
+        shutil.rmtree(self.troupe.data(3))
+        self.troupe.configure(3, {"mirror": '"%s"' % self.zookeeper.quorum_ports})
+        self.troupe.start(3)
+        self.troupe.wait_for_all()
         self.passed = True
 
     def test_the_import_tells_a_missing_log_from_an_epoch_without_transactions(self):

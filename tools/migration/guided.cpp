@@ -6,6 +6,7 @@
 #include "base/hex.hpp"
 #include "persistence/mirror/seal.hpp"
 #include "persistence/store/log_store.hpp"
+#include "persistence/zookeeper/txn_log.hpp"
 #include "tools/migration/cut_over.hpp"
 #include "tools/migration/running_server.hpp"
 #include "tools/migration/stopped_servers.hpp"
@@ -104,6 +105,36 @@ delivery delivery_after(zxid_t after, const zookeeper::server_history& newest) {
     ++out.transactions;
   }
   return out;
+}
+
+/// After a guided cut-over, only a node that has not restarted still reports where ZooKeeper's history ended.
+bool has_taken_over_from(const mirror::status& node, const zookeeper::server_history& newest) {
+  const bool is_sealed = node.how == mirror::cut_over::sealed;
+  if (!is_sealed && node.how != mirror::cut_over::guided) return false;
+  const auto end = is_sealed ? node.seal_zxid - 1 : node.last_zxid;
+  if (end == newest.last_zxid) return !is_sealed;
+  if (end > newest.last_zxid || epoch_of(end) != epoch_of(newest.last_zxid)) return false;
+  const auto tail = zookeeper::read_tail(newest, end, most_tail_bytes);
+  if (tail.empty()) return false;
+  const auto named = mirror::members_set_by(zookeeper::read_transaction(tail.front())).participants;
+  return node.seal_id == 0 ? !named.empty() : std::ranges::binary_search(named, node.seal_id);
+}
+
+/// A stopped ZooKeeper looks like one that has ended, so only its files can show that the take-over was from another one.
+void require_take_over_from(const std::vector<zookeeper::server_files>& files, const ensemble_view& view) {
+  const auto newest = zookeeper::rank_histories(files).front();
+  std::string unreadable;
+  for (const auto& node : view.nodes) try {
+      // The return of ZooKeeper has an error of its own.
+      if (node.status && (node.status->zookeeper_is_back || has_taken_over_from(*node.status, newest))) return;
+    } catch (const persistence::storage_error& e) {
+      unreadable = std::string(" (") + e.what() + ")";
+    }
+  throw std::runtime_error(
+      "no node confirms that it took over from these files, which end at " + to_hex(newest.last_zxid) + unreadable +
+      "\nThe nodes had taken over before this run, and nothing was changed. If that was a rehearsal, they lack this "
+      "ZooKeeper's data: stop all nodes, empty their data directories, start ZooKeeper, and mirror it. If it was the "
+      "real cut-over, keep ZooKeeper stopped, and run this command without --zookeeper-data.");
 }
 
 class guide {
@@ -304,10 +335,9 @@ void cancel_guided(const mirror_nodes& nodes) {
 
 void finish_guided(const mirror_nodes& nodes, const std::vector<zookeeper::server_files>& files,
                    const cut_over_options& options) {
-  if (guide(nodes, files, options).run())
-    await_take_over(nodes, options);
-  else
-    confirm_earlier_take_over(nodes, {}, options);
+  if (guide(nodes, files, options).run()) return await_take_over(nodes, options);
+  require_take_over_from(files, nodes.ask_all());
+  confirm_earlier_take_over(nodes, {}, options);
 }
 
 }  // namespace troupe::migration

@@ -65,6 +65,12 @@ class simulation {
       give(id, {.what = order::kind::prepare, .lease_ms = 60'000, .wants_random_seal_id = uses_random_seal_ids});
   }
 
+  void announce_take_over(node_id id, zxid_t seal) {
+    call(id, [&](machine& mirror, effects& fx) { mirror.on_peer_sealed(seal, now_ms, fx); });
+    const auto founding = make_zxid(epoch_of(seal) + epochs_after_zookeeper, 1);
+    call(id, [&](machine& mirror, effects& fx) { mirror.on_ensemble_exists(founding, now_ms, fx); });
+  }
+
   void run_for(std::int64_t duration_ms) {
     const auto until_ms = now_ms + duration_ms;
     run_until([&] { return now_ms > until_ms; });

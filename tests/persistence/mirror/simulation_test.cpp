@@ -283,6 +283,19 @@ TEST_CASE("Nodes never take over by the seal of another ensemble with the same n
     }
 }
 
+TEST_CASE("A peer from a rehearsal makes no node take over, even when ZooKeeper later has no leader") {
+  simulation world(19);
+  mirror_under_load(world);
+  const auto seal = make_zxid(world.zookeeper.epoch + 1, 7);
+  world.announce_take_over(1, seal);
+  world.run_until([&] { return world.status_of(1).problem.starts_with("a peer has taken over"); });
+  CHECK(world.nodes[1].running->serving == 0);
+  world.zookeeper.stop();
+  world.run_until([&] { return world.status_of(1).has_found_no_leader; });
+  world.announce_take_over(1, seal);
+  CHECK(world.status_of(1).phase == phase::searching);
+}
+
 TEST_CASE("A node that is wiped during the seal takes over with its peers") {
   simulation world(15);
   mirror_under_load(world);
