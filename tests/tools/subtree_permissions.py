@@ -99,5 +99,21 @@ class Permissions(ZooCfgTest):
         masked = self.write(line("/new") + line("/new/a", scheme="digest", name="ann:x"), "lines")
         self.assert_refused(self.troupe("import", ANN, masked), "line 2", "masked digest")
 
+    def test_a_masked_digest_outside_the_imported_path_does_not_matter(self):
+        self.start()
+        lines = self.write(line("/a", scheme="digest", name="ann:x") + line("/a/b") + line("/ab"), "lines")
+        self.assertIn("1 created", self.succeed("import", "--path=/ab", lines))
+        self.assert_refused(self.troupe("import", "--path=/a/b", lines), "line 1", "masked digest")
+
+    def test_an_import_of_a_path_creates_a_missing_parent_with_the_acl_of_its_line(self):
+        self.start()
+        lines = self.write(line("/a", scheme="digest", name=PUBLISHED[1].id.id) + line("/a/b") + line("/a/c"), "lines")
+        self.succeed("import", "--path=/a/b", ANN, lines)
+        acl, stat = self.ann.get_acls("/a")
+        self.assertEqual((acl, stat.aversion, self.ann.get_children("/a")), (PUBLISHED[1:], 0, ["b"]))
+        self.ann.set_acls("/a", PUBLISHED)
+        self.succeed("import", "--path=/a/c", ANN, lines)
+        self.assertEqual(self.ann.get_acls("/a")[0], PUBLISHED)
+
 
 harness.main()

@@ -8,6 +8,7 @@
 #include <memory>
 #include <span>
 
+#include "actors/zkclient/permissions.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/zookeeper/conversion.hpp"
 #include "persistence/zookeeper/files.hpp"
@@ -148,10 +149,13 @@ imported_lines read_lines(std::istream& in, const std::string& name, const std::
     if (line.find_first_not_of(" \t\r") == std::string::npos || line.front() == '#') continue;
     try {
       auto znode = parse_znode(line);
-      if (top == "/" || znode.path == top || znode.path.starts_with(top + "/"))
-        out.wanted.insert_or_assign(znode.path, znode);
-      else if (top.starts_with(znode.path + "/"))
-        out.ancestors.insert_or_assign(znode.path, znode);
+      const bool is_wanted = top == "/" || znode.path == top || znode.path.starts_with(top + "/");
+      if (!is_wanted && !top.starts_with(znode.path + "/")) continue;
+      if (zkclient::has_masked_digest(znode.acl))
+        throw std::runtime_error("the ACL of " + znode.path +
+                                 " has a masked digest (USER:x), which would lock its user out; "
+                                 "export again with ADMIN permission, or write the digest into this line");
+      (is_wanted ? out.wanted : out.ancestors).insert_or_assign(znode.path, znode);
     } catch (const std::runtime_error& e) {
       throw usage_error(name + ", line " + std::to_string(number) + ": " + e.what());
     }

@@ -3,7 +3,6 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "actors/zkclient/permissions.hpp"
 #include "base/base64.hpp"
 #include "base/printable.hpp"
 #include "cluster/tree/path.hpp"
@@ -69,10 +68,6 @@ znode_line parse_znode(std::string_view text) {
     for (const auto& entry : in.value("acl", json::array()))
       out.acl.push_back({permissions_of(entry.at("perms").get<std::string>()),
                          {entry.at("scheme").get<std::string>(), entry.at("id").get<std::string>()}});
-    if (zkclient::has_masked_digest(out.acl))
-      throw std::runtime_error("the ACL of " + out.path +
-                               " has a masked digest (USER:x), which would lock its user out; "
-                               "export again with ADMIN permission, or write the digest into this line");
     out.acl = without_open_acl(std::move(out.acl));
     out.expiry = expiry_of(in);
     out.sequence = sequence_of(in);
