@@ -72,7 +72,8 @@ std::filesystem::path start_record_file(const std::filesystem::path& data_dir) {
 void write_start_record(const std::filesystem::path& data_dir, const start_flags& flags) {
   std::string text;
   const auto add = [&](const std::string& kind, const std::string& value) { text += kind + '=' + value + '\0'; };
-  add("directory", std::filesystem::current_path().string());
+  // After `sudo -u` the node's user often cannot enter the working directory. No relative path can depend on it then.
+  add("directory", ::access(".", X_OK) == 0 ? std::filesystem::current_path().string() : "/");
   add(flags.is_zoo_cfg ? "zoo-cfg" : "config-file", flags.file.string());
   for (const auto& setting : flags.settings) add("set", setting);
   for (const auto& definition : flags.definitions) add("property", definition);

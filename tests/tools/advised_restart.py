@@ -67,5 +67,15 @@ class AdvisedRestart(ZooCfgTest):
             os.chown(copy, 4321, 4321)
             self.assertIn("run the command as that user", harness.run(*start)[2])
 
+    def test_a_working_directory_that_the_nodes_user_cannot_enter_is_not_needed(self):
+        port = harness.free_ports(1)
+        config = self.write(f'[troupe]\ndata-dir = "{self.dir}/other"\nclient-address = "127.0.0.1"\nclient-port = {port}\n', "other.conf")
+        (self.dir / "home").mkdir()
+        self.addCleanup((self.dir / "home").chmod, 0o700)
+        unprivileged = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
+        node = [*unprivileged, harness.EXECUTABLE, "node"]
+        self.wait_until_serving(self.launch(["sh", "-c", 'cd home && chmod 0 . && exec "$@"', "sh", *node, f"--config-file={config}"]), port)
+        self.assertIn(f"client-port = {port}", subprocess.check_output([*node, f"--as-started={self.dir}/other", "--print-config"], text=True))
+
 
 harness.main()
