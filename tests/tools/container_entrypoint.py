@@ -37,7 +37,7 @@ class EntryPoint(ZooCfgTest):
     def run_with_own_volume(self, **more):
         """Without ZOO_DATA_DIR, and with the image's paths moved into the test's directory."""
         script = ENTRYPOINT.read_text().replace("/var/lib/troupe", f"{self.dir}/volume").replace("/etc/troupe", str(self.dir))
-        script = re.sub(r"/data\b", f"{self.dir}/data", script)
+        script = re.sub(r"(?<!zookeeper)/data\b", f"{self.dir}/data", script).replace("/bitnami", f"{self.dir}/bitnami")
         self.write('[troupe]\ndata-dir = "volume"\n', "node.conf")
         done = subprocess.run(["bash", "-c", script, "entrypoint", "--print-config"], capture_output=True, text=True,
                               stdin=subprocess.DEVNULL, env=self.variables(ZOO_DATA_DIR="", ZOO_ADMINSERVER_ENABLED="", **more))
@@ -70,6 +70,23 @@ class EntryPoint(ZooCfgTest):
         lines = self.printed(self.variables(ZOO_SERVER_ID="7", ZOO_SERVERS="127.0.0.1:1:2::7; [::1]:3:4::9 127.0.0.1:5:6:observer::4"))
         self.assertIn("id = 7", lines)
         self.assertIn("server.9=[::1]:3:4\nserver.4=127.0.0.1:5:6:observer\n", (self.dir / "data-1/troupe-zoo.cfg").read_text())
+
+    def test_bitnamis_id_without_a_server_list_leaves_a_standalone_node(self):
+        code, out, err = self.run_with_own_volume(ZOO_SERVER_ID="5", JVMFLAGS="-Xmx1g")
+        self.assertEqual(code, 0, err)
+        self.assertIn("id = 1", out.splitlines())
+
+    def test_a_stale_myid_does_not_make_each_of_bitnamis_servers_the_first(self):
+        (self.dir / "volume").mkdir()
+        self.write("1\n", "volume/myid")
+        self.assert_refused(self.run_with_own_volume(ZOO_SERVER_ID="2", ZOO_SERVERS="127.0.0.1:1:2,127.0.0.1:3:4"), "myid has another id")
+
+    def test_no_empty_tree_is_served_beside_the_data_in_bitnamis_volume(self):
+        (self.dir / "bitnami/zookeeper/data/version-2").mkdir(parents=True)
+        for more in {}, {"ZOO_SERVERS": "127.0.0.1:1:2,127.0.0.1:3:4"}:
+            self.assert_refused(self.run_with_own_volume(**more), "zookeeper/data has data")
+        self.write("", "volume/identity")
+        self.assertEqual(self.run_with_own_volume()[0], 0)
 
     def test_a_malformed_server_list_stops_the_start(self):
         for servers in "a,b", "a:1:2::2,b:1:2", "server.1=a:1:2;2181 b:1:2", '"server.1=a:1:2;2181', "server1=a:1:2 server2=b:1:2":
