@@ -35,9 +35,10 @@ class MixedReleases(findings.FindingTest):
         e.tool("down", self.place, "--node=%d" % first)
         self.assertEqual(self.safe_to_stop(e.leader()), 1)
         e.up()
+        today = harness.run("--version")[1].split()[1]
         for upgraded in (1, 2):
             self.check_roles(self.place)
-            self.wait_for(lambda n=upgraded: sum(node["reports"] for node in self.status()["nodes"]) == n, "the new nodes report")
+            self.wait_for(lambda n=upgraded: sum(node.get("release") == today for node in self.status()["nodes"]) == n, "the new nodes report")
             self.assertEqual([one["id"] for one in self.status()["findings"]], ["mixed-releases"])
             self.run_remedy(self.find("mixed-releases"))
         self.wait_until_healthy()
