@@ -169,7 +169,8 @@ void machine::fail_link(const std::string& why, effects& fx) {
   if (link_ && link_->is_synchronized())
     fx.warnings.push_back("lost ZooKeeper's leader " + search_.address() + ": " + why);
   search_.on_failure(why, link_ && link_->epoch() != 0, now_ms_, note_.taken_over ? watch_pause_ms : search_pause_ms);
-  is_switching_ = false;
+  // A busy leader may refuse the first attempt of a switch, and the clients should not notice. check_timeouts limits the switch.
+  if (search_.has_found_nobody()) is_switching_ = false;
   close_link(fx);
 }
 

@@ -296,6 +296,19 @@ TEST_CASE("A peer from a rehearsal makes no node take over, even when ZooKeeper 
   CHECK(world.status_of(1).phase == phase::searching);
 }
 
+TEST_CASE("A node keeps serving if its first attempt to become ZooKeeper's follower fails") {
+  simulation world(20);
+  mirror_under_load(world);
+  const auto& node = *world.nodes[1].running;
+  const auto interruptions = node.interruptions;
+  world.prepare_all();
+  world.run_until([&] { return world.status_of(1).phase == phase::copying; });
+  world.break_connection(1);
+  CHECK(node.serving != 0);
+  world.run_until([&] { return world.status_of(1).phase == phase::prepared; });
+  CHECK(node.interruptions == interruptions);
+}
+
 TEST_CASE("A node that is wiped during the seal takes over with its peers") {
   simulation world(15);
   mirror_under_load(world);
