@@ -22,6 +22,10 @@ class MixedReleases(findings.FindingTest):
         for node in self.ensemble.nodes:
             self.wait_for(lambda n=node: harness.run("status", *options, "--safe-to-stop=%d" % n)[0] == 0, "it is safe to stop")
 
+    def finding_ids(self):
+        """From release 0.3 on, nodes also report that this ensemble has no backups."""
+        return [one["id"] for one in self.status()["findings"] if one["id"] != "backup-not-configured"]
+
     def test_the_remedy_upgrades_one_node_at_a_time(self):
         with mock.patch.object(harness, "EXECUTABLE", FORMER):
             e = self.ensemble = harness.Ensemble(3)
@@ -30,7 +34,7 @@ class MixedReleases(findings.FindingTest):
         first = e.followers()[0]
         self.check_roles(self.place)
         self.check_roles("--server=" + e.connect)
-        self.assertEqual(self.status()["findings"], [])
+        self.assertEqual(self.finding_ids(), [])
 
         e.tool("down", self.place, "--node=%d" % first)
         self.assertEqual(self.safe_to_stop(e.leader()), 1)
@@ -39,7 +43,7 @@ class MixedReleases(findings.FindingTest):
         for upgraded in (1, 2):
             self.check_roles(self.place)
             self.wait_for(lambda n=upgraded: sum(node.get("release") == today for node in self.status()["nodes"]) == n, "the new nodes report")
-            self.assertEqual([one["id"] for one in self.status()["findings"]], ["mixed-releases"])
+            self.assertEqual(self.finding_ids(), ["mixed-releases"])
             self.run_remedy(self.find("mixed-releases"))
         self.wait_until_healthy()
         self.wait_until_gone("mixed-releases")

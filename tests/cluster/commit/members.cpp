@@ -147,6 +147,7 @@ TEST_CASE_FIXTURE(changing, "a leader proposes no members record that its reader
 
 TEST_CASE_FIXTURE(changing, "a leader binds all voters at first, and then each replacement once") {
   e.allow_level(known_level);
+  e.commit();
   zab::membership founded{members::parse_lines("server.1=a:1:1,server.2=b:1:1,server.3=c:1:1").members};
   founded.identity = {0xa, 1};
   e.at(1).on_members(founded);
