@@ -42,6 +42,11 @@ target_link_libraries(troupe_kerberos PUBLIC troupe_base PRIVATE PkgConfig::kerb
 troupe_add_folder(troupe_zkclient STATIC actors/zkclient HEADERS pure)
 target_link_libraries(troupe_zkclient PUBLIC troupe_io troupe_schema troupe_kerberos PRIVATE troupe_tree)
 
+# The protocol of the mirror of a running ZooKeeper, and of the cut-over.
+find_package(ZLIB REQUIRED)
+troupe_add_folder(troupe_mirror STATIC actors/mirror/protocol HEADERS pure)
+target_link_libraries(troupe_mirror PUBLIC troupe_zookeeper troupe_zab PRIVATE ZLIB::ZLIB)
+
 # A node. Each other folder is a target, troupe_actors_<folder>. Some of them depend on each other
 # (tests/structure/include_direction.py), so programs link to their archive, troupe_actors.
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
@@ -55,7 +60,7 @@ troupe_subfolders(folders */*.cpp)
 list(REMOVE_ITEM folders io client recipes kerberos zkclient)
 foreach(folder IN LISTS folders)
   if(folder IN_LIST cold_folders)
-    troupe_add_folder(troupe_actors_${folder} OBJECT actors/${folder} HEADERS node COLD)
+    troupe_add_folder(troupe_actors_${folder} OBJECT actors/${folder} EXCLUDE ^actors/mirror/protocol/ HEADERS node COLD)
   else()
     troupe_add_folder(troupe_actors_${folder} OBJECT actors/${folder} HEADERS node)
     set_property(GLOBAL APPEND PROPERTY TROUPE_HOT_TARGETS troupe_actors_${folder})

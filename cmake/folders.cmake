@@ -64,10 +64,11 @@ function(troupe_compile name)
   target_compile_options(${name} PRIVATE ${precompiled_headers_are_no_system_headers})
 endfunction()
 
-# troupe_add_folder(TARGET STATIC|OBJECT FOLDER [EXCLUDE REGEX] [arguments of troupe_compile]): a library of all sources in and below
-# the folder. In a unity build each directory is one batch, so a new file changes no batch of another directory.
+# troupe_add_folder(TARGET STATIC|OBJECT FOLDER [EXCLUDE REGEX] [ONE_BATCH] [arguments of troupe_compile]): a library of all sources in
+# and below the folder. In a unity build each directory is one batch, so a new file changes no batch of another directory. ONE_BATCH
+# is for subfolders that would each compile the same expensive templates.
 function(troupe_add_folder name type folder)
-  cmake_parse_arguments(PARSE_ARGV 3 arg "" "EXCLUDE" "")
+  cmake_parse_arguments(PARSE_ARGV 3 arg "ONE_BATCH" "EXCLUDE" "")
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
   if(arg_EXCLUDE)
     list(FILTER sources EXCLUDE REGEX ${arg_EXCLUDE})
@@ -76,6 +77,9 @@ function(troupe_add_folder name type folder)
   set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
   foreach(source IN LISTS sources)
     get_filename_component(directory ${source} DIRECTORY)
+    if(arg_ONE_BATCH)
+      set(directory ${folder})
+    endif()
     string(MAKE_C_IDENTIFIER ${directory} batch)
     target_sources(${name} PRIVATE ${PROJECT_SOURCE_DIR}/${source})
     set_source_files_properties(${PROJECT_SOURCE_DIR}/${source} PROPERTIES UNITY_GROUP ${batch})

@@ -24,6 +24,6 @@ function(troupe_complete_before_install component)
     endif()" COMPONENT ${component})
 endfunction()
 
-troupe_complete_before_install(troupe $<TARGET_FILE:troupe>)
+troupe_complete_before_install(troupe $<TARGET_FILE:troupe> $<TARGET_FILE:troupe-simulate>)
 troupe_complete_before_install(dev $<TARGET_FILE:troupe_client> $<TARGET_FILE:troupe_recipes> $<TARGET_FILE:troupe_io>
   $<TARGET_FILE:troupe_tree> $<TARGET_FILE:troupe_schema> $<TARGET_FILE:troupe_base> ${PROJECT_BINARY_DIR}/package/headers)

@@ -43,7 +43,7 @@ endforeach()
 
 # cmake --build DIRECTORY --target installed: just what `cmake --install` copies.
 add_custom_target(installed)
-add_dependencies(installed troupe troupe_package_headers ${package_libraries})
+add_dependencies(installed troupe troupe-simulate troupe_package_headers ${package_libraries})
 
 include(CMakePackageConfigHelpers)
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/troupe)

@@ -1,4 +1,4 @@
-# The simulator ships in the executable: troupe simulate.
+# The simulator ships as the program troupe-simulate (tools/simulate).
 add_subdirectory(disk)
 add_subdirectory(history)
 

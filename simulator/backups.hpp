@@ -8,9 +8,9 @@
 #include <string>
 
 #include "cluster/backup/messages.hpp"
-#include "simulator/backup_check.hpp"
+#include "simulator/checks/backup_check.hpp"
 #include "simulator/ensemble.hpp"
-#include "simulator/memory_repository.hpp"
+#include "simulator/faults/memory_repository.hpp"
 
 namespace troupe::sim {
 

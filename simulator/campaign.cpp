@@ -7,7 +7,7 @@
 #include <ostream>
 #include <utility>
 
-#include "simulator/fault_kinds.hpp"
+#include "simulator/faults/fault_kinds.hpp"
 #include "simulator/workers.hpp"
 
 namespace troupe::sim {

@@ -18,7 +18,7 @@
 #include "persistence/directory/origin.hpp"
 #include "persistence/repair/healing.hpp"
 #include "schema/jute.hpp"
-#include "simulator/users.hpp"
+#include "simulator/clients/users.hpp"
 
 namespace troupe::sim {
 

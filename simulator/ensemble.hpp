@@ -8,11 +8,11 @@
 #include <set>
 #include <vector>
 
-#include "simulator/client.hpp"
+#include "simulator/checks/observer.hpp"
+#include "simulator/clients/client.hpp"
 #include "simulator/history/history.hpp"
 #include "simulator/network.hpp"
 #include "simulator/node.hpp"
-#include "simulator/observer.hpp"
 #include "simulator/ports.hpp"
 #include "simulator/stage.hpp"
 

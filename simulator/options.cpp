@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "simulator/fault_kinds.hpp"
+#include "simulator/faults/fault_kinds.hpp"
 #include "simulator/random_stream.hpp"
 
 namespace troupe::sim {

@@ -9,17 +9,17 @@
 #include <optional>
 
 #include "simulator/backups.hpp"
-#include "simulator/bad_disk_check.hpp"
+#include "simulator/checks/bad_disk_check.hpp"
+#include "simulator/checks/status_check.hpp"
+#include "simulator/clients/subscriber.hpp"
+#include "simulator/clients/users.hpp"
+#include "simulator/clients/watcher.hpp"
 #include "simulator/ensemble.hpp"
-#include "simulator/ensemble_operator.hpp"
-#include "simulator/faults.hpp"
+#include "simulator/faults/faults.hpp"
 #include "simulator/history/check.hpp"
 #include "simulator/history/transaction_reader.hpp"
 #include "simulator/history/wgl.hpp"
-#include "simulator/status_check.hpp"
-#include "simulator/subscriber.hpp"
-#include "simulator/users.hpp"
-#include "simulator/watcher.hpp"
+#include "simulator/operator/ensemble_operator.hpp"
 
 namespace troupe::sim {
 

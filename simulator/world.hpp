@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "simulator/checks.hpp"
+#include "simulator/checks/checks.hpp"
 #include "simulator/options.hpp"
 #include "simulator/random_stream.hpp"
 

@@ -5,31 +5,43 @@ add_subdirectory(shell)
 add_subdirectory(migration)
 
 # main.cpp is compiled with the commands, so that the templates of CLI11 are compiled once.
-troupe_add_folder(troupe_commands STATIC tools/commands HEADERS node COLD)
+troupe_add_folder(troupe_commands STATIC tools/commands ONE_BATCH HEADERS node COLD)
 target_sources(troupe_commands PRIVATE main.cpp)
 set_source_files_properties(main.cpp PROPERTIES UNITY_GROUP tools_commands)
 target_compile_definitions(troupe_commands PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_cli troupe_migration troupe_zookeeper troupe_sim CLI11::CLI11 PRIVATE PkgConfig::libcurl)
+target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_cli troupe_migration troupe_zookeeper CLI11::CLI11 PRIVATE PkgConfig::libcurl)
 
-add_executable(troupe allocator.cpp)
-target_link_libraries(troupe PRIVATE troupe_commands troupe_warnings)
-# Of a template that several objects instantiate, the linker keeps the first copy. Hot code comes first, so that it does not call the
-# less optimized copies of cold code.
+set(TROUPE_EXECUTABLE_DIRECTORY ${CMAKE_BINARY_DIR} CACHE PATH "Where the executables troupe and troupe-simulate are put")
 get_property(hot_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)
-foreach(target troupe_commit troupe_tree troupe_zab troupe_watch troupe_session troupe_extension ${hot_targets} troupe_io troupe_backup
-        troupe_zookeeper troupe_client troupe_sim troupe_sim_disk troupe_history)
-  target_sources(troupe PRIVATE $<TARGET_OBJECTS:${target}>)
-endforeach()
-# Writes spend a sixth less CPU with it than with the C library's allocator. Sanitizers bring one of their own.
+# Writes spend a sixth less CPU with jemalloc than with the C library's allocator. Sanitizers bring their own allocator.
 if(NOT TROUPE_SANITIZE)
   pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
-  target_link_libraries(troupe PRIVATE PkgConfig::jemalloc)
 endif()
-set(TROUPE_EXECUTABLE_DIRECTORY ${CMAKE_BINARY_DIR} CACHE PATH "Where the executable troupe is put")
+
+# troupe_executable(NAME LIBRARY [HOT_TARGETS...]): an installed program whose main function is in the library.
+function(troupe_executable name library)
+  add_executable(${name} allocator.cpp)
+  target_link_libraries(${name} PRIVATE ${library} troupe_warnings $<TARGET_NAME_IF_EXISTS:PkgConfig::jemalloc>)
+  # Of a template that several objects instantiate, the linker keeps the first copy. Hot code comes first, so that it does not call the
+  # less optimized copies of cold code.
+  foreach(target troupe_commit troupe_tree troupe_zab troupe_watch troupe_session troupe_extension ${hot_targets} troupe_io troupe_backup
+          troupe_zookeeper ${ARGN})
+    target_sources(${name} PRIVATE $<TARGET_OBJECTS:${target}>)
+  endforeach()
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${TROUPE_EXECUTABLE_DIRECTORY})
+  # Otherwise CMake pads the RUNPATH for the installation with an empty entry, which makes the loader search the working directory.
+  set_target_properties(${name} PROPERTIES BUILD_WITH_INSTALL_RPATH ON)
+  install(TARGETS ${name} RUNTIME COMPONENT troupe)
+endfunction()
+
+troupe_executable(troupe troupe_commands)
 # Plug-ins (actors/extension/plugin.hpp) find in the executable what their types and exceptions share with it.
-set_target_properties(troupe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${TROUPE_EXECUTABLE_DIRECTORY} ENABLE_EXPORTS ON)
-# Otherwise CMake pads the RUNPATH for the installation with an empty entry, which makes the loader search the working directory.
-set_target_properties(troupe PROPERTIES BUILD_WITH_INSTALL_RPATH ON)
-install(TARGETS troupe RUNTIME COMPONENT troupe)
+set_target_properties(troupe PROPERTIES ENABLE_EXPORTS ON)
+
+# `troupe simulate` starts this program, so a node can be built without the simulator and the client library.
+troupe_add_folder(troupe_simulate_main STATIC tools/simulate HEADERS pure COLD)
+target_link_libraries(troupe_simulate_main PUBLIC troupe_sim CLI11::CLI11)
+troupe_executable(troupe-simulate troupe_simulate_main troupe_client troupe_sim troupe_sim_disk troupe_history)
+
 install(FILES ${CMAKE_SOURCE_DIR}/monitoring/alerts.yml ${CMAKE_SOURCE_DIR}/monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe/monitoring COMPONENT troupe)

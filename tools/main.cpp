@@ -6,9 +6,9 @@
 #include <map>
 #include <optional>
 
-#include "tools/commands/cli_command.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/manual.hpp"
+#include "tools/commands/ensemble/cli_command.hpp"
+#include "tools/commands/manual/manual.hpp"
 
 /// The table of subcommands, in the order of the help. The row NAME stands for the function
 /// `run_command add_NAME(CLI::App&)` in tools/commands, which adds one subcommand with its description and options.

@@ -8,10 +8,10 @@
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/mirror_config.hpp"
 #include "actors/io/pinned_actor.hpp"
+#include "actors/mirror/protocol/machine.hpp"
+#include "actors/mirror/protocol/recopy.hpp"
 #include "actors/mirror/zookeeper_socket.hpp"
 #include "actors/zkclient/client.hpp"
-#include "persistence/mirror/machine.hpp"
-#include "persistence/mirror/recopy.hpp"
 
 namespace troupe::actors {
 

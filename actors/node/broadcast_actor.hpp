@@ -21,11 +21,11 @@
 #include <map>
 
 #include "actors/io/pinned_actor.hpp"
+#include "actors/mirror/protocol/tail_answers.hpp"
 #include "actors/node/broadcast_meter.hpp"
 #include "actors/node/context.hpp"
 #include "actors/node/resource_monitor.hpp"
 #include "cluster/zab/zab_peer.hpp"
-#include "persistence/mirror/tail_answers.hpp"
 
 namespace troupe::actors {
 

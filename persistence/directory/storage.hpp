@@ -8,7 +8,7 @@
 ///   DIR/members     the ensemble's id and members (known_members.hpp)
 ///   DIR/history     the identity of restored, imported or standalone data (history_file.hpp)
 ///   DIR/client-address   whether a reconfiguration has moved the client port (client_address.hpp)
-///   DIR/mirror      the data is a mirror of ZooKeeper, or was one (persistence/mirror/note.hpp)
+///   DIR/mirror      the data is a mirror of ZooKeeper, or was one (actors/mirror/protocol/note.hpp)
 ///   DIR/mirror-source   which ZooKeeper that is
 ///   DIR/last-start  the flags and variables of the last start, for `troupe node --as-started`
 ///   DIR/new         the node has never belonged to one (data_directory.hpp)

@@ -24,9 +24,9 @@ set_tests_properties(sim PROPERTIES LABELS simulation)
 
 # Campaigns use all cores, and run alone: beside them, nodes of other tests stand still for seconds.
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-add_test(NAME sim/seeds COMMAND troupe simulate --seeds 1..1000 --jobs ${cores})
+add_test(NAME sim/seeds COMMAND troupe-simulate --seeds 1..1000 --jobs ${cores})
 set_tests_properties(sim/seeds PROPERTIES LABELS simulation)
-add_test(NAME sim/more_seeds COMMAND troupe simulate --seeds 1001..6000 --jobs ${cores})
+add_test(NAME sim/more_seeds COMMAND troupe-simulate --seeds 1001..6000 --jobs ${cores})
 set_tests_properties(sim/more_seeds PROPERTIES LABELS "simulation;soak")
 set_tests_properties(sim/seeds sim/more_seeds PROPERTIES RUN_SERIAL ON TIMEOUT 1800)
 
@@ -34,7 +34,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS failed_seeds.txt)
 file(STRINGS failed_seeds.txt lines REGEX "^[0-9]")
 foreach(line IN LISTS lines)
   if(line MATCHES "^([0-9]+)")  # not what follows a semicolon in a line
-    add_test(NAME sim/seed/${CMAKE_MATCH_1} COMMAND troupe simulate --seed ${CMAKE_MATCH_1})
+    add_test(NAME sim/seed/${CMAKE_MATCH_1} COMMAND troupe-simulate --seed ${CMAKE_MATCH_1})
     set_tests_properties(sim/seed/${CMAKE_MATCH_1} PROPERTIES LABELS simulation TIMEOUT 300)
   endif()
 endforeach()

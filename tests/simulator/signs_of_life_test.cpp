@@ -1,4 +1,4 @@
-#include "simulator/signs_of_life.hpp"
+#include "simulator/checks/signs_of_life.hpp"
 
 #include <doctest/doctest.h>
 

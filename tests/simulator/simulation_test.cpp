@@ -10,8 +10,8 @@
 #include <sstream>
 
 #include "simulator/campaign.hpp"
-#include "simulator/checks.hpp"
-#include "simulator/fault_kinds.hpp"
+#include "simulator/checks/checks.hpp"
+#include "simulator/faults/fault_kinds.hpp"
 #include "simulator/history/check.hpp"
 
 using namespace troupe::sim;

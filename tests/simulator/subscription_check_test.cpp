@@ -1,6 +1,6 @@
 // The check sees each way in which a subscription can be told wrong.
 
-#include "simulator/subscription_check.hpp"
+#include "simulator/checks/subscription_check.hpp"
 
 #include <doctest/doctest.h>
 

@@ -35,7 +35,6 @@ ALLOWED = {
     "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "
                           "persistence/directory persistence/repair cluster/backup cluster/members",
     "persistence/zookeeper": "cluster/tree persistence/store",
-    "persistence/mirror": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/directory persistence/zookeeper",
 
     "actors/io": "",
     "actors/tls": "actors/io",
@@ -53,17 +52,20 @@ ALLOWED = {
     "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
     "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
     "actors/backup": "cluster/* persistence/* actors actors/io actors/admin actors/config",
-    "actors/mirror": "cluster/* persistence/* actors actors/io actors/tls actors/zkclient actors/admin actors/config",
+    "actors/mirror/protocol": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/directory "
+                              "persistence/zookeeper",
+    "actors/mirror": "cluster/* persistence/* actors/mirror/protocol actors actors/io actors/tls actors/zkclient actors/admin actors/config",
     "actors/node": "cluster/* persistence/* actors actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
-                   "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror",
+                   "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror actors/mirror/protocol",
 
     "simulator/history": "",
     "simulator/disk": "persistence/*",
     "simulator": "cluster/* persistence/* actors/* simulator/disk simulator/history",
 
     "tools/shell": "actors/zkclient",
-    "tools/migration": "cluster/* persistence/store persistence/zookeeper persistence/mirror actors/io actors/zkclient actors/config",
-    "tools/commands": "cluster/* persistence/* actors/* simulator/* tools/shell tools/migration",
+    "tools/migration": "cluster/* persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config",
+    "tools/simulate": "simulator/*",
+    "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration",
     "tools": "tools/commands",
 
     "include/troupe": "cluster/extension actors/client actors/recipes actors/extension",
@@ -96,6 +98,8 @@ TABLE = "tests/structure/include_direction.py"
 def folder_of(file):
     """The row that a file belongs to. Each folder directly below a layer needs its own row; the simulator is one subsystem."""
     parts = pathlib.PurePath(file).parent.parts
+    if "/".join(parts[:3]) in ALLOWED:
+        return "/".join(parts[:3])
     folder = "/".join(parts[:2])
     if folder not in ALLOWED and parts[0] in ("base", "schema", "simulator"):
         return parts[0]

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "persistence/mirror/seal.hpp"
+#include "actors/mirror/protocol/seal.hpp"
 #include "tools/migration/status_text.hpp"
 #include "tools/migration/survey.hpp"
 

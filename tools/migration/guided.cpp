@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <future>
 
+#include "actors/mirror/protocol/seal.hpp"
 #include "base/hex.hpp"
-#include "persistence/mirror/seal.hpp"
 #include "persistence/store/log_store.hpp"
 #include "persistence/zookeeper/txn_log.hpp"
 #include "tools/migration/cut_over.hpp"

@@ -1,12 +1,12 @@
 #pragma once
-/// The Troupe nodes that mirror ZooKeeper: sends them orders (persistence/mirror/control.hpp), and sums up their answers.
+/// The Troupe nodes that mirror ZooKeeper: sends them orders (actors/mirror/protocol/control.hpp), and sums up their answers.
 
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "actors/mirror/protocol/control.hpp"
 #include "actors/zkclient/client.hpp"
-#include "persistence/mirror/control.hpp"
 
 namespace troupe::migration {
 

@@ -1,0 +1,134 @@
+#include "actors/mirror/protocol/control.hpp"
+
+#include <array>
+
+#include "schema/jute.hpp"
+#include "schema/mirror_order.hpp"
+
+namespace troupe::mirror {
+
+namespace {
+
+template <class Enum>
+Enum read_enum(jute::reader& in, Enum last) {
+  const auto value = in.i32();
+  if (value >= 0 && value <= static_cast<std::int32_t>(last)) return static_cast<Enum>(value);
+  in.fail();
+  return Enum{};
+}
+
+bool read_magic(jute::reader& in) {
+  if (!in.rest().starts_with(mirror_order_magic)) return false;
+  in.i32();
+  return true;
+}
+
+}  // namespace
+
+std::string_view name_of(phase which) {
+  constexpr std::array<std::string_view, 9> names{"starting", "searching", "copying",     "mirroring", "prepared",
+                                                  "sealing",  "in doubt",  "taking over", "taken over"};
+  return names.at(static_cast<std::size_t>(which));
+}
+
+std::string encode(const order& given) {
+  std::string bytes(mirror_order_magic);
+  jute::writer out(bytes);
+  out.ustring(given.scheme);
+  out.buffer(given.secret);
+  out.numbers(static_cast<std::int32_t>(given.what), given.lease_ms, given.offset, given.after, given.end, given.epoch);
+  out.boolean(given.ignores_digest);
+  out.buffer(given.piece);
+  out.boolean(given.wants_random_seal_id);
+  return bytes;
+}
+
+std::optional<order> decode_order(std::string_view bytes) {
+  jute::reader in(bytes);
+  if (!read_magic(in)) return {};
+  order out;
+  out.scheme = in.ustring();
+  out.secret = in.buffer();
+  out.what = read_enum(in, order::kind::finish);
+  out.lease_ms = in.i64();
+  out.offset = static_cast<std::uint64_t>(in.i64());
+  out.after = in.i64();
+  out.end = in.i64();
+  out.epoch = static_cast<epoch_t>(in.i32());
+  out.ignores_digest = in.boolean();
+  out.piece = in.buffer();
+  out.wants_random_seal_id = !in.at_end() && in.boolean();
+  if (!in.ok()) return {};
+  return out;
+}
+
+std::string encode(const answer& given) {
+  const auto& now = given.status;
+  std::string bytes(mirror_order_magic);
+  jute::writer out(bytes);
+  // The client port counts sessions by the first reply of a connection. To the port this reads as a ConnectResponse without one.
+  out.numbers(std::int32_t{0}, session_id{0});
+  out.ustring(given.refusal);
+  out.numbers(std::int32_t{now.node}, static_cast<std::int32_t>(now.phase), static_cast<std::int32_t>(now.how));
+  out.i32(static_cast<std::int32_t>(now.voters.size()));
+  for (const auto& one : now.voters) out.numbers(std::int32_t{one.id}, one.server_id);
+  out.ustring(now.leader);
+  out.numbers(now.epoch, now.last_zxid, now.durable_zxid, now.seal_zxid, now.lag_ms,
+              static_cast<std::int32_t>(now.digest), now.digest_zxid, now.znodes, now.sessions);
+  out.i32(static_cast<std::int32_t>(now.sessions_here.size()));
+  for (const auto session : now.sessions_here) out.i64(session);
+  out.boolean(now.holding);
+  out.boolean(now.zookeeper_is_back);
+  out.ustring(now.problem);
+  out.i32(static_cast<std::int32_t>(now.zookeeper_servers.size()));
+  for (const auto& server : now.zookeeper_servers) out.ustring(server);
+  out.ustring(now.member_list);
+  out.i64(now.seal_id);
+  out.boolean(now.has_found_no_leader);
+  return bytes;
+}
+
+std::optional<answer> decode_answer(std::string_view bytes) {
+  jute::reader in(bytes);
+  if (!read_magic(in)) return {};
+  answer out;
+  auto& now = out.status;
+  in.i32();
+  in.i64();
+  out.refusal = in.ustring();
+  now.node = static_cast<node_id>(in.i32());
+  now.phase = read_enum(in, phase::taken_over);
+  now.how = read_enum(in, cut_over::joined);
+  now.voters.resize(in.count(12));
+  for (auto& one : now.voters) {
+    one.id = static_cast<node_id>(in.i32());
+    one.server_id = in.i64();
+  }
+  now.leader = in.ustring();
+  now.epoch = static_cast<epoch_t>(in.i32());
+  now.last_zxid = in.i64();
+  now.durable_zxid = in.i64();
+  now.seal_zxid = in.i64();
+  now.lag_ms = in.i64();
+  now.digest = read_enum(in, digest_check::differs);
+  now.digest_zxid = in.i64();
+  now.znodes = static_cast<std::uint64_t>(in.i64());
+  now.sessions = static_cast<std::uint64_t>(in.i64());
+  now.sessions_here.resize(in.count(8));
+  for (auto& session : now.sessions_here) session = in.i64();
+  now.holding = in.boolean();
+  now.zookeeper_is_back = in.boolean();
+  now.problem = in.ustring();
+  now.zookeeper_servers.resize(in.count(4));
+  for (auto& server : now.zookeeper_servers) server = in.ustring();
+  now.member_list = in.ustring();
+  now.is_earlier_release = in.at_end();
+  if (!now.is_earlier_release) {
+    now.seal_id = in.i64();
+    now.has_found_no_leader = in.boolean();
+  }
+  if (!in.ok()) return {};
+  return out;
+}
+
+}  // namespace troupe::mirror

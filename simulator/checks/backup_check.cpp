@@ -1,0 +1,106 @@
+#include "simulator/checks/backup_check.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "persistence/backup/restoring.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "simulator/checks/tree_hash.hpp"
+
+namespace troupe::sim {
+
+backup_check::backup_check(world& w, ensemble& e, memory_repository& repository)
+    : world_(w), nodes_(e), repository_(repository), chance_(w.chance_of("restored moments")) {}
+
+void backup_check::on_listed(const backup::archive_state& state) {
+  const auto end = repository_.end_of_last_log_file();
+  if (!state.restorable() || end <= state.archived) return;
+  world_.count("gap in the archive found");
+  if (state.failed_verifications == 0)
+    world_.breach("backups_current", "the archived log has a gap between " + persistence::zxid_text(state.archived) +
+                                         " and " + persistence::zxid_text(end) + ", and no failure is reported");
+}
+
+void backup_check::restore_reported(const backup::archive_state& state, bool verified) {
+  if (!state.restorable()) return;
+  auto store = repository_.inspect();
+  const auto all = store.list();
+  const bool must_succeed = verified || !repository_.ever_disturbed();
+  const auto base = std::find_if(all.bases.begin(), all.bases.end(),
+                                 [&](const backup::manifest& m) { return m.name == state.base_name; });
+  if (base == all.bases.end()) {
+    if (must_succeed) breach("the backup " + state.base_name + " is reported, and is not in the repository");
+    return;
+  }
+  restore(store, all, *base, state.archived, must_succeed);
+  std::vector<zxid_t> moments;
+  for (const auto& record : nodes_.watch().committed())
+    if (state.restorable_from <= record.zxid && record.zxid < state.archived) moments.push_back(record.zxid);
+  if (!moments.empty()) restore(store, all, *base, moments[chance_.draw(moments.size())], must_succeed);
+  if (repository_.ever_disturbed()) restore_latest(store, all);
+}
+
+void backup_check::restore_at_random() {
+  constexpr int moments = 3;
+  const auto& committed = nodes_.watch().committed();
+  auto store = repository_.inspect();
+  const auto all = store.list();
+  const bool intact = !repository_.ever_disturbed();
+  if (intact && !all.problems.empty()) breach(all.problems.front());
+  for (const auto& base : all.bases)
+    for (const auto end : {base.checkpoint, base.last, all.end_of(base)})
+      if (end != 0) restore(store, all, base, end, intact);
+  for (int i = 0; i < moments && !committed.empty(); ++i) {
+    const auto zxid = committed[chance_.draw(committed.size())].zxid;
+    if (const auto base = backup::choose(all, {zxid, {}}))
+      restore(store, all, *base, zxid, intact);
+    else
+      world_.count("moment that no backup reaches");
+  }
+}
+
+void backup_check::restore(const backup::store& store, const backup::contents& all, const backup::manifest& base,
+                           zxid_t zxid, bool must_succeed) {
+  const auto moment = "the backup " + base.name + ", restored to " + persistence::zxid_text(zxid) + ", ";
+  std::unique_ptr<backup::replay> restored;
+  try {
+    restored = backup::restore(store, all, base, {zxid, {}});
+  } catch (const std::exception& e) {
+    if (must_succeed) breach(moment + "fails: " + e.what());
+    return world_.count("restore that fails by damage");
+  }
+  const auto& tree = restored->tree();
+  if (tree.zxid() != zxid) return breach(moment + "ends at " + persistence::zxid_text(tree.zxid()));
+  restored_.emplace(zxid, tree_hash(tree));
+  world_.count("moment restored");
+}
+
+/// Whoever asks for everything gets everything, or an error.
+void backup_check::restore_latest(const backup::store& store, const backup::contents& all) {
+  zxid_t reached = 0;
+  try {
+    reached = backup::restore(store, all, all.bases.back(), {})->tree().zxid();
+  } catch (const std::exception&) {
+    return;
+  }
+  if (reached < repository_.end_of_last_log_file())
+    breach("a restore silently ends at " + persistence::zxid_text(reached) + ", before the end of the archived log");
+}
+
+void backup_check::judge() {
+  tree::database history;
+  std::vector<tree::applied_change> changes;
+  for (const auto& record : nodes_.watch().committed()) {
+    persistence::apply_record(history, record, changes);
+    const auto [first, last] = restored_.equal_range(record.zxid);
+    if (first == last) continue;
+    const auto expected = tree_hash(history);
+    if (std::any_of(first, last, [&](const auto& entry) { return entry.second != expected; }))
+      breach("a backup restored to " + persistence::zxid_text(record.zxid) + " is not the tree of the history");
+    restored_.erase(first, last);
+  }
+  if (!restored_.empty())
+    breach("a backup leads to " + persistence::zxid_text(restored_.begin()->first) + ", which was never committed");
+}
+
+}  // namespace troupe::sim

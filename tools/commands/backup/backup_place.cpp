@@ -1,0 +1,213 @@
+#include "tools/commands/backup/backup_place.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <thread>
+#include "actors/backup/archive_file.hpp"
+#include "actors/backup/backup_repository.hpp"
+#include "base/clock.hpp"
+#include "base/hex.hpp"
+#include "persistence/backup/new_timeline.hpp"
+#include "persistence/backup/repository_id.hpp"
+#include "tools/commands/commands.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+void override_access(backup_config& configured, const backup_config& given) {
+  if (!given.key_file.empty()) configured.key_file = given.key_file;
+  if (!given.s3_endpoint.empty()) configured.s3_endpoint = given.s3_endpoint;
+  if (!given.s3_region.empty()) configured.s3_region = given.s3_region;
+  if (!given.s3_ca.empty()) configured.s3_ca = given.s3_ca;
+  if (!given.s3_credentials_file.empty()) configured.s3_credentials_file = given.s3_credentials_file;
+}
+
+/// Empty for the default. In a container with a read-only root file system, only the data directory can be written.
+std::filesystem::path scratch_of(const backup_place& place) {
+  const bool is_directory = !place.config.to.empty() && !place.config.in_s3();
+  if (is_directory || !place.node || ::access(place.node->data_dir.c_str(), W_OK) != 0) return {};
+  try {
+    return backup::scratch_directory({});
+  } catch (const persistence::storage_error&) {
+    return place.node->data_dir;
+  }
+}
+
+/// What the node has recorded of the repository at this place; empty if it uses another one, or none.
+backup::archive_state recorded_state(const backup_place& place, const std::filesystem::path& data) {
+  auto state = recorded_backups(data);
+  if (state.location != backup_service::location_of(place.config)) return {};
+  return state;
+}
+
+/// A manifest is written last, so its name proves that the backup was complete, even if its files are now lost or corrupted.
+zxid_t last_zxid_of_manifests(const backup_place& place) {
+  const auto files = backup_service::open_repository_files(place.config, scratch_of(place), was_told_to_stop, true);
+  zxid_t last = 0;
+  for (const auto& name : files->list()) {
+    const auto dash = name.find('-');
+    if (dash == std::string::npos || !name.ends_with(".json") || !backup::is_repository_file(name)) continue;
+    const auto digits = std::string_view(name).substr(dash + 1, name.find('.') - dash - 1);
+    last = std::max(last, static_cast<zxid_t>(parse_hex_digits(digits).value_or(0)));
+  }
+  return last;
+}
+
+}  // namespace
+
+void add_place_options(CLI::App& command, backup_place& to, const std::string& alias) {
+  command
+      .add_option(alias.empty() ? "--repository" : "--repository," + alias, to.config.to,
+                  "the backup repository: a directory, s3://bucket/prefix, or the configuration file of a node")
+      ->type_name("WHERE");
+  add_node_source_options(command, to.source,
+                          "the configuration file of a node whose key `backup` names the repository");
+  const auto add = [&](const char* name, std::string& command_line, const char* says) {
+    command.add_option(name, command_line, says)->type_name("COMMAND");
+  };
+  add("--put", to.config.put,
+      "for any other store: a shell command that copies the local file %p to the repository file %f");
+  add("--get", to.config.get, "a shell command that copies the repository file %f to the local file %p");
+  add("--list", to.config.list, "a shell command that prints the names of all repository files, one per line");
+  add("--remove", to.config.remove, "a shell command that deletes the repository file %f");
+  add_access_options(command, to.config);
+}
+
+void add_access_options(CLI::App& command, backup_config& to) {
+  command.add_option("--key-file", to.key_file, "the key of encrypted backups: `openssl rand -hex 32` makes one")
+      ->type_name("FILE");
+  command.add_option("--s3-endpoint", to.s3_endpoint, "the URL of the S3 service (AWS_ENDPOINT_URL, or Amazon S3)")
+      ->type_name("URL");
+  command.add_option("--s3-region", to.s3_region, "the region of the bucket (AWS_REGION, or us-east-1)")
+      ->type_name("REGION");
+  command.add_option("--s3-ca", to.s3_ca, "CA certificates of the S3 service (AWS_CA_BUNDLE, or the system's)")
+      ->type_name("FILE");
+  command
+      .add_option("--s3-credentials-file", to.s3_credentials_file,
+                  "S3 keys in the format of ~/.aws/credentials (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)")
+      ->type_name("FILE");
+}
+
+void complete(backup_place& place) {
+  std::error_code ignored;
+  if (place.source.empty() && std::filesystem::is_regular_file(place.config.to, ignored))
+    place.source.config_file = std::exchange(place.config.to, {});
+  if (place.source.empty()) return;
+  if (place.config.on())
+    throw usage_error(
+        "the configuration file names the repository; omit --repository, --put, --get, --list and --remove");
+  const auto& node = place.node.emplace(config_of(place.source));
+  if (!node.backup.on())
+    throw usage_error(place.source.file().string() + ": has no key `backup`; docs/backup.md has an example");
+  const auto given = std::exchange(place.config, node.backup);
+  override_access(place.config, given);
+}
+
+backup::store open_store(const backup_place& place, bool read_only) {
+  try {
+    return backup_service::open_repository(place.config, scratch_of(place), was_told_to_stop, read_only);
+  } catch (const std::invalid_argument& e) {
+    throw usage_error(e.what());
+  }
+}
+
+backup::contents list_with_warnings(backup::store& from) {
+  auto all = from.list();
+  for (const auto& problem : all.problems) complain(problem);
+  return all;
+}
+
+backup::contents list_known_repository(const backup_place& place, backup::store& from, bool older_will_do) {
+  auto all = from.list_readable();
+  if (!older_will_do || all.bases.empty()) all.require_newest();
+  for (const auto& problem : all.problems) complain(problem);
+  if (all.bases.empty() && place.node) require_known_repository(place, place.node->data_dir, from);
+  return all;
+}
+
+zxid_t known_archived_zxid(const backup_place& place, const backup::store& from) {
+  auto known = last_zxid_of_manifests(place);
+  try {
+    const auto recorded = place.node ? recorded_state(place, place.node->data_dir) : backup::archive_state{};
+    if (recorded.archived != 0 && backup::read_repository_id(from) == recorded.repository_id)
+      known = std::max(known, recorded.archived);
+    if (const auto proof = from.last_proof()) known = std::max(known, proof->last);
+  } catch (const persistence::storage_error& e) {
+    complain(e.what());  // no restore depends on these files
+  }
+  return known;
+}
+
+void require_known_repository(const backup_place& place, const std::filesystem::path& data, backup::store& in) {
+  const auto recorded = recorded_state(place, data);
+  if (recorded.repository_id != 0)
+    backup::require_presence(in.list(), backup::read_repository_id(in), recorded.repository_id, recorded.base_name);
+}
+
+inherited_repository::inherited_repository(const backup_place& place,
+                                           const std::vector<std::filesystem::path>& old_data) {
+  for (const auto& data : old_data) {
+    const auto recorded = recorded_backups(data);
+    id_ = recorded.repository_id;
+    location_ = recorded.location;
+    if (id_ != 0) return;
+  }
+  if (!place.is_named()) return;
+  try {
+    id_ = backup::read_repository_id(open_store(place, true)).value_or(0);
+    location_ = backup_service::location_of(place.config);
+  } catch (const persistence::storage_error& e) {
+    complain(e.what());  // no restore depends on that file
+  }
+}
+
+void inherited_repository::record_in(const std::filesystem::path& data) const {
+  if (id_ == 0) return;
+  try {
+    actors::start_archive_file(data, id_, location_);
+  } catch (const persistence::storage_error& e) {
+    complain(std::string(e.what()) + "; make sure that the backup repository is mounted before this node starts");
+  }
+}
+
+backup::manifest wanted(const backup::contents& all, const std::string& name, const backup::moment& when) {
+  auto some = all;
+  if (!name.empty()) std::erase_if(some.bases, [&](const auto& m) { return m.name != name; });
+  if (const auto found = backup::choose(some, when)) return *found;
+  if (some.bases.empty())
+    throw usage_error("there is no backup" + (name.empty() ? "" : " '" + name + "'") +
+                      " in the repository; check the location with `troupe backup list`");
+  for (const auto& gap : backup::coverage_of(all, when.known_archived).gaps)
+    if (when.zxid && *when.zxid > gap.after && (gap.resumes == 0 || *when.zxid < gap.resumes))
+      throw backup::archive_gap(gap.text());
+  throw usage_error("no backup reaches that moment; `troupe backup list` prints the restorable time ranges");
+}
+
+backup::archive_state recorded_backups(const std::filesystem::path& data) {
+  try {
+    return actors::read_archive_file(data).record.state;
+  } catch (const std::exception& e) {
+    complain(std::string(e.what()) + "; going on without the node's record of its backups");
+  }
+  return {};
+}
+
+void wait_for_next_epoch(std::int64_t planned_ms) {
+  const auto now_ms = std::max(planned_ms, system_clock_ms());
+  std::this_thread::sleep_for(std::chrono::milliseconds(backup::next_epoch_ms(planned_ms) - now_ms));
+}
+
+std::string moment_text(zxid_t zxid, std::int64_t time_ms) {
+  return to_hex(zxid) + (time_ms == 0 ? "" : " (" + utc_text(time_ms) + ")");
+}
+
+std::string moment_text(const backup::replay& restored, const backup::manifest& m) {
+  const auto time_ms = restored.time_ms();
+  return moment_text(restored.tree().zxid(), time_ms != 0 ? time_ms : m.checkpoint_ms);
+}
+
+}  // namespace troupe::tools

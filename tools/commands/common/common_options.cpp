@@ -1,0 +1,61 @@
+#include "tools/commands/common/common_options.hpp"
+
+#include "base/hex.hpp"
+#include "cluster/tree/path.hpp"
+#include "tools/commands/common/client_login.hpp"
+
+namespace troupe::tools {
+
+void add_ensemble_directory_option(CLI::App& command, std::filesystem::path& to) {
+  command.add_option("--dir", to, "the directory that was given to `troupe up`")->type_name("DIR")->required();
+}
+
+void add_data_option(CLI::App& command, std::filesystem::path& to) {
+  command.add_option("--data", to, "the data-dir of a stopped node")->type_name("DATA-DIR")->required();
+}
+
+CLI::Option* add_path_option(CLI::App& command, std::string& to, const std::string& says) {
+  const auto what_is_wrong = [](const std::string& path) {
+    return tree::valid_path(path) ? "" : "'" + path + "' is not a znode path such as /app/config";
+  };
+  return command.add_option("--path", to, says)->type_name("PATH")->check(what_is_wrong);
+}
+
+void add_server_options(CLI::App& command, server_options& to) {
+  command.add_option("--server", to.servers, "client addresses of a running ensemble")->type_name("HOST:PORT,...");
+  command
+      .add_option("--auth", to.identities,
+                  "credentials for the digest scheme; repeatable (environment variable: TROUPE_AUTH)")
+      ->type_name("USER:PASSWORD")
+      ->envname("TROUPE_AUTH")
+      ->allow_extra_args(false);
+  command.add_option("--jaas", to.jaas, "logs in with SASL, using the Client section of this JAAS file")
+      ->type_name("FILE");
+  command.add_option("--tls-ca,--tls-authorities", to.tls.authorities, "uses TLS, and trusts these CA certificates")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_CA");
+  command.add_option("--tls-certificate", to.tls.certificate, "the client certificate, with its key")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_CERTIFICATE");
+}
+
+client_options connection_options(const server_options& server) {
+  client_options result;
+  result.servers = server.servers;
+  result.tls = server.tls;
+  for (const auto& identity : server.identities) result.identities.push_back({"digest", identity});
+  apply_jaas_login({{"java.security.auth.login.config", server.jaas.string()}}, result.sasl);
+  return result;
+}
+
+zxid_t parse_zxid(const std::string& text) {
+  const auto zxid = parse_hex(text);
+  if (!zxid || *zxid < 0) throw usage_error("'" + text + "' is not a zxid such as 0x100000001");
+  return *zxid;
+}
+
+std::string counted(std::size_t n, const std::string& what) {
+  return std::to_string(n) + " " + what + (n == 1 ? "" : "s");
+}
+
+}  // namespace troupe::tools

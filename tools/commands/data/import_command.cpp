@@ -1,0 +1,217 @@
+/// `troupe import`: data from elsewhere.
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <fstream>
+#include <iostream>
+#include <memory>
+#include <span>
+
+#include "actors/zkclient/permissions.hpp"
+#include "persistence/directory/founding.hpp"
+#include "persistence/zookeeper/conversion.hpp"
+#include "persistence/zookeeper/files.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/progress_bar.hpp"
+#include "tools/commands/data/subtree.hpp"
+#include "tools/commands/data/zookeeper_directories.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/migration/running_server.hpp"
+#include "tools/migration/stopped_servers.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+struct import_options {
+  zookeeper_directories from;
+  bool rehearsal = false;
+  std::vector<std::filesystem::path> into;
+  server_options server;
+  std::string path = "/", file;
+  bool dry_run = false;
+};
+
+void tell(const zookeeper::server_state& read, const zookeeper::conversion& made) {
+  for (const auto& warning : read.warnings) complain(warning);
+  std::cout << (read.snapshot.empty() ? "no snapshot" : read.snapshot) << " and "
+            << counted(read.transactions, "transaction") << " of the log: " << counted(made.znodes, "znode") << " ("
+            << made.ephemerals << " ephemeral), " << counted(made.sessions, "session") << ", as of "
+            << persistence::zxid_text(made.checkpoint.zxid) << "\n";
+  if (made.containers + made.ttls != 0)
+    std::cout << counted(made.containers, "container") << " and " << counted(made.ttls, "znode")
+              << " with a TTL keep expiring as in ZooKeeper\n";
+}
+
+/// The import goes on, because the other servers' disks may be lost.
+void warn_of_minority(const std::vector<zookeeper::server_history>& servers, zookeeper::server_state& read) {
+  const auto members = migration::members_in(read.tree);
+  const bool is_alone_of_several = servers.size() == 1 && servers.front().epochs.current != 0;
+  if (members.servers.empty() ? !is_alone_of_several : migration::covers_every_quorum(servers, members)) return;
+  read.warnings.emplace_back(
+      "these are not the files of a majority of ZooKeeper's voters, so acknowledged writes may be missing, even from "
+      "the leader's files. Repeat --zookeeper for a copy of each other server's dataDir");
+}
+
+/// Stopping an ensemble often causes a last election, and one server's files cannot tell that from a missing last log.
+void warn_of_empty_epoch(const zookeeper::server_history& server, zookeeper::server_state& read) {
+  if (server.files.without_log || server.epochs.current <= epoch_of(server.last_zxid)) return;
+  read.warnings.push_back(server.files.data.string() + ": has no transaction of its last epoch, " +
+                          std::to_string(server.epochs.current) + "; check that the newest transaction log was copied");
+}
+
+zookeeper::server_state read_newest_files(const std::vector<zookeeper::server_files>& servers) {
+  std::vector<zookeeper::server_history> ranked;
+  zookeeper::server_state read;
+  {
+    progress_bar bar("reading " + servers.front().data.string());
+    const auto show_file = [&](const std::filesystem::path& file) {
+      bar.turn_to("reading " + file.filename().string());
+      return std::ref(bar);
+    };
+    if (servers.size() == 1) {
+      read = zookeeper::read_server(servers.front(), show_file);
+      const auto folder = zookeeper::list_files(servers.front()).folder;
+      ranked.push_back(
+          {servers.front(), zookeeper::read_server_id(folder), zookeeper::read_epochs(folder), read.tree.zxid});
+    } else {
+      ranked = zookeeper::rank_histories(servers);
+      read = zookeeper::read_newest(ranked, show_file);
+    }
+  }
+  if (ranked.size() > 1) std::cout << migration::describe_histories(ranked);
+  if (ranked.size() == 1) warn_of_empty_epoch(ranked.front(), read);
+  warn_of_minority(ranked, read);
+  return read;
+}
+
+zookeeper::server_state read_files(const import_options& o) try {
+  const auto servers = o.from.servers();
+  if (o.rehearsal || o.dry_run) return read_newest_files(servers);
+  const migration::stopped_servers stopped(servers);
+  auto read = read_newest_files(servers);
+  stopped.confirm(migration::election_ports(migration::members_in(read.tree)));
+  return read;
+} catch (const migration::still_running& e) {
+  throw usage_error(std::string("ZooKeeper still runs: ") + e.what() +
+                    ". Its later writes would be lost. Stop all its servers, and take copies only then; or add "
+                    "--rehearsal if the nodes are only a test; or see `troupe migrate --help`");
+}
+
+/// A part at a time: one transaction of LMDB for all would keep each page in memory, and could not be interrupted.
+void write_checkpoint(const tree::state_delta& all, persistence::state_store& to, progress_bar& bar) {
+  constexpr std::size_t rows_at_once = 50'000;
+  tree::state_delta part;
+  part.zxid = all.zxid;
+  for (std::size_t done = 0; done < all.entries.size(); done += part.entries.size()) {
+    bar(done, all.entries.size());
+    const auto rows = std::span(all.entries).subspan(done, std::min(rows_at_once, all.entries.size() - done));
+    part.entries.assign(rows.begin(), rows.end());
+    to.write(part);
+  }
+  bar.turn_to("verifying");
+  to.load();  // as a start does
+  bar(0, 0);  // the last moment at which it can be interrupted
+}
+
+int import_zookeeper(const import_options& o) {
+  if (o.into.empty() && !o.dry_run)
+    throw usage_error("import: --into=DATA-DIR is missing: name the empty data directory of a node");
+  for (const auto& directory : o.into) persistence::require_foundable(directory);
+  const auto read = read_files(o);
+  const auto made =
+      with_progress("converting", [&](const auto& told) { return zookeeper::to_checkpoint(read.tree, told); });
+  tell(read, made);
+  if (o.dry_run) return 0;
+  for (const auto& directory : o.into) {
+    with_progress("writing", [&](progress_bar& bar) {
+      persistence::found_directory(directory, std::max<epoch_t>(read.epoch, 1),
+                                   [&](persistence::state_store& to) { write_checkpoint(made.checkpoint, to, bar); });
+    });
+    std::cout << directory.string() << ": imported; a node can now start with this data directory\n";
+  }
+  return 0;
+}
+
+struct imported_lines {
+  znode_lines wanted;
+  znode_lines ancestors;  ///< A missing parent is created with its own ACL.
+};
+
+/// All of it is read before the first change.
+imported_lines read_lines(std::istream& in, const std::string& name, const std::string& top) {
+  imported_lines out;
+  std::size_t number = 0;
+  for (std::string line; std::getline(in, line);) {
+    if (++number == 1 && line.starts_with("\xef\xbb\xbf")) line.erase(0, 3);  // some editors mark UTF-8
+    if (line.find_first_not_of(" \t\r") == std::string::npos || line.front() == '#') continue;
+    try {
+      auto znode = parse_znode(line);
+      const bool is_wanted = top == "/" || znode.path == top || znode.path.starts_with(top + "/");
+      if (!is_wanted && !top.starts_with(znode.path + "/")) continue;
+      if (zkclient::has_masked_digest(znode.acl))
+        throw std::runtime_error("the ACL of " + znode.path +
+                                 " has a masked digest (USER:x), which would lock its user out; "
+                                 "export again with ADMIN permission, or write the digest into this line");
+      (is_wanted ? out.wanted : out.ancestors).insert_or_assign(znode.path, znode);
+    } catch (const std::runtime_error& e) {
+      throw usage_error(name + ", line " + std::to_string(number) + ": " + e.what());
+    }
+  }
+  // std::cin reads through stdio, and takes its errors for the end of the input.
+  if (in.bad() || std::ferror(stdin) != 0)
+    throw usage_error(name + ": cannot be read after line " + std::to_string(number) + "; nothing was imported");
+  return out;
+}
+
+int import_lines(const import_options& o) {
+  std::ifstream file;
+  if (!o.file.empty()) {
+    file.open(o.file);
+    if (!file) throw usage_error(o.file + ": cannot be read: " + std::strerror(errno));
+  }
+  const auto [wanted, ancestors] =
+      read_lines(o.file.empty() ? std::cin : file, o.file.empty() ? "standard input" : o.file, o.path);
+  if (wanted.empty()) throw usage_error("import: the input has no znode" + (o.path == "/" ? "" : " at " + o.path));
+  client to(connection_options(o.server));
+  const auto done = write_znodes(
+      to, wanted, o.dry_run, [](const std::string& what) { std::cout << what << "\n"; }, ancestors);
+  std::cout << done.created << (o.dry_run ? " to create, " : " created, ") << done.changed
+            << (o.dry_run ? " to change, " : " changed, ") << done.same << " as they were\n";
+  return 0;
+}
+
+int import_command(const import_options& o) {
+  if (o.from.data.empty() == o.server.servers.empty())
+    throw usage_error(
+        "import: give either --zookeeper=DIR --into=DATA-DIR (ZooKeeper's data for new nodes), or --server=HOST:PORT "
+        "(JSON lines for a running ensemble)");
+  return o.from.data.empty() ? import_lines(o) : import_zookeeper(o);
+}
+
+}  // namespace
+
+run_command add_import(CLI::App& app) {
+  auto options = std::make_shared<import_options>();
+  auto* command =
+      app.add_subcommand("import",
+                         "Converts ZooKeeper's data into data directories for new nodes: znodes with their\n"
+                         "Stat and ACL, and live sessions. With --server, writes the JSON lines of\n"
+                         "`troupe export` to a running ensemble.");
+  add_zookeeper_directories(*command, options->from, "--zookeeper");
+  command->add_flag("--rehearsal", options->rehearsal, "imports although ZooKeeper still runs; only for a test");
+  command->add_flag("--without-log", options->from.without_log, "imports a snapshot without a transaction log");
+  command->add_flag("--accept-gaps", options->from.accepts_gaps, "imports although transactions may be missing");
+  command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of an ensemble")
+      ->type_name("DATA-DIR")
+      ->allow_extra_args(false);
+  add_server_options(*command, options->server);
+  add_path_option(*command, options->path, "with --server: imports only this subtree")->needs("--server");
+  command->add_flag("--dry-run", options->dry_run, "prints the result, and changes nothing");
+  command->add_option("file", options->file, "with --server: the file of JSON lines (default: standard input)");
+  return [options] { return import_command(*options); };
+}
+
+}  // namespace troupe::tools

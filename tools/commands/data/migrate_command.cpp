@@ -1,0 +1,224 @@
+/// `troupe migrate`: the move from a running ZooKeeper. The steps are in tools/migration.
+
+#include <algorithm>
+#include <iostream>
+#include <memory>
+#include <thread>
+
+#include "tools/commands/commands.hpp"
+#include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_place.hpp"
+#include "tools/commands/common/progress_bar.hpp"
+#include "tools/commands/data/zookeeper_directories.hpp"
+#include "tools/migration/advice.hpp"
+#include "tools/migration/cut_over.hpp"
+#include "tools/migration/status_text.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+struct migrate_options {
+  ensemble_place nodes;
+  server_options zookeeper;
+  zookeeper_directories stopped;
+  bool skips_znodes = false;
+  bool guided = false;
+  bool cancels = false;
+  bool ignores_digest = false;
+  int status_wait_s = 0;
+  int cut_over_wait_s = 60;
+  std::uint16_t unused_port = 225;  ///< IANA reserves 225 to 241.
+};
+
+client_options zookeeper_of(const migrate_options& o) {
+  auto server = o.zookeeper;
+  if (server.identities.empty()) server.identities = o.nodes.server.identities;
+  server.jaas = o.nodes.server.jaas;
+  return connection_options(server);
+}
+
+/// A configuration file names the peers' hosts. Unless it names their client ports too, they are taken to be like its own.
+migration::mirror_nodes mirror_nodes_of(const migrate_options& o) {
+  auto options = connection_to(o.nodes);
+  if (!o.nodes.server.servers.empty() || !o.nodes.directory.empty()) return migration::mirror_nodes(std::move(options));
+  const auto config = config_of(o.nodes.node);
+  if (config.members.size() > 1) {
+    options.servers.clear();
+    for (const auto& member : config.members) {
+      const auto port = member.clients.port != 0 ? member.clients.port : config.client_port;
+      const bool has_host = member.clients.port != 0 && member.clients.host != "0.0.0.0" && member.clients.host != "::";
+      options.servers += endpoint{has_host ? member.clients.host : member.address.host, port}.text() + ",";
+    }
+  }
+  return migration::mirror_nodes(std::move(options));
+}
+
+void print_section(const char* heading, const std::vector<std::string>& lines) {
+  if (!lines.empty()) std::cout << heading << "\n";
+  for (const auto& line : lines) std::cout << "  - " << line << "\n";
+}
+
+int check_zookeeper(const migrate_options& o) {
+  const auto options = zookeeper_of(o);
+  migration::ensemble_survey survey;
+  for (const auto& address : migration::addresses_of(options))
+    survey.servers.push_back(migration::ask_server(options, address));
+  std::string failure;
+  try {
+    client session(options);
+    survey.members = migration::read_members(session);
+    survey.reconfig = migration::probe_reconfig(session, survey.members);
+    if (!o.skips_znodes)
+      survey.tree =
+          while_reading("reading znodes", [&](const auto& told) { return migration::survey_tree(session, told); });
+  } catch (const std::runtime_error& e) {
+    failure = std::string("members and znodes could not be read: ") + e.what();
+  }
+  auto advice = migration::advise(survey);
+  if (!failure.empty()) advice.obstacles.push_back(failure);
+  for (const auto& fact : advice.facts) std::cout << fact << "\n";
+  print_section("For the Troupe nodes:", advice.settings);
+  print_section("In the way:", advice.obstacles);
+  if (advice.obstacles.empty()) std::cout << "Nothing stands in the way of a live migration.\n";
+  return advice.obstacles.empty() ? 0 : 1;
+}
+
+int show_migration(const migrate_options& o) {
+  const auto nodes = mirror_nodes_of(o);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(o.status_wait_s);
+  auto view = nodes.ask_all();
+  while (!migration::problem_of(view).empty() && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    view = nodes.ask_all();
+  }
+  std::cout << migration::describe_nodes(view);
+  if (!o.zookeeper.servers.empty()) std::cout << migration::describe_zookeeper(zookeeper_of(o));
+  const auto problem = migration::problem_of(view);
+  if (view.has_left_zookeeper())
+    std::cout << (problem.empty() ? "Troupe has taken over." : "After the cut-over: " + problem) << "\n";
+  else
+    std::cout << (problem.empty() ? "Ready for the cut-over." : "Not ready for the cut-over: " + problem) << "\n";
+  return problem.empty() ? 0 : 1;
+}
+
+int cut_over(const migrate_options& o) try {
+  if (!o.guided && o.zookeeper.servers.empty())
+    throw usage_error(
+        "migrate cutover: give --zookeeper=HOST:PORT,... for the seal by reconfig, or --guided for a stop");
+  const auto nodes = mirror_nodes_of(o);
+  migration::cut_over_options options;
+  options.timeout = std::chrono::seconds(o.cut_over_wait_s);
+  options.ignores_digest = o.ignores_digest;
+  options.report = [](const std::string& line) { std::cout << line << std::endl; };
+  if (!o.guided) {
+    migration::seal(nodes, zookeeper_of(o), o.unused_port, options);
+  } else if (o.cancels) {
+    migration::cancel_guided(nodes);
+    std::cout << "The guided cut-over is cancelled. The nodes go on mirroring ZooKeeper.\n";
+  } else if (!o.stopped.data.empty()) {
+    migration::finish_guided(nodes, o.stopped.servers(), options);
+  } else if (migration::begin_guided(nodes, options)) {
+    std::cout
+        << "For 10 minutes the nodes keep their clients when ZooKeeper stops. Troupe has not taken over yet. Next:\n"
+           "  1. Stop all ZooKeeper servers so that they stay stopped.\n"
+           "  2. Then copy the dataDir of a majority of the voters to this machine.\n"
+           "  3. Run this command again, with --zookeeper-data=DIR for each copy.\n"
+           "If you leave ZooKeeper running instead, run this command with --cancel.\n";
+  } else {
+    client_options zookeeper;
+    if (!o.zookeeper.servers.empty()) zookeeper = zookeeper_of(o);
+    migration::confirm_earlier_take_over(nodes, zookeeper, options);
+  }
+  return 0;
+} catch (const migration::refused& e) {
+  throw usage_error(e.what());
+}
+
+CLI::Option* add_zookeeper_options(CLI::App& command, server_options& to) {
+  auto* servers = command.add_option("--zookeeper", to.servers, "ZooKeeper's client ports")->type_name("HOST:PORT,...");
+  command
+      .add_option("--zookeeper-tls-ca", to.tls.authorities,
+                  "connects to ZooKeeper with TLS, and trusts these CA certificates")
+      ->type_name("FILE");
+  command
+      .add_option("--zookeeper-tls-certificate", to.tls.certificate,
+                  "the client certificate for ZooKeeper, with its key")
+      ->type_name("FILE");
+  return servers;
+}
+
+CLI::App* add_migrate_check(CLI::App& parent, migrate_options& o) {
+  auto* command = parent.add_subcommand(
+      "check",
+      "Reports ZooKeeper's versions, members, ACL schemes and size, and what stands in the way. Changes nothing.");
+  add_zookeeper_options(*command, o.zookeeper)->required();
+  command->add_option("--auth", o.zookeeper.identities, "a digest identity, preferably the superuser; repeatable")
+      ->type_name("USER:PASSWORD")
+      ->envname("TROUPE_AUTH")
+      ->allow_extra_args(false);
+  command->add_option("--jaas", o.nodes.server.jaas, "logs in by SASL with the Client section of this JAAS file")
+      ->type_name("FILE");
+  command->add_flag("--skip-znodes", o.skips_znodes, "does not read every znode's ACL and children");
+  return command;
+}
+
+CLI::App* add_migrate_status(CLI::App& parent, migrate_options& o) {
+  auto* command =
+      parent.add_subcommand("status",
+                            "Shows each node's lag, whether the trees agree, and which clients are still at\n"
+                            "ZooKeeper. The exit code is 0 if the nodes are ready, or have taken over.");
+  add_place(*command, o.nodes);
+  add_zookeeper_options(*command, o.zookeeper);
+  command->add_option("--wait", o.status_wait_s, "maximum time to wait until the nodes are ready")
+      ->type_name("SECONDS");
+  return command;
+}
+
+void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
+  auto* command =
+      parent.add_subcommand("cutover",
+                            "Ends ZooKeeper's history, and lets Troupe take over. It can be interrupted and\n"
+                            "run again. --server names every node, as clients reach it.");
+  add_place(*command, o.nodes);
+  add_zookeeper_options(*command, o.zookeeper);
+  command->add_option("--zookeeper-auth", o.zookeeper.identities, "ZooKeeper's superuser, if it differs from --auth")
+      ->type_name("USER:PASSWORD")
+      ->envname("TROUPE_ZOOKEEPER_AUTH")
+      ->allow_extra_args(false);
+  auto* guided = command->add_flag(
+      "--guided", o.guided, "without reconfig: run it before you stop ZooKeeper, and then with --zookeeper-data");
+  add_zookeeper_directories(*command, o.stopped, "--zookeeper-data");
+  command->get_option("--zookeeper-data")->needs(guided);
+  command->add_flag("--cancel", o.cancels, "cancels a guided cut-over in which no node has taken over yet")
+      ->needs(guided)
+      ->excludes("--zookeeper-data");
+  command->add_flag("--ignore-digest", o.ignores_digest,
+                    "continues although a node's tree differs from ZooKeeper's digest");
+  command->add_option("--wait", o.cut_over_wait_s, "timeout of each step (default: 60)")->type_name("SECONDS");
+  command
+      ->add_option(
+          "--unused-port", o.unused_port,
+          "the seal lists two ports for each node, from this one up, at which nothing may listen (default: 225)")
+      ->type_name("PORT")
+      ->envname("TROUPE_UNUSED_PORT")
+      ->check(CLI::Range(1, 65000));
+}
+
+}  // namespace
+
+run_command add_migrate(CLI::App& app) {
+  auto options = std::make_shared<migrate_options>();
+  auto* command = app.add_subcommand(
+      "migrate", "Moves from a running ZooKeeper without an outage, with nodes that have the key `mirror`.");
+  command->require_subcommand(1);
+  auto* checking = add_migrate_check(*command, *options);
+  auto* showing = add_migrate_status(*command, *options);
+  add_migrate_cutover(*command, *options);
+  return [=] {
+    if (*checking) return check_zookeeper(*options);
+    return *showing ? show_migration(*options) : cut_over(*options);
+  };
+}
+
+}  // namespace troupe::tools

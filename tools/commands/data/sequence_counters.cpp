@@ -1,0 +1,97 @@
+#include "tools/commands/data/sequence_counters.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+#include "schema/sequence_counter.hpp"
+#include "schema/zookeeper_records.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+[[noreturn]] void fail_counter(const std::string& path, const std::string& why) {
+  throw std::runtime_error(path + ": its sequence counter cannot be raised: " + why);
+}
+
+void write_multi_header(jute::writer& out, zk::op type, bool done) {
+  out.i32(static_cast<std::int32_t>(type));
+  out.boolean(done);
+  out.i32(-1);
+}
+
+/// Creates and deletes a child so many times in one multi. No other client ever sees the child.
+void send_passing_children(zkclient::client& to, const std::string& path, std::int32_t number, std::int32_t times) {
+  const auto child = (path == "/" ? path : path + "/") + std::string(sequence_child_prefix) + std::to_string(number);
+  const zk::acl_list acl{{zk::perm::all, {"world", "anyone"}}};
+  const auto write = [&](jute::writer& out) {
+    for (std::int32_t i = 0; i < times; ++i) {
+      write_multi_header(out, zk::op::create, false);
+      out.ustring(child);
+      out.null_buffer();
+      zk::write(out, acl);
+      out.i32(0);
+      write_multi_header(out, zk::op::del, false);
+      out.ustring(child);
+      out.i32(-1);
+    }
+    write_multi_header(out, zk::op::error, true);
+  };
+  to.send(zk::op::multi, write, [path](zk::err error, jute::reader& in) {
+    // In a multi that failed every result is an error, and the first that is not "ok" is the cause.
+    while (error == zk::err::ok && static_cast<zk::op>(in.i32()) == zk::op::error && !in.boolean() && in.ok()) {
+      in.i32();
+      error = static_cast<zk::err>(in.i32());
+    }
+    // A container or a znode with a TTL may be gone already.
+    if (error != zk::err::ok && error != zk::err::no_node) fail_counter(path, zkclient::text_of(error));
+  });
+}
+
+/// By how much each counter is still too low.
+std::map<std::string, std::int32_t> missing_steps(zkclient::client& from,
+                                                  const std::map<std::string, std::int32_t>& wanted) {
+  std::map<std::string, std::int32_t> missing;
+  for (const auto& one : wanted) {
+    const auto write = [&](jute::writer& out) {
+      out.ustring(one.first);
+      out.boolean(false);
+    };
+    from.send(zk::op::exists, write, [&one, &missing](zk::err error, jute::reader& in) {
+      if (error == zk::err::no_node) return;
+      if (error != zk::err::ok) fail_counter(one.first, zkclient::text_of(error));
+      const auto now = next_sequence_of(zk::read_stat(in));
+      if (now < one.second) missing[one.first] = one.second - now;
+    });
+  }
+  from.wait();
+  return missing;
+}
+
+}  // namespace
+
+std::int32_t sequence_after(std::string_view path) {
+  constexpr std::size_t digits = 10;
+  if (path.size() <= digits) return 0;
+  const auto suffix = path.substr(path.size() - digits);
+  // Ten digits without a leading zero are more likely a Unix time than a sequence number.
+  if (suffix.front() != '0' || suffix.find_first_not_of("0123456789") != std::string_view::npos) return 0;
+  return std::stoi(std::string(suffix)) + 1;
+}
+
+void raise_sequence_counters(zkclient::client& to, const std::map<std::string, std::int32_t>& wanted) {
+  for (const auto& [path, number] : wanted) send_passing_children(to, path, number, 1);
+  // ZooKeeper and older releases have counted one create. So has this release if the client may not set the ACL.
+  for (const auto& [path, steps] : missing_steps(to, wanted)) {
+    if (steps > most_counter_steps)
+      fail_counter(path, "it is " + std::to_string(steps) +
+                             " too low, and this server raises it only one at a time; run the command again with "
+                             "ADMIN permission on the znode, against a current release of Troupe");
+    constexpr std::size_t bytes_of_a_multi = 64 << 10;
+    const auto at_once = static_cast<std::int32_t>(bytes_of_a_multi / (2 * path.size() + 128) + 1);
+    for (auto left = steps; left > 0; left -= at_once) send_passing_children(to, path, 0, std::min(left, at_once));
+  }
+  to.wait();
+}
+
+}  // namespace troupe::tools

@@ -1,0 +1,200 @@
+#include "tools/commands/ensemble/cli_command.hpp"
+
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <clocale>
+#include <cstdlib>
+#include <iostream>
+
+#include "tools/commands/commands.hpp"
+#include "tools/commands/common/client_login.hpp"
+#include "tools/shell/command.hpp"
+#include "tools/shell/interruption.hpp"
+#include "tools/shell/line_editor.hpp"
+#include "tools/shell/script.hpp"
+
+namespace troupe::tools::cli {
+
+namespace {
+
+/// The options in front of the command, which begins where the first word without a minus stands.
+class command_line_options {
+ public:
+  command_line_options(const words& given, bool like_zkcli) : given_(given) {
+    shell.like_zkcli = like_zkcli;
+    const auto said = [](const char* name) {
+      const char* text = std::getenv(name);
+      return std::string(text != nullptr ? text : "");
+    };
+    shell.session.tls = {said("TROUPE_TLS_CA"), said("TROUPE_TLS_CERTIFICATE")};
+    if (!said("TROUPE_SASL").empty()) set_sasl_user(said("TROUPE_SASL"));
+    if (like_zkcli) properties_ = client_flags();
+    while (at_ < given_.size() && given_[at_].size() > 1 && given_[at_][0] == '-') read(given_[at_++]);
+    read_java_files();
+    command.assign(given_.begin() + static_cast<std::ptrdiff_t>(at_), given_.end());
+  }
+  shell_options shell;
+  words command;
+
+ private:
+  void set_sasl_user(const std::string& credentials) {
+    const auto colon = credentials.find(':');
+    if (colon == 0 || colon == std::string::npos) throw command_error("--sasl and TROUPE_SASL take USER:PASSWORD");
+    shell.session.sasl.user = credentials.substr(0, colon);
+    shell.session.sasl.password = credentials.substr(colon + 1);
+  }
+
+  void read_java_files() {
+    try {
+      if (!client_configuration_.empty()) read_client_configuration(client_configuration_, properties_);
+      apply_jaas_login(properties_, shell.session.sasl);
+    } catch (const std::runtime_error& unreadable) {
+      throw command_error(unreadable.what());
+    }
+  }
+
+  void read(const std::string& word) {
+    auto name = word.substr(word.starts_with("--") ? 2 : 1);
+    const auto equals = name.find('=');
+    const auto value = [&] {
+      if (equals != std::string::npos) return word.substr(word.find('=') + 1);
+      if (at_ == given_.size()) throw command_error("no argument found for option " + word);
+      return given_[at_++];
+    };
+    name = name.substr(0, equals);
+    if (name == "server") {
+      shell.session.servers = value();
+    } else if (name == "timeout") {
+      shell.session.timeout_ms = static_cast<int>(to_number(value(), "-timeout", 1, 1'000'000'000));
+    } else if (name == "r") {
+      shell.session.read_only = true;
+    } else if (name == "waitforconnection") {
+      shell.session.patient = true;
+    } else if (name == "auth") {
+      shell.session.identities.push_back({"digest", value()});
+    } else if (name == "tls-ca" || name == "tls-authorities") {  // the second is the former name
+      shell.session.tls.authorities = value();
+    } else if (name == "tls-certificate") {
+      shell.session.tls.certificate = value();
+    } else if (name == "json") {
+      shell.json = true;
+    } else if (name == "stop-at-error" || name == "e") {
+      shell.stop_at_error = true;
+    } else if (name == "client-configuration") {
+      client_configuration_ = value();
+    } else if (name == "sasl") {
+      set_sasl_user(value());
+    } else if (name == "kerberos") {
+      auto& login = shell.session.sasl.kerberos.emplace();
+      if (equals != std::string::npos) login.service = value();
+    } else if (name == "jaas") {
+      properties_["java.security.auth.login.config"] = value();
+    } else if (!shell.like_zkcli) {
+      throw command_error("unknown option " + word + " (`troupe cli --help`)");
+    }
+  }
+
+  const words& given_;
+  std::size_t at_ = 0;
+  system_properties properties_;
+  std::string client_configuration_;
+};
+
+void run_given(shell& in, const words& command) {
+  // One word with blanks is a line, as somebody quoted it for his own shell.
+  if (command.size() == 1 && command[0].find_first_of(" \n;") != std::string::npos && !in.options().like_zkcli) {
+    for (std::size_t at = 0; at <= command[0].size() && !in.done();) {
+      const auto end = std::min(command[0].find('\n', at), command[0].size());
+      const auto line = command_line(command[0].substr(at, end - at), false);
+      at = end + 1;
+      if (!line.empty()) in.run_line(line);
+      if (in.options().stop_at_error && in.exit_code() != 0) return;
+    }
+    return;
+  }
+  in.run(command);
+}
+
+void run_typed(shell& in) {
+  line_editor editor(in);
+  while (const auto line = in.done() ? std::nullopt : editor.read())
+    if (!command_line(*line, false).empty()) in.run_line(*line);
+}
+
+void run_script(shell& in) {
+  script lines(in);
+  while (const auto line = in.done() ? std::nullopt : lines.read()) {
+    in.run_line(*line);
+    if (in.options().stop_at_error && in.exit_code() != 0) return;
+  }
+}
+
+}  // namespace
+
+bool is_zkcli(const std::string& program) {
+  const auto name = program.substr(program.rfind('/') + 1);
+  return name == "zkCli.sh" || name == "zkCli";
+}
+
+int cli_command(const words& given, bool like_zkcli) try {
+  std::setlocale(LC_CTYPE, "");
+  command_line_options options(given, like_zkcli);
+  const bool read_by_a_person = ::isatty(STDOUT_FILENO) != 0 && ::isatty(STDIN_FILENO) != 0;
+  options.shell.terminal = read_by_a_person;
+  if (read_by_a_person) catch_interruptions();
+  shell in(options.shell);
+  if (like_zkcli) std::cout << "Connecting to " << options.shell.session.servers << std::endl;
+  if (like_zkcli && options.command.empty())
+    std::cout << "Welcome to ZooKeeper!\nJLine support is disabled" << std::endl;
+  if (like_zkcli || (read_by_a_person && options.command.empty())) in.connect();
+  if (!options.command.empty()) {
+    run_given(in, options.command);
+  } else if (read_by_a_person) {
+    run_typed(in);
+  } else {
+    run_script(in);
+  }
+  return in.exit_code();
+} catch (const command_error& e) {
+  complain(e.what());
+  return 2;
+}
+
+}  // namespace troupe::tools::cli
+
+namespace troupe::tools {
+
+/// Only for --help, the manual and completions. CLI11 cannot parse zkCli's options, so main() calls cli_command itself.
+run_command add_cli(CLI::App& program) {
+  static std::string ignored;
+  static bool flag = false;
+  auto* app =
+      program.add_subcommand("cli",
+                             "A shell for the znodes of a Troupe or ZooKeeper ensemble, with the commands of zkCli.\n"
+                             "A command may follow the options; otherwise commands are read from standard input.");
+  app->add_option("--server", ignored, "servers to connect to (default: localhost:2181)")->type_name("HOST:PORT,...");
+  app->add_option("--timeout", ignored, "session timeout (default: 30000)")->type_name("MS");
+  app->add_option("--auth", ignored, "credentials for the digest scheme; repeatable")->type_name("USER:PASSWORD");
+  app->add_option("--sasl", ignored, "logs in with SASL DIGEST-MD5 (environment variable: TROUPE_SASL)")
+      ->type_name("USER:PASSWORD");
+  app->add_flag("--kerberos", flag,
+                "logs in with the ticket from kinit; --kerberos=SERVICE if it is not \"zookeeper\"");
+  app->add_option("--jaas", ignored, "logs in with SASL, using the Client section of this JAAS file")
+      ->type_name("FILE");
+  app->add_option("--tls-ca,--tls-authorities", ignored, "uses TLS, and trusts these CA certificates")
+      ->type_name("FILE");
+  app->add_option("--tls-certificate", ignored, "the client certificate, with its key")->type_name("FILE");
+  app->add_flag("--json", flag, "prints one line of JSON for each command");
+  app->add_flag("--stop-at-error", flag, "a script ends at the first command that fails, with its exit code");
+  app->add_flag("--waitforconnection", flag, "waits for a server for up to the session timeout");
+  app->add_flag("-r", flag, "allows a read-only connection to a server without a quorum");
+  std::string text = "Commands:\n";
+  for (const auto& one : cli::commands())
+    text += std::string("  ") + one.name + " " + one.usage + "\n      " + one.help + "\n";
+  text += "A link to this executable with the name zkCli.sh runs scripts that call ZooKeeper's own shell.\n";
+  app->footer(text);
+  return []() -> int { throw usage_error("`cli` must be the first argument"); };
+}
+
+}  // namespace troupe::tools

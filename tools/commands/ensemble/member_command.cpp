@@ -1,0 +1,285 @@
+/// `troupe member`, `troupe transfer-leader`: who belongs to a running ensemble, and who leads it.
+
+#include <algorithm>
+#include <chrono>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include "actors/config/listen_addresses.hpp"
+#include "actors/zkclient/client.hpp"
+#include "cluster/commit/connection.hpp"
+#include "cluster/members/member_change.hpp"
+#include "cluster/members/member_lines.hpp"
+#include "cluster/members/members_record.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_place.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+using namespace std::chrono_literals;
+using steady = std::chrono::steady_clock;
+
+constexpr auto ask_again_after = 250ms;
+
+struct member_options {
+  ensemble_place where;
+  int id = 0;
+  std::string address, clients;
+  bool observer = false;
+  std::optional<std::uint32_t> weight, group;
+  int patience_s = 60;
+};
+
+struct ensemble_answer {
+  zk::err error = zk::err::ok;
+  std::string text;
+};
+
+ensemble_answer ask_ensemble(client& to, zk::op op, const std::function<void(jute::writer&)>& body, bool has_text) {
+  ensemble_answer out;
+  to.send(op, body, [&](zk::err e, jute::reader& in) {
+    out.error = e;
+    if (e == zk::err::ok && has_text) out.text = in.buffer();
+  });
+  to.wait();
+  return out;
+}
+
+zab::membership members_of(client& of) {
+  ask_ensemble(
+      of, zk::op::sync, [](jute::writer& w) { w.ustring(members::config_path); }, false);
+  const auto found = ask_ensemble(
+      of, zk::op::get_data, [](jute::writer& w) { w.ustring(members::config_path), w.boolean(false); }, true);
+  auto list = members::parse_lines(found.text);
+  if (found.error != zk::err::ok || !list.error.empty())
+    throw std::runtime_error("cannot read the membership of the ensemble: " +
+                             (list.error.empty() ? text_of(found.error) : list.error));
+  if (list.members.empty())
+    throw std::runtime_error(
+        "the node is standalone and has no peer address: add its address to `members`, and restart it");
+  // A leader of an earlier release knows the initial version only as 0.
+  return {std::move(list.members), {}, list.version == members::initial_config_version ? 0 : list.version};
+}
+
+std::string why_refused(zk::err e) {
+  if (e == commit::reconfig_disabled)
+    return "reconfiguration is disabled: set reconfigEnabled=true in zoo.cfg, or reconfig = true in node.conf";
+  switch (e) {
+    case zk::err::no_auth:
+      return "only a superuser may do this: use --auth=super:PASSWORD, or --config-file=FILE of a node whose "
+             "peer-secret you can read";
+    case zk::err::reconfig_in_progress:
+      return "another membership change is in progress: retry when it has finished";
+    case zk::err::bad_version:
+      return "the membership was changed concurrently: check `troupe member list`, then retry";
+    case zk::err::unimplemented:
+      return "the ensemble does not support this request yet. A mirror of ZooKeeper supports it only after the "
+             "cut-over (`troupe migrate status`). Otherwise the feature level is too low, or no node has a peer "
+             "address: see the leader's server log";
+    case zk::err::new_config_no_quorum:
+      return "the voters that are in sync would not form a quorum: the leader's server log names the missing nodes";
+    case zk::err::bad_arguments:
+      return "the leader rejected the request; its server log has the reason";
+    default:
+      return text_of(e);
+  }
+}
+
+void print_members(const zab::membership& now) {
+  for (const auto& m : now.members) {
+    std::cout << int{m.id} << "  " << (m.observer ? "observer" : "voter   ") << "  " << m.address.text();
+    if (m.clients.port != 0) std::cout << "  clients: " << m.clients.text();
+    if (m.weight != 1) std::cout << "  weight: " << m.weight;
+    if (m.group != 0) std::cout << "  group: " << m.group;
+    std::cout << "\n";
+  }
+}
+
+using member_list = std::vector<zab::member>;
+
+ensemble_answer ask_for_members(client& to, const std::string& lines, std::int64_t version) {
+  const auto body = [&](jute::writer& w) {
+    w.ustring("");
+    w.ustring("");
+    w.ustring(lines);
+    w.i64(version);
+  };
+  return ask_ensemble(to, zk::op::reconfig, body, true);
+}
+
+/// Sends the whole list as `edit` leaves it: nothing else changes an ensemble that has groups. `awaited`: asks until the node is in step.
+int change_members(const member_options& o, bool awaited, const std::function<void(member_list&)>& edit) {
+  client to(connection_to(o.where));
+  const auto now = members_of(to);
+  auto next = now.members;
+  edit(next);
+  const auto lines = members::to_lines(next);
+  const auto planned = members::changed(now, {{}, {}, lines});
+  if (planned.error != zk::err::ok) throw usage_error(planned.why);
+  const auto deadline = steady::now() + std::chrono::seconds(o.patience_s);
+  for (bool told = false;; told = true) {
+    const auto done = ask_for_members(to, lines, now.version);
+    if (done.error == zk::err::ok) {
+      auto list = members::parse_lines(done.text);
+      print_members({std::move(list.members)});
+      return std::cout.flush() ? 0 : 1;
+    }
+    const bool may_come = done.error == zk::err::new_config_no_quorum && awaited;
+    if (!may_come) throw std::runtime_error("nothing was changed: " + why_refused(done.error));
+    if (steady::now() > deadline)
+      throw std::runtime_error(
+          "nothing was changed: node " + std::to_string(o.id) +
+          ", or a quorum of the new voters, is not in sync: the leader's server log names the missing nodes");
+    if (!told)
+      std::cerr << "waiting until node " << o.id
+                << " is in sync: start it with `members` listing the current members and itself" << std::endl;
+    to.idle(ask_again_after);
+  }
+}
+
+member_list::iterator known_member(member_list& all, int id) {
+  const auto m = std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.id == id; });
+  if (m == all.end()) throw usage_error("node " + std::to_string(id) + " is not a member: see `troupe member list`");
+  return m;
+}
+
+void set_addresses(zab::member& m, const member_options& o) {
+  const auto read = [](const std::string& text, const char* what) {
+    const auto where = parse_endpoint(text);
+    if (!where) throw usage_error("'" + text + "' is not a valid " + what + ": use HOST:PORT, or [IPV6]:PORT");
+    return *where;
+  };
+  m.address = read(o.address, "address");
+  if (!o.clients.empty()) m.clients = read(o.clients, "address for clients");
+}
+
+void set_vote(zab::member& m, const member_list& all, const member_options& o) {
+  m.observer = o.observer;
+  m.weight = o.weight.value_or(m.weight);
+  m.group = o.group.value_or(m.group);
+  const bool in_groups =
+      std::any_of(all.begin(), all.end(), [&](const auto& one) { return one.id != m.id && one.group != 0; });
+  if (in_groups && m.group == 0 && !m.observer)
+    throw usage_error("the voters are in groups: use --group=N to specify the group that node " + std::to_string(m.id) +
+                      " belongs to");
+  if (!in_groups && m.group != 0)
+    throw usage_error("the ensemble has no groups: to create groups, use a reconfig that lists all members");
+}
+
+int add_node(const member_options& o) {
+  if (o.id < 1 || o.id > 255) throw usage_error("a node id must be from 1 to 255");
+  return change_members(o, true, [&](member_list& all) {
+    if (std::any_of(all.begin(), all.end(), [&](const auto& m) { return m.id == o.id; }))
+      throw usage_error("node " + std::to_string(o.id) +
+                        " is already a member: `promote` makes it a voter, and `address` changes its address");
+    zab::member one;
+    one.id = static_cast<node_id>(o.id);
+    set_addresses(one, o);
+    set_vote(one, all, o);
+    all.push_back(one);
+  });
+}
+
+int remove_node(const member_options& o) {
+  return change_members(o, false, [&](member_list& all) { all.erase(known_member(all, o.id)); });
+}
+
+int promote(const member_options& o) {
+  return change_members(o, true, [&](member_list& all) {
+    auto& one = *known_member(all, o.id);
+    if (!one.observer) throw usage_error("node " + std::to_string(o.id) + " is already a voter");
+    set_vote(one, all, o);
+  });
+}
+
+int move_to(const member_options& o) {
+  return change_members(o, true, [&](member_list& all) { set_addresses(*known_member(all, o.id), o); });
+}
+
+int list_members(const member_options& o) {
+  client of(connection_to(o.where));
+  print_members(members_of(of));
+  return std::cout.flush() ? 0 : 1;
+}
+
+int lead(const member_options& o) {
+  client to(connection_to(o.where));
+  auto now = members_of(to);
+  const auto& one = *known_member(now.members, o.id);
+  if (!now.votes(one.id))
+    throw usage_error("node " + std::to_string(o.id) + " has no vote, so it cannot become the leader");
+  const auto done = ask_ensemble(
+      to, zk::op::hand_over, [&](jute::writer& w) { w.i32(o.id); }, false);
+  if (done.error == zk::err::new_config_no_quorum)
+    throw std::runtime_error("leadership was not transferred: node " + std::to_string(o.id) +
+                             " is not in sync; wait until it serves");
+  if (done.error != zk::err::ok) throw std::runtime_error("leadership was not transferred: " + why_refused(done.error));
+  std::cout << "node " << o.id << " leads" << std::endl;
+  return std::cout ? 0 : 1;
+}
+
+}  // namespace
+
+run_command add_member(CLI::App& app) {
+  auto options = std::make_shared<member_options>();
+  auto* command = app.add_subcommand("member", "Lists or changes the membership of a running ensemble.");
+  command->require_subcommand(1);
+  const auto add_one = [&](const char* name, const char* says, bool of_one) {
+    auto* one = command->add_subcommand(name, says);
+    if (of_one) one->add_option("id", options->id, "id of the node")->type_name("ID")->required();
+    add_place(*one, options->where);
+    return one;
+  };
+  const auto add_address = [&](CLI::App* to) {
+    to->add_option("address", options->address, "peer address of the node")->type_name("HOST:PORT")->required();
+    to->add_option("--clients", options->clients, "new client address of the node (default: unchanged)")
+        ->type_name("HOST:PORT");
+  };
+  const auto add_vote = [&](CLI::App* to) {
+    to->add_option("--weight", options->weight, "weight of the node's vote (default: 1)")->type_name("N");
+    to->add_option("--group", options->group, "group of the node, if the voters are in groups")->type_name("N");
+    to->add_option("--wait", options->patience_s, "how long to wait for the node to be in sync (default: 60)")
+        ->type_name("SECONDS");
+  };
+  auto* listing = add_one("list", "Lists the members.", false);
+  auto* adding =
+      add_one("add",
+              "Adds a node to the ensemble. A voter is added only once it is in sync, so start it before or\n"
+              "during this command, with `members` listing the current members and itself.",
+              true);
+  add_address(adding);
+  adding->add_flag("--observer", options->observer, "adds an observer, which replicates the data but does not vote");
+  add_vote(adding);
+  auto* removing = add_one("remove", "Removes a node from the ensemble. The node can then be stopped.", true);
+  auto* promoting = add_one("promote", "Promotes an observer to a voter.", true);
+  add_vote(promoting);
+  auto* moving = add_one("address",
+                         "Changes the address of a node. A running node moves to another port by itself. For another\n"
+                         "machine, stop the node, move its data or begin without any, and start it there.",
+                         true);
+  add_address(moving);
+  return [=] {
+    if (*listing) return list_members(*options);
+    if (*adding) return add_node(*options);
+    if (*removing) return remove_node(*options);
+    return *promoting ? promote(*options) : move_to(*options);
+  };
+}
+
+run_command add_transfer_leader(CLI::App& app) {
+  auto options = std::make_shared<member_options>();
+  auto* command =
+      app.add_subcommand("transfer-leader", "Transfers leadership to a node. Clients notice at most one slow reply.");
+  command->alias("lead");  // the former name
+  command->add_option("--node", options->id, "id of the new leader")->type_name("ID")->required();
+  add_place(*command, options->where);
+  return [=] { return lead(*options); };
+}
+
+}  // namespace troupe::tools

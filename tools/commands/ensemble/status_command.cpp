@@ -1,0 +1,152 @@
+/// `troupe status`: the state of every node of an ensemble, and what is wrong with it.
+
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <chrono>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "actors/admin/status_json.hpp"
+#include "base/clock.hpp"
+#include "base/printable.hpp"
+#include "cluster/status/findings.hpp"
+#include "cluster/status/fresh_reports.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/ensemble/status_survey.hpp"
+#include "tools/commands/ensemble/status_text.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+struct status_options {
+  status_source source;
+  bool json = false;
+  bool watch = false;
+  bool strict = false;
+  std::optional<int> node_to_stop;
+};
+
+constexpr auto watch_interval = std::chrono::seconds(2);
+
+std::string status_output(const surveyed_ensemble& surveyed, const status_options& options) {
+  return options.json ? admin::status_json(surveyed.now) + "\n" : status_text(surveyed);
+}
+
+/// Has every key of admin::status_json, so that a script needs no special case.
+std::string unknown_status_json(const std::string& error) {
+  using json = nlohmann::ordered_json;
+  const json unknown{{"ensemble", nullptr},    {"node", nullptr},    {"now_ms", system_clock_ms()},
+                     {"state", "unknown"},     {"serving", nullptr}, {"leader", nullptr},
+                     {"nodes", json::array()}, {"backups", nullptr}, {"findings", json::array()},
+                     {"error", error}};
+  return printable_json(unknown.dump(-1, ' ', false, json::error_handler_t::replace)) + "\n";
+}
+
+int print_status(const status_options& options) try {
+  const auto surveyed = survey_ensemble(options.source);
+  std::cout << status_output(surveyed, options) << std::flush;
+  if (!surveyed.remark.empty()) complain(surveyed.remark);
+  const bool passes = status::quorum_serves(surveyed.now.view) && !(options.strict && surveyed.now.has_warnings());
+  return std::cout && passes ? 0 : 1;
+} catch (const usage_error&) {
+  throw;
+} catch (const std::runtime_error& e) {
+  if (options.json) std::cout << unknown_status_json(e.what()) << std::flush;
+  throw;
+}
+
+/// A voter whose machine has just stopped still looks healthy, so only reports that are sent from now on count.
+status::stop_verdict confirm_safe_to_stop(const status_source& source, const status::ensemble_view& first, node_id id) {
+  constexpr auto pause = std::chrono::milliseconds(600);
+  constexpr int max_attempts = 8;
+  status::stop_verdict verdict;
+  for (int attempt = 0; attempt < max_attempts && !verdict.safe; ++attempt) {
+    std::this_thread::sleep_for(pause);
+    verdict = status::safe_to_stop(status::with_fresh_reports(survey_ensemble(source).now.view, first), id);
+  }
+  return verdict;
+}
+
+int check_safe_to_stop(const status_options& options, int id) {
+  const auto view = survey_ensemble(options.source).now.view;
+  if (view.find(static_cast<node_id>(id)) == nullptr)
+    throw usage_error("--safe-to-stop: the ensemble has no node " + std::to_string(id) + "; its members are " +
+                      zab::ids_text(view.members));
+  auto verdict = status::safe_to_stop(view, static_cast<node_id>(id));
+  if (verdict.safe) verdict = confirm_safe_to_stop(options.source, view, static_cast<node_id>(id));
+  std::cout << "node " << id << (verdict.safe ? " is" : " is not") << " safe to stop: " << verdict.reason << std::endl;
+  return std::cout && verdict.safe ? 0 : 1;
+}
+
+/// Runs until a signal ends it, or until its output is closed.
+int watch_status(const status_options& options) {
+  const bool redraws = !options.json && ::isatty(STDOUT_FILENO) != 0;
+  std::vector<status::finding> earlier;
+  while (std::cout) {
+    std::string text;
+    try {
+      auto surveyed = survey_ensemble(options.source);
+      // While no node answers, only this process knows since when.
+      if (surveyed.now.view.self == 0) surveyed.now.findings = status::diagnose(surveyed.now.view, earlier);
+      earlier = surveyed.now.findings;
+      text = status_output(surveyed, options);
+    } catch (const usage_error&) {
+      throw;
+    } catch (const std::runtime_error& e) {
+      if (options.json) complain(e.what());
+      text = options.json ? unknown_status_json(e.what()) : complaint(e.what());
+    }
+    if (!options.json) std::cout << (redraws ? "\x1b[H\x1b[2J" : "\n") << utc_text(system_clock_ms()) << "\n";
+    std::cout << text << std::flush;
+    std::this_thread::sleep_for(watch_interval);
+  }
+  return 1;
+}
+
+}  // namespace
+
+run_command add_status(CLI::App& app) {
+  auto options = std::make_shared<status_options>();
+  auto& source = options->source;
+  auto* command =
+      app.add_subcommand("status",
+                         "Prints the state of every node, what is wrong, and the commands that fix it; exit\n"
+                         "code 1 unless a quorum serves. Without options it asks the node of this machine.");
+  auto* directory =
+      command->add_option("--dir", source.directory, "the ensemble of this directory of `troupe up`")->type_name("DIR");
+  add_node_source_options(*command, source.node, "the ensemble of the node with this configuration");
+  command->add_option("--server", source.servers, "the ensemble with these client ports; one is enough")
+      ->type_name("HOST:PORT,...")
+      ->excludes(directory);
+  command
+      ->add_option("--tls-ca,--tls-authorities", source.tls.authorities, "uses TLS, and trusts these CA certificates")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_CA");
+  command->add_option("--tls-certificate", source.tls.certificate, "the client certificate, with its key")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_CERTIFICATE");
+  auto* json = command->add_flag("--json", options->json, "prints one line of JSON");
+  auto* watch = command->add_flag("--watch", options->watch, "prints the status again every 2 seconds");
+  auto* strict = command->add_flag("--strict", options->strict, "exit code 1 also for a warning")->excludes(watch);
+  command
+      ->add_option("--safe-to-stop", options->node_to_stop,
+                   "exit code 0 only if a quorum stays in sync without this node")
+      ->type_name("ID")
+      ->check(CLI::Range(1, 255).description(""))
+      ->excludes(json)
+      ->excludes(watch)
+      ->excludes(strict);
+  return [options] {
+    if (options->node_to_stop) return check_safe_to_stop(*options, *options->node_to_stop);
+    return options->watch ? watch_status(*options) : print_status(*options);
+  };
+}
+
+}  // namespace troupe::tools

@@ -1,0 +1,109 @@
+#include "tools/commands/ensemble/status_text.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+#include <algorithm>
+
+#include "base/clock.hpp"
+#include "base/hex.hpp"
+#include "base/printable.hpp"
+#include "cluster/status/findings.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+// Programs parse the first table: its rows, and no other lines, begin with "node-".
+constexpr const char* role_row_format = "{:<9} {:<21} {:>8} {:<12} {:>6} {:>12} {:>9}  {}\n";
+constexpr const char* health_row_format = "{:<4} {:<11} {:>12} {:>8} {:>8} {:>9} {:>10} {:>9}  {:<8} {}\n";
+
+std::string level_cell(const status::node_report& report) {
+  if (report.known_level == 0) return "-";
+  const auto level = std::to_string(report.ensemble_level);
+  return report.ensemble_level == report.known_level ? level : fmt::format("{} (knows {})", level, report.known_level);
+}
+
+std::string role_row(const surveyed_ensemble& surveyed, const status::node_entry& node) {
+  const auto& view = surveyed.now.view;
+  const auto name = fmt::format("node-{}", node.id);
+  const auto address = node.client_address.port != 0 ? printable(node.client_address.text()) : "-";
+  const auto process = surveyed.pids.find(node.id);
+  const bool runs = process != surveyed.pids.end();
+  const auto pid = runs ? std::to_string(process->second) : "-";
+  const auto role = view.role_of(node.id);
+  const bool is_down = !node.report && view.is_down(node.id);
+  if (is_down || role == status::node_role::looking)
+    return fmt::format(role_row_format, name, address, pid, is_down && !runs ? "down" : "not-serving", "-", "-", "-",
+                       "-");
+  if (!node.report) {
+    const auto zxid = view.zxid_of(node.id);
+    return fmt::format(role_row_format, name, address, pid, status::name_of(role), "-", zxid ? to_hex(*zxid) : "-", "-",
+                       "-");
+  }
+  const auto& report = *node.report;
+  return fmt::format(role_row_format, name, address, pid, status::name_of(role), report.epoch, to_hex(report.zxid),
+                     report.known_level != 0 ? std::to_string(report.sessions) : "-", level_cell(report));
+}
+
+std::string health_row(const status::ensemble_view& view, const status::node_entry& node) {
+  const auto sync = view.sync_of(node.id);
+  const auto* sync_cell = sync == status::sync_state::unknown ? "-" : status::name_of(sync);
+  const auto lag = view.lag_of(node.id);
+  const auto lag_cell = lag ? std::to_string(*lag) : "-";
+  if (!node.report || !node.report->is_complete())
+    return fmt::format(health_row_format, node.id, sync_cell, "-", lag_cell, "-", "-", "-", "-", "-", "-");
+  const auto& report = *node.report;
+  const auto left_ms = report.certificate_expires_s * 1000 - view.now_ms;
+  const auto certificate = report.certificate_expires_s == 0 ? "-"
+                           : left_ms <= 0                    ? "expired"
+                                                             : status::duration_text(left_ms);
+  return fmt::format(health_row_format, node.id, sync_cell, to_hex(report.last_logged), lag_cell, report.connections,
+                     fmt::format("{:.1f} ms", static_cast<double>(report.rates.fsync_us) / 1000),
+                     knows_disk_space(report) ? status::size_text(report.health.disk_free_bytes) : "-",
+                     status::size_text(report.health.memory_used_bytes), printable(report.release), certificate);
+}
+
+std::string backups_text(const backup::status& state, std::int64_t now_ms) {
+  const auto& archive = state.archive;
+  const auto age = [&](std::int64_t at_ms) { return status::duration_text(now_ms - at_ms) + " ago"; };
+  auto text =
+      fmt::format("\nbackups: {}, {}\n", archive.base_ms == 0 ? "none yet" : "the newest " + age(archive.base_ms),
+                  archive.verified_ms == 0 ? "no restore test yet" : "restore test passed " + age(archive.verified_ms));
+  if (archive.restorable())
+    text += fmt::format("recovery point: {} ({})\n", to_hex(archive.archived), utc_text(archive.archived_ms));
+  return text;
+}
+
+}  // namespace
+
+std::string status_text(const surveyed_ensemble& surveyed) {
+  const auto& view = surveyed.now.view;
+  auto text =
+      fmt::format(role_row_format, "node", "client address", "pid", "role", "epoch", "zxid", "sessions", "level");
+  for (const auto& node : view.nodes) text += role_row(surveyed, node);
+  if (std::ranges::any_of(view.nodes, [](const auto& node) { return node.report && node.report->is_complete(); })) {
+    text += '\n';
+    text += fmt::format(health_row_format, "id", "replication", "last logged", "lag", "clients", "fsync", "disk free",
+                        "memory", "release", "certificate");
+    for (const auto& node : view.nodes) text += health_row(view, node);
+  }
+  if (const auto* backups = view.backups()) text += backups_text(*backups, view.now_ms);
+  return text + findings_text(surveyed.now.findings, view.now_ms);
+}
+
+std::string findings_text(const std::vector<status::finding>& findings, std::int64_t now_ms) {
+  std::string text;
+  for (const auto& found : findings) {
+    const auto since =
+        now_ms - found.since_ms < 1000 ? std::string() : " for " + status::duration_text(now_ms - found.since_ms);
+    text += fmt::format("\n{} [{}]{}: {}\n", status::name_of(found.level), found.id, since, printable(found.summary));
+    for (const auto& remedy : found.remedies) {
+      text += fmt::format("  - {}{}\n", remedy.loses_data ? "LOSES DATA. " : "", printable(remedy.text));
+      if (!remedy.command.empty()) text += fmt::format("      {}\n", printable(remedy.command));
+    }
+  }
+  return text;
+}
+
+}  // namespace troupe::tools

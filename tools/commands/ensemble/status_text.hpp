@@ -1,0 +1,18 @@
+#pragma once
+/// The status of an ensemble as text for people.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tools/commands/ensemble/status_survey.hpp"
+
+namespace troupe::tools {
+
+/// The tables, the state of the backups, and the findings.
+std::string status_text(const surveyed_ensemble&);
+
+/// Each finding after an empty line.
+std::string findings_text(const std::vector<status::finding>&, std::int64_t now_ms);
+
+}  // namespace troupe::tools

@@ -1,0 +1,78 @@
+/// `troupe top`: the busiest clients and paths of each node.
+
+#include <spdlog/fmt/fmt.h>
+
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "base/printable.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/common/http_nodes.hpp"
+
+namespace troupe::tools {
+namespace {
+
+struct top_options {
+  http_nodes nodes;
+  std::string login;  ///< USER:PASSWORD
+};
+
+void print_usage(const char* heading, const char* subject, const nlohmann::json& list) {
+  std::cout << fmt::format("{:>12} {:>12}  {}\n", "REQUESTS/S", "BYTES/S", heading);
+  for (const auto& one : list) {
+    auto name = one.at(subject).get<std::string>();
+    if (one.contains("identity")) name += " " + one.at("identity").get<std::string>();
+    std::cout << fmt::format("{:>12.1f} {:>12.0f}  {}\n", one.at("requests_per_second").get<double>(),
+                             one.at("bytes_per_second").get<double>(), printable(name));
+  }
+}
+
+void print_tenants(const nlohmann::json& tenants) {
+  std::cout << fmt::format("{:>12} {:>12}  {}\n", "DELAYED", "CONNECTIONS", "TENANT");
+  for (const auto& one : tenants) {
+    std::cout << fmt::format("{:>12} {:>12}  {}\n", one.at("delayed_requests").get<std::uint64_t>(),
+                             one.at("connections").get<std::uint64_t>(),
+                             printable(one.at("tenant").get<std::string>()));
+  }
+}
+
+void print_top(const nlohmann::json& top) {
+  std::cout << fmt::format("node {}, last {:.0f} s\n", top.at("node").get<int>(),
+                           top.at("span_ms").get<double>() / 1e3);
+  print_usage("CLIENT", "address", top.at("clients"));
+  print_usage("PATH", "path", top.at("paths"));
+  if (top.contains("tenants") && !top.at("tenants").empty()) print_tenants(top.at("tenants"));
+  std::cout << "\n";
+}
+
+int top_command(const top_options& options) {
+  bool all_answered = true;
+  bool is_abridged = false;
+  for (const auto& node : nodes_of(options.nodes)) {
+    nlohmann::json top;
+    if (const auto wrong = get_json(node, "/top", options.login, "clients", top); !wrong.empty()) {
+      complain(wrong);
+      all_answered = false;
+      continue;
+    }
+    print_top(top);
+    is_abridged = is_abridged || !top.at("superuser").get<bool>();
+  }
+  if (is_abridged) std::cout << "A superuser (--auth) also sees identities, tenants and protected paths.\n";
+  return std::cout.flush() && all_answered ? 0 : 1;
+}
+
+}  // namespace
+
+run_command add_top(CLI::App& app) {
+  auto options = std::make_shared<top_options>();
+  auto* command = app.add_subcommand("top", "Prints the busiest clients and paths of each node in the last seconds.");
+  add_http_nodes_options(*command, options->nodes);
+  command->add_option("--auth", options->login, "credentials of a superuser (environment variable: TROUPE_AUTH)")
+      ->type_name("USER:PASSWORD")
+      ->envname("TROUPE_AUTH");
+  return [options] { return top_command(*options); };
+}
+
+}  // namespace troupe::tools

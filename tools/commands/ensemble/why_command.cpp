@@ -1,0 +1,146 @@
+/// `troupe why`: the recent events of nodes, of a session or of slow requests, in one list by time.
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdio>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "base/printable.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/common/http_nodes.hpp"
+#include "tools/commands/common/probe.hpp"
+#include "tools/commands/ensemble/status_text.hpp"
+
+namespace troupe::tools {
+namespace {
+
+struct why_options {
+  std::string session;  ///< as clients and logs print it; empty: whatever happened
+  bool slow = false;    ///< in its place: requests that were slow
+  http_nodes nodes;
+  node_source node;
+};
+
+struct told_event {
+  std::int64_t at_ms;
+  int node;
+  std::string text;
+  bool of_node;
+  std::string session;
+};
+
+std::string moment_text(std::int64_t at_ms) {
+  const std::time_t seconds = at_ms / 1000;
+  std::tm parts{};
+  ::localtime_r(&seconds, &parts);
+  char text[32];
+  const auto size = std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &parts);
+  char all[48];
+  std::snprintf(all, sizeof all, "%.*s.%03d", static_cast<int>(size), text, static_cast<int>(at_ms % 1000));
+  return all;
+}
+
+/// What is wrong, or nothing.
+std::string ask_why(const asked_node& node, const std::string& question, std::vector<told_event>& events) {
+  nlohmann::json told;
+  if (auto wrong = get_json(node, "/why?" + question, {}, "events", told); !wrong.empty()) return wrong;
+  for (const auto& one : told["events"])
+    events.push_back({one["at_ms"], told["node"], one["text"], one["kind"] == "node", one["session"]});
+  return {};
+}
+
+/// As clients and logs print it: 0x... or decimal, which Java has with a sign.
+bool is_session(const std::string& text) {
+  const bool hexadecimal = text.starts_with("0x");
+  const auto digits = text.substr(hexadecimal ? 2 : text.starts_with('-') ? 1 : 0);
+  return !digits.empty() &&
+         digits.find_first_not_of(hexadecimal ? "0123456789abcdefABCDEF" : "0123456789") == digits.npos;
+}
+
+std::string question_of(const why_options& options) {
+  if (options.session.empty()) return options.slow ? "slow" : "lately";
+  if (options.slow)
+    throw usage_error("give a session or --slow, not both; the events of a session include its slow requests");
+  if (!is_session(options.session))
+    throw usage_error("'" + options.session +
+                      "' is not a session id: write it as clients and logs print it, such as 0x1000a2b3c4d0001");
+  return "session=" + options.session;
+}
+
+const char* nothing_known(const why_options& options) {
+  if (options.slow) return "No request was slow";
+  return options.session.empty() ? "There were no events" : "No node has events of this session";
+}
+
+/// The current findings, as the best informed of the nodes sees them.
+void print_current_findings(const std::vector<asked_node>& nodes) {
+  std::optional<status::ensemble_status> best;
+  for (const auto& node : nodes) {
+    auto fetched = fetch_status(node);
+    if (fetched && (!best || knows_more(fetched->view, best->view))) best = std::move(fetched);
+  }
+  if (best) std::cout << findings_text(best->findings, best->view.now_ms);
+}
+
+std::vector<asked_node> nodes_for_why(const why_options& options) {
+  const bool names_ports = !options.nodes.directory.empty() || !options.nodes.addresses.empty();
+  if (names_ports && !options.node.empty())
+    throw usage_error("give a configuration file, or --dir and --node, not both");
+  const auto source = names_ports || !options.node.empty() ? options.node : local_node_source();
+  if (source.empty()) return nodes_of(options.nodes);
+  const auto config = config_of(source);
+  if (config.http_port == 0)
+    throw usage_error("the node has no HTTP port: set http-port in " + source.file().string() +
+                      ", or read its server log. `troupe status` lists the findings without that port");
+  return {{on_this_machine({config.http_address, config.http_port}), config.http_tls, options.nodes.authorities}};
+}
+
+/// Exit code 1: nothing is known, or a node did not answer.
+int why_command(const why_options& options) {
+  const auto question = question_of(options);
+  std::vector<told_event> events;
+  std::vector<asked_node> answering;
+  bool all_answered = true;
+  for (const auto& where : nodes_for_why(options)) {
+    const auto wrong = ask_why(where, question, events);
+    if (wrong.empty()) {
+      answering.push_back(where);
+      continue;
+    }
+    complain(wrong);
+    all_answered = false;
+  }
+  // An expiry ends the connection, at another node and often within the same millisecond: the cause stands first.
+  const auto place = [](const told_event& one) { return std::pair(one.at_ms, !one.text.starts_with("expired")); };
+  std::stable_sort(events.begin(), events.end(), [&](auto& a, auto& b) { return place(a) < place(b); });
+  for (const auto& one : events) {
+    std::cout << moment_text(one.at_ms) << "  node " << one.node << (one.of_node ? " " : ": ");
+    if (!one.of_node && question == "lately") std::cout << "session " << one.session << " ";
+    std::cout << printable(one.text) << "\n";
+  }
+  if (events.empty() && all_answered) std::cout << nothing_known(options) << " in the last 15 minutes.\n";
+  if (question == "lately") print_current_findings(answering);
+  return std::cout.flush() && all_answered && !events.empty() ? 0 : 1;
+}
+
+}  // namespace
+
+run_command add_why(CLI::App& app) {
+  auto options = std::make_shared<why_options>();
+  auto* command = app.add_subcommand("why",
+                                     "Prints the events of the last 15 minutes for a session, or for slow requests.\n"
+                                     "Without either: the events of the nodes, the sessions that expired or were\n"
+                                     "disconnected, and the current findings.");
+  command->add_option("session", options->session, "a session id, such as 0x1000a2b3c4d0001")->type_name("SESSION");
+  command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");
+  add_http_nodes_options(*command, options->nodes);
+  add_node_source_options(*command, options->node,
+                          "asks the node with this configuration (default: that of this machine)");
+  return [options] { return why_command(*options); };
+}
+
+}  // namespace troupe::tools

@@ -1,0 +1,77 @@
+#include "tools/commands/node/crash_message.hpp"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <exception>
+#include <string>
+#include <string_view>
+
+#include "persistence/repair/healing.hpp"
+#include "tools/commands/node/patient_write.hpp"
+
+namespace troupe::tools {
+namespace {
+
+/// Never freed: a handler may run while the process is on its way out.
+const std::string* words = nullptr;
+const std::string* crash_note = nullptr;
+
+std::string_view name_of(int signal) {
+  switch (signal) {
+    case SIGBUS:
+      return "troupe: SIGBUS (a mapped file is unreadable or truncated): ";
+    case SIGSEGV:
+      return "troupe: SIGSEGV: ";
+    default:
+      return "troupe: SIGABRT: ";
+  }
+}
+
+/// Calls only what may be called within a signal handler.
+void on_signal(int signal) {
+  ::open(crash_note->c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  for (auto piece : {name_of(signal), std::string_view(*words)})
+    if (!write_patiently(STDERR_FILENO, piece)) break;
+  ::raise(signal);  // waits until we return; its default action is in place again
+}
+
+/// In the place of the library's own, which waits for whoever reads, in one thread, while all others go on.
+[[noreturn]] void on_terminate() {
+  auto say = [](std::string_view what) {
+    for (auto piece : {std::string_view("troupe: uncaught exception: "), what, std::string_view("\n")})
+      if (!write_patiently(STDERR_FILENO, piece)) break;
+  };
+  try {
+    if (std::current_exception()) std::rethrow_exception(std::current_exception());
+    say("std::terminate");
+  } catch (const std::exception& e) {
+    say(e.what());
+  } catch (...) {
+    say("of an unknown type");
+  }
+  std::abort();
+}
+
+}  // namespace
+
+void explain_crashes(const std::filesystem::path& data_directory) {
+  crash_note = new std::string(persistence::crash_note_of(data_directory).string());
+  words =
+      new std::string("the node has crashed. Start it again: it then checks the files in " + data_directory.string() +
+                      " and logs any corruption. If it finds none, this is a bug in Troupe; please report it\n");
+  std::set_terminate(on_terminate);
+  struct sigaction action = {};
+  action.sa_handler = on_signal;
+  action.sa_flags = static_cast<int>(SA_RESETHAND);
+  sigemptyset(&action.sa_mask);
+  for (int signal : {SIGSEGV, SIGBUS, SIGABRT}) {
+    struct sigaction before = {};
+    ::sigaction(signal, nullptr, &before);
+    if (before.sa_handler == SIG_DFL) ::sigaction(signal, &action, nullptr);  // else a sanitizer has more to say
+  }
+}
+
+}  // namespace troupe::tools

@@ -1,0 +1,208 @@
+#include "tools/commands/node/ensemble_directory.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <fstream>
+#include <system_error>
+
+#include "actors/config/configuration_reader.hpp"
+#include "actors/config/listen_addresses.hpp"
+#include "actors/peer/secret.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/known_members.hpp"
+
+namespace troupe::tools {
+namespace {
+
+namespace fs = std::filesystem;
+
+fs::path node_directory(const fs::path& directory, int id) { return directory / ("node-" + std::to_string(id)); }
+
+int port_at(int distance, const ensemble_plan& plan, int id) {
+  const int above = plan.base_port + distance + plan.nodes;
+  return plan.base_port + (above <= 65535 ? distance : -distance) + id - 1;
+}
+
+constexpr const char* secret_name = "link-secret";  ///< beside the nodes' directories
+
+/// Two that create the same ensemble at once have the same: whoever comes first makes it.
+void make_secret(const fs::path& directory) {
+  const fs::path file = directory / secret_name;
+  const fs::path fresh = directory / (secret_name + ("." + std::to_string(::getpid())));
+  const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  const std::string text = peer::new_secret() + "\n";
+  const bool good = fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
+  const int failed = errno;
+  if (fd >= 0) ::close(fd);
+  if (!good) throw std::system_error(failed, std::generic_category(), "cannot write " + fresh.string());
+  std::error_code exists;
+  fs::create_hard_link(fresh, file, exists);
+  fs::remove(fresh);
+}
+
+int peer_port(const ensemble_plan& plan, int id) {
+  return plan.peer_base_port ? *plan.peer_base_port + id - 1 : port_at(peer_port_distance, plan, id);
+}
+
+int actor_port(const ensemble_plan& plan, int id) {
+  if (!plan.actor_base_port) return port_at(actor_port_distance, plan, id);
+  return *plan.actor_base_port == 0 ? 0 : *plan.actor_base_port + id - 1;
+}
+
+int http_port(const ensemble_plan& plan, int id) {
+  if (!plan.http_base_port) return port_at(http_port_distance, plan, id);
+  return *plan.http_base_port == 0 ? 0 : *plan.http_base_port + id - 1;
+}
+
+bool sets(const ensemble_plan& plan, const std::string& key) {
+  return std::any_of(plan.settings.begin(), plan.settings.end(),
+                     [&](const auto& setting) { return key_of_setting(setting) == key; });
+}
+
+std::string node_conf(const ensemble_plan& plan, int id) {
+  std::string members;
+  for (int i = 1; i <= plan.nodes; ++i) {
+    members +=
+        "  {id = " + std::to_string(i) + ", address = \"127.0.0.1:" + std::to_string(peer_port(plan, i)) + "\"},\n";
+  }
+  std::string text =
+      "; Written once by `troupe up`; you may edit it. `troupe node --print-config` shows every key with its default.\n"
+      "[troupe]\n"
+      "id = " +
+      std::to_string(id) +
+      "\n"
+      "data-dir = \"data\"\n" +
+      (sets(plan, "client-address") ? "" : "client-address = \"127.0.0.1\"\n") +
+      "client-port = " + std::to_string(plan.base_port + id - 1) +
+      "\n"
+      "actor-port = " +
+      std::to_string(actor_port(plan, id)) +
+      "\n"
+      "http-port = " +
+      std::to_string(http_port(plan, id)) +
+      "\n"
+      "members = [\n" +
+      members + "]\n" + (sets(plan, "peer-secret") ? "" : std::string("peer-secret = \"../") + secret_name + "\"\n") +
+      "pid-file = \"pid\"\n";
+  if (!sets(plan, "max-client-connections")) {
+    text +=
+        "; All clients of a local ensemble come from one address, so connections per address are not limited.\n"
+        "max-client-connections = 0\n";
+  }
+  for (const auto& setting : plan.settings) text += in_file_syntax(setting) + "\n";
+  return text;
+}
+
+std::string lines(const std::vector<std::string>& errors) {
+  std::string result;
+  for (const auto& e : errors) result += (result.empty() ? "" : "\n") + e;
+  return result;
+}
+
+/// What is wrong with a file that is not written yet can only be one of the settings: "FILE:LINE: " would lead nowhere.
+std::string without_place(const std::string& error, const std::string& file) {
+  if (!error.starts_with(file)) return error;
+  const auto end = error.find(": ", file.size());
+  return end == std::string::npos ? error : "--set: " + error.substr(end + 2);
+}
+
+}  // namespace
+
+pid_t ensemble_node::pid() const {
+  const pid_t owner = read_pid(config.data_dir / "lock");  // stays there when the owner is gone
+  return state_of(owner, config_file()) != process_state::absent ? owner : read_pid(pid_file());
+}
+
+ensemble plan_ensemble(const fs::path& directory, const ensemble_plan& plan) {
+  if (plan.nodes < 1 || plan.nodes > 255) throw usage_error("--nodes must be from 1 to 255");
+  if (plan.base_port < 1 || plan.base_port + plan.nodes - 1 > 65535) {
+    throw usage_error("--base-port: client ports " + std::to_string(plan.base_port) + " to " +
+                      std::to_string(plan.base_port + plan.nodes - 1) + " are not all within 1 to 65535");
+  }
+  ensemble result;
+  for (int id = 1; id <= plan.nodes; ++id) {
+    node_actor_config caf;
+    const auto at = node_directory(directory, id);
+    const auto file = (at / "node.conf").string();
+    auto read = parse_configuration(node_conf(plan, id), file, at, caf);
+    for (auto& error : read.errors) error = without_place(error, file);
+    if (!read.errors.empty()) throw usage_error(lines(read.errors));
+    if (!sets(plan, "peer-secret")) read.config.link_secret.clear();  // is made with the ensemble
+    result.push_back({at, std::move(read.config)});
+  }
+  return result;
+}
+
+ensemble create_ensemble(const fs::path& directory, const ensemble_plan& plan) {
+  fs::create_directories(directory);
+  make_secret(directory);
+  for (int id = 1; id <= plan.nodes; ++id) {
+    const auto at = node_directory(directory, id);
+    fs::create_directories(at);
+    std::ofstream out(at / "node.conf.new", std::ios::trunc);
+    out << node_conf(plan, id) << std::flush;
+    if (!out) throw std::system_error(errno, std::generic_category(), "cannot write " + (at / "node.conf").string());
+    fs::rename(at / "node.conf.new", at / "node.conf");
+  }
+  auto result = read_ensemble(directory);
+  for (const auto& node : result) {
+    persistence::make_directory(node.config.data_dir);
+    persistence::mark_new(node.config.data_dir);
+  }
+  return result;
+}
+
+bool holds_ensemble(const fs::path& directory) { return fs::exists(node_directory(directory, 1) / "node.conf"); }
+
+ensemble read_ensemble(const fs::path& directory) {
+  if (!holds_ensemble(directory)) {
+    throw usage_error(directory.string() + " holds no ensemble (no node-1/node.conf): `troupe up --dir=" +
+                      directory.string() + "` creates one");
+  }
+  ensemble result;
+  for (int id = 1; fs::exists(node_directory(directory, id) / "node.conf"); ++id) {
+    node_actor_config caf;
+    const auto at = node_directory(directory, id);
+    auto read = load_configuration(at / "node.conf", caf);
+    if (!read.errors.empty()) throw usage_error(lines(read.errors));
+    result.push_back({at, with_known_addresses(read.config)});
+  }
+  const std::size_t expected = std::max<std::size_t>(1, result.front().config.members.size());
+  if (result.size() < expected) {
+    throw usage_error(directory.string() + " is incomplete: " + std::to_string(result.size()) + " of " +
+                      std::to_string(expected) + " nodes have a node.conf. Remove it and run `troupe up` again");
+  }
+  // Since then members may have come and gone.
+  for (auto& n : result)
+    if (const auto changed = persistence::read_known_members(n.config.data_dir)) n.config.take_members(*changed);
+  return result;
+}
+
+std::string connect_string(const ensemble& nodes) {
+  std::string result;
+  for (const auto& n : nodes) {
+    result += (result.empty() ? "" : ",") + endpoint{n.config.client_address, n.config.client_port}.text();
+  }
+  return result;
+}
+
+held_lock::held_lock(const fs::path& file, int open_flags) : fd_(::open(file.c_str(), open_flags | O_CLOEXEC, 0644)) {
+  const std::string what = "cannot lock " + file.string();
+  if (fd_ < 0) throw std::system_error(errno, std::generic_category(), what);
+  while (::flock(fd_, LOCK_EX) != 0) {
+    if (errno != EINTR) throw std::system_error(errno, std::generic_category(), what);
+  }
+}
+
+held_lock::~held_lock() { ::close(fd_); }
+
+directory_lock::directory_lock(const fs::path& directory) : held_lock(directory / "lock", O_RDWR | O_CREAT) {}
+
+// The network namespace, whose ports they are: every user may open it, and nothing is left behind.
+free_ports_lock::free_ports_lock() : held_lock("/proc/self/ns/net", O_RDONLY) {}
+
+}  // namespace troupe::tools

@@ -1,0 +1,259 @@
+/// `troupe node`: one node in the foreground.
+
+#include "actors/node/node.hpp"
+
+#include <pthread.h>
+#include <signal.h>
+#include <spdlog/async.h>
+#include <spdlog/spdlog.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <fstream>
+#include <iostream>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "actors/config/listen_addresses.hpp"
+#include "actors/config/memory_limit.hpp"
+#include "actors/config/processors.hpp"
+#include "actors/http/server.hpp"
+#include "actors/kerberos/environment.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/common/node_source.hpp"
+#include "tools/commands/node/crash_message.hpp"
+#include "tools/commands/node/log_sink.hpp"
+#include "tools/commands/node/patient_write.hpp"
+#include "tools/commands/node/process.hpp"
+
+namespace troupe::tools {
+namespace {
+
+struct node_options {
+  node_source source;
+  bool print_config = false;
+  bool is_new = false;  ///< it has never belonged to an ensemble, nor have the others
+};
+
+constexpr std::size_t log_queue_lines = 8192;
+/// Descriptors that are neither connections of clients nor of peers: databases, handshakes, the I/O thread, some to spare.
+constexpr rlim_t other_descriptors = 128;
+
+/// From here on SIGTERM and SIGINT wait for the node's own handling, in every thread that is started later.
+void hold_signals() {
+  sigset_t held;
+  sigemptyset(&held);
+  sigaddset(&held, SIGTERM);
+  sigaddset(&held, SIGINT);
+  pthread_sigmask(SIG_BLOCK, &held, nullptr);
+  signal(SIGPIPE, SIG_IGN);
+  signal(SIGXFSZ,
+         SIG_IGN);  // a write past `ulimit -f` fails, and the node says which one, instead of ending without a word
+}
+
+/// A request to reload that arrives during the start waits until the node runs.
+void hold_reload_signal() {
+  sigset_t held;
+  sigemptyset(&held);
+  sigaddset(&held, SIGHUP);
+  pthread_sigmask(SIG_BLOCK, &held, nullptr);
+}
+
+/// Lines wait in a bounded queue for a thread of their own; the oldest go when it is full.
+std::shared_ptr<spdlog::logger> open_log(const std::string& level) {
+  spdlog::init_thread_pool(log_queue_lines, 1);
+  auto logger =
+      std::make_shared<spdlog::async_logger>("troupe", std::make_shared<log_sink>(STDERR_FILENO), spdlog::thread_pool(),
+                                             spdlog::async_overflow_policy::overrun_oldest);
+  logger->set_pattern("%Y-%m-%dT%H:%M:%S.%e%z %l %v");
+  logger->set_level(spdlog::level::from_str(level));
+  spdlog::set_default_logger(logger);
+  return logger;
+}
+
+/// As many descriptors as the machine lets us have, and no more connections than those: each port may have half of them.
+void fit_connections(node_config& config) {
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
+  files.rlim_cur = files.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &files);
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  const rlim_t for_http = std::min<rlim_t>(http::max_descriptors(config), files.rlim_cur / 8);
+  const rlim_t other = other_descriptors + config.members.size() + for_http;
+  const std::size_t ports = config.serves_actors() ? 2 : 1;
+  const std::size_t most = (files.rlim_cur > 2 * other ? files.rlim_cur - other : other) / ports;
+  if (config.max_connections <= most) return;
+  spdlog::info(fmt::format("max-connections is {}, lowered to {} by the limit of open files ({}, see `ulimit -n`)",
+                           config.max_connections, most, files.rlim_cur));
+  config.max_connections = most;
+}
+
+void fit_memory(node_config& config) {
+  if (config.memory_bytes != 0) return;
+  const auto limit = find_memory_limit();
+  config.memory_bytes = limit.bytes;
+  spdlog::info(fmt::format("memory: {} MiB, {}", limit.bytes >> 20, limit.reason));
+}
+
+void fit_threads(node_config& config) {
+  if (config.io_threads != 0) return;
+  const auto processors = count_processors(processors_of_affinity());
+  config.io_threads = io_threads_for(processors);
+  spdlog::info(fmt::format("io-threads: {}, for {} CPUs", config.io_threads, processors));
+}
+
+/// The names that this node listens at may not be known yet, while a machine or a pod starts.
+void wait_for_own_names(const node_config& config) {
+  std::vector<std::string> said;
+  for (auto missing = unresolved_names(config); !missing.empty(); missing = unresolved_names(config)) {
+    if (missing != said) {
+      for (const auto& one : missing) complain(one + "; waiting until the name resolves");
+      said = missing;
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+  if (!said.empty()) complain("all host names resolve now");
+}
+
+/// A node that was killed keeps its ports and its lock until its last thread is back from the disk, which can take seconds.
+void wait_for_predecessor(const node_config& config) {
+  const pid_t former = read_pid(config.data_dir / "lock");
+  const auto ends_within = [former](std::chrono::seconds patience) {
+    const auto deadline = std::chrono::steady_clock::now() + patience;
+    while (is_dying(former)) {
+      if (std::chrono::steady_clock::now() >= deadline) return false;
+      std::this_thread::sleep_for(poll_interval);
+    }
+    return true;
+  };
+  if (ends_within(std::chrono::seconds(1))) return;
+  complain(fmt::format("waiting for the exit of process {}, which was using {}", former, config.data_dir.string()));
+  ends_within(std::chrono::seconds(60));  // if it does not, the port or the lock that it holds is named next
+}
+
+/// Keeps the process id, so a supervisor notices nothing. Returns only after a failure, which it has reported.
+void replace_process(const std::filesystem::path& program, std::vector<std::string> words) {
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (auto& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  ::closefrom(STDERR_FILENO + 1);
+  ::execv(program.c_str(), arguments.data());
+  const std::string reason = std::strerror(errno);
+  write_patiently(STDERR_FILENO, complaint("cannot execute " + program.string() + ": " + reason));
+}
+
+void start_again() {
+  std::ifstream file("/proc/self/cmdline", std::ios::binary);
+  std::vector<std::string> words;
+  for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+  file.close();
+  replace_process("/proc/self/exe", std::move(words));
+}
+
+/// Libraries read their variables when they are loaded, and `troupe down` recognizes a node by its arguments.
+void start_as_recorded(const node_options& options) {
+  const auto& source = options.source;
+  std::vector<std::string> words{"troupe", "node"};
+  words.push_back((source.zoo_cfg.empty() ? "--config-file=" : "--zoo-cfg=") + source.file().string());
+  for (const auto& setting : source.settings) words.push_back("--set=" + setting);
+  for (const auto& definition : source.definitions) words.push_back("--property=" + definition);
+  if (options.is_new) words.emplace_back("--new");
+  if (options.print_config) words.emplace_back("--print-config");
+  replace_process(std::filesystem::read_symlink("/proc/self/exe"), std::move(words));
+}
+
+int run(node_config& config, node_actor_config& caf, const reload_source& source) {
+  hold_signals();
+  if (!config.pid_file.empty()) write_pid(config.pid_file, ::getpid());
+  const auto log = open_log(config.log_level);  // outlives the thread that writes it, which spdlog::shutdown() joins
+  explain_crashes(config.data_dir);
+  fit_connections(config);
+  fit_memory(config);
+  fit_threads(config);
+  int code = 2;
+  try {
+    code = run_node(config, caf, source);
+  } catch (const std::exception& e) {
+    spdlog::shutdown();
+    write_patiently(STDERR_FILENO, complaint(e.what()));
+    return 2;
+  }
+  if (code == starts_again) spdlog::info("restarting to repair the data");
+  spdlog::shutdown();
+  if (code != starts_again) return code;
+  start_again();
+  return 1;
+}
+
+configuration_result load_again(const node_options& options) {
+  node_actor_config caf;
+  return load_node_source(options.source, caf).loaded;
+}
+
+int node_command(const node_options& options) {
+  if (options.source.is_recorded) {
+    start_as_recorded(options);
+    return 1;
+  }
+  node_actor_config caf;
+  configuration_result loaded;
+  if (!options.source.empty()) {
+    auto translated = load_node_source(options.source, caf);
+    for (const auto& remark : translated.remarks) complain(remark);
+    loaded = std::move(translated.loaded);
+  } else if (!options.print_config || !options.source.settings.empty()) {
+    complain("node: --config-file=FILE is missing; docs/configuration.md and --print-config list all keys");
+    return 2;
+  }
+  for (const auto& e : loaded.errors) complain(e);
+  if (!loaded.errors.empty()) return 2;
+  if (options.print_config) {
+    print_configuration(std::cout, loaded.config, caf);
+    return std::cout.flush() ? 0 : 1;
+  }
+  hold_reload_signal();
+  kerberos::use_configuration(loaded.config.kerberos_config);
+  wait_for_predecessor(loaded.config);
+  const auto starting = with_start_addresses(loaded.config);
+  wait_for_own_names(starting);
+  const auto obstacles = preflight(starting);
+  for (const auto& e : obstacles) complain(e);
+  if (!obstacles.empty()) return 2;
+  const auto& directory = loaded.config.data_dir;
+  if (options.is_new &&
+      !std::filesystem::exists(directory / "identity")) {  // with data it is not, whatever the flag says
+    persistence::make_directory(directory);
+    persistence::mark_new(directory);
+  }
+  const actors::start_flags flags{options.source.file(), !options.source.zoo_cfg.empty(), options.source.settings,
+                                  options.source.definitions};
+  const reload_source source{loaded.config, [&options] { return load_again(options); }, flags};
+  return run(loaded.config, caf, source);
+}
+
+}  // namespace
+
+run_command add_node(CLI::App& app) {
+  auto options = std::make_shared<node_options>();
+  auto* command =
+      app.add_subcommand("node", "Runs one node in the foreground until SIGTERM or SIGINT. SIGHUP reloads it.");
+  add_node_source_options(*command, options->source,
+                          "configuration file of the node: an INI file with a group [troupe]");
+  command->add_flag("--print-config", options->print_config,
+                    "prints every key with its effective value (without a file: the defaults), and exits");
+
+  command->add_flag("--new", options->is_new,
+                    "bootstraps a new ensemble once a majority of its nodes is started with this flag. Without\n"
+                    "the flag, the first start needs all voters, because an empty node may have lost its data");
+  return [options] { return node_command(*options); };
+}
+
+}  // namespace troupe::tools
