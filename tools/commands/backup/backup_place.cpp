@@ -13,6 +13,7 @@
 #include "persistence/backup/new_timeline.hpp"
 #include "persistence/backup/repository_id.hpp"
 #include "tools/commands/commands.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
 
 namespace troupe::tools {
 
@@ -57,15 +58,11 @@ zxid_t last_zxid_of_manifests(const backup_place& place) {
   return last;
 }
 
-}  // namespace
-
-void add_place_options(CLI::App& command, backup_place& to, const std::string& alias) {
+void add_repository_options(CLI::App& command, backup_place& to, const std::string& alias) {
   command
       .add_option(alias.empty() ? "--repository" : "--repository," + alias, to.config.to,
                   "the backup repository: a directory, s3://bucket/prefix, or the configuration file of a node")
       ->type_name("WHERE");
-  add_node_source_options(command, to.source,
-                          "the configuration file of a node whose key `backup` names the repository");
   const auto add = [&](const char* name, std::string& command_line, const char* says) {
     command.add_option(name, command_line, says)->type_name("COMMAND");
   };
@@ -75,6 +72,19 @@ void add_place_options(CLI::App& command, backup_place& to, const std::string& a
   add("--list", to.config.list, "a shell command that prints the names of all repository files, one per line");
   add("--remove", to.config.remove, "a shell command that deletes the repository file %f");
   add_access_options(command, to.config);
+}
+
+}  // namespace
+
+void add_place_options(CLI::App& command, backup_place& to, const std::string& alias) {
+  add_repository_options(command, to, alias);
+  add_node_source_options(command, to.source,
+                          "the configuration file of a node whose key `backup` names the repository");
+}
+
+void add_place_options(CLI::App& command, backup_place& to, ensemble_options& ensemble, const std::string& alias) {
+  add_repository_options(command, to, alias);
+  ensemble.add_to(command);
 }
 
 void add_access_options(CLI::App& command, backup_config& to) {
@@ -105,6 +115,14 @@ void complete(backup_place& place) {
     throw usage_error(place.source.file().string() + ": has no key `backup`; docs/backup.md has an example");
   const auto given = std::exchange(place.config, node.backup);
   override_access(place.config, given);
+}
+
+void complete(backup_place& place, ensemble_options& ensemble) {
+  place.source = ensemble.node;
+  if (!ensemble.servers.empty()) ensemble.node = {};
+  if (!place.is_named() && !ensemble.directory.empty())
+    place.source.config_file = read_ensemble(ensemble.directory).front().config_file();
+  complete(place);
 }
 
 backup::store open_store(const backup_place& place, bool read_only) {

@@ -10,7 +10,7 @@
 #include "actors/config/configuration.hpp"
 #include "cluster/backup/archive_state.hpp"
 #include "persistence/backup/restoring.hpp"
-#include "tools/commands/common/node_source.hpp"
+#include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 
 namespace troupe::tools {
@@ -25,11 +25,16 @@ struct backup_place {
 
 /// Adds --repository with its older name `alias` (or none), --config-file, the four commands, and the options below.
 void add_place_options(CLI::App&, backup_place&, const std::string& alias = {});
+/// The same for a command that also names an ensemble. It calls ensemble_options::add_to.
+void add_place_options(CLI::App&, backup_place&, ensemble_options&, const std::string& alias = {});
 /// Adds --key-file and the options of S3. They override a configuration file.
 void add_access_options(CLI::App&, backup_config&);
 
 /// Reads the configuration file, if one is named. Throws usage_error.
 void complete(backup_place&);
+/// Without --repository, the repository is that of the named ensemble. Beside --server, a configuration file names only the repository,
+/// which may be that of another ensemble, so this removes the file from the ensemble's options.
+void complete(backup_place&, ensemble_options&);
 
 /// Ctrl-C cancels the repository's commands. Throws usage_error.
 backup::store open_store(const backup_place&, bool read_only = false);

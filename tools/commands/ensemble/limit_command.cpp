@@ -11,13 +11,13 @@
 #include "cluster/commit/tenants/tenant_limit.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
-#include "tools/commands/common/ensemble_place.hpp"
+#include "tools/commands/common/ensemble_options.hpp"
 
 namespace troupe::tools {
 namespace {
 
 struct limit_options {
-  ensemble_place where;
+  ensemble_options where;
   std::string tenant;
   std::optional<std::uint64_t> requests, watches, connections;
   std::optional<std::string> bytes;
@@ -72,8 +72,8 @@ zk::err write_limits(client& ensemble, const stored_limits& next) {
 }
 
 /// Starts again if another operator has changed the limits meanwhile.
-void change_limits(const ensemble_place& where, const std::function<void(commit::tenant_limits&)>& change) {
-  client ensemble(connection_to(where));
+void change_limits(const ensemble_options& where, const std::function<void(commit::tenant_limits&)>& change) {
+  client ensemble(where.connection());
   for (;;) {
     auto stored = read_limits(ensemble);
     change(stored.limits);
@@ -139,7 +139,7 @@ int remove_limit(const limit_options& options) {
 }
 
 int list_limits(const limit_options& options) {
-  client ensemble(connection_to(options.where));
+  client ensemble(options.where.connection());
   const auto stored = read_limits(ensemble);
   for (const auto& limit : stored.limits) std::cout << limit_line(limit);
   if (stored.limits.empty()) std::cout << "No limits were set at run time.\n";
@@ -169,7 +169,7 @@ run_command add_limit(CLI::App& app) {
   setting->add_option("--connections", options->connections, "at a time; not for a subtree")
       ->type_name("N")
       ->transform(as_decimal);
-  for (auto* one : {listing, setting, removing}) add_place(*one, options->where);
+  for (auto* one : {listing, setting, removing}) options->where.add_to(*one);
   return [=] {
     if (*listing) return list_limits(*options);
     return *setting ? set_limit(*options) : remove_limit(*options);

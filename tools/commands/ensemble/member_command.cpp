@@ -15,7 +15,7 @@
 #include "cluster/members/members_record.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
-#include "tools/commands/common/ensemble_place.hpp"
+#include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 
 namespace troupe::tools {
@@ -28,7 +28,7 @@ using steady = std::chrono::steady_clock;
 constexpr auto ask_again_after = 250ms;
 
 struct member_options {
-  ensemble_place where;
+  ensemble_options where;
   int id = 0;
   std::string address, clients;
   bool observer = false;
@@ -115,7 +115,7 @@ ensemble_answer ask_for_members(client& to, const std::string& lines, std::int64
 
 /// Sends the whole list as `edit` leaves it: nothing else changes an ensemble that has groups. `awaited`: asks until the node is in step.
 int change_members(const member_options& o, bool awaited, const std::function<void(member_list&)>& edit) {
-  client to(connection_to(o.where));
+  client to(o.where.connection());
   const auto now = members_of(to);
   auto next = now.members;
   edit(next);
@@ -203,13 +203,13 @@ int move_to(const member_options& o) {
 }
 
 int list_members(const member_options& o) {
-  client of(connection_to(o.where));
+  client of(o.where.connection());
   print_members(members_of(of));
   return std::cout.flush() ? 0 : 1;
 }
 
 int lead(const member_options& o) {
-  client to(connection_to(o.where));
+  client to(o.where.connection());
   auto now = members_of(to);
   const auto& one = *known_member(now.members, o.id);
   if (!now.votes(one.id))
@@ -233,7 +233,7 @@ run_command add_member(CLI::App& app) {
   const auto add_one = [&](const char* name, const char* says, bool of_one) {
     auto* one = command->add_subcommand(name, says);
     if (of_one) one->add_option("id", options->id, "id of the node")->type_name("ID")->required();
-    add_place(*one, options->where);
+    options->where.add_to(*one);
     return one;
   };
   const auto add_address = [&](CLI::App* to) {
@@ -278,7 +278,7 @@ run_command add_transfer_leader(CLI::App& app) {
       app.add_subcommand("transfer-leader", "Transfers leadership to a node. Clients notice at most one slow reply.");
   command->alias("lead");  // the former name
   command->add_option("--node", options->id, "id of the new leader")->type_name("ID")->required();
-  add_place(*command, options->where);
+  options->where.add_to(*command);
   return [=] { return lead(*options); };
 }
 
