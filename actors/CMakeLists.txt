@@ -34,6 +34,8 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
+add_subdirectory(operations/status)
+
 pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET GLOBAL krb5-gssapi krb5)
 troupe_add_folder(troupe_kerberos STATIC actors/kerberos COLD)
 target_link_libraries(troupe_kerberos PUBLIC troupe_base PRIVATE PkgConfig::kerberos)

@@ -29,7 +29,6 @@ constexpr int connect_timeout_s = 5;
 constexpr std::size_t most_waiting = 500;
 constexpr std::size_t send_at_once = 32 << 10;
 constexpr std::size_t receive_at_once = 64 << 10;
-constexpr std::size_t most_answer_bytes = 64 << 20;  ///< of ask_once
 
 std::vector<std::string> split(const std::string& list) {
   std::vector<std::string> out;
@@ -85,34 +84,6 @@ client::client(io::descriptor socket, client_options options)
   ::fcntl(socket_.get(), F_SETFL, ::fcntl(socket_.get(), F_GETFL) & ~O_NONBLOCK);
   set_timeout(socket_, options_.reply_timeout_s);
   open_session();
-}
-
-client::client(client_options options, without_session) : options_(std::move(options)) { connect(options_.servers); }
-
-std::string client::ask_once(client_options options, std::string_view bytes) {
-  client asker(std::move(options), without_session{});
-  asker.unsent_ = bytes;
-  asker.flush();
-  std::string text;
-  try {
-    while (text.size() < most_answer_bytes) {
-      asker.receive_some();
-      text += std::exchange(asker.received_, {});
-    }
-  } catch (const connection_lost&) {
-    if (text.empty()) throw;  // A server ends its answer by closing the connection.
-  }
-  asker.leave();
-  return text;
-}
-
-bool client::is_listening(const std::string& server) try {
-  client_options options;
-  options.servers = server;
-  client(std::move(options), without_session{}).leave();
-  return true;
-} catch (const connection_lost&) {
-  return false;
 }
 
 client::~client() {

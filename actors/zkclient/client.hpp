@@ -119,9 +119,6 @@ class client {
  private:
   using clock = std::chrono::steady_clock;
 
-  struct without_session {};
-  client(client_options, without_session);
-
   void connect(const std::string& server);
   void start_tls(const std::string& host);
   void open_session();

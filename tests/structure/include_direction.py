@@ -42,6 +42,7 @@ ALLOWED = {
     "actors/zkclient": "cluster/tree actors/io actors/kerberos",
     "actors/client": "cluster/tree actors/io",
     "actors/recipes": "actors/client",
+    "actors/operations/status": "cluster/members cluster/status",
     "actors/admin": "cluster/*",
     "actors": "cluster/* persistence/store actors/io actors/admin",
     "actors/audit": "cluster/commit actors/io",

@@ -6,7 +6,7 @@
 #include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
 #include "tools/commands/common/client_login.hpp"
-#include "tools/commands/common/probe.hpp"
+#include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 
 namespace troupe::tools {

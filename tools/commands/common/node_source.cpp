@@ -1,5 +1,10 @@
 #include "tools/commands/common/node_source.hpp"
 
+#include <unistd.h>
+
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
 #include <utility>
 
 #include "actors/kerberos/environment.hpp"
@@ -7,6 +12,40 @@
 #include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
+
+namespace {
+
+/// The value of TROUPE_OPTIONS, from which the systemd service takes its configuration file.
+std::string service_options() {
+  if (const char* options = std::getenv("TROUPE_OPTIONS")) return options;
+  std::string options = "--config-file=/etc/troupe/node.conf";
+  std::ifstream defaults("/etc/default/troupe");
+  for (std::string line; std::getline(defaults, line);)
+    if (line.starts_with("TROUPE_OPTIONS=")) options = line.substr(line.find('=') + 1);
+  return options;
+}
+
+}  // namespace
+
+node_source local_node_source() {
+  auto options = service_options();
+  std::erase_if(options, [](char c) { return c == '"' || c == '\''; });
+  node_source found;
+  std::istringstream words(options);
+  for (std::string word; words >> word;) {
+    const auto flag = word.substr(0, word.find('='));
+    if (flag != "--config-file" && flag != "--zoo-cfg" && flag != "--set") continue;
+    std::string value;
+    if (flag == word)
+      words >> value;
+    else
+      value = word.substr(flag.size() + 1);
+    if (flag == "--config-file") found.config_file = value;
+    if (flag == "--zoo-cfg") found.zoo_cfg = value;
+    if (flag == "--set") found.settings.push_back(value);
+  }
+  return ::access(found.file().c_str(), R_OK) == 0 ? found : node_source{};
+}
 
 void add_node_source_options(CLI::App& command, node_source& to, const std::string& description) {
   auto* config_file = command.add_option("--config-file", to.config_file, description)->type_name("FILE");

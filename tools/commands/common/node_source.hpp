@@ -26,6 +26,9 @@ void add_node_source_options(CLI::App&, node_source&, const std::string& descrip
 
 zoo_cfg_result load_node_source(const node_source&, node_actor_config&);
 
+/// The configuration of this machine's service. Empty if there is none that this user can read.
+node_source local_node_source();
+
 /// For commands that talk to a node. Throws usage_error.
 node_config config_of(const node_source&);
 

@@ -9,6 +9,7 @@
 
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/client_login.hpp"
+#include "tools/commands/common/ensemble_options.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/interruption.hpp"
 #include "tools/shell/line_editor.hpp"
@@ -23,14 +24,11 @@ class command_line_options {
  public:
   command_line_options(const words& given, bool like_zkcli) : given_(given) {
     shell.like_zkcli = like_zkcli;
-    const auto said = [](const char* name) {
-      const char* text = std::getenv(name);
-      return std::string(text != nullptr ? text : "");
-    };
-    shell.session.tls = {said("TROUPE_TLS_CA"), said("TROUPE_TLS_CERTIFICATE")};
-    if (!said("TROUPE_SASL").empty()) set_sasl_user(said("TROUPE_SASL"));
+    ensemble_parser_.set_help_flag();
+    ensemble_.add_to(ensemble_parser_);
     if (like_zkcli) properties_ = client_flags();
     while (at_ < given_.size() && given_[at_].size() > 1 && given_[at_][0] == '-') read(given_[at_++]);
+    apply_ensemble_options();
     read_java_files();
     command.assign(given_.begin() + static_cast<std::ptrdiff_t>(at_), given_.end());
   }
@@ -38,11 +36,23 @@ class command_line_options {
   words command;
 
  private:
-  void set_sasl_user(const std::string& credentials) {
-    const auto colon = credentials.find(':');
-    if (colon == 0 || colon == std::string::npos) throw command_error("--sasl and TROUPE_SASL take USER:PASSWORD");
-    shell.session.sasl.user = credentials.substr(0, colon);
-    shell.session.sasl.password = credentials.substr(colon + 1);
+  void apply_ensemble_options() {
+    try {
+      ensemble_parser_.parse(words{});
+    } catch (const CLI::ParseError& e) {
+      throw command_error(e.what());
+    }
+    if (!ensemble_.is_named()) {
+      // An unset variable in a script must not lead to the default server.
+      for (const char* name : {"--server", "--dir", "--config-file", "--zoo-cfg"})
+        if (ensemble_parser_.count(name) != 0) throw command_error(std::string(name) + " is empty");
+      ensemble_.servers = shell.session.servers;
+    }
+    const auto connection = ensemble_.connection();
+    shell.session.servers = connection.servers;
+    shell.session.identities = connection.identities;
+    shell.session.sasl = connection.sasl;
+    shell.session.tls = connection.tls;
   }
 
   void read_java_files() {
@@ -63,33 +73,26 @@ class command_line_options {
       return given_[at_++];
     };
     name = name.substr(0, equals);
-    if (name == "server") {
-      shell.session.servers = value();
-    } else if (name == "timeout") {
+    if (name == "timeout") {
       shell.session.timeout_ms = static_cast<int>(to_number(value(), "-timeout", 1, 1'000'000'000));
     } else if (name == "r") {
       shell.session.read_only = true;
     } else if (name == "waitforconnection") {
       shell.session.patient = true;
-    } else if (name == "auth") {
-      shell.session.identities.push_back({"digest", value()});
-    } else if (name == "tls-ca" || name == "tls-authorities") {  // the second is the former name
-      shell.session.tls.authorities = value();
-    } else if (name == "tls-certificate") {
-      shell.session.tls.certificate = value();
     } else if (name == "json") {
       shell.json = true;
     } else if (name == "stop-at-error" || name == "e") {
       shell.stop_at_error = true;
     } else if (name == "client-configuration") {
       client_configuration_ = value();
-    } else if (name == "sasl") {
-      set_sasl_user(value());
-    } else if (name == "kerberos") {
-      auto& login = shell.session.sasl.kerberos.emplace();
-      if (equals != std::string::npos) login.service = value();
     } else if (name == "jaas") {
       properties_["java.security.auth.login.config"] = value();
+    } else if (word.starts_with("-D") && !shell.like_zkcli) {
+      ensemble_parser_.get_option("-D")->add_result(word == "-D" ? value() : word.substr(2));
+    } else if (auto* option = ensemble_parser_.get_option_no_throw("--" + name)) {
+      if (option->get_items_expected_max() <= 1) option->clear();  // the last value counts, as in zkCli
+      const bool is_bare_flag = option->get_items_expected_max() == 0 && equals == std::string::npos;
+      option->add_result(is_bare_flag ? option->get_flag_value(name, "") : value());
     } else if (!shell.like_zkcli) {
       throw command_error("unknown option " + word + " (`troupe cli --help`)");
     }
@@ -97,6 +100,8 @@ class command_line_options {
 
   const words& given_;
   std::size_t at_ = 0;
+  ensemble_options ensemble_;
+  CLI::App ensemble_parser_;  ///< is handed the values, because it cannot parse zkCli's "-server"
   system_properties properties_;
   std::string client_configuration_;
 };
@@ -168,23 +173,15 @@ namespace troupe::tools {
 /// Only for --help, the manual and completions. CLI11 cannot parse zkCli's options, so main() calls cli_command itself.
 run_command add_cli(CLI::App& program) {
   static std::string ignored;
+  static ensemble_options ensemble;
   static bool flag = false;
   auto* app =
       program.add_subcommand("cli",
                              "A shell for the znodes of a Troupe or ZooKeeper ensemble, with the commands of zkCli.\n"
-                             "A command may follow the options; otherwise commands are read from standard input.");
-  app->add_option("--server", ignored, "servers to connect to (default: localhost:2181)")->type_name("HOST:PORT,...");
+                             "A command may follow the options; otherwise commands are read from standard input.\n"
+                             "The default server is localhost:2181.");
+  ensemble.add_to(*app);
   app->add_option("--timeout", ignored, "session timeout (default: 30000)")->type_name("MS");
-  app->add_option("--auth", ignored, "credentials for the digest scheme; repeatable")->type_name("USER:PASSWORD");
-  app->add_option("--sasl", ignored, "logs in with SASL DIGEST-MD5 (environment variable: TROUPE_SASL)")
-      ->type_name("USER:PASSWORD");
-  app->add_flag("--kerberos", flag,
-                "logs in with the ticket from kinit; --kerberos=SERVICE if it is not \"zookeeper\"");
-  app->add_option("--jaas", ignored, "logs in with SASL, using the Client section of this JAAS file")
-      ->type_name("FILE");
-  app->add_option("--tls-ca,--tls-authorities", ignored, "uses TLS, and trusts these CA certificates")
-      ->type_name("FILE");
-  app->add_option("--tls-certificate", ignored, "the client certificate, with its key")->type_name("FILE");
   app->add_flag("--json", flag, "prints one line of JSON for each command");
   app->add_flag("--stop-at-error", flag, "a script ends at the first command that fails, with its exit code");
   app->add_flag("--waitforconnection", flag, "waits for a server for up to the session timeout");

@@ -16,9 +16,8 @@
 #include "base/clock.hpp"
 #include "base/printable.hpp"
 #include "cluster/status/findings.hpp"
-#include "cluster/status/fresh_reports.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/ensemble/status_survey.hpp"
+#include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/ensemble/status_text.hpp"
 
 namespace troupe::tools {
@@ -26,7 +25,7 @@ namespace troupe::tools {
 namespace {
 
 struct status_options {
-  status_source source;
+  ensemble_options ensemble;
   bool json = false;
   bool watch = false;
   bool strict = false;
@@ -50,9 +49,12 @@ std::string unknown_status_json(const std::string& error) {
 }
 
 int print_status(const status_options& options) try {
-  const auto surveyed = survey_ensemble(options.source);
+  const auto surveyed = survey_ensemble(options.ensemble);
   std::cout << status_output(surveyed, options) << std::flush;
-  if (!surveyed.remark.empty()) complain(surveyed.remark);
+  if (surveyed.only_probed)
+    complain(
+        "no node has sent the ensemble's status, so this shows only roles and zxids: the nodes run an earlier "
+        "release, or `four-letter-words` lacks diag");
   const bool passes = status::quorum_serves(surveyed.now.view) && !(options.strict && surveyed.now.has_warnings());
   return std::cout && passes ? 0 : 1;
 } catch (const usage_error&) {
@@ -62,25 +64,15 @@ int print_status(const status_options& options) try {
   throw;
 }
 
-/// A voter whose machine has just stopped still looks healthy, so only reports that are sent from now on count.
-status::stop_verdict confirm_safe_to_stop(const status_source& source, const status::ensemble_view& first, node_id id) {
-  constexpr auto pause = std::chrono::milliseconds(600);
-  constexpr int max_attempts = 8;
-  status::stop_verdict verdict;
-  for (int attempt = 0; attempt < max_attempts && !verdict.safe; ++attempt) {
-    std::this_thread::sleep_for(pause);
-    verdict = status::safe_to_stop(status::with_fresh_reports(survey_ensemble(source).now.view, first), id);
-  }
-  return verdict;
-}
-
 int check_safe_to_stop(const status_options& options, int id) {
-  const auto view = survey_ensemble(options.source).now.view;
+  const auto view = survey_ensemble(options.ensemble).now.view;
   if (view.find(static_cast<node_id>(id)) == nullptr)
     throw usage_error("--safe-to-stop: the ensemble has no node " + std::to_string(id) + "; its members are " +
                       zab::ids_text(view.members));
-  auto verdict = status::safe_to_stop(view, static_cast<node_id>(id));
-  if (verdict.safe) verdict = confirm_safe_to_stop(options.source, view, static_cast<node_id>(id));
+  const auto verdict = operations::confirm_safe_to_stop(view, static_cast<node_id>(id), [&](int pause_ms) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
+    return survey_ensemble(options.ensemble).now.view;
+  });
   std::cout << "node " << id << (verdict.safe ? " is" : " is not") << " safe to stop: " << verdict.reason << std::endl;
   return std::cout && verdict.safe ? 0 : 1;
 }
@@ -92,7 +84,7 @@ int watch_status(const status_options& options) {
   while (std::cout) {
     std::string text;
     try {
-      auto surveyed = survey_ensemble(options.source);
+      auto surveyed = survey_ensemble(options.ensemble);
       // While no node answers, only this process knows since when.
       if (surveyed.now.view.self == 0) surveyed.now.findings = status::diagnose(surveyed.now.view, earlier);
       earlier = surveyed.now.findings;
@@ -114,24 +106,11 @@ int watch_status(const status_options& options) {
 
 run_command add_status(CLI::App& app) {
   auto options = std::make_shared<status_options>();
-  auto& source = options->source;
   auto* command =
       app.add_subcommand("status",
                          "Prints the state of every node, what is wrong, and the commands that fix it; exit\n"
                          "code 1 unless a quorum serves. Without options it asks the node of this machine.");
-  auto* directory =
-      command->add_option("--dir", source.directory, "the ensemble of this directory of `troupe up`")->type_name("DIR");
-  add_node_source_options(*command, source.node, "the ensemble of the node with this configuration");
-  command->add_option("--server", source.servers, "the ensemble with these client ports; one is enough")
-      ->type_name("HOST:PORT,...")
-      ->excludes(directory);
-  command
-      ->add_option("--tls-ca,--tls-authorities", source.tls.authorities, "uses TLS, and trusts these CA certificates")
-      ->type_name("FILE")
-      ->envname("TROUPE_TLS_CA");
-  command->add_option("--tls-certificate", source.tls.certificate, "the client certificate, with its key")
-      ->type_name("FILE")
-      ->envname("TROUPE_TLS_CERTIFICATE");
+  options->ensemble.add_to(*command);
   auto* json = command->add_flag("--json", options->json, "prints one line of JSON");
   auto* watch = command->add_flag("--watch", options->watch, "prints the status again every 2 seconds");
   auto* strict = command->add_flag("--strict", options->strict, "exit code 1 also for a warning")->excludes(watch);

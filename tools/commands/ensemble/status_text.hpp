@@ -5,9 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "tools/commands/ensemble/status_survey.hpp"
+#include "actors/operations/status/status_survey.hpp"
 
 namespace troupe::tools {
+
+using operations::surveyed_ensemble;
 
 /// The tables, the state of the backups, and the findings.
 std::string status_text(const surveyed_ensemble&);

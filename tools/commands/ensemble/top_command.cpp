@@ -8,14 +8,15 @@
 
 #include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/common/http_nodes.hpp"
+#include "tools/commands/common/ensemble_nodes.hpp"
+#include "tools/commands/common/network_access.hpp"
 
 namespace troupe::tools {
 namespace {
 
 struct top_options {
-  http_nodes nodes;
-  std::string login;  ///< USER:PASSWORD
+  ensemble_options ensemble;
+  std::vector<std::string> http_addresses;
 };
 
 void print_usage(const char* heading, const char* subject, const nlohmann::json& list) {
@@ -47,11 +48,14 @@ void print_top(const nlohmann::json& top) {
 }
 
 int top_command(const top_options& options) {
+  const auto& digests = options.ensemble.digests;
+  if (digests.size() > 1) throw usage_error("top: an HTTP request has only one login; give --auth once");
   bool all_answered = true;
   bool is_abridged = false;
-  for (const auto& node : nodes_of(options.nodes)) {
+  for (const auto& node : find_http_ports(options.ensemble, options.http_addresses)) {
     nlohmann::json top;
-    if (const auto wrong = get_json(node, "/top", options.login, "clients", top); !wrong.empty()) {
+    if (const auto wrong = get_json(node, "/top", digests.empty() ? "" : digests.front(), "clients", top);
+        !wrong.empty()) {
       complain(wrong);
       all_answered = false;
       continue;
@@ -68,10 +72,8 @@ int top_command(const top_options& options) {
 run_command add_top(CLI::App& app) {
   auto options = std::make_shared<top_options>();
   auto* command = app.add_subcommand("top", "Prints the busiest clients and paths of each node in the last seconds.");
-  add_http_nodes_options(*command, options->nodes);
-  command->add_option("--auth", options->login, "credentials of a superuser (environment variable: TROUPE_AUTH)")
-      ->type_name("USER:PASSWORD")
-      ->envname("TROUPE_AUTH");
+  options->ensemble.add_to(*command);
+  add_http_port_option(*command, options->http_addresses);
   return [options] { return top_command(*options); };
 }
 

@@ -11,8 +11,8 @@
 
 #include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/common/http_nodes.hpp"
-#include "tools/commands/common/probe.hpp"
+#include "tools/commands/common/ensemble_nodes.hpp"
+#include "tools/commands/common/network_access.hpp"
 #include "tools/commands/ensemble/status_text.hpp"
 
 namespace troupe::tools {
@@ -21,8 +21,8 @@ namespace {
 struct why_options {
   std::string session;  ///< as clients and logs print it; empty: whatever happened
   bool slow = false;    ///< in its place: requests that were slow
-  http_nodes nodes;
-  node_source node;
+  ensemble_options ensemble;
+  std::vector<std::string> http_addresses;
 };
 
 struct told_event {
@@ -45,7 +45,7 @@ std::string moment_text(std::int64_t at_ms) {
 }
 
 /// What is wrong, or nothing.
-std::string ask_why(const asked_node& node, const std::string& question, std::vector<told_event>& events) {
+std::string ask_why(const http_port& node, const std::string& question, std::vector<told_event>& events) {
   nlohmann::json told;
   if (auto wrong = get_json(node, "/why?" + question, {}, "events", told); !wrong.empty()) return wrong;
   for (const auto& one : told["events"])
@@ -77,35 +77,19 @@ const char* nothing_known(const why_options& options) {
 }
 
 /// The current findings, as the best informed of the nodes sees them.
-void print_current_findings(const std::vector<asked_node>& nodes) {
-  std::optional<status::ensemble_status> best;
-  for (const auto& node : nodes) {
-    auto fetched = fetch_status(node);
-    if (fetched && (!best || knows_more(fetched->view, best->view))) best = std::move(fetched);
-  }
+void print_current_findings(const std::vector<http_port>& nodes) {
+  network_access access;
+  const auto best = operations::status_survey(access).of_http_ports(nodes);
   if (best) std::cout << findings_text(best->findings, best->view.now_ms);
-}
-
-std::vector<asked_node> nodes_for_why(const why_options& options) {
-  const bool names_ports = !options.nodes.directory.empty() || !options.nodes.addresses.empty();
-  if (names_ports && !options.node.empty())
-    throw usage_error("give a configuration file, or --dir and --node, not both");
-  const auto source = names_ports || !options.node.empty() ? options.node : local_node_source();
-  if (source.empty()) return nodes_of(options.nodes);
-  const auto config = config_of(source);
-  if (config.http_port == 0)
-    throw usage_error("the node has no HTTP port: set http-port in " + source.file().string() +
-                      ", or read its server log. `troupe status` lists the findings without that port");
-  return {{on_this_machine({config.http_address, config.http_port}), config.http_tls, options.nodes.authorities}};
 }
 
 /// Exit code 1: nothing is known, or a node did not answer.
 int why_command(const why_options& options) {
   const auto question = question_of(options);
   std::vector<told_event> events;
-  std::vector<asked_node> answering;
+  std::vector<http_port> answering;
   bool all_answered = true;
-  for (const auto& where : nodes_for_why(options)) {
+  for (const auto& where : find_http_ports(options.ensemble, options.http_addresses)) {
     const auto wrong = ask_why(where, question, events);
     if (wrong.empty()) {
       answering.push_back(where);
@@ -137,9 +121,8 @@ run_command add_why(CLI::App& app) {
                                      "disconnected, and the current findings.");
   command->add_option("session", options->session, "a session id, such as 0x1000a2b3c4d0001")->type_name("SESSION");
   command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");
-  add_http_nodes_options(*command, options->nodes);
-  add_node_source_options(*command, options->node,
-                          "asks the node with this configuration (default: that of this machine)");
+  options->ensemble.add_to(*command);
+  add_http_port_option(*command, options->http_addresses);
   return [options] { return why_command(*options); };
 }
 

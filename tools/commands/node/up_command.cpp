@@ -15,8 +15,9 @@
 #include <system_error>
 #include <thread>
 
+#include "actors/operations/status/node_words.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/common/probe.hpp"
+#include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -216,9 +217,11 @@ class starter {
     serving_.clear();
     led_ = false;
     for (const auto& n : nodes_) {
-      if (const auto report = probe(n.config, probe_timeout_ms)) {
+      const auto port = port_of(n.config);
+      network_access access({port}, probe_timeout_ms);
+      if (const auto report = operations::probe(access, port.where, n.config.data_dir.string())) {
         serving_.insert(n.config.id);
-        led_ = led_ || report->mode == "leader" || report->mode == "standalone";
+        led_ = led_ || report->role == status::node_role::leader || report->role == status::node_role::standalone;
       }
       const auto child = children_.find(n.config.id);
       if (child == children_.end()) {

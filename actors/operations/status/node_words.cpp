@@ -1,0 +1,81 @@
+#include "actors/operations/status/node_words.hpp"
+
+#include <cstdlib>
+#include <sstream>
+
+#include "cluster/members/member_lines.hpp"
+#include "cluster/status/ensemble_status.hpp"
+
+namespace troupe::operations {
+
+namespace {
+
+/// What follows `key` on the line that starts with it.
+std::string value_of(const std::string& answer, const std::string& key) {
+  std::istringstream lines(answer);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(key)) return line.substr(key.size());
+  }
+  return {};
+}
+
+status::node_role role_in(const std::string& mode) {
+  using enum status::node_role;
+  for (const auto role : {leader, follower, observer, standalone, read_only})
+    if (mode == status::name_of(role)) return role;
+  return unknown;
+}
+
+}  // namespace
+
+std::optional<probed_node> probe(node_access& access, const endpoint& port) {
+  const auto answer = access.ask(port, "srvr");
+  if (!answer) return std::nullopt;
+  probed_node report;
+  const auto mode = value_of(*answer, "Mode: ");
+  if (mode.empty()) return std::nullopt;
+  report.role = role_in(mode);
+  report.zxid = static_cast<std::int64_t>(std::strtoull(value_of(*answer, "Zxid: ").c_str(), nullptr, 16));
+  return report;
+}
+
+std::optional<probed_node> probe(node_access& access, const endpoint& port, const std::string& data_dir) {
+  auto report = probe(access, port);
+  const auto answer = report ? access.ask(port, "conf") : std::nullopt;
+  if (!answer) return std::nullopt;
+  // A node that does not allow `conf` names no directory.
+  const auto reported = value_of(*answer, "dataDir=");
+  if (!reported.empty() && !access.is_same_directory(reported, data_dir)) return std::nullopt;
+  return report;
+}
+
+void add_metrics(node_access& access, const endpoint& port, probed_node& report) {
+  const auto answer = access.ask(port, "mntr").value_or("");
+  const auto metric = [&](const char* name) -> std::optional<std::int64_t> {
+    const auto text = value_of(answer, std::string("zk_") + name + "\t");
+    if (text.empty()) return std::nullopt;
+    return std::strtoll(text.c_str(), nullptr, 10);
+  };
+  const auto sessions = metric("global_sessions");
+  if (!sessions) return;
+  report.sessions = static_cast<std::uint64_t>(*sessions);
+  report.epoch = static_cast<epoch_t>(metric("current_epoch").value_or(0));
+  // The first release has no metrics of feature levels.
+  report.ensemble_level = static_cast<level_t>(metric("ensemble_level").value_or(first_level));
+  report.known_level = static_cast<level_t>(metric("known_level").value_or(first_level));
+  report.backup_age_ms = metric("backup_age");
+  report.backup_proven_age_ms = metric("backup_proven_age");
+  if (metric("backup_late") == 1) report.backup_late_ms = metric("backup_lag");
+}
+
+std::optional<node_identity> identify(node_access& access, const endpoint& port) {
+  const auto answer = access.ask(port, "conf");
+  if (!answer || answer->empty()) return std::nullopt;
+  node_identity found;
+  found.id = static_cast<node_id>(std::strtoul(value_of(*answer, "serverId=").c_str(), nullptr, 10));
+  if (const auto list = answer->find("\nserver."); list != std::string::npos)
+    found.members = members::parse_lines(std::string_view(*answer).substr(list + 1)).members;
+  return found;
+}
+
+}  // namespace troupe::operations

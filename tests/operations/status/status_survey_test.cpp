@@ -1,0 +1,150 @@
+#include "actors/operations/status/status_survey.hpp"
+
+#include <doctest/doctest.h>
+
+#include <set>
+#include <utility>
+
+#include "base/base64.hpp"
+#include "cluster/status/codec.hpp"
+
+namespace troupe::operations {
+
+namespace {
+
+using status::node_role;
+
+/// Three voters, each on its own machine. A port is silent until a test gives it answers.
+struct three_machines : node_access {
+  zab::membership members;
+  std::map<std::string, std::map<std::string, std::string>> answers;  ///< by host and word
+  std::set<std::string> listening;
+  std::set<std::string> asked_words;
+  status_survey survey{*this};
+
+  three_machines() {
+    for (node_id id = 1; id <= 3; ++id) members.members.push_back({.id = id, .address = {host(id), 2888}});
+  }
+
+  static std::string host(node_id id) { return "node" + std::to_string(id); }
+  static endpoint port(node_id id) { return {host(id), 2181}; }
+  static configured_node configured(node_id id, std::uint32_t pid = 0) {
+    return {.id = id, .port = port(id), .client_address = port(id), .http = {{host(id), 8080}}, .pid = pid};
+  }
+
+  /// Node 2 leads.
+  status::ensemble_view healthy(node_id self) const {
+    status::ensemble_view view{.name = "main", .self = self, .members = members};
+    for (node_id id = 1; id <= 3; ++id) {
+      status::node_report report{.id = id,
+                                 .release = "0.3.0",
+                                 .deployed = {.pid = id},
+                                 .http_address = {"0.0.0.0", 8080},
+                                 .role = id == 2 ? node_role::leader : node_role::follower,
+                                 .leader = 2,
+                                 .epoch = 1};
+      if (id == 2) report.learners = {{1, status::sync_state::in_sync}, {3, status::sync_state::in_sync}};
+      view.nodes.push_back({.id = id, .connected = true, .client_address = port(id), .report = report});
+    }
+    return view;
+  }
+
+  void serve(const status::ensemble_view& view) {
+    answers[host(view.self)] = {{"srvr", std::string("Mode: ") + name_of(view.role_of(view.self))},
+                                {"diag", to_base64(status::encode(status::ensemble_status{view}).view())}};
+  }
+
+  std::optional<std::string> ask(const endpoint& at, const std::string& word) override {
+    if (!answers.contains(at.host)) return std::nullopt;
+    asked_words.insert(word);
+    return answers[at.host][word];
+  }
+  std::string problem_of(const endpoint&) override { return "timed out"; }
+  bool accepts_connections(const endpoint& at) override { return listening.contains(at.host); }
+  std::optional<std::string> get_status(const http_port& at) override { return ask(at.where, "/status"); }
+  bool is_same_directory(const std::string& one, const std::string& other) override { return one == other; }
+  std::int64_t now_ms() override { return 1000; }
+};
+
+TEST_CASE_FIXTURE(three_machines, "the survey passes over a silent node and a node that is cut off") {
+  auto isolated = healthy(3);
+  isolated.nodes = {{.id = 3, .report = status::node_report{.id = 3, .role = node_role::looking}}};
+  serve(isolated);
+  serve(healthy(2));
+  const auto found = survey.of_servers({port(1), port(3), port(2)});
+  CHECK(status::quorum_serves(found.now.view));
+  CHECK(found.answered_at == port(2));
+  CHECK_FALSE(found.only_probed);
+}
+
+TEST_CASE_FIXTURE(three_machines, "silent client ports are an outage only if the peer ports are closed too") {
+  CHECK_THROWS_AS(survey.of_servers({port(1)}), unknown_state);
+  CHECK(survey.of_node("main", members, configured(1)).now.findings.at(0).id == "no-quorum");
+  listening.insert(host(3));
+  CHECK_THROWS_AS(survey.of_node("main", members, configured(1)), unknown_state);
+}
+
+TEST_CASE_FIXTURE(three_machines, "a node that is down is not given the status of another ensemble") {
+  auto foreign = healthy(2);
+  foreign.name = "staging";
+  serve(foreign);
+  serve(healthy(3));
+  CHECK(survey.of_node("main", members, configured(1)).now.view.self == 3);
+}
+
+TEST_CASE_FIXTURE(three_machines, "a node of the first release is not sent a word that it does not know") {
+  answers[host(2)] = {
+      {"srvr", "Zxid: 0x2a\nMode: leader\n"}, {"mntr", "zk_global_sessions\t7\n"}, {"conf", "serverId=2\n"}};
+  const auto found = survey.of_servers({port(1), port(2)});
+  CHECK_FALSE(asked_words.contains("diag"));
+  CHECK(found.only_probed);
+  CHECK(found.now.view.zxid_of(2) == 42);
+  CHECK(found.now.view.is_down(1));
+}
+
+TEST_CASE_FIXTURE(three_machines, "a node that does not allow diag is asked by HTTP") {
+  serve(healthy(1));
+  answers[host(1)]["/status"] = std::exchange(answers[host(1)]["diag"], "diag is not in the whitelist");
+  CHECK(survey.of_node("main", members, configured(1)).now.view.self == 1);
+}
+
+TEST_CASE_FIXTURE(three_machines, "in a directory, the state of a process overrules what the leader reports") {
+  serve(healthy(2));
+  auto view = survey.of_directory("main", members, {configured(1), configured(2, 2), configured(3, 3)}).now.view;
+  CHECK(view.self == 2);
+  CHECK(view.find(1)->connection_problem == "it is not running");
+  CHECK(view.find(3)->connection_problem == "its process does not answer");
+  CHECK_FALSE(status::quorum_serves(view));
+}
+
+TEST_CASE_FIXTURE(three_machines, "another node that has taken the port of a directory's node does not count") {
+  serve(healthy(2));
+  answers[host(2)]["conf"] = "dataDir=/other\n";
+  CHECK_FALSE(survey.of_directory("main", members, {configured(2, 99)}).now.view.is_serving());
+}
+
+TEST_CASE_FIXTURE(three_machines, "the loopback HTTP port of another machine is not asked") {
+  auto view = healthy(1);
+  view.find(3)->report->http_address.host = "127.0.0.1";
+  serve(view);
+  const auto ports = http_ports_of(survey.of_servers({port(1)}));
+  CHECK(ports.at(0).where.text() == "node1:8080");
+  CHECK(ports.at(1).where.text() == "node2:8080");
+  CHECK(ports.at(2).problem.find("only on loopback") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(three_machines, "a node is safe to stop only if the other voters go on reporting") {
+  for (const node_id frozen : {node_id{0}, node_id{3}}) {
+    auto later = healthy(2);
+    const auto verdict = confirm_safe_to_stop(healthy(2), 1, [&](int pause_ms) {
+      for (auto& node : later.nodes)
+        if (node.id != frozen) node.report->uptime_ms += pause_ms;
+      return later;
+    });
+    CHECK(verdict.safe == (frozen == 0));
+  }
+}
+
+}  // namespace
+
+}  // namespace troupe::operations

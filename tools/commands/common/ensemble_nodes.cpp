@@ -1,0 +1,177 @@
+#include "tools/commands/common/ensemble_nodes.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "actors/config/listen_addresses.hpp"
+#include "actors/node/start_record.hpp"
+#include "persistence/directory/known_members.hpp"
+#include "tools/commands/common/network_access.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+/// HOST:PORT, also of an address as a browser shows it.
+std::string authority_of(std::string address) {
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    if (address.starts_with(scheme)) address.erase(0, scheme.size());
+  }
+  return address.substr(0, address.find('/'));
+}
+
+std::vector<endpoint> parse_servers(const std::string& servers) {
+  std::vector<endpoint> addresses;
+  std::istringstream list(servers.substr(0, servers.find('/')));  // a connect string may end in a chroot
+  for (std::string one; std::getline(list, one, ',');) {
+    const auto address = parse_endpoint(one);
+    if (!address) throw usage_error("--server: '" + one + "' is not HOST:PORT");
+    addresses.push_back(*address);
+  }
+  return addresses;
+}
+
+http_port configured_http_port(const node_config& config, const ensemble_options& options) {
+  return {on_this_machine({config.http_address, config.http_port}), config.http_tls, options.tls.authorities,
+          options.tls.certificate};
+}
+
+operations::configured_node describe_node(const node_config& config, const word_port& port,
+                                          const ensemble_options& options) {
+  auto http = configured_http_port(config, options);
+  if (http.authorities.empty()) http.authorities = config.tls.authorities.string();
+  return {.id = config.id, .port = port.where, .client_address = config.clients(), .http = http};
+}
+
+status::deployment deployment_of(const ensemble_node& node) {
+  return {.started_by = status::deployment::kind::troupe_up,
+          .name = node.directory.parent_path().string(),
+          .config_file = node.config_file().string(),
+          .data_dir = node.config.data_dir.string()};
+}
+
+status::deployment deployment_of(const node_source& source, const node_config& config) {
+  const bool is_recorded = ::access(actors::start_record_file(config.data_dir).c_str(), F_OK) == 0;
+  const bool is_service =
+      !is_recorded && source.file().string().starts_with("/etc/") && ::access("/run/systemd/system", F_OK) == 0;
+  return {.started_by = is_service ? status::deployment::kind::systemd : status::deployment::kind::foreground,
+          .name = is_recorded ? std::filesystem::absolute(config.data_dir).string() : "",
+          .config_file = std::filesystem::absolute(source.file()).string(),
+          .is_zoo_cfg = !source.zoo_cfg.empty(),
+          .data_dir = config.data_dir.string()};
+}
+
+operations::surveyed_ensemble survey_directory(const ensemble_options& options) {
+  const auto nodes = read_ensemble(std::filesystem::absolute(options.directory).lexically_normal());
+  std::vector<word_port> ports;
+  std::vector<operations::configured_node> described;
+  for (const auto& node : nodes) {
+    ports.push_back(port_of(node.config));
+    auto& one = described.emplace_back(describe_node(node.config, ports.back(), options));
+    one.deployed = deployment_of(node);
+    if (node.state() == process_state::running) one.pid = static_cast<std::uint32_t>(node.pid());
+  }
+  network_access access(ports);
+  const auto& first = nodes.front().config;
+  return operations::status_survey(access).of_directory(first.ensemble, first.membership(), described);
+}
+
+operations::surveyed_ensemble survey_configured_node(const ensemble_options& options) {
+  const auto config = with_known_addresses(config_of(options.node));
+  auto members = config.membership();
+  try {
+    members = persistence::read_known_members(config.data_dir).value_or(members);
+  } catch (const std::exception&) {
+    // The data directory belongs to the service's user; the configuration file will do.
+  }
+  const auto port = port_of(config, options.tls);
+  auto node = describe_node(config, port, options);
+  node.deployed = deployment_of(options.node, config);
+  network_access access({port});
+  return operations::status_survey(access).of_node(config.ensemble, members, node);
+}
+
+ensemble_options or_local_node(ensemble_options options) {
+  if (options.is_named()) return options;
+  auto local = local_node_source();
+  local.settings.insert(local.settings.end(), options.node.settings.begin(), options.node.settings.end());
+  options.node = std::move(local);
+  return options;
+}
+
+std::vector<http_port> named_http_ports(const ensemble_options& options) {
+  std::vector<http_port> ports;
+  const auto add = [&](const std::string& name, const node_config& config, const std::filesystem::path& file) {
+    if (config.http_port == 0)
+      throw usage_error(name + " has no HTTP port: set http-port in " + file.string() +
+                        ", or read its server log. `troupe status` lists the findings without that port");
+    ports.push_back(configured_http_port(config, options));
+  };
+  if (!options.servers.empty()) return operations::http_ports_of(survey_ensemble(options));
+  if (!options.node.empty()) add("the node", config_of(options.node), options.node.file());
+  if (!options.directory.empty())
+    for (const auto& node : read_ensemble(options.directory)) add(node.name(), node.config, node.config_file());
+  return ports;
+}
+
+}  // namespace
+
+operations::surveyed_ensemble survey_ensemble(const ensemble_options& given) {
+  auto options = or_local_node(given);
+  if (!options.is_named()) options.servers = "127.0.0.1:2181";
+  if (options.servers.empty())
+    return options.directory.empty() ? survey_configured_node(options) : survey_directory(options);
+  network_access access({word_port{{}, options.tls}});
+  return operations::status_survey(access).of_servers(parse_servers(options.servers));
+}
+
+void add_http_port_option(CLI::App& command, std::vector<std::string>& addresses) {
+  command
+      .add_option("--node", addresses, "asks the node with this HTTP port; use the prefix https:// for TLS; repeatable")
+      ->type_name("HOST:PORT")
+      ->allow_extra_args(false);
+}
+
+std::vector<http_port> find_http_ports(const ensemble_options& options, const std::vector<std::string>& addresses) {
+  if (!options.node.empty() && (!options.directory.empty() || !addresses.empty()))
+    throw usage_error("give a configuration file, or --dir and --node, not both");
+  auto found = named_http_ports(addresses.empty() ? or_local_node(options) : options);
+  for (const auto& text : addresses) {
+    const bool tls = text.starts_with("https://");
+    const auto where = parse_endpoint(authority_of(text));
+    if (!where) throw usage_error("--node=" + text + " is not HOST:PORT, the HTTP port of a node");
+    found.push_back({*where, tls});
+  }
+  if (found.empty())
+    throw usage_error(
+        "no node was specified: use --server=HOST:PORT, --config-file=FILE, --zoo-cfg=FILE, --dir=DIR of `troupe up`, "
+        "or --node=HOST:PORT");
+  for (auto& port : found) {
+    port.authorities = options.tls.authorities;
+    port.certificate = options.tls.certificate;
+  }
+  return found;
+}
+
+status::deployment find_local_node(const ensemble_options& options) {
+  if (!options.directory.empty()) {
+    const auto nodes = read_ensemble(options.directory);
+    const auto running = std::ranges::find(nodes, process_state::running, &ensemble_node::state);
+    return deployment_of(running != nodes.end() ? *running : nodes.front());
+  }
+  const auto surveyed = survey_ensemble(options);
+  // Paths and process ids repeat between containers, so only the address shows that a node is on this machine.
+  const auto* report = surveyed.now.view.report_of(surveyed.now.view.self);
+  if (report != nullptr && operations::is_loopback(surveyed.answered_at.host)) {
+    const auto owner = read_pid(std::filesystem::path(report->deployed.data_dir) / "lock");
+    if (owner != 0 && owner == static_cast<pid_t>(report->deployed.pid)) return report->deployed;
+  }
+  throw usage_error("this command needs the files of a node, and --server=" + options.servers +
+                    " has reported none that this user can read here; run it as the node's user on its machine, with "
+                    "--server=127.0.0.1:PORT or --config-file=FILE");
+}
+
+}  // namespace troupe::tools

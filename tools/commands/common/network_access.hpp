@@ -1,0 +1,45 @@
+#pragma once
+/// Reaches the client ports and HTTP ports of real nodes.
+
+#include <nlohmann/json_fwd.hpp>
+#include <vector>
+
+#include "actors/config/configuration.hpp"
+#include "actors/operations/status/node_access.hpp"
+#include "actors/zkclient/four_letter_words.hpp"
+
+namespace troupe::tools {
+
+using operations::http_port;
+using zkclient::word_port;
+
+/// A port that listens on all addresses is reached on loopback.
+endpoint on_this_machine(endpoint);
+/// The TLS port if the node has no other, or if the user has given TLS files.
+word_port port_of(const node_config&, const zkclient::client_options::tls_files& given = {});
+
+/// Returns what is wrong, or an empty string. `login`: USER:PASSWORD, or empty. A good answer has the key `expected`.
+std::string get_json(const http_port&, const std::string& target, const std::string& login, const char* expected,
+                     nlohmann::json& answer);
+
+class network_access final : public operations::node_access {
+ public:
+  /// A client port that is not among `ports` is asked with the TLS files of the first.
+  explicit network_access(std::vector<word_port> ports = {}, int timeout_ms = 1000)
+      : ports_(std::move(ports)), timeout_ms_(timeout_ms) {}
+
+  std::optional<std::string> ask(const endpoint&, const std::string& word) override;
+  std::string problem_of(const endpoint&) override;
+  bool accepts_connections(const endpoint&) override;
+  std::optional<std::string> get_status(const http_port&) override;
+  bool is_same_directory(const std::string&, const std::string&) override;
+  std::int64_t now_ms() override;
+
+ private:
+  zkclient::word_result exchange(const endpoint&, const std::string& word) const;
+
+  std::vector<word_port> ports_;
+  int timeout_ms_;
+};
+
+}  // namespace troupe::tools
