@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "base/hex.hpp"
+#include "persistence/backup/known_repository.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/new_history.hpp"
 
@@ -15,8 +16,6 @@ epoch_t last_epoch_of(const contents& all, const manifest& base) {
   // Clients have also seen the transactions after a gap.
   return std::max(base.epoch, epoch_of(base.name == all.bases.back().name ? all.last_listed() : all.end_of(base)));
 }
-
-}  // namespace
 
 std::optional<zxid_t> zxid_in_mark(std::string_view mark) {
   const auto begin = mark.find(before_zxid);
@@ -32,45 +31,102 @@ void require_older_than_mark(const contents& all, const manifest& base, const st
                           ": that ensemble runs already; start this node on an empty data-dir");
 }
 
-ensemble_restore::ensemble_restore(const store& from, const contents& all, restore_request request, std::int64_t now_ms,
-                                   std::uint32_t random)
-    : store_(from), all_(all), request_(std::move(request)), random_(random) {
-  require_older_than_mark(all, request_.base, request_.mark);
-  request_.into.require_usable();
-  plan_.parent = parent_identity(request_.base);
-  if (!request_.mark.empty()) {
-    // Each machine must get the same epoch, so its clock and its old data do not count.
-    plan_.epoch = epoch_in_mark(request_.mark).value_or(first_epoch({{last_epoch_of(all, request_.base)}}, now_ms));
-    return;
-  }
-  std::vector<known_epoch> sources{known_epoch_of(from, all), {epoch_of(request_.when.known_archived)}};
-  for (const auto& directory : request_.into.directories) {
-    try {
-      if (const auto epoch = epoch_in_mark(persistence::read_mark(directory))) sources.push_back({*epoch});
-    } catch (const std::runtime_error& e) {
-      plan_.warnings.push_back(std::string("the epoch of the data to replace is unknown: ") + e.what());
-    }
-  }
-  plan_.epoch = first_epoch(sources, now_ms);
+/// Nothing if the directory has no data of a node.
+std::optional<replaced_data> inspect_replaced(environment& env, const std::filesystem::path& directory) try {
+  const auto& files = env.medium_of(directory);
+  if (!files.exists(directory / "log" / "data.mdb") && !files.exists(directory / "state" / "data.mdb"))
+    return std::nullopt;
+  return replaced_data{directory, node_log(env.open_node(directory)).last()};
+} catch (const std::runtime_error& e) {
+  return replaced_data{.directory = directory, .problem = e.what()};
 }
 
-restored_directory ensemble_restore::execute(const std::filesystem::path& directory, const progress& told) const {
-  restored_directory result;
+}  // namespace
+
+ensemble_restore::ensemble_restore(environment& env, restore_request request)
+    : env_(env), request_(std::move(request)) {
+  request_.when.known_archived = known_archived_zxid(env, request_.configured_data);
+  all_ = list_known_repository(env, request_.configured_data, request_.when.allow_gap || !request_.base_name.empty());
+  if (const auto marked = zxid_in_mark(request_.mark)) follow_mark(*marked);
+  base_ = choose_base(all_, request_.base_name, request_.when);
+  if (request_.into.empty()) return;
+  require_older_than_mark(all_, base_, request_.mark);
+  for (const auto& directory : request_.into) env.require_usable(directory, request_.replace);
+  planned_ms_ = env.now_ms();
+  epoch_ = choose_epoch();
+}
+
+void ensemble_restore::follow_mark(zxid_t marked) {
+  auto& when = request_.when;
+  if (when.zxid && *when.zxid < marked)
+    throw invalid_request("the mark " + request_.mark + " belongs to a restore up to " + to_hex(marked) +
+                          "; leave --to-zxid out");
+  // Without a moment the newest backup is meant, which may be one of the restored ensemble itself.
+  if (!when.zxid && !when.time_ms)
+    require_older_than_mark(all_, choose_base(all_, request_.base_name, {}), request_.mark);
+  when = {.zxid = marked};
+}
+
+epoch_t ensemble_restore::choose_epoch() const {
+  // Each machine must get the same epoch, so its clock and its old data do not count.
+  if (!request_.mark.empty())
+    return epoch_in_mark(request_.mark).value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
+  std::vector<known_epoch> sources{known_epoch_of(env_.repository(), all_), {epoch_of(request_.when.known_archived)}};
+  for (const auto& directory : request_.into) {
+    try {
+      if (const auto epoch = epoch_in_mark(persistence::read_mark(directory, env_.medium_of(directory))))
+        sources.push_back({*epoch});
+    } catch (const std::runtime_error& e) {
+      env_.warn(std::string("the epoch of the data to replace is unknown: ") + e.what());
+    }
+  }
+  return first_epoch(sources, planned_ms_);
+}
+
+restore_point ensemble_restore::point_of(const replay& restored) const {
+  const auto& when = request_.when;
+  restore_point point{.zxid = restored.tree().zxid(),
+                      .time_ms = restored.time_ms() != 0 ? restored.time_ms() : base_.checkpoint_ms,
+                      .znodes = restored.tree().node_count()};
+  const auto archived = std::max(all_.last_listed(), when.known_archived);
+  if (archived > point.zxid) point.left_out_until = archived;
+  if (point.zxid != all_.end_of(base_) || when.zxid == point.zxid) return point;
+  const auto covered = coverage_of(all_, when.known_archived);
+  const auto* missing = covered.gap_after(point.zxid);
+  if (missing != nullptr && when.allow_gap) point.stopped_by = *missing;
+  point.archive_ends_early =
+      missing == nullptr && (when.zxid || when.time_ms) && point.zxid == covered.ranges.back().last;
+  return point;
+}
+
+restore_plan ensemble_restore::plan(const progress& told) const {
+  restore_plan made{restore(env_.repository(), all_, base_, request_.when, nullptr, told)};
+  made.point = point_of(*made.restored);
+  for (const auto& directory : request_.into)
+    if (auto found = inspect_replaced(env_, directory)) made.replaced.push_back(std::move(*found));
+  return made;
+}
+
+restore_result ensemble_restore::execute(const progress& told, const listener& on_written) const {
+  restore_result result{{}, request_.mark};
   const auto fill = [&](persistence::state_store& to) {
-    const auto restored = restore(store_, all_, request_.base, request_.when, &to, told);
-    result.zxid = restored->tree().zxid();
-    result.time_ms = restored->time_ms() != 0 ? restored->time_ms() : request_.base.checkpoint_ms;
-    persistence::begin_new_history(restored->tree(), plan_.epoch, to);
-    result.znodes = restored->tree().node_count();
+    const auto restored = restore(env_.repository(), all_, base_, request_.when, &to, told);
+    result.point = point_of(*restored);
+    persistence::begin_new_history(restored->tree(), epoch_, to);
+    result.point.znodes = restored->tree().node_count();
     told(1, 1);  // the last moment at which the restore can be interrupted
-    result.mark = request_.mark;
     if (result.mark.empty())
-      result.mark =
-          mark_with_epoch(to_hex_digits(random_, 8) + std::string(before_zxid) + to_hex(result.zxid), plan_.epoch);
-    return branch_from(plan_.parent, result.zxid, result.mark, plan_.epoch);
+      result.mark = mark_with_epoch(
+          to_hex_digits(env_.random(), 8) + std::string(before_zxid) + to_hex(result.point.zxid), epoch_);
+    return branch_from(parent_identity(base_), result.point.zxid, result.mark, epoch_);
   };
-  result.set_aside =
-      request_.into.fill(directory, [&] { persistence::found_marked_directory(directory, plan_.epoch, fill); });
+  const auto inherited = inherit_repository(env_, request_.into, true);
+  for (const auto& directory : request_.into) {
+    const auto set_aside = env_.create({directory, request_.replace, epoch_}, fill);
+    inherited.record_in(env_, directory);
+    if (on_written) on_written({directory, set_aside}, result.point);
+  }
+  wait_for_next_epoch(env_, planned_ms_);
   return result;
 }
 

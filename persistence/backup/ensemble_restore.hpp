@@ -1,5 +1,5 @@
 #pragma once
-/// `troupe restore --into`: a backup becomes the data of a new ensemble.
+/// `troupe restore`: a backup becomes a tree in memory, or the data of a new ensemble.
 
 #include "persistence/backup/new_timeline.hpp"
 #include "persistence/backup/restoring.hpp"
@@ -7,46 +7,66 @@
 namespace troupe::backup {
 
 struct restore_request {
-  manifest base;
+  std::string base_name{};  ///< empty: the newest that reaches the moment
   moment when{};
-  destinations into{};
-  std::string mark{};  ///< of the same restore on another machine; empty: this is the first
+  std::vector<std::filesystem::path> into{};
+  bool replace = false;                     ///< the files of a stopped node are set aside
+  std::string mark{};                       ///< of the same restore on another machine; empty: this is the first
+  std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
 };
 
-struct restore_plan {
-  epoch_t epoch = 0;
-  zab::history_identity parent;
-  std::vector<std::string> warnings;
-};
-
-struct restored_directory {
+/// Where a restore ends, and which archived transactions it leaves out.
+struct restore_point {
   zxid_t zxid = 0;
   std::int64_t time_ms = 0;
   std::size_t znodes = 0;
-  std::string mark;                 ///< if generated: "RANDOM-at-ZXID-epoch-EPOCH"
-  std::filesystem::path set_aside;  ///< the previous files; empty: there were none
+  zxid_t left_out_until = 0;  ///< the repository has, or once had, later transactions up to this one; 0: none
+  std::optional<gap> stopped_by{};
+  bool archive_ends_early = false;  ///< the requested moment may be after the last archived transaction
 };
 
-/// Both steps throw invalid_request or persistence::storage_error.
+/// A node's data that the restore would set aside.
+struct replaced_data {
+  std::filesystem::path directory;
+  std::optional<zxid_t> last{};  ///< the end of its transaction log; nothing: it cannot be read
+  std::string problem{};
+};
+
+struct restore_plan {
+  std::unique_ptr<replay> restored;
+  restore_point point{};
+  std::vector<replaced_data> replaced{};
+};
+
+struct restore_result {
+  restore_point point;
+  std::string mark;  ///< if generated: "RANDOM-at-ZXID-epoch-EPOCH"
+};
+
+/// Every step throws invalid_request, archive_gap or persistence::storage_error.
 class ensemble_restore {
  public:
-  /// Surveys the repository and the directories, and writes nothing.
-  ensemble_restore(const store&, const contents&, restore_request, std::int64_t now_ms, std::uint32_t random);
+  using listener = std::function<void(const written_directory&, const restore_point&)>;
 
-  const restore_plan& plan() const { return plan_; }
-  /// Fills one of the requested directories.
-  restored_directory execute(const std::filesystem::path& directory, const progress& = no_progress) const;
+  /// Chooses the base backup and the epoch, checks the directories, and writes nothing.
+  ensemble_restore(environment&, restore_request);
+
+  /// Restores in memory. `execute` reaches the same point without this step, which would double the time of an outage.
+  restore_plan plan(const progress& = no_progress) const;
+  /// Fills the requested directories, and calls the listener after each.
+  restore_result execute(const progress& = no_progress, const listener& = {}) const;
 
  private:
-  const store& store_;
-  const contents& all_;
-  restore_request request_;
-  std::uint32_t random_;
-  restore_plan plan_;
-};
+  void follow_mark(zxid_t marked);
+  epoch_t choose_epoch() const;
+  restore_point point_of(const replay&) const;
 
-std::optional<zxid_t> zxid_in_mark(std::string_view mark);
-/// Throws invalid_request if the ensemble with this mark has taken the backup itself.
-void require_older_than_mark(const contents&, const manifest&, const std::string& mark);
+  environment& env_;
+  restore_request request_;
+  contents all_;
+  manifest base_;
+  std::int64_t planned_ms_ = 0;
+  epoch_t epoch_ = 0;
+};
 
 }  // namespace troupe::backup

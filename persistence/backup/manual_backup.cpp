@@ -1,14 +1,11 @@
 #include "persistence/backup/manual_backup.hpp"
 
-#include <fcntl.h>
-#include <unistd.h>
 #include <algorithm>
-#include <cerrno>
+#include "persistence/backup/known_repository.hpp"
 #include "persistence/backup/lease.hpp"
 #include "persistence/backup/repository_id.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/log/commit_point.hpp"
-#include "persistence/store/file_io.hpp"
 
 namespace troupe::backup {
 
@@ -16,13 +13,9 @@ using persistence::storage_error;
 
 namespace {
 
-/// A running node may have written a record that it has not synced yet. A read-only file system has nothing to sync.
-void sync_journal(const std::filesystem::path& data) {
-  const auto name = data / "log" / "journal";
-  const auto journal = persistence::open_file(name, O_RDONLY, true);
-  if (journal && ::fdatasync(journal.get()) != 0 && errno != EROFS && errno != EINVAL)
-    persistence::fail_file(name, "sync", errno);
-}
+/// A running node records its commit point with a delay.
+constexpr int commit_point_attempts = 150;
+constexpr std::int64_t commit_point_pause_ms = 20;
 
 zxid_t recorded_commit_point(const node_files& node) {
   const auto point = persistence::read_commit_point(node.data, *node.on);
@@ -58,31 +51,40 @@ bool repeats_corrupted_backup(const store& repository, const contents& all, cons
 
 }  // namespace
 
-manual_backup::manual_backup(store& repository, write_request request, std::int64_t now_ms,
-                             const std::function<bool()>& wait)
-    : store_(repository), request_(std::move(request)), listing_(repository.list()) {
-  find_commit_point(wait);
+manual_backup::manual_backup(environment& env, const manual_backup_request& request)
+    : env_(env),
+      request_{.node = env.open_node(request.data),
+               .by_hand = true,
+               .take_over = request.take_over,
+               .new_key = request.new_key},
+      store_(env.repository()) {
+  require_known_repository(env, request.data);
+  request_.recorded = recorded_backups(env, request.data);
+  listing_ = store_.list();
+  find_commit_point();
   request_.committed = plan_.committed;
-  request_.by_hand = true;
   plan_.admitted = admit(store_, listing_, read_repository_id(store_), request_);
-  if (plan_.admitted.new_timeline || (request_.take_over && !plan_.admitted.proven)) check_take_over(now_ms);
+  if (plan_.admitted.new_timeline || (request_.take_over && !plan_.admitted.proven)) check_take_over();
+  plan_.owner_unknown = !plan_.admitted.proven && !request.take_over;
   require_no_step_back(listing_, request_.node, plan_.committed);
 }
 
-void manual_backup::find_commit_point(const std::function<bool()>& wait) {
+void manual_backup::find_commit_point() {
   const auto& node = request_.node;
   if (node_log(node).is_replaced())
     throw storage_error(node.data.string() +
                         ": the node has not finished copying the leader's data; back up another node");
   plan_.logged = node_log(node).last();
   if (node_log(node).decides_alone()) {
-    sync_journal(node.data);
+    env_.sync_journal(node.data);
     plan_.committed = plan_.logged;
     return;
   }
-  do {
+  plan_.committed = recorded_commit_point(node);
+  for (int attempt = 0; attempt < commit_point_attempts && plan_.committed < plan_.logged; ++attempt) {
+    env_.sleep_ms(commit_point_pause_ms);
     plan_.committed = recorded_commit_point(node);
-  } while (plan_.committed < plan_.logged && wait());
+  }
   if (plan_.committed == 0 && plan_.logged != 0)
     throw storage_error(
         node.data.string() +
@@ -90,11 +92,11 @@ void manual_backup::find_commit_point(const std::function<bool()>& wait) {
 }
 
 /// A restore drill may run the same cron job as the ensemble whose backup it has restored.
-void manual_backup::check_take_over(std::int64_t now_ms) const {
-  if (persistence::belongs_to_nobody(request_.node.data))
+void manual_backup::check_take_over() const {
+  if (env_.is_unclaimed(request_.node.data))
     throw storage_error("the repository has backups of another ensemble, and no node has started on " +
                         request_.node.data.string() + "; start the node first, or name another repository");
-  const auto lease = check_foreign_lease(store_, request_.node, now_ms, false, !plan_.admitted.proven);
+  const auto lease = check_foreign_lease(store_, request_.node, env_.now_ms(), false, !plan_.admitted.proven);
   if (!request_.take_over) lease.require_not_renewed();
   if (lease.remaining_ms != 0)
     throw storage_error(
@@ -106,12 +108,12 @@ void manual_backup::check_take_over(std::int64_t now_ms) const {
                         ", which a restore would prefer; name another repository");
 }
 
-manifest manual_backup::execute(std::int64_t now_ms, const progress& told) {
+manifest manual_backup::execute(const progress& told) {
   const auto before_put = [this](const contents& all) { require_no_new_owner(listing_, all, plan_.admitted.writer); };
   const auto name = name_of(node_log(request_.node).epoch(), plan_.committed);
   const bool replace = repeats_corrupted_backup(store_, listing_, name, told);
   return store_.take(
-      request_.node, plan_.committed, now_ms, told, [](zxid_t) {}, replace, before_put);
+      request_.node, plan_.committed, env_.now_ms(), told, [](zxid_t) {}, replace, before_put);
 }
 
 }  // namespace troupe::backup

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <charconv>
+#include "persistence/backup/known_repository.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "persistence/directory/new_history.hpp"
-#include "persistence/directory/set_aside.hpp"
 
 namespace troupe::backup {
 
@@ -64,20 +65,33 @@ lineage branch_from(const zab::history_identity& parent, zxid_t branch_zxid, con
   return {parent.child(epoch_in_mark(mark) ? derived_id(mark) : id, branch_zxid), mark};
 }
 
-void destinations::require_usable() const {
-  for (const auto& directory : directories) {
-    if (replace)
-      persistence::require_replaceable(directory);
-    else
-      persistence::require_foundable(directory);
-  }
+void wait_for_next_epoch(environment& env, std::int64_t planned_ms) {
+  const auto left_ms = next_epoch_ms(planned_ms) - std::max(planned_ms, env.now_ms());
+  if (left_ms > 0) env.sleep_ms(left_ms);
 }
 
-std::filesystem::path destinations::fill(const std::filesystem::path& directory,
-                                         const std::function<void()>& found) const {
-  if (replace) return persistence::replace_data(directory, found);
-  found();
+inherited_repository inherit_repository(environment& env, const std::vector<std::filesystem::path>& old_data,
+                                        bool or_named) {
+  for (const auto& data : old_data) {
+    const auto recorded = recorded_backups(env, data);
+    if (recorded.repository_id != 0) return {recorded.repository_id, recorded.location};
+  }
+  if (!or_named || !env.has_repository()) return {};
+  try {
+    return {read_repository_id(env.repository()).value_or(0), env.repository_location()};
+  } catch (const persistence::storage_error& e) {
+    env.warn(e.what());  // no restore depends on that file
+  }
   return {};
+}
+
+void inherited_repository::record_in(environment& env, const std::filesystem::path& data) const {
+  if (id == 0) return;
+  try {
+    env.record_repository(data, id, location);
+  } catch (const persistence::storage_error& e) {
+    env.warn(std::string(e.what()) + "; make sure that the backup repository is mounted before this node starts");
+  }
 }
 
 }  // namespace troupe::backup

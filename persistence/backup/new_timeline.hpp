@@ -5,7 +5,7 @@
 #include <optional>
 #include <stdexcept>
 #include <vector>
-#include "persistence/backup/store.hpp"
+#include "persistence/backup/environment.hpp"
 
 namespace troupe::backup {
 
@@ -39,14 +39,25 @@ std::optional<epoch_t> epoch_in_mark(std::string_view mark);
 /// Equal arguments give the same id on each machine.
 lineage branch_from(const zab::history_identity& parent, zxid_t branch_zxid, const std::string& mark, epoch_t);
 
-/// The data directories of the new ensemble on this machine. The functions throw persistence::storage_error.
-struct destinations {
-  std::vector<std::filesystem::path> directories;
-  bool replace = false;  ///< the files of a stopped node are set aside
+/// Returns once another restore or recovery would get a higher epoch than one that was planned at this time.
+void wait_for_next_epoch(environment&, std::int64_t planned_ms);
 
-  void require_usable() const;
-  /// Calls `found` with the directory empty. Returns where its previous files are, or an empty path.
-  std::filesystem::path fill(const std::filesystem::path& directory, const std::function<void()>& found) const;
+/// The repository that a restored or recovered node expects. Without it, the node would take a missing mount for a new repository.
+struct inherited_repository {
+  std::uint64_t id = 0;  ///< 0: none
+  std::uint32_t location = 0;
+
+  /// A failure is only a warning, because the restored data is complete without the record.
+  void record_in(environment&, const std::filesystem::path& data) const;
+};
+
+/// The repository that one of the old data directories remembers, or else, with `or_named`, that of the environment.
+inherited_repository inherit_repository(environment&, const std::vector<std::filesystem::path>& old_data,
+                                        bool or_named);
+
+struct written_directory {
+  std::filesystem::path path;
+  std::filesystem::path set_aside;  ///< the previous files; empty: there were none
 };
 
 }  // namespace troupe::backup

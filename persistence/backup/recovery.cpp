@@ -1,8 +1,9 @@
 #include "persistence/backup/recovery.hpp"
 
 #include <algorithm>
+#include <set>
 #include "base/hex.hpp"
-#include "persistence/backup/restoring.hpp"
+#include "persistence/backup/known_repository.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/new_history.hpp"
 
@@ -32,9 +33,32 @@ void describe_tree(recovery_source& source, const tree::database& tree, std::int
   source.sum = tree.sum();
 }
 
+/// For an empty repository. On another machine its path differs from the recorded one, and it may not be mounted.
+void require_no_backups_expected(environment& env, const std::filesystem::path& data) {
+  require_known_repository(env, data);
+  const auto name = recorded_backups(env, data).base_name;
+  if (name.empty()) return;
+  throw persistence::storage_error("it has no base backup, although " + data.string() + " remembers the backup " +
+                                   name + "; check its location, and that it is mounted");
+}
+
+/// With --in-place: those of --data, except for copies inside another one, such as DIR/damaged.
+std::vector<std::filesystem::path> directories_to_fill(environment& env, const recovery_request& request) {
+  if (!request.in_place) return request.into;
+  std::set<std::string> named;
+  for (const auto& directory : request.data) named.insert(env.canonical(directory).string());
+  std::vector<std::filesystem::path> out;
+  for (const auto& directory : named) {
+    const auto contains_it = [&](const std::string& other) { return directory.starts_with(other + "/"); };
+    if (std::none_of(named.begin(), named.end(), contains_it)) out.emplace_back(directory);
+  }
+  return out;
+}
+
 }  // namespace
 
 void recovery::survey_data(const persistence::survivors& all, const progress& told) {
+  data_.directories = all.list();
   require_one_ensemble(all);
   auto& last = data_.last_epoch;
   for (const auto& one : all.list()) {
@@ -43,9 +67,12 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
   }
   try {
     const auto& newest = all.newest();
+    data_.newest = newest;
+    for (const auto& one : all.list())
+      if (one.has_log && one.last > newest.last) data_.superseded.push_back(one);
     const auto identified = std::ranges::find_if(all.list(), [](const auto& one) { return one.ensemble_id != 0; });
     if (identified != all.list().end()) data_.origin.history = identified->history;
-    data_.origin.mark = persistence::read_mark(newest.directory);
+    data_.origin.mark = persistence::read_mark(newest.directory, env_.medium_of(newest.directory));
     data_.parent = data_.origin.history.id != 0 ? data_.origin.history : newest.history;
     auto rows = std::make_unique<persistence::memory_state>();
     const auto made = all.rebuild(*rows, told);
@@ -58,15 +85,24 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
   }
 }
 
-void recovery::survey_repository(store& from, zxid_t known_archived, const progress& told) {
+void recovery::survey(const progress& told) {
+  const std::size_t steps = env_.has_repository() ? 3 : 2;
+  survey_data(*env_.open_survivors(request_.data, persistence::part_of(told, 0, steps)),
+              persistence::part_of(told, 1, steps));
+  if (!env_.has_repository()) {
+    if (!data_.rows) throw storage_error(data_.problem);
+    return;
+  }
   try {
-    read_repository(from, known_archived, told);
+    read_repository(persistence::part_of(told, 2, steps));
   } catch (const storage_error& e) {
     archive_.problem = e.what();
   }
 }
 
-void recovery::read_repository(store& from, zxid_t known_archived, const progress& told) {
+void recovery::read_repository(const progress& told) {
+  auto& from = env_.repository();
+  const auto known_archived = known_archived_zxid(env_, request_.configured_data);
   const auto all = from.list_readable();
   archive_.warnings = all.problems;
   archive_.once_held = std::max(known_archived, all.last_listed());
@@ -74,6 +110,7 @@ void recovery::read_repository(store& from, zxid_t known_archived, const progres
   all.require_newest();
   if (all.bases.empty()) {
     if (!all.problems.empty()) throw damaged_file(all.problems.back());
+    for (const auto& directory : request_.data) require_no_backups_expected(env_, directory);
     return;
   }
   const auto covered = coverage_of(all, known_archived);
@@ -93,6 +130,19 @@ bool recovery::sources_differ_in_timeline() const {
   return data_.rows && archive_.rows && !same_timeline(data_.origin, archive_.origin);
 }
 
+recovery_loss recovery::loss_of(const recovery_source& chosen) const {
+  const recovery_source* other = &data_;
+  if (&chosen == &data_) other = &archive_;
+  if (!env_.has_repository() || !other->problem.empty()) return recovery_loss::unknown;
+  if (sources_differ_in_timeline()) return recovery_loss::other_timeline;
+  if (other->zxid > chosen.zxid) return recovery_loss::later_transactions;
+  return archive_.once_held > chosen.zxid ? recovery_loss::unknown : recovery_loss::nothing;
+}
+
+bool recovery::is_possible() const {
+  return (data_.rows || archive_.rows) && (archive_.problem.empty() || request_.choice == recovery_choice::data);
+}
+
 void recovery::require_data_is_newest() const {
   if (!archive_.problem.empty())
     throw storage_error("the repository cannot be read, and may have later transactions than the data directories: " +
@@ -110,23 +160,35 @@ void recovery::require_data_is_newest() const {
                         "the files back, or accept the loss with --use=data");
 }
 
-recovery_plan recovery::plan(recovery_choice choice, destinations into, std::int64_t now_ms) const {
+recovery_plan recovery::plan() const {
+  const auto choice = request_.choice;
+  const auto now_ms = env_.now_ms();
   if (choice == recovery_choice::undecided) require_data_is_newest();
   const recovery_source* source = &data_;
   if (choice == recovery_choice::repository) source = &archive_;
   if (!source->rows) throw storage_error("nothing can be recovered from that source; nothing was changed");
-  into.require_usable();
+  auto directories = directories_to_fill(env_, request_);
+  for (const auto& directory : directories) env_.require_usable(directory, request_.in_place);
   // The mark names the tree, so that nodes with different trees never serve together.
   const auto epoch =
       std::max(data_.last_epoch.epoch, archive_.last_epoch.epoch) + persistence::epochs_between_histories;
   const auto mark =
       mark_with_epoch("recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8), epoch);
   const auto accepted = first_epoch({data_.last_epoch, archive_.last_epoch, {epoch_of(archive_.once_held)}}, now_ms);
-  return {source, epoch, accepted, branch_from(source->parent, source->zxid, mark, epoch), std::move(into)};
+  // Naming the repository of another ensemble must not make it that of the recovered ensemble.
+  const bool is_foreign = source == &data_ && sources_differ_in_timeline();
+  return {.source = source,
+          .epoch = epoch,
+          .accepted_epoch = accepted,
+          .founded = branch_from(source->parent, source->zxid, mark, epoch),
+          .loss = loss_of(*source),
+          .directories = std::move(directories),
+          .repository = inherit_repository(env_, request_.data, !is_foreign),
+          .planned_ms = now_ms};
 }
 
-std::filesystem::path recovery::execute(const recovery_plan& plan, const std::filesystem::path& directory,
-                                        const progress& told) {
+void recovery::execute(const recovery_plan& plan, const progress& told,
+                       const std::function<void(const written_directory&)>& on_written) const {
   const auto fill = [&](persistence::state_store& to) {
     constexpr std::size_t chunk_bytes = std::size_t{1} << 20;
     auto& rows = *plan.source->rows;
@@ -137,10 +199,14 @@ std::filesystem::path recovery::execute(const recovery_plan& plan, const std::fi
     told(0, 0);  // the last moment at which the recovery can be interrupted
     return plan.founded;
   };
-  const bool among_others = plan.into.directories.size() > 1;
-  return plan.into.fill(directory, [&] {
-    persistence::found_marked_directory(directory, plan.epoch, fill, among_others, plan.accepted_epoch);
-  });
+  const bool among_others = plan.directories.size() > 1;
+  for (const auto& directory : plan.directories) {
+    const auto set_aside =
+        env_.create({directory, request_.in_place, plan.epoch, plan.accepted_epoch, among_others}, fill);
+    plan.repository.record_in(env_, directory);
+    if (on_written) on_written({directory, set_aside});
+  }
+  wait_for_next_epoch(env_, plan.planned_ms);
 }
 
 }  // namespace troupe::backup

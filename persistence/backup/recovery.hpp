@@ -23,6 +23,9 @@ struct recovery_source {
 };
 
 struct surviving_data : recovery_source {
+  std::vector<persistence::survivor> directories;
+  persistence::survivor newest;
+  std::vector<persistence::survivor> superseded;  ///< their logs are longer than the newest, but of an older epoch
   std::vector<std::string> notes;
   zxid_t lost_from = 0;  ///< as in persistence::survivors::result
 };
@@ -36,40 +39,65 @@ struct archived_data : recovery_source {
 
 enum class recovery_choice : std::uint8_t { undecided, data, repository };
 
+struct recovery_request {
+  std::vector<std::filesystem::path> data;
+  std::vector<std::filesystem::path> into{};
+  bool in_place = false;
+  recovery_choice choice = recovery_choice::undecided;
+  std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
+};
+
+/// What the choice of a source loses of the other source. Whatever only the lost nodes had is lost in any case.
+enum class recovery_loss : std::uint8_t {
+  nothing,
+  later_transactions,
+  other_timeline,  ///< zxids do not show which source has more writes
+  unknown,         ///< the other source is not named, cannot be read, or has lost later transactions
+};
+
 struct recovery_plan {
   const recovery_source* source = nullptr;
   epoch_t epoch = 0;  ///< Of the recovered data. The same inputs give the same epoch and mark, on any machine.
   epoch_t accepted_epoch =
       0;  ///< The first leader begins above it, and so above an earlier recovery from the same inputs.
   lineage founded;
-  destinations into;
+  recovery_loss loss = recovery_loss::unknown;
+  std::vector<std::filesystem::path> directories;
+  inherited_repository repository;
+  std::int64_t planned_ms = 0;
 };
 
 class recovery {
  public:
-  /// Throws persistence::storage_error if the directories belong to different ensembles.
-  void survey_data(const persistence::survivors&, const progress& = no_progress);
-  /// `known_archived`: as for coverage_of.
-  void survey_repository(store&, zxid_t known_archived, const progress& = no_progress);
-  /// The repository was named, but cannot be opened.
-  void note_unreadable_repository(std::string why) { archive_.problem = std::move(why); }
+  recovery(environment& env, recovery_request request) : env_(env), request_(std::move(request)) {}
+
+  /// Reads both sources, and writes nothing. Throws persistence::storage_error if the directories belong to different ensembles, or
+  /// are the only source and unusable; data().directories then shows what was found.
+  void survey(const progress& = no_progress);
 
   const surviving_data& data() const { return data_; }
   const archived_data& archive() const { return archive_; }
   /// If so, zxids do not tell which source has more writes.
   bool sources_differ_in_timeline() const;
+  /// `chosen`: data() or archive().
+  recovery_loss loss_of(const recovery_source& chosen) const;
+  /// False if no source is usable, or if the repository is unreadable and the operator has not chosen the data.
+  bool is_possible() const;
 
   /// Throws invalid_request if only the operator can choose the source, and
   /// persistence::storage_error if a source or a directory is unusable. The plan refers to this object.
-  recovery_plan plan(recovery_choice, destinations, std::int64_t now_ms) const;
-  /// Fills one of the plan's directories. Returns where its previous files are, or an empty path.
-  static std::filesystem::path execute(const recovery_plan&, const std::filesystem::path& directory,
-                                       const progress& = no_progress);
+  recovery_plan plan() const;
+  /// Calls `on_written` after each directory.
+  void execute(const recovery_plan&, const progress& = no_progress,
+               const std::function<void(const written_directory&)>& on_written = {}) const;
 
  private:
-  void read_repository(store&, zxid_t known_archived, const progress&);
+  void survey_data(const persistence::survivors&, const progress&);
+  void read_repository(const progress&);
   void require_data_is_newest() const;
 
+  environment& env_;
+  recovery_request request_;
   surviving_data data_;
   archived_data archive_;
 };

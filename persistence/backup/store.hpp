@@ -100,6 +100,7 @@ class store {
   saved_file open(const log_piece&) const;
   void remove(const log_piece& piece) { target_->remove(piece.name()); }
 
+  std::vector<std::string> file_names() const { return target_->list(); }
   bool has(const std::string& name) const;
   void put_text(const std::string& name, const std::string& text);
   std::string get_text(const std::string& name) const;

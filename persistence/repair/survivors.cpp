@@ -57,64 +57,75 @@ survivors::survivors(const std::vector<std::filesystem::path>& directories, cons
     if (!std::filesystem::exists(directory / "log", ignored) && !std::filesystem::exists(directory / "state", ignored))
       throw storage_error(directory.string() + ": is not the data directory of a node; specify the node's data-dir");
     require_known_level(directory);
-    auto& from = *opened_.emplace_back(std::make_unique<opened>());
-    auto& about = list_.emplace_back();
-    about.directory = directory;
-    from.lock = lock_for_reading(directory);
-    auto attempt = [&](const auto& look) {
-      try {
-        look();
-      } catch (const std::exception& e) {
-        about.trouble.push_back(what_of(e));
-      }
-    };
-    about.owner = "an unknown node";
-    attempt([&] { about.owner = describe_owner(directory); });
-    attempt([&] {
-      auto state = std::make_unique<lmdb_state>(directory / "state", readers_map_size, read_only_medium());
-      state->load(part_of(told, list_.size() - 1, directories.size()));
-      about.has_checkpoint = true;
-      about.checkpoint = state->zxid();
-      from.state = std::move(state);
-    });
-    attempt([&] {
-      const lmdb_log_settings settings{
-          .directory = directory / "log", .map_size_bytes = readers_map_size, .journaled = true, .mendable = true};
-      from.log = std::make_unique<lmdb_log>(settings, read_only_medium());
-      const auto state = from.log->state();
-      about.has_log = true;
-      about.first = state.base;
-      about.last = state.last;
-      about.current_epoch = state.current_epoch;
-      about.accepted_epoch = state.accepted_epoch;
-      about.history = history_of(directory, state.members, about.checkpoint);
-      // Until the founding record, each node of an imported ensemble has another id.
-      if (!std::filesystem::exists(directory / origin_file) || about.history != read_history_file(directory))
-        about.ensemble_id = about.history.id;
-    });
-    if (!from.log) continue;
-    attempt([&] {
-      if (from.log->journal().id == 0) return;
-      journal newest(directory / "log" / "journal", from.log->journal(), read_only_medium());
-      for (auto& r : newest.read_to_end()) {
-        if (!follows(about.last, r.zxid)) throw data_damage(newest.place() + ": does not match the transaction log");
-        about.last = r.zxid;
-        from.journal.push_back(std::move(r));
-      }
-      newest.require_intact_end();
-    });
-    attempt([&] {
-      if (const auto last = from.find(about.last))
-        about.last_ms = wire::flat_message(*last).get<wire::Transaction>().getTimeMs();
-    });
-    attempt([&] { from.log->check_high_water(about.last, (directory / "log").string()); });
-    attempt([&] {
-      const auto damaged = from.log->damaged(about.first);
-      if (!damaged.empty())
-        throw data_damage((directory / "log").string() + ": " + std::to_string(damaged.size()) +
-                          " records are corrupt, the first is " + zxid_text(damaged.front()));
-    });
+    add(directory, read_only_medium(), lock_for_reading(directory), part_of(told, list_.size(), directories.size()));
   }
+}
+
+survivors::survivors(const std::vector<std::filesystem::path>& directories,
+                     const std::function<medium&(const std::filesystem::path&)>& medium_of, const progress& told) {
+  for (const auto& directory : directories)
+    add(directory, medium_of(directory), nullptr, part_of(told, list_.size(), directories.size()));
+}
+
+void survivors::add(const std::filesystem::path& directory, medium& on, std::shared_ptr<void> lock,
+                    const progress& told) {
+  auto& from = *opened_.emplace_back(std::make_unique<opened>());
+  auto& about = list_.emplace_back();
+  about.directory = directory;
+  from.lock = std::move(lock);
+  auto attempt = [&](const auto& look) {
+    try {
+      look();
+    } catch (const std::exception& e) {
+      about.trouble.push_back(what_of(e));
+    }
+  };
+  about.owner = "an unknown node";
+  attempt([&] { about.owner = describe_owner(directory, on); });
+  attempt([&] {
+    auto state = std::make_unique<lmdb_state>(directory / "state", readers_map_size, on);
+    state->load(told);
+    about.has_checkpoint = true;
+    about.checkpoint = state->zxid();
+    from.state = std::move(state);
+  });
+  attempt([&] {
+    const lmdb_log_settings settings{
+        .directory = directory / "log", .map_size_bytes = readers_map_size, .journaled = true, .mendable = true};
+    from.log = std::make_unique<lmdb_log>(settings, on);
+    const auto state = from.log->state();
+    about.has_log = true;
+    about.first = state.base;
+    about.last = state.last;
+    about.current_epoch = state.current_epoch;
+    about.accepted_epoch = state.accepted_epoch;
+    about.history = history_of(directory, state.members, about.checkpoint, on);
+    // Until the founding record, each node of an imported ensemble has another id.
+    if (!on.exists(directory / origin_file) || about.history != read_history_file(directory, on))
+      about.ensemble_id = about.history.id;
+  });
+  if (!from.log) return;
+  attempt([&] {
+    if (from.log->journal().id == 0) return;
+    journal newest(directory / "log" / "journal", from.log->journal(), on);
+    for (auto& r : newest.read_to_end()) {
+      if (!follows(about.last, r.zxid)) throw data_damage(newest.place() + ": does not match the transaction log");
+      about.last = r.zxid;
+      from.journal.push_back(std::move(r));
+    }
+    newest.require_intact_end();
+  });
+  attempt([&] {
+    if (const auto last = from.find(about.last))
+      about.last_ms = wire::flat_message(*last).get<wire::Transaction>().getTimeMs();
+  });
+  attempt([&] { from.log->check_high_water(about.last, (directory / "log").string()); });
+  attempt([&] {
+    const auto damaged = from.log->damaged(about.first);
+    if (!damaged.empty())
+      throw data_damage((directory / "log").string() + ": " + std::to_string(damaged.size()) +
+                        " records are corrupt, the first is " + zxid_text(damaged.front()));
+  });
 }
 
 survivors::~survivors() = default;

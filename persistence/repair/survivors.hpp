@@ -10,6 +10,7 @@
 #include "base/progress.hpp"
 #include "cluster/members/history_identity.hpp"
 #include "cluster/tree/database.hpp"
+#include "persistence/store/medium.hpp"
 #include "persistence/store/state_store.hpp"
 #include "schema/ids.hpp"
 
@@ -32,6 +33,9 @@ class survivors {
  public:
   /// Throws storage_error if one of them is no data directory, or is in use. `progress` does not throw.
   explicit survivors(const std::vector<std::filesystem::path>&, const progress& = no_progress);
+  /// For directories that the caller has checked, and on which no node can start meanwhile.
+  survivors(const std::vector<std::filesystem::path>&, const std::function<medium&(const std::filesystem::path&)>&,
+            const progress&);
   ~survivors();
   survivors(const survivors&) = delete;
   survivors& operator=(const survivors&) = delete;
@@ -52,6 +56,8 @@ class survivors {
 
  private:
   struct opened;
+  void add(const std::filesystem::path&, medium&, std::shared_ptr<void> lock, const progress&);
+
   std::vector<survivor> list_;
   std::vector<std::unique_ptr<opened>> opened_;  ///< in the order of the list
 };

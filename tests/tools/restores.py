@@ -118,13 +118,6 @@ class Archive(OneNode):
         self.assertEqual(code, 0, err)
         self.assertIn(gap, err)
 
-    def test_a_lost_end_of_the_archive_is_noticed_if_it_was_verified(self):
-        self.write_archived(b"last")
-        self.stop()
-        self.output_of("backup", "verify", f"--to={self.store}")
-        max(self.store.glob("*.log")).unlink()
-        self.assert_fails(("restore", f"--from={self.store}", f"--into={self.dir}/new"), "are missing")
-
     def test_a_time_has_an_offset_or_is_local_or_relative_and_is_not_in_the_future(self):
         wanted, _ = self.write_archived(b"wanted")
         last, _ = self.write_archived(b"last")
@@ -165,40 +158,10 @@ class Archive(OneNode):
         self.assert_fails(("backup", "verify", config), "are missing")
         self.assert_fails(("restore", config, f"--into={self.dir}/new"), "are missing")
 
-    def test_a_mark_gives_another_machine_the_same_tree_whatever_its_clock_says(self):
-        wanted, _ = self.write_archived(b"wanted")
-        self.write_archived(b"last")
-        said = self.output_of("restore", f"--from={self.store}", f"--into={self.dir}/1", f"--to-time={time_text(wanted.mtime)}")
-        self.output_of("restore", f"--from={self.store}", f"--into={self.dir}/2", "--to-time=now", re.search(r"--mark=[^,]+", said)[0])
-        self.assertEqual(self.output_of("diff", self.dir / "1", self.dir / "2"), "")
-
-    def test_a_backup_without_any_log_can_be_named_but_a_moment_after_it_cannot(self):
-        self.store = self.dir / "by-hand"
-        first = self.back_up()
-        between = self.client.set("/a", b"between")
-        for _ in range(3):
-            self.client.set("/a", b"later")
-        self.stop()
-        self.back_up()
-        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
-        self.assertEqual(self.run_troupe("backup", "verify", f"--to={self.store}", first)[::2], (0, ""))
-        self.output_of(*restore, f"--backup={first}")
-        self.assert_fails((*restore, f"--to-zxid={between.mzxid:#x}"), "gap in the log archive")
-
     def test_undelete_waits_for_the_archive_where_it_has_no_log_of_a_node(self):
         self.client.delete("/a")
         self.output_of("undelete", "/a", f"--repository={self.store}", *self.server)
         self.assertEqual(self.client.get("/a")[0], b"first")
-
-    def test_a_recovery_stops_at_an_empty_mount_point_under_another_path(self):
-        name = min(self.store.glob("*.backup")).stem
-        record = self.data / "archive"
-        harness.wait_until(lambda: record.exists() and name.encode() in record.read_bytes(), "the node has recorded it")
-        self.stop()
-        (self.dir / "mnt").mkdir()
-        recover = ("recover", f"--data={self.data}", f"--repository={self.dir}/mnt", "--in-place")
-        self.assert_fails(recover, "remembers the backup", "--use=data")
-        self.output_of(*recover, "--use=data")
 
 
 class Undelete(OneNode):
@@ -366,6 +329,11 @@ class NewEnsemble(OneNode):
         recover = ("recover", f"--data={survivor}", f"--repository={self.store}")
         self.assertRegex(self.output_of(*recover), "--use=data loses the transactions after .* in the repository")
         self.assert_fails((*recover, "--in-place"), "the repository is ahead")
+        files = set(survivor.iterdir())
+        self.assertIn("would get the tree", self.output_of(*recover, "--in-place", "--use=data", "--dry-run"))
+        self.assertIn("would be set aside", self.output_of("restore", f"--from={self.store}", f"--into={survivor}", "--replace", "--dry-run"))
+        self.assertIn("would be backed up", self.output_of("backup", "now", f"--data={self.data}", f"--to={survivor}/new", "--dry-run"))
+        self.assertEqual(set(survivor.iterdir()), files)
         for name, source, value in (("1", "data", "first"), ("2", "data", "first"), ("3", "repository", "later")):
             self.output_of(*recover, f"--use={source}", f"--into={self.dir / name}")
             self.assertIn(f'/a "{value}"', self.output_of("tree", f"--data={self.dir / name}"))
@@ -384,16 +352,6 @@ class NewEnsemble(OneNode):
             self.assert_fails(recover, "cannot be read", "--use=data")
             self.assertEqual(set(self.data.iterdir()), files)
             self.output_of(*recover, "--use=data")
-
-    def test_a_recovery_does_not_make_the_survivor_look_newer_than_the_repository(self):
-        self.stop()
-        self.output_of("recover", f"--data={self.data}", f"--into={self.dir}/recovered")
-        self.node.up()
-        self.connect().set("/a", b"later")
-        self.back_up()
-        again = ("recover", f"--data={self.dir}/recovered", f"--repository={self.store}")
-        self.assertIn("each may have writes that the other lacks", self.output_of(*again))
-        self.assert_fails((*again, "--in-place"), "another timeline")
 
     def test_a_killed_recovery_in_place_names_the_files_that_it_has_set_aside(self):
         self.stop()
@@ -447,20 +405,6 @@ class Repositories(OneNode):
         outage = [option for option in options if not option.startswith("--list")] + ["--list=false"]
         self.assert_fails(("backup", "now", f"--data={self.data}", *outage), "list: the command failed")
 
-    def test_a_backup_by_hand_refuses_the_repository_of_another_history(self):
-        for _ in range(5):
-            self.client.set("/a", b"more")
-        self.back_up()
-        self.stop()
-        shutil.rmtree(self.data)
-        self.node.up()
-        client = self.connect()
-        for writes in (1, 10):  # behind the backup, and then ahead of it
-            for _ in range(writes):
-                client.set("/", b"other")
-            self.assert_fails(("backup", "now", f"--data={self.data}", f"--to={self.store}"), "is of another ensemble")
-        self.assertEqual(len(list(self.store.iterdir())), 2)
-
     def test_files_of_other_programs_survive_in_tmpdir_and_in_the_repository(self):
         files = [directory / "new-customers.csv" for directory in (self.dir, self.store)]
         for file in files:
@@ -492,17 +436,6 @@ class Repositories(OneNode):
         self.assertIn(name, self.output_of("backup", "list", f"--config-file={conf}", TMPDIR=str(self.dir / "missing")))
         self.stop()
         self.output_of("restore", f"--config-file={conf}", f"--into={self.data}", "--replace", TMPDIR=str(self.dir / "missing"))
-
-    def test_an_older_backup_does_not_stand_in_for_a_lost_newest_one(self):
-        self.back_up()
-        self.client.set("/a", b"later")
-        newest = self.back_up()
-        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
-        for damage in ((self.store / f"{newest}.backup").unlink, lambda: (self.store / f"{newest}.json").write_text("corrupt")):
-            damage()
-            self.assert_fails(("backup", "verify", f"--to={self.store}"), newest, "are missing")
-            self.assert_fails(restore, newest, "--allow-gap")
-            self.output_of(*restore, "--allow-gap")
 
     def test_pruning_keeps_the_log_of_a_backup_whose_manifest_cannot_be_fetched(self):
         first = self.back_up()

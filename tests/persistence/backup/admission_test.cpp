@@ -6,6 +6,7 @@
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "tests/persistence/backup/kept_node.hpp"
+#include "tests/persistence/backup/test_environment.hpp"
 
 namespace troupe::backup {
 
@@ -33,7 +34,7 @@ TEST_CASE_FIXTURE(two_ensembles, "a foreign ensemble with later zxids and a trim
   }
   fill_store();
   CHECK_THROWS_WITH(work_as_staging(kept), doctest::Contains("another ensemble"));
-  CHECK_THROWS_WITH(manual_backup(kept, {staging.data.path}, now_ms), doctest::Contains("another ensemble"));
+  CHECK_THROWS_WITH(back_up_by_hand(kept, {staging.data.path}, now_ms), doctest::Contains("another ensemble"));
   CHECK(kept.list().last_listed() == last());
 }
 
@@ -46,14 +47,15 @@ TEST_CASE_FIXTURE(two_ensembles, "a repository whose manifest is unreadable or c
 }
 
 TEST_CASE_FIXTURE(two_ensembles, "of two ensembles that find a repository empty, the slower one is refused") {
-  manual_backup slower(kept, {staging.data.path}, now_ms);
+  test_environment env(kept, now_ms);
+  manual_backup slower(env, {staging.data.path});
   fill_store();
-  CHECK_THROWS_WITH(slower.execute(now_ms), doctest::Contains("another ensemble"));
+  CHECK_THROWS_WITH(slower.execute(), doctest::Contains("another ensemble"));
 }
 
 TEST_CASE_FIXTURE(two_ensembles, "the operator can give a repository to another ensemble") {
   fill_store();
-  manual_backup(kept, {.node = staging.data.path, .take_over = true}, now_ms).execute(now_ms);
+  back_up_by_hand(kept, {.data = staging.data.path, .take_over = true}, now_ms);
   work_as_staging(kept);
   CHECK(coverage_of(kept.list()).gaps.at(0).new_timeline);
   CHECK_THROWS_WITH(keeper(kept, data.path, settings, around).work(last()), doctest::Contains("another ensemble"));
@@ -92,8 +94,8 @@ TEST_CASE_FIXTURE(two_ensembles, "backups by hand go on after an earlier release
   kept.take(data.path, last(), now_ms);
   persistence::write_history_file(data.path, identity);
   lose_log();
-  CHECK_THROWS_WITH(manual_backup(kept, {staging.data.path}, now_ms), doctest::Contains("another ensemble"));
-  CHECK(manual_backup(kept, {data.path}, now_ms).execute(now_ms).last == last());
+  CHECK_THROWS_WITH(back_up_by_hand(kept, {staging.data.path}, now_ms), doctest::Contains("another ensemble"));
+  CHECK(back_up_by_hand(kept, {data.path}, now_ms).last == last());
 }
 
 TEST_CASE_FIXTURE(kept_node, "an outage during a restore test is not taken for corruption") {
@@ -123,7 +125,7 @@ TEST_CASE_FIXTURE(kept_node, "a writer needs the key of the repository, and a ro
   archive(with_old);
   archive(with_old);
   CHECK_THROWS_WITH(archive(with_new), doctest::Contains("backup key mismatch"));
-  CHECK_THROWS_WITH(manual_backup(kept, {.node = data.path, .new_key = true}, now_ms),
+  CHECK_THROWS_WITH(back_up_by_hand(kept, {.data = data.path, .new_key = true}, now_ms),
                     doctest::Contains("would use no key"));
   SUBCASE("by a rotation") {
     archive(with_both);
@@ -131,9 +133,7 @@ TEST_CASE_FIXTURE(kept_node, "a writer needs the key of the repository, and a ro
     CHECK(verify(with_both, all, all.bases.front()).last == last());
     CHECK_THROWS_AS(verify(with_old, all, all.bases.front()), unreadable_file);
   }
-  SUBCASE("unless that key is lost") {
-    manual_backup(with_new, {.node = data.path, .new_key = true}, now_ms).execute(now_ms);
-  }
+  SUBCASE("unless that key is lost") { back_up_by_hand(with_new, {.data = data.path, .new_key = true}, now_ms); }
   archive(with_new);
   const auto all = kept.list();
   CHECK(verify(with_new, all, all.bases.back()).last == last());

@@ -1,25 +1,48 @@
 // The plans and results of `backup now`, `restore` and `recover`.
 
 #include <fstream>
+#include <random>
 #include "persistence/backup/ensemble_restore.hpp"
 #include "persistence/backup/manual_backup.hpp"
+#include "persistence/backup/manual_restore_test.hpp"
 #include "persistence/backup/private_directory.hpp"
 #include "persistence/backup/recovery.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/store/new_file.hpp"
+#include "simulator/disk/disk.hpp"
 #include "tests/persistence/backup/kept_node.hpp"
+#include "tests/persistence/backup/test_environment.hpp"
 
 namespace troupe::backup {
 
 namespace {
 
-TEST_CASE_FIXTURE(kept_node, "a backup by hand of one of several voters ends at its commit point") {
+using doctest::Contains;
+
+struct operated_node : kept_node {
+  test_environment env{kept, now_ms};
+  persistence::scratch survivor;
+  persistence::scratch fresh;
+
+  void copy_to_survivor() const {
+    std::filesystem::copy(data.path, survivor.path, std::filesystem::copy_options::recursive);
+  }
+  recovery surveyed(recovery_choice choice) {
+    recovery operation(env, {.data = {survivor.path}, .in_place = true, .choice = choice});
+    operation.survey();
+    return operation;
+  }
+  restore_point point_for(const restore_request& request) { return ensemble_restore(env, request).plan().point; }
+};
+
+TEST_CASE_FIXTURE(operated_node, "a backup by hand of one of several voters ends at its commit point") {
   const auto checkpoint = node.state->zxid();
   const auto committed = last();
   create();
-  const auto planned = [&] { return manual_backup(kept, {data.path}, now_ms).plan().committed; };
+  const auto planned = [&] { return manual_backup(env, {data.path}).plan().committed; };
   CHECK(planned() == last());
   persistence::establish_origin(data.path, false, 0);
   CHECK(planned() == checkpoint);
@@ -27,33 +50,31 @@ TEST_CASE_FIXTURE(kept_node, "a backup by hand of one of several voters ends at 
   point.write(make_zxid(2, 1));  // not in this log
   CHECK(planned() == checkpoint);
   point.write(committed);
-  manual_backup operation(kept, {data.path}, now_ms);
+  manual_backup operation(env, {data.path});
   CHECK(operation.plan().logged == last());
-  CHECK(operation.execute(now_ms).last == committed);
+  CHECK(operation.execute().last == committed);
 }
 
-TEST_CASE_FIXTURE(kept_node, "a backup by hand replaces a corrupted backup of the same transaction") {
+TEST_CASE_FIXTURE(operated_node, "a backup by hand replaces a corrupted backup of the same transaction") {
   cut_off(kept.take(data.path, last(), now_ms).name + ".backup");
-  const auto again = manual_backup(kept, {data.path}, now_ms).execute(now_ms);
+  const auto again = manual_backup(env, {data.path}).execute();
   CHECK(verify(kept, kept.list(), again).last == last());
 }
 
-TEST_CASE_FIXTURE(kept_node, "a backup by hand of a lagging node in a later epoch does not become the newest") {
+TEST_CASE_FIXTURE(operated_node, "a backup by hand of a lagging node in a later epoch does not become the newest") {
   kept.take(data.path, last(), now_ms);
   persistence::establish_origin(data.path, false, 0);
   persistence::establish(*node.log, 2);
-  CHECK_THROWS_WITH(manual_backup(kept, {data.path}, now_ms), doctest::Contains("would supersede"));
+  CHECK_THROWS_WITH(manual_backup(env, {data.path}), doctest::Contains("would supersede"));
 }
 
-TEST_CASE_FIXTURE(kept_node, "a later restore has a higher epoch and another id, unless it has the same mark") {
+TEST_CASE_FIXTURE(operated_node, "a later restore has a higher epoch and another id, unless it has the same mark") {
   fill_store();
-  const auto all = kept.list();
   const persistence::scratch first;
   const persistence::scratch beside;
   const persistence::scratch second;
   const auto restore_into = [&](const std::filesystem::path& directory, const std::string& mark) {
-    now_ms = next_epoch_ms(now_ms);
-    return ensemble_restore(kept, all, {.base = all.bases.back(), .mark = mark}, now_ms, 1).execute(directory).mark;
+    return ensemble_restore(env, {.into = {directory}, .mark = mark}).execute().mark;
   };
   restore_into(beside.path, restore_into(first.path, ""));
   restore_into(second.path, "");
@@ -71,9 +92,9 @@ TEST_CASE("the first epoch is above every source whatever the clock says, and le
   CHECK_THROWS_WITH(first_epoch({{0x7ff00000 - 1000, 1000}}, 2000), doctest::Contains("too high"));
 }
 
-TEST_CASE_FIXTURE(kept_node, "a recovery does without a repository that it cannot use only if the operator says so") {
-  const persistence::scratch survivor;
-  std::filesystem::copy(data.path, survivor.path, std::filesystem::copy_options::recursive);
+TEST_CASE_FIXTURE(operated_node,
+                  "a recovery does without a repository that it cannot use only if the operator says so") {
+  copy_to_survivor();
   const auto survived = last();
   fill_store();
   const auto all = kept.list();
@@ -81,19 +102,153 @@ TEST_CASE_FIXTURE(kept_node, "a recovery does without a repository that it canno
   SUBCASE("a corrupted manifest") { cut_off(all.bases.back().name + ".json"); }
   SUBCASE("a lost log file") { kept.remove(all.log.front()); }
   kept.forget_manifests();
-  recovery operation;
-  operation.survey_data(persistence::survivors({survivor.path}));
-  operation.survey_repository(kept, 0);
-  const destinations in_place{{survivor.path}, true};
-  CHECK_THROWS_WITH(operation.plan(recovery_choice::undecided, in_place, now_ms),
-                    doctest::Contains("accept the loss with --use=data"));
-  const auto plan = operation.plan(recovery_choice::data, in_place, now_ms);
-  const auto repeated = operation.plan(recovery_choice::data, in_place, next_epoch_ms(now_ms));
+  CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), Contains("accept the loss with --use=data"));
+  const auto operation = surveyed(recovery_choice::data);
+  const auto plan = operation.plan();
+  CHECK(plan.loss == recovery_loss::unknown);
+  operation.execute(plan);
+  const auto repeated = operation.plan();
   CHECK(repeated.founded.mark == plan.founded.mark);
   CHECK(repeated.accepted_epoch > plan.accepted_epoch);
-  recovery::execute(plan, survivor.path);
   CHECK(persistence::read_history_file(survivor.path) ==
         all.bases.back().history.child(plan.founded.history.id, survived));
+}
+
+TEST_CASE_FIXTURE(operated_node, "a backup by hand waits for the commit point, and its plan writes nothing") {
+  persistence::establish_origin(data.path, false, 0);
+  env.while_sleeping = [&] { persistence::commit_point_writer(data.path).write(last()); };
+  CHECK(manual_backup(env, {data.path}).plan().committed == last());
+  CHECK(kept.file_names().empty());
+}
+
+TEST_CASE_FIXTURE(operated_node, "a lost end of the archive is noticed") {
+  fill_store();
+  SUBCASE("by the last restore test") { run_restore_test(env, {}, ""); }
+  SUBCASE("by the node's record") {
+    write_repository_id(kept, 7);
+    env.record_repository(data.path, 7, env.repository_location());
+    env.records[data.path].archived = last();
+  }
+  kept.remove(kept.list().log.back());
+  CHECK_THROWS_AS(run_restore_test(env, data.path, ""), archive_gap);
+  CHECK_THROWS_AS(ensemble_restore(env, {.into = {fresh.path}, .configured_data = data.path}).execute(), archive_gap);
+  const auto point = point_for({.when = {.allow_gap = true}, .configured_data = data.path});
+  CHECK(point.stopped_by.has_value());
+  CHECK(point.left_out_until == last());
+}
+
+TEST_CASE_FIXTURE(operated_node, "an older backup does not stand in for a lost newest one") {
+  const auto older = kept.take(data.path, last(), now_ms);
+  create();
+  const auto newest = kept.take(data.path, last(), now_ms).name;
+  SUBCASE("its file is lost") { std::filesystem::remove(backups.path / (newest + ".backup")); }
+  SUBCASE("its manifest is corrupted") { cut_off(newest + ".json"); }
+  kept.forget_manifests();
+  CHECK_THROWS_AS(run_restore_test(env, {}, ""), archive_gap);
+  CHECK_THROWS_AS(point_for({}), archive_gap);
+  CHECK(env.warnings.find(newest) != std::string::npos);
+  CHECK(point_for({.when = {.allow_gap = true}}).zxid == older.last);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a backup without any log can be named, but a moment after it cannot") {
+  const auto first = kept.take(data.path, last(), now_ms);
+  lose_log();
+  kept.take(data.path, last(), now_ms);
+  run_restore_test(env, {}, first.name);
+  CHECK(env.warnings.empty());
+  CHECK(point_for({.base_name = first.name}).zxid == first.last);
+  CHECK_THROWS_AS(point_for({.when = {.zxid = first.last + 1}}), archive_gap);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a mark gives another machine the same tree whatever its clock says") {
+  fill_store();
+  const auto first = ensemble_restore(env, {.when = {.time_ms = now_ms - 1}, .into = {fresh.path}}).execute();
+  CHECK(first.point.zxid == last() - 1);
+  CHECK(point_for({.when = {.time_ms = now_ms}, .mark = first.mark}).zxid == first.point.zxid);
+  CHECK_THROWS_AS(point_for({.when = {.zxid = last() - 2}, .mark = first.mark}), invalid_request);
+}
+
+TEST_CASE_FIXTURE(operated_node, "the plan of a restore tells present, absent and unreadable data apart") {
+  fill_store();
+  create();
+  copy_to_survivor();
+  const ensemble_restore operation(env, {.into = {survivor.path, fresh.path}, .replace = true});
+  const auto plan = operation.plan();
+  REQUIRE(plan.replaced.size() == 1);
+  CHECK(plan.replaced[0].last == last());
+  CHECK(plan.point.zxid == last() - 1);
+  CHECK(std::filesystem::is_empty(fresh.path));
+  std::filesystem::remove_all(survivor.path / "log");
+  CHECK_FALSE(operation.plan().replaced.at(0).last.has_value());
+}
+
+TEST_CASE_FIXTURE(operated_node, "no operation takes an empty mount point for the repository that the node remembers") {
+  copy_to_survivor();
+  env.record_repository(survivor.path, 7, env.repository_location());
+  env.records[survivor.path].base_name = "earlier";
+  const Contains advice("Mount the repository");
+  CHECK_THROWS_WITH(manual_backup(env, {survivor.path}), advice);
+  CHECK_THROWS_WITH(point_for({.configured_data = survivor.path}), advice);
+  CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), advice);
+  ++env.records[survivor.path].location;
+  CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), Contains("remembers the backup"));
+  CHECK(surveyed(recovery_choice::data).plan().repository.id == 7);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a recovery knows what each source loses, also after an earlier recovery") {
+  copy_to_survivor();
+  fill_store();
+  write_repository_id(kept, 7);
+  CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), Contains("the repository is ahead"));
+  CHECK(surveyed(recovery_choice::data).plan().loss == recovery_loss::later_transactions);
+  CHECK(surveyed(recovery_choice::repository).plan().loss == recovery_loss::nothing);
+  CHECK(surveyed(recovery_choice::data).plan().repository.id == 7);
+  env.named = nullptr;
+  const auto first = surveyed(recovery_choice::undecided);
+  CHECK(first.plan().loss == recovery_loss::unknown);
+  first.execute(first.plan());
+  env.named = &kept;
+  CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), Contains("another timeline"));
+  CHECK(surveyed(recovery_choice::data).plan().loss == recovery_loss::other_timeline);
+  CHECK(surveyed(recovery_choice::data).plan().repository.id == 0);
+}
+
+/// No data directory exists in the real file system.
+struct simulated_directories : test_environment {
+  using test_environment::test_environment;
+  sim::disk disk{std::mt19937_64(1)};
+  std::map<std::filesystem::path, persistence::memory_state> created;
+
+  persistence::medium& medium_of(const std::filesystem::path&) override { return disk.medium(); }
+  node_files open_node(const std::filesystem::path& data) override { return {data, disk.medium()}; }
+  void sync_journal(const std::filesystem::path&) override {}
+  void require_usable(const std::filesystem::path&, bool) override {}
+  std::unique_ptr<persistence::survivors> open_survivors(const std::vector<std::filesystem::path>& data,
+                                                         const progress& told) override {
+    return std::make_unique<persistence::survivors>(data, std::bind_front(&environment::medium_of, this), told);
+  }
+  std::filesystem::path create(const new_directory& to, const checkpoint_writer& fill) override {
+    fill(created[to.path]);
+    return {};
+  }
+};
+
+TEST_CASE_FIXTURE(kept_node, "backup, restore and recovery run on a simulated disk") {
+  simulated_directories env(kept, now_ms);
+  {
+    auto simulated = sim::open_storage(
+        env.disk, {.directory = "simulated", .journal_bytes = 1 << 20, .ballast = false, .standalone = true});
+    persistence::establish(*simulated.log, 1);
+    persistence::write(*simulated.log, {zab::append_records{{*node_log(data.path).record_at(make_zxid(1, 1))}}});
+  }
+  manual_backup(env, {"simulated"}).execute();
+  ensemble_restore(env, {.into = {"restored"}}).execute();
+  recovery operation(env, {.data = {"simulated"}, .into = {"recovered"}});
+  operation.survey();
+  CHECK(operation.plan().loss == recovery_loss::nothing);
+  operation.execute(operation.plan());
+  for (const char* directory : {"restored", "recovered"})
+    CHECK(env.created.at(directory).load()->find("/1") != nullptr);
 }
 
 TEST_CASE("only abandoned temporary directories are removed from a shared directory") {

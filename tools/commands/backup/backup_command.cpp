@@ -1,22 +1,25 @@
 /// `troupe backup now|list|verify|prune`.
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <iostream>
 #include <memory>
-#include <thread>
 
 #include "actors/backup/backup_service.hpp"
 #include "base/clock.hpp"
 #include "persistence/backup/manual_backup.hpp"
+#include "persistence/backup/manual_restore_test.hpp"
 #include "persistence/backup/plan.hpp"
+#include "persistence/backup/private_directory.hpp"
 #include "persistence/backup/repository_id.hpp"
-#include "persistence/backup/restoring.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
-#include "tools/commands/backup/backup_place.hpp"
+#include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/progress_bar.hpp"
-#include "tools/commands/node/ensemble_directory.hpp"
 
 namespace troupe::tools {
 
@@ -24,17 +27,18 @@ using persistence::zxid_text;
 
 namespace {
 
-constexpr std::int64_t commit_point_timeout_ms = 3000;
 constexpr std::int64_t ms_per_day = std::int64_t{24} * 60 * 60 * 1000;
 
 struct backup_options {
   backup_place place;
+  ensemble_options ensemble;
   std::filesystem::path data;
   std::string name;
   std::size_t keep = 0;
   std::int64_t keep_days = 0;
   bool take_over = false;
   bool new_key = false;
+  bool dry_run = false;
 };
 
 std::string described(const backup::manifest& m, zxid_t end) {
@@ -42,34 +46,77 @@ std::string described(const backup::manifest& m, zxid_t end) {
          zxid_text(end) + ", " + std::to_string(m.bytes) + " bytes" + (m.key.empty() ? "" : ", key " + m.key);
 }
 
+/// A configuration may contain shell commands, so a file that a server has named counts only if this user or root controls it.
+node_source reported_configuration(const status::deployment& node) {
+  std::error_code failed;
+  const auto file = std::filesystem::canonical(node.config_file, failed);
+  bool is_trusted = !failed;
+  for (auto part = file; is_trusted && part.has_relative_path(); part = part.parent_path()) {
+    struct stat found {};
+    is_trusted = ::lstat(part.c_str(), &found) == 0 && (found.st_uid == 0 || found.st_uid == ::geteuid()) &&
+                 ((found.st_mode & S_IWOTH) == 0 || (S_ISDIR(found.st_mode) && (found.st_mode & S_ISVTX) != 0));
+  }
+  if (!is_trusted)
+    throw usage_error(
+        "the node's configuration file is unreadable, or another user can change it; give --config-file=FILE or "
+        "--repository=WHERE");
+  node_source source;
+  (node.is_zoo_cfg ? source.zoo_cfg : source.config_file) = file;
+  return source;
+}
+
+/// With only --server, the repository is that of the node which answers there.
+void find_repository(backup_options& o) {
+  complete(o.place, o.ensemble);
+  if (o.place.is_named() || !o.ensemble.is_named()) return;
+  const auto node = find_local_node(o.ensemble);
+  o.place.source = reported_configuration(node);
+  complete(o.place);
+  o.place.node->data_dir = node.data_dir;
+  command_environment env(o.place);
+  const auto recorded = backup::recorded_backups(env, node.data_dir);
+  if (recorded.repository_id != 0 && recorded.location != env.repository_location())
+    throw usage_error("the node uses another repository than " + o.place.source.file().string() +
+                      " names; give --repository=WHERE");
+}
+
 int take_now(backup_options& o) {
-  const auto data = o.data.empty() && o.place.node ? o.place.node->data_dir : o.data;
+  auto data = o.data.empty() ? o.place.configured_data() : o.data;
+  if (data.empty() && o.ensemble.is_named()) data = find_local_node(o.ensemble).data_dir;
   if (data.empty())
     throw usage_error("backup now: --data=DATA-DIR is missing; name the data directory of a running or stopped node");
   persistence::require_data(data);
-  std::error_code ec;
-  if (!o.place.config.to.empty() && !o.place.config.in_s3()) std::filesystem::create_directories(o.place.config.to, ec);
-  if (ec) persistence::fail_file(o.place.config.to, "create", ec.value());
-  auto to = open_store(o.place);
-  require_known_repository(o.place, data, to);
-  std::optional<std::int64_t> deadline_ms;
-  const auto wait = [&] {
-    if (!deadline_ms) deadline_ms = steady_clock_ms() + commit_point_timeout_ms;
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    return steady_clock_ms() < *deadline_ms;
-  };
-  const backup::write_request request{
-      .node = data, .recorded = recorded_backups(data), .take_over = o.take_over, .new_key = o.new_key};
-  backup::manual_backup operation(to, request, system_clock_ms(), wait);
+  auto opened = o.place;
+  std::optional<backup::private_directory> empty_stand_in;
+  std::error_code failed;
+  if (!opened.config.to.empty() && !opened.config.in_s3() && !std::filesystem::exists(opened.config.to, failed) &&
+      !failed) {
+    if (o.dry_run)
+      opened.config.to = empty_stand_in.emplace(backup::scratch_directory({})).path();
+    else
+      std::filesystem::create_directories(opened.config.to, failed);
+  }
+  if (failed) persistence::fail_file(o.place.config.to, "create", failed.value());
+  auto to = open_store(opened, o.dry_run);
+  command_environment env(o.place, to);
+  backup::manual_backup operation(env, {data, o.take_over, o.new_key});
   const auto& plan = operation.plan();
-  const auto m = with_progress("backup", [&](const auto& told) { return operation.execute(system_clock_ms(), told); });
-  if (m.last < plan.logged)
-    complain("the transactions after " + zxid_text(m.last) + " up to " + zxid_text(plan.logged) +
+  auto last = plan.committed;
+  if (o.dry_run) {
+    std::cout << data.string() << " would be backed up as of " << zxid_text(last)
+              << (plan.admitted.new_timeline ? ", as a new timeline of the repository" : "")
+              << "; nothing was changed\n";
+  } else {
+    const auto made = with_progress("backup", [&](const auto& told) { return operation.execute(told); });
+    last = made.last;
+    std::cout << described(made, last) << "\n";
+  }
+  if (last < plan.logged)
+    complain("the transactions after " + zxid_text(last) + " up to " + zxid_text(plan.logged) +
              " are left out, because this node does not know that they are committed; back up a node that serves");
-  if (!plan.admitted.proven && !o.take_over)
+  if (plan.owner_unknown)
     complain("the earlier backups in this repository have no history id; check that they are of this ensemble");
-  std::cout << described(m, m.last) << "\n";
-  return 0;
+  return std::cout.flush() ? 0 : 1;
 }
 
 void print_coverage(const backup::store& from, const backup::contents& all, const backup::coverage& covered) {
@@ -87,9 +134,10 @@ void print_coverage(const backup::store& from, const backup::contents& all, cons
 }
 
 int list(const backup_options& o) {
-  auto from = open_store(o.place, true);
-  const auto known_archived = known_archived_zxid(o.place, from);
-  const auto all = list_known_repository(o.place, from, true);
+  command_environment env(o.place);
+  auto& from = env.repository();
+  const auto known_archived = backup::known_archived_zxid(env, o.place.configured_data());
+  const auto all = backup::list_known_repository(env, o.place.configured_data(), true);
   for (const auto& m : all.bases) std::cout << described(m, all.end_of(m)) << "\n";
   const auto proof = from.last_proof();
   if (proof)
@@ -100,49 +148,14 @@ int list(const backup_options& o) {
   return std::cout.flush() && all.unreadable.empty() ? 0 : 1;
 }
 
-/// Otherwise the ensemble would report healthy backups until its next scheduled restore test.
-void request_restore_test(backup::store& in) {
-  try {
-    auto proof = in.last_proof();
-    if (!proof) return;  // a test is due anyway
-    proof->failed_ms = system_clock_ms();
-    in.keep_proof(*proof);
-  } catch (const persistence::storage_error& e) {
-    complain(std::string("the failure is not recorded in the repository: ") + e.what());
-  }
-}
-
-backup::verdict run_restore_test(backup::store& from, const backup::contents& all, const backup::manifest& m) {
-  try {
-    return with_progress("verifying", [&](const auto& told) { return backup::verify(from, all, m, told); });
-  } catch (const std::exception&) {
-    if (m.name == all.bases.back().name && !was_told_to_stop()) request_restore_test(from);
-    throw;
-  }
-}
-
 int verify(const backup_options& o) {
-  auto from = open_store(o.place, true);
-  const auto known_archived = known_archived_zxid(o.place, from);
-  const auto all = list_known_repository(o.place, from, !o.name.empty());
-  const auto m = wanted(all, o.name, {});
-  for (const auto& gap : backup::coverage_of(all, known_archived).gaps) {
-    if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
-    if (gap.after == all.end_of(m) && gap.cuts_off_log())
-      throw backup::archive_gap(gap.text() + "; put the missing files back, or take a new base backup");
-    complain(gap.text());
-  }
-  const auto found = run_restore_test(from, all, m);
-  if (!found.problem.empty()) complain(found.problem);
-  std::cout << m.name << " is intact up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
+  command_environment env(o.place);
+  const auto [name, found] = with_progress("verifying", [&](const auto& told) {
+    return backup::run_restore_test(env, o.place.configured_data(), o.name, told, was_told_to_stop);
+  });
+  std::cout << name << " is intact up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
             << counted(found.sessions, "session")
             << (found.compared_with.empty() ? "" : "; " + found.compared_with + " leads to the same tree") << "\n";
-  try {
-    // The age of the proof stands for the newest.
-    if (m.name == all.bases.back().name) from.keep_proof({system_clock_ms(), m.name, found.last});
-  } catch (const persistence::storage_error& e) {
-    complain(std::string("the restore test is not recorded in the repository: ") + e.what());
-  }
   return 0;
 }
 
@@ -192,7 +205,7 @@ run_command add_backup(CLI::App& app) {
   command->require_subcommand(1);
   const auto add = [&](const char* name, const char* says) {
     auto* one = command->add_subcommand(name, says);
-    add_place_options(*one, options->place, "--to");
+    add_place_options(*one, options->place, options->ensemble, "--to");
     return one;
   };
   auto* now = add("now", "Takes a base backup of a running or stopped node.");
@@ -201,6 +214,7 @@ run_command add_backup(CLI::App& app) {
                 "claims a repository that has refused this ensemble, for example as a restore drill; stop\n"
                 "the previous ensemble first");
   now->add_flag("--new-key", options->new_key, "encrypts with the given key although the repository's key is lost");
+  now->add_flag("--dry-run", options->dry_run, "only prints what would be backed up, and what would be left out");
   auto* listing = add("list", "Prints the base backups, the time ranges that can be restored, and the gaps.");
   auto* verifying = add("verify", "Runs a restore test: loads a base backup and its archived log into memory.");
   verifying->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");
@@ -214,7 +228,7 @@ run_command add_backup(CLI::App& app) {
   auto* serving = add_service(*command, *service);
   return [=] {
     if (*serving) backup_service::run(*service);
-    complete(options->place);
+    find_repository(*options);
     if (*now) return take_now(*options);
     if (*initializing) return init_repository(*options);
     if (*listing) return list(*options);

@@ -5,15 +5,13 @@
 #include <algorithm>
 #include <utility>
 
-#include <thread>
-#include "actors/backup/archive_file.hpp"
 #include "actors/backup/backup_repository.hpp"
 #include "base/clock.hpp"
 #include "base/hex.hpp"
-#include "persistence/backup/new_timeline.hpp"
-#include "persistence/backup/repository_id.hpp"
+#include "persistence/backup/known_repository.hpp"
+#include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/common/ensemble_nodes.hpp"
 
 namespace troupe::tools {
 
@@ -36,26 +34,6 @@ std::filesystem::path scratch_of(const backup_place& place) {
   } catch (const persistence::storage_error&) {
     return place.node->data_dir;
   }
-}
-
-/// What the node has recorded of the repository at this place; empty if it uses another one, or none.
-backup::archive_state recorded_state(const backup_place& place, const std::filesystem::path& data) {
-  auto state = recorded_backups(data);
-  if (state.location != backup_service::location_of(place.config)) return {};
-  return state;
-}
-
-/// A manifest is written last, so its name proves that the backup was complete, even if its files are now lost or corrupted.
-zxid_t last_zxid_of_manifests(const backup_place& place) {
-  const auto files = backup_service::open_repository_files(place.config, scratch_of(place), was_told_to_stop, true);
-  zxid_t last = 0;
-  for (const auto& name : files->list()) {
-    const auto dash = name.find('-');
-    if (dash == std::string::npos || !name.ends_with(".json") || !backup::is_repository_file(name)) continue;
-    const auto digits = std::string_view(name).substr(dash + 1, name.find('.') - dash - 1);
-    last = std::max(last, static_cast<zxid_t>(parse_hex_digits(digits).value_or(0)));
-  }
-  return last;
 }
 
 void add_repository_options(CLI::App& command, backup_place& to, const std::string& alias) {
@@ -121,7 +99,7 @@ void complete(backup_place& place, ensemble_options& ensemble) {
   place.source = ensemble.node;
   if (!ensemble.servers.empty()) ensemble.node = {};
   if (!place.is_named() && !ensemble.directory.empty())
-    place.source.config_file = read_ensemble(ensemble.directory).front().config_file();
+    place.source.config_file = find_local_node(ensemble).config_file;
   complete(place);
 }
 
@@ -140,83 +118,12 @@ backup::contents list_with_warnings(backup::store& from) {
 }
 
 backup::contents list_known_repository(const backup_place& place, backup::store& from, bool older_will_do) {
-  auto all = from.list_readable();
-  if (!older_will_do || all.bases.empty()) all.require_newest();
-  for (const auto& problem : all.problems) complain(problem);
-  if (all.bases.empty() && place.node) require_known_repository(place, place.node->data_dir, from);
-  return all;
-}
-
-zxid_t known_archived_zxid(const backup_place& place, const backup::store& from) {
-  auto known = last_zxid_of_manifests(place);
-  try {
-    const auto recorded = place.node ? recorded_state(place, place.node->data_dir) : backup::archive_state{};
-    if (recorded.archived != 0 && backup::read_repository_id(from) == recorded.repository_id)
-      known = std::max(known, recorded.archived);
-    if (const auto proof = from.last_proof()) known = std::max(known, proof->last);
-  } catch (const persistence::storage_error& e) {
-    complain(e.what());  // no restore depends on these files
-  }
-  return known;
-}
-
-void require_known_repository(const backup_place& place, const std::filesystem::path& data, backup::store& in) {
-  const auto recorded = recorded_state(place, data);
-  if (recorded.repository_id != 0)
-    backup::require_presence(in.list(), backup::read_repository_id(in), recorded.repository_id, recorded.base_name);
-}
-
-inherited_repository::inherited_repository(const backup_place& place,
-                                           const std::vector<std::filesystem::path>& old_data) {
-  for (const auto& data : old_data) {
-    const auto recorded = recorded_backups(data);
-    id_ = recorded.repository_id;
-    location_ = recorded.location;
-    if (id_ != 0) return;
-  }
-  if (!place.is_named()) return;
-  try {
-    id_ = backup::read_repository_id(open_store(place, true)).value_or(0);
-    location_ = backup_service::location_of(place.config);
-  } catch (const persistence::storage_error& e) {
-    complain(e.what());  // no restore depends on that file
-  }
-}
-
-void inherited_repository::record_in(const std::filesystem::path& data) const {
-  if (id_ == 0) return;
-  try {
-    actors::start_archive_file(data, id_, location_);
-  } catch (const persistence::storage_error& e) {
-    complain(std::string(e.what()) + "; make sure that the backup repository is mounted before this node starts");
-  }
+  command_environment env(place, from);
+  return backup::list_known_repository(env, place.configured_data(), older_will_do);
 }
 
 backup::manifest wanted(const backup::contents& all, const std::string& name, const backup::moment& when) {
-  auto some = all;
-  if (!name.empty()) std::erase_if(some.bases, [&](const auto& m) { return m.name != name; });
-  if (const auto found = backup::choose(some, when)) return *found;
-  if (some.bases.empty())
-    throw usage_error("there is no backup" + (name.empty() ? "" : " '" + name + "'") +
-                      " in the repository; check the location with `troupe backup list`");
-  for (const auto& gap : backup::coverage_of(all, when.known_archived).gaps)
-    if (when.zxid && *when.zxid > gap.after && (gap.resumes == 0 || *when.zxid < gap.resumes))
-      throw backup::archive_gap(gap.text());
-  throw usage_error("no backup reaches that moment; `troupe backup list` prints the restorable time ranges");
-}
-
-backup::archive_state recorded_backups(const std::filesystem::path& data) {
-  try {
-    return actors::read_archive_file(data).record.state;
-  } catch (const std::exception& e) {
-    complain(std::string(e.what()) + "; going on without the node's record of its backups");
-  }
-  return {};
-}
-
-void wait_for_next_epoch(std::int64_t planned_ms) {
-  const auto now_ms = std::max(planned_ms, system_clock_ms());
-  std::this_thread::sleep_for(std::chrono::milliseconds(backup::next_epoch_ms(planned_ms) - now_ms));
+  return backup::choose_base(all, name, when);
 }
 
 std::string moment_text(zxid_t zxid, std::int64_t time_ms) {

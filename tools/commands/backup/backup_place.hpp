@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "actors/config/configuration.hpp"
-#include "cluster/backup/archive_state.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
@@ -21,6 +20,7 @@ struct backup_place {
   backup_config config;
 
   bool is_named() const { return !source.empty() || config.on(); }
+  std::filesystem::path configured_data() const { return node ? node->data_dir : std::filesystem::path(); }
 };
 
 /// Adds --repository with its older name `alias` (or none), --config-file, the four commands, and the options below.
@@ -46,35 +46,8 @@ backup::contents list_with_warnings(backup::store&);
 /// Also throws persistence::storage_error if the repository that the node of the configuration file knows is missing.
 backup::contents list_known_repository(const backup_place&, backup::store&, bool older_will_do = false);
 
-/// The last transaction that the repository once held, by the names of its manifests, its last restore test, and the record of the node
-/// of the configuration file; 0 if unknown.
-/// Call it before listing the repository, which may grow in between.
-zxid_t known_archived_zxid(const backup_place&, const backup::store&);
-
-/// Throws persistence::storage_error if the node with this data directory knows a repository at this place, and it is not there.
-void require_known_repository(const backup_place&, const std::filesystem::path& data, backup::store&);
-
-/// The repository that a restored or recovered node expects. Without it, the node would take a missing mount for a new repository.
-class inherited_repository {
- public:
-  /// The repository that one of the old data directories remembers, or else the named one. Reads the directories at once.
-  inherited_repository(const backup_place&, const std::vector<std::filesystem::path>& old_data);
-  /// A failure is only printed, because the restored data is complete without the record.
-  void record_in(const std::filesystem::path& data) const;
-
- private:
-  std::uint64_t id_ = 0;
-  std::uint32_t location_ = 0;
-};
-
-/// The newest that reaches to the moment, or the one that is named. Throws usage_error or backup::archive_gap.
+/// The newest that reaches to the moment, or the one that is named. Throws backup::invalid_request or backup::archive_gap.
 backup::manifest wanted(const backup::contents&, const std::string& name, const backup::moment&);
-
-/// What the node with this data directory has recorded of its backups. Prints a warning if the record cannot be read.
-backup::archive_state recorded_backups(const std::filesystem::path& data);
-
-/// Returns once another restore or recovery would get a higher epoch than one that was planned at this time.
-void wait_for_next_epoch(std::int64_t planned_ms);
 
 /// "0x100000005 (2026-01-31T23:59:59.123Z)"; without the time if it is 0.
 std::string moment_text(zxid_t, std::int64_t time_ms);

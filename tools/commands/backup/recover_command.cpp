@@ -1,14 +1,11 @@
 /// `troupe recover`: what is left when a quorum is lost for good.
 
-#include <algorithm>
 #include <iostream>
 #include <memory>
-#include <set>
 
-#include "base/clock.hpp"
 #include "cluster/members/membership.hpp"
 #include "persistence/backup/recovery.hpp"
-#include "tools/commands/backup/backup_place.hpp"
+#include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
@@ -25,6 +22,7 @@ struct recover_options {
   backup_place place;
   std::string use;
   bool in_place = false;
+  bool dry_run = false;
 };
 
 std::string moment_of_source(const backup::recovery_source& source) { return moment_text(source.zxid, source.time_ms); }
@@ -37,28 +35,22 @@ void print(const survivor& s) {
   for (const auto& one : s.trouble) std::cout << "  problem: " << one << "\n";
 }
 
-void print_loss(const persistence::survivors& all) {
-  const auto& best = all.newest();
+void print_loss(const backup::surviving_data& data) {
+  const auto& best = data.newest;
   std::cout << "The newest history is that of " << best.directory.string() << ", up to " << zxid_text(best.last)
             << ".\nAny later writes that only the other nodes acknowledged are lost.\n";
-  for (const auto& s : all.list())
-    if (s.has_log && s.last > best.last)
-      std::cout << s.directory.string() << " goes up to " << zxid_text(s.last)
-                << ", in an older epoch: those transactions were never acknowledged, or are lost.\n";
+  for (const auto& s : data.superseded)
+    std::cout << s.directory.string() << " goes up to " << zxid_text(s.last)
+              << ", in an older epoch: those transactions were never acknowledged, or are lost.\n";
 }
 
-void survey_data(const recover_options& o, backup::recovery& operation) {
-  const auto all =
-      while_reading("reading the data", [&](const auto& told) { return persistence::survivors(o.data, told); });
-  for (const auto& s : all.list()) print(s);
-  while_reading("rebuilding", [&](const auto& told) { operation.survey_data(all, told); });
-  const auto& data = operation.data();
+void print_surviving_data(const backup::surviving_data& data) {
+  for (const auto& one : data.directories) print(one);
   if (!data.rows) {
-    if (!o.place.is_named()) throw persistence::storage_error(data.problem);
     std::cout << "The data directories cannot be used: " << data.problem << "\n";
     return;
   }
-  print_loss(all);
+  print_loss(data);
   for (const auto& note : data.notes) std::cout << note << "\n";
   if (data.lost_from != 0)
     std::cout << "lost: " << zxid_text(data.lost_from)
@@ -66,30 +58,10 @@ void survey_data(const recover_options& o, backup::recovery& operation) {
   std::cout << "They hold: " << counted(data.znodes, "znode") << " as of " << moment_of_source(data) << "\n";
 }
 
-/// For an empty repository. On another machine its path differs from the recorded one, and it may not be mounted.
-void require_no_backups_expected(const backup_place& place, const std::filesystem::path& data, backup::store& in) {
-  require_known_repository(place, data, in);
-  const auto name = recorded_backups(data).base_name;
-  if (name.empty()) return;
-  throw persistence::storage_error("it has no base backup, although " + data.string() + " remembers the backup " +
-                                   name + "; check its location, and that it is mounted");
-}
-
-void survey_repository(const recover_options& o, backup::recovery& operation) {
+void print_archive(const recover_options& o, const backup::archived_data& archive) {
   if (!o.place.is_named()) {
     std::cout << "No backup repository was considered; --repository names one, which may have later transactions.\n";
     return;
-  }
-  const auto& archive = operation.archive();
-  try {
-    auto from = open_store(o.place, true);
-    const auto known_archived = known_archived_zxid(o.place, from);
-    while_reading("reading the backup",
-                  [&](const auto& told) { operation.survey_repository(from, known_archived, told); });
-    if (!archive.rows && archive.problem.empty())
-      for (const auto& directory : o.data) require_no_backups_expected(o.place, directory, from);
-  } catch (const persistence::storage_error& e) {
-    operation.note_unreadable_repository(e.what());
   }
   for (const auto& warning : archive.warnings) complain(warning);
   if (archive.open_gap) std::cout << archive.open_gap->text() << "\n";
@@ -103,56 +75,39 @@ void survey_repository(const recover_options& o, backup::recovery& operation) {
 }
 
 void print_choice(const char* name, const backup::recovery_source& choice, const char* other_name,
-                  const backup::recovery_source& other) {
+                  const backup::recovery_source& other, backup::recovery_loss loss) {
   if (!choice.rows) return;
   std::cout << "--use=" << name << " loses ";
-  if (!other.problem.empty())
+  if (loss == backup::recovery_loss::unknown)
     std::cout << "all transactions after " << moment_of_source(choice) << ", including any in " << other_name << ".\n";
-  else if (other.zxid > choice.zxid)
+  else if (loss == backup::recovery_loss::later_transactions)
     std::cout << "the transactions after " << moment_of_source(choice) << " up to " << moment_of_source(other)
               << " that are in " << other_name << ", and any later ones.\n";
   else
     std::cout << "only what the lost nodes acknowledged after " << moment_of_source(choice) << ".\n";
 }
 
-/// With --in-place: those of --data, except for copies inside another one, such as DIR/damaged.
-std::vector<std::filesystem::path> directories_to_fill(const recover_options& o) {
-  if (!o.in_place) return o.into;
-  std::set<std::string> named;
-  for (const auto& directory : o.data) named.insert(std::filesystem::canonical(directory).string());
-  std::vector<std::filesystem::path> out;
-  for (const auto& directory : named) {
-    const auto contains_it = [&](const std::string& other) { return directory.starts_with(other + "/"); };
-    if (std::none_of(named.begin(), named.end(), contains_it)) out.emplace_back(directory);
-  }
-  return out;
-}
-
-backup::recovery_plan plan_recovery(const recover_options& o, const backup::recovery& operation, std::int64_t now_ms) {
+backup::recovery_request recovery_request_of(const recover_options& o) {
   auto choice = backup::recovery_choice::undecided;
   if (!o.use.empty()) choice = o.use == "data" ? backup::recovery_choice::data : backup::recovery_choice::repository;
-  try {
-    return operation.plan(choice, {directories_to_fill(o), o.in_place}, now_ms);
-  } catch (const backup::invalid_request& e) {
-    throw usage_error(e.what());
-  }
+  return {o.data, o.into, o.in_place, choice, o.place.configured_data()};
 }
 
-void found_ensemble(const recover_options& o, const backup::recovery& operation) {
-  const auto now_ms = system_clock_ms();
-  const auto plan = plan_recovery(o, operation, now_ms);
-  // Naming the repository of another ensemble must not make it that of the recovered ensemble.
-  const inherited_repository repository(
-      o.use == "data" && operation.sources_differ_in_timeline() ? backup_place{} : o.place, o.data);
-  for (const auto& directory : plan.into.directories) {
-    const auto aside =
-        with_progress("writing", [&](const auto& told) { return backup::recovery::execute(plan, directory, told); });
-    repository.record_in(directory);
-    std::cout << directory.string() << ", ready for a node to start on: the tree as of "
+void print_recovery_plan(const backup::recovery_plan& plan, bool in_place) {
+  for (const auto& directory : plan.directories)
+    std::cout << directory.string() << " would get the tree as of " << moment_of_source(*plan.source)
+              << (in_place ? "; its files would be set aside" : "") << "\n";
+  std::cout << "All sessions would end. Nothing was changed.\n";
+}
+
+void execute_recovery(const backup::recovery& operation, const backup::recovery_plan& plan) {
+  progress_bar bar("writing");
+  operation.execute(plan, std::ref(bar), [&](const backup::written_directory& made) {
+    erase_progress_line();
+    std::cout << made.path.string() << ", ready for a node to start on: the tree as of "
               << moment_of_source(*plan.source)
-              << (aside.empty() ? "" : "; its previous files are in " + aside.string()) << "\n";
-  }
-  wait_for_next_epoch(now_ms);
+              << (made.set_aside.empty() ? "" : "; its previous files are in " + made.set_aside.string()) << std::endl;
+  });
 }
 
 int recover(recover_options& o) {
@@ -160,11 +115,18 @@ int recover(recover_options& o) {
   if (o.use == "repository" && !o.place.is_named()) throw usage_error("recover: --repository=WHERE is missing");
   if (o.data.empty() && o.place.node) o.data.push_back(o.place.node->data_dir);
   if (o.data.empty()) throw usage_error("recover: --data=DATA-DIR is missing; without any data, use `troupe restore`");
-  backup::recovery operation;
-  survey_data(o, operation);
-  survey_repository(o, operation);
+  command_environment env(o.place);
+  backup::recovery operation(env, recovery_request_of(o));
   const auto& data = operation.data();
   const auto& archive = operation.archive();
+  try {
+    while_reading("reading the data", [&](const auto& told) { operation.survey(told); });
+  } catch (const persistence::storage_error&) {
+    for (const auto& one : data.directories) print(one);
+    throw;
+  }
+  print_surviving_data(data);
+  print_archive(o, archive);
   if (operation.sources_differ_in_timeline()) {
     std::cout
         << "The data directories and the repository are of different timelines or ensembles, so each may have writes "
@@ -172,14 +134,19 @@ int recover(recover_options& o) {
            "the other lacks. Compare them with `troupe diff`. The files from before a restore or recovery may be in "
            "DATA-DIR/before-TIME.\n";
   } else if (o.place.is_named()) {
-    print_choice("data", data, "the repository", archive);
-    print_choice("repository", archive, "the data directories", data);
+    print_choice("data", data, "the repository", archive, operation.loss_of(data));
+    print_choice("repository", archive, "the data directories", data, operation.loss_of(archive));
   }
   if (o.into.empty() && !o.in_place) {
     std::cout << "Nothing was changed. --in-place or --into=DATA-DIR writes the data for a new ensemble.\n";
-    return std::cout.flush() && (data.rows || archive.rows) && (archive.problem.empty() || o.use == "data") ? 0 : 1;
+    return std::cout.flush() && operation.is_possible() ? 0 : 1;
   }
-  found_ensemble(o, operation);
+  const auto plan = operation.plan();
+  if (o.dry_run) {
+    print_recovery_plan(plan, o.in_place);
+    return std::cout.flush() ? 0 : 1;
+  }
+  execute_recovery(operation, plan);
   std::cout << "All sessions have ended, and their ephemeral znodes are deleted.\nGive every node the same `members`: "
                "they become the members of the new ensemble.\nStart the other nodes with empty data directories. The "
                "new ensemble gets a new id and refuses nodes that have the old data.\n";
@@ -209,6 +176,8 @@ run_command add_recover(CLI::App& app) {
       ->add_option("--use", options->use, "`data` or `repository`; required if the repository is ahead or unreadable")
       ->type_name("SOURCE")
       ->check(CLI::IsMember({"data", "repository"}));
+  command->add_flag("--dry-run", options->dry_run,
+                    "checks the choice and the directories, and only prints what would be written");
   return [options] { return recover(*options); };
 }
 

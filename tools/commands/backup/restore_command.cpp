@@ -2,12 +2,11 @@
 
 #include <iostream>
 #include <memory>
-#include <random>
 
 #include "base/clock.hpp"
 #include "persistence/backup/ensemble_restore.hpp"
 #include "persistence/store/log_store.hpp"
-#include "tools/commands/backup/backup_place.hpp"
+#include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
@@ -25,7 +24,7 @@ struct restore_options {
   backup_place place;
   std::vector<fs::path> into;
   std::string name, to_zxid, to_time, path, mark;
-  server_options server;
+  ensemble_options ensemble;
   bool replace = false, dry_run = false, remove = false, allow_gap = false;
 };
 
@@ -37,125 +36,78 @@ backup::moment moment_of(const restore_options& o) {
   return out;
 }
 
-/// One run of the command: the repository, the moment, and the base backup that leads there.
-class restore_job {
- public:
-  explicit restore_job(const restore_options& options)
-      : options_(options), when_(moment_of(options)), store_(open_store(options.place, true)) {
-    when_.known_archived = known_archived_zxid(options.place, store_);
-    all_ = list_known_repository(options.place, store_, options.allow_gap || !options.name.empty());
-    if (const auto marked = backup::zxid_in_mark(options.mark)) follow_mark(*marked);
-    base_ = wanted(all_, options.name, when_);
-  }
+void print_shortfall(const backup::restore_point& point) {
+  if (point.stopped_by) complain("restored only up to " + zxid_text(point.zxid) + ": " + point.stopped_by->text());
+  if (point.archive_ends_early)
+    std::cout << "The repository has no later transaction than " << zxid_text(point.zxid) << ".\n";
+}
 
-  void restore_nodes() {
-    const auto now_ms = system_clock_ms();
-    const backup::restore_request request{base_, when_, {options_.into, options_.replace}, options_.mark};
-    const backup::ensemble_restore operation(store_, all_, request, now_ms, std::random_device{}());
-    for (const auto& warning : operation.plan().warnings) complain(warning);
-    if (options_.dry_run) {
-      const auto restored = read_tree();
-      std::cout << counted(restored->tree().node_count(), "znode") << " as of " << zxid_text(reached_)
-                << " would be restored; nothing was changed\n";
-      print_reached();
-      return;
-    }
-    std::string mark;
-    const inherited_repository repository(options_.place, options_.into);
-    for (const auto& directory : options_.into) {
-      mark = restore_node(operation, directory);
-      repository.record_in(directory);
-    }
-    wait_for_next_epoch(now_ms);
-    print_reached();
-    report_shortfall();
-    std::cout << "On another machine: the same with --mark=" << mark << ", or an empty data-dir\n";
-  }
+/// The time has a line of its own, because scripts parse the line before it.
+void print_last_transaction(const backup::restore_point& point) {
+  std::cout << "The last transaction is " << moment_text(point.zxid, point.time_ms) << ".\n";
+}
 
-  void restore_subtree() {
-    auto restored = read_tree();
-    const subtree_restore earlier(restored->tree(), options_.path);
-    const auto moment = moment_text(*restored, base_);
-    restored.reset();
-    if (earlier.empty()) throw usage_error(options_.path + ": there is no such znode in the backup as of " + moment);
-    std::cout << options_.path << " as of " << moment << ":\n";
-    earlier.write(options_.server, options_.remove, options_.dry_run);
-  }
+backup::restore_plan plan_restore(const backup::ensemble_restore& operation) {
+  auto plan = with_progress("reading the backup", [&](const auto& told) { return operation.plan(told); });
+  print_shortfall(plan.point);
+  return plan;
+}
 
- private:
-  void follow_mark(zxid_t marked) {
-    if (when_.zxid && *when_.zxid < marked)
-      throw usage_error("the mark " + options_.mark + " belongs to a restore up to " + zxid_text(marked) +
-                        "; leave --to-zxid out");
-    // Without a moment the newest backup is meant, which may be one of the restored ensemble itself.
-    if (!when_.zxid && !when_.time_ms)
-      backup::require_older_than_mark(all_, wanted(all_, options_.name, {}), options_.mark);
-    when_ = {.zxid = marked};
-  }
+void print_restore_plan(const backup::restore_plan& plan) {
+  const auto& point = plan.point;
+  std::cout << counted(point.znodes, "znode") << " as of " << zxid_text(point.zxid)
+            << " would be restored; nothing was changed\n";
+  print_last_transaction(point);
+  if (point.left_out_until != 0)
+    std::cout << "The later transactions up to " << zxid_text(point.left_out_until) << " would be left out.\n";
+  for (const auto& old : plan.replaced)
+    std::cout << old.directory.string() << ": its files would be set aside; their transaction log "
+              << (old.last ? "ends at " + zxid_text(*old.last) : "cannot be read: " + old.problem) << "\n";
+}
 
-  std::unique_ptr<backup::replay> read_tree() {
-    auto restored = with_progress("reading the backup", [&](const auto& told) {
-      return backup::restore(store_, all_, base_, when_, nullptr, told);
-    });
-    note_reached(*restored);
-    report_shortfall();
-    return restored;
-  }
+void print_restored_directory(const backup::written_directory& made, const backup::restore_point& point) {
+  erase_progress_line();
+  std::cout << made.path.string() << ": " << counted(point.znodes, "znode") << " as of " << zxid_text(point.zxid)
+            << ", ready for a node to start on"
+            << (made.set_aside.empty() ? "" : "; its previous files are in " + made.set_aside.string()) << std::endl;
+}
 
-  /// Returns the mark.
-  std::string restore_node(const backup::ensemble_restore& operation, const fs::path& directory) {
-    const auto made = with_progress("restoring", [&](const auto& told) { return operation.execute(directory, told); });
-    reached_ = made.zxid;
-    reached_text_ = moment_text(made.zxid, made.time_ms);
-    std::cout << directory.string() << ": " << counted(made.znodes, "znode") << " as of " << zxid_text(made.zxid)
-              << ", ready for a node to start on"
-              << (made.set_aside.empty() ? "" : "; its previous files are in " + made.set_aside.string()) << "\n";
-    return made.mark;
-  }
+void restore_nodes(const backup::ensemble_restore& operation) {
+  const auto result =
+      with_progress("restoring", [&](const auto& told) { return operation.execute(told, print_restored_directory); });
+  print_last_transaction(result.point);
+  print_shortfall(result.point);
+  std::cout << "On another machine: the same with --mark=" << result.mark << ", or an empty data-dir\n";
+}
 
-  void note_reached(const backup::replay& restored) {
-    reached_ = restored.tree().zxid();
-    reached_text_ = moment_text(restored, base_);
-  }
-
-  /// The time has a line of its own, because scripts parse the line before it.
-  void print_reached() const { std::cout << "The last transaction is " << reached_text_ << ".\n"; }
-
-  /// Says so if the archive ended before the moment.
-  void report_shortfall() const {
-    if (reached_ != all_.end_of(base_) || when_.zxid == reached_) return;
-    const auto covered = backup::coverage_of(all_, when_.known_archived);
-    const auto* gap = covered.gap_after(reached_);
-    if (gap != nullptr && when_.allow_gap) complain("restored only up to " + zxid_text(reached_) + ": " + gap->text());
-    if (gap == nullptr && (when_.zxid || when_.time_ms) && reached_ == covered.ranges.back().last)
-      std::cout << "The repository has no later transaction than " << zxid_text(reached_) << ".\n";
-  }
-
-  const restore_options& options_;
-  backup::moment when_;
-  backup::store store_;
-  backup::contents all_;
-  backup::manifest base_;
-  zxid_t reached_ = 0;
-  std::string reached_text_;
-};
+void restore_subtree(const restore_options& o, backup::restore_plan plan) {
+  const subtree_restore earlier(plan.restored->tree(), o.path);
+  plan.restored.reset();
+  const auto moment = moment_text(plan.point.zxid, plan.point.time_ms);
+  if (earlier.empty()) throw usage_error(o.path + ": there is no such znode in the backup as of " + moment);
+  std::cout << o.path << " as of " << moment << ":\n";
+  earlier.write(o.ensemble.connection(), o.remove, o.dry_run);
+}
 
 int restore_command(restore_options& o) {
-  complete(o.place);
-  if (o.into.empty() == o.server.servers.empty())
+  complete(o.place, o.ensemble);
+  const bool is_subtree = !o.ensemble.servers.empty() || (o.ensemble.is_named() && !o.path.empty());
+  if (o.into.empty() != is_subtree)
     throw usage_error(
         "restore: give either --into=DATA-DIR to restore a node, or --server=HOST:PORT --path=/a to restore a subtree "
         "into a running ensemble");
-  if (!o.server.servers.empty() && o.path.empty())
+  if (is_subtree && o.path.empty())
     throw usage_error("restore: --path=/a is missing; name the subtree to restore, or / for the whole tree");
   try {
-    restore_job job(o);
-    if (o.into.empty())
-      job.restore_subtree();
+    command_environment env(o.place);
+    const backup::ensemble_restore operation(
+        env, {o.name, moment_of(o), o.into, o.replace, o.mark, o.place.configured_data()});
+    if (is_subtree)
+      restore_subtree(o, plan_restore(operation));
+    else if (o.dry_run)
+      print_restore_plan(plan_restore(operation));
     else
-      job.restore_nodes();
-  } catch (const backup::invalid_request& e) {
-    throw usage_error(e.what());
+      restore_nodes(operation);
   } catch (const backup::archive_gap& e) {
     throw backup::archive_gap(std::string(e.what()) +
                               "\nnothing was restored; --allow-gap restores the last state before the gap, and "
@@ -171,7 +123,7 @@ run_command add_restore(CLI::App& app) {
   auto* command = app.add_subcommand("restore",
                                      "Restores a backup into the data directories of a new ensemble, or a subtree\n"
                                      "into a running ensemble.");
-  add_place_options(*command, options->place, "--from");
+  add_place_options(*command, options->place, options->ensemble, "--from");
   auto* into = command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of a machine")
                    ->type_name("DATA-DIR")
                    ->allow_extra_args(false);
@@ -200,13 +152,12 @@ run_command add_restore(CLI::App& app) {
       ->excludes(zxid);
   command->add_flag("--allow-gap", options->allow_gap,
                     "if the log archive has a gap before that moment: restores the last state before the gap");
-  add_server_options(*command, options->server);
-  add_path_option(*command, options->path, "with --server: the root of the subtree to restore")->needs("--server");
+  add_path_option(*command, options->path, "the subtree to restore into the running ensemble")->excludes(into);
   command
       ->add_flag("--delete", options->remove,
-                 "with --server: deletes the znodes of the subtree that are not in the backup")
-      ->needs("--server");
-  command->add_flag("--dry-run", options->dry_run, "only prints what would be restored");
+                 "with --path: deletes the znodes of the subtree that are not in the backup")
+      ->excludes(into);
+  command->add_flag("--dry-run", options->dry_run, "only prints what would be restored, and what would be lost");
   return [options] { return restore_command(*options); };
 }
 

@@ -273,9 +273,9 @@ int undelete(undelete_options& o) {
   if (earlier.empty() && !o.remove)
     throw std::runtime_error(o.path + " did not exist then, or was ephemeral; --delete removes what was created since");
   const bool asks = !o.dry_run && !o.yes && ::isatty(STDIN_FILENO) == 1;
-  if (asks) earlier.write(o.server, o.remove, true);
+  if (asks) earlier.write(connection_options(o.server), o.remove, true);
   if (asks && !operator_agrees()) throw std::runtime_error("nothing was changed");
-  earlier.write(o.server, o.remove, o.dry_run);
+  earlier.write(connection_options(o.server), o.remove, o.dry_run);
   return std::cout.flush() ? 0 : 1;
 }
 

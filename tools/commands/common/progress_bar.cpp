@@ -31,6 +31,10 @@ struct sigaction stop_at(int number) {
 
 }  // namespace
 
+void erase_progress_line() {
+  if (::isatty(STDERR_FILENO) != 0) std::fputs(erase_line, stderr);
+}
+
 bool was_told_to_stop() { return told_to_stop; }
 
 std::string progress_text(std::uint64_t done, std::uint64_t of, std::chrono::milliseconds since_begin) {

@@ -90,6 +90,9 @@ auto while_showing(std::string what, const Work& work) {
   return work();
 }
 
+/// Call it before printing while a progress line may be on the terminal.
+void erase_progress_line();
+
 /// For those who wait between two steps.
 bool was_told_to_stop();
 

@@ -21,8 +21,8 @@ subtree_restore::subtree_restore(const tree::database& earlier, std::string top)
   }
 }
 
-void subtree_restore::write(const server_options& server, bool remove_later, bool dry_run) const {
-  client to(connection_options(server));
+void subtree_restore::write(const client_options& server, bool remove_later, bool dry_run) const {
+  client to(server);
   const auto told = [](const std::string& what) { std::cout << what << "\n"; };
   // A dry run checks the permissions for the writes before anything is deleted.
   const auto quiet = [](const std::string&) {};

@@ -16,7 +16,7 @@ class subtree_restore {
 
   bool empty() const { return znodes_.empty(); }
   /// Prints each change, and a summary. `remove_later`: deletes the znodes that the earlier state does not have.
-  void write(const server_options&, bool remove_later, bool dry_run) const;
+  void write(const client_options&, bool remove_later, bool dry_run) const;
 
  private:
   std::string top_;
