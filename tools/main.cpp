@@ -6,7 +6,6 @@
 #include <map>
 #include <optional>
 
-#include "persistence/backup/new_timeline.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/ensemble/cli_command.hpp"
 #include "tools/commands/manual/manual.hpp"
@@ -111,14 +110,8 @@ int main(int argc, char** argv) {
   try {
     if (const auto code = run_shell(argc, argv)) return *code;
     return parse_and_run(argc, argv);
-  } catch (const troupe::backup::invalid_request& e) {
-    tools::complain(e.what());
-    return 2;
-  } catch (const tools::usage_error& e) {
-    tools::complain(e.what());
-    return 2;
   } catch (const std::exception& e) {
     tools::complain(e.what());
-    return 1;
+    return tools::exit_code_of(e);
   }
 }

@@ -30,7 +30,7 @@ class EnsembleOptions(harness.CommandTest):
                     self.assertEqual(OPTIONS - options, set())
 
     def test_the_shell_does_not_take_an_empty_name_for_the_default_server(self):
-        self.assert_refused(harness.run("cli", "--dir=", "help"), "--dir is empty")
+        self.assert_refused(harness.run("cli", "--dir=", "help"), "--dir: the value is empty")
 
     def test_every_command_finds_the_ensemble_in_each_way(self):
         repository = self.dir / "repository"
@@ -54,7 +54,7 @@ class EnsembleOptions(harness.CommandTest):
 
             path = f"/a{number}"
             source = [f"--repository={repository}"] if way[0].startswith("--server") else []
-            expect("leader", "status")
+            expect("standalone", "status")
             expect("node 1", "why")
             expect("REQUESTS/S", "top")
             expect("", "limit list")

@@ -18,6 +18,9 @@ class usage_error : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// 2 for an invalid request, also of a library, and otherwise 1.
+int exit_code_of(const std::exception&);
+
 /// Prints "troupe: LINE" on stderr for each line of `what`.
 void complain(const std::string& what);
 std::string complaint(const std::string& what);  ///< the text that `complain` prints

@@ -52,6 +52,10 @@ void ensemble_options::add_to(CLI::App& command) {
       ->type_name("HOST:PORT,...");
   command.add_option("--dir", directory, "the ensemble in this directory of `troupe up`")->type_name("DIR");
   add_node_source_options(command, node, "the ensemble of the node with this configuration");
+  // An unset variable in a script must not lead to another ensemble.
+  for (const char* name : {"--server", "--dir", "--config-file", "--zoo-cfg"})
+    command.get_option(name)->check(
+        [](const std::string& value) { return std::string(value.empty() ? "the value is empty" : ""); });
   command.add_option("--auth", digests, "credentials for the digest scheme; repeatable")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")

@@ -42,12 +42,7 @@ class command_line_options {
     } catch (const CLI::ParseError& e) {
       throw command_error(e.what());
     }
-    if (!ensemble_.is_named()) {
-      // An unset variable in a script must not lead to the default server.
-      for (const char* name : {"--server", "--dir", "--config-file", "--zoo-cfg"})
-        if (ensemble_parser_.count(name) != 0) throw command_error(std::string(name) + " is empty");
-      ensemble_.servers = shell.session.servers;
-    }
+    if (!ensemble_.is_named()) ensemble_.servers = shell.session.servers;
     const auto connection = ensemble_.connection();
     shell.session.servers = connection.servers;
     shell.session.identities = connection.identities;
