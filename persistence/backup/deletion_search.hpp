@@ -3,10 +3,12 @@
 ///
 /// Clients delete a subtree in many transactions, children first. So a deletion begins with the first of an unbroken series of
 /// deletes below the znode by the session that then deletes the znode. A pause, or any other write of that session in the
-/// subtree, breaks the series.
+/// subtree, breaks the series. Deletes by other sessions just before the series belong to it too, back to the last pause or
+/// other write. The server removes an empty container at a time of its own, so the wait for that is not a pause.
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -15,15 +17,24 @@
 
 namespace troupe::backup {
 
+struct deleted_znode {
+  std::string path;
+  zxid_t zxid = 0;
+};
+
 struct deletion {
   zxid_t first = 0, last = 0;  ///< its transactions
   std::int64_t first_ms = 0, last_ms = 0;
   session_id session = 0;
+  /// The last deletes in the subtree, oldest first, including those before `first`.
+  std::deque<deleted_znode> deletes;
+  std::size_t unlisted_deletes = 0;  ///< older than those
 };
 
 class deletion_search {
  public:
   static constexpr std::int64_t longest_pause_ms = 10'000;
+  static constexpr std::size_t max_listed_deletes = 100'000;
 
   explicit deletion_search(std::string path) : path_(std::move(path)) {}
 
@@ -34,9 +45,19 @@ class deletion_search {
   bool is_conclusive() const;
 
  private:
+  struct series {
+    zxid_t first = 0;
+    std::int64_t first_ms = 0;
+    std::int64_t last_ms = 0;
+  };
+
+  void add_delete(deleted_znode, session_id, std::int64_t time_ms);
+
   std::string path_;
   std::optional<std::int64_t> first_record_ms_;
-  std::map<session_id, deletion> series_;  ///< in progress
+  std::map<session_id, series> series_;  ///< in progress
+  series shared_;                        ///< of all sessions together
+  deletion next_;
   std::optional<deletion> found_;
 };
 

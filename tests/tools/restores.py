@@ -194,6 +194,35 @@ class Undelete(OneNode):
         differences = self.run_troupe("diff", f"{self.data}@{last:#x}", self.data)[1]
         self.assertEqual(differences, '- /queue/mine ""\n+ /queue/n-0000000023 ""\n')
 
+    def test_a_container_that_the_server_removed_returns_with_its_children(self):
+        lines = '{"path":"/box","data":"","container":true}\n{"path":"/box/a/b","data":"kept"}\n'
+        self.output_of("import", *self.server, self.write(lines, "lines"))
+        for path in "/box", "/box/a":
+            self.client.delete("/box/a", recursive=True)
+            harness.wait_until(lambda: not self.client.exists("/box"), "the removal of the container")
+            self.assertIn("3 created", self.output_of(*self.undelete, path))
+            self.assertEqual(self.client.get("/box/a/b")[0], b"kept")
+
+    def test_the_deletes_of_two_sessions_are_undone_and_earlier_ones_are_listed(self):
+        self.client.create("/app/old", makepath=True)
+        self.client.delete("/app/old")
+        for name in "ab":
+            self.client.create(f"/app/{name}/child", makepath=True)
+        self.output_of("cli", *self.server, "deleteall", "/app/a")
+        self.client.delete("/app", recursive=True)
+        output = self.output_of(*self.undelete, "/app")
+        self.assertIn("5 created", output)
+        self.assertIn("! /app/old is not restored", output)
+
+    def test_the_jobs_of_a_recreated_queue_are_overwritten_only_on_request(self):
+        job = self.client.create("/jobs/job-", b"old", sequence=True, makepath=True)
+        self.client.delete("/jobs", recursive=True)
+        self.client.create("/jobs/job-", b"new", sequence=True, makepath=True)
+        self.assert_fails((*self.undelete, "/jobs"), job, "--overwrite")
+        self.assertEqual(self.client.get(job)[0], b"new")
+        self.output_of(*self.undelete, "/jobs", "--overwrite")
+        self.assertEqual(self.client.get(job)[0], b"old")
+
     def test_a_bad_write_is_reverted_by_its_zxid_or_its_time(self):
         def write_badly():
             good = self.client.exists("/a")

@@ -32,10 +32,10 @@ struct searched_log {
   zxid_t first_found() const { return search.found().value_or(deletion{}).first; }
 };
 
-TEST_CASE_FIXTURE(searched_log, "a deletion begins with the first child that the same session deleted") {
+TEST_CASE_FIXTURE(searched_log, "a deletion begins with the first child that any session deleted") {
   add(1, "/application");
-  add(2, "/app/of-another");
-  const auto first = add(1, "/app/a");
+  const auto first = add(2, "/app/of-another");
+  add(1, "/app/a");
   add(2, "/app/b", false);
   add(1, "/elsewhere", false);
   CHECK_FALSE(search.found());
@@ -60,6 +60,14 @@ TEST_CASE_FIXTURE(searched_log, "a pause or another write separates a deletion f
   add(1, "/app/b", false);
   const auto after_write = add(1, "/app");
   CHECK(first_found() == after_write);
+}
+
+TEST_CASE_FIXTURE(searched_log, "the wait for the server to remove a container is not a pause") {
+  const auto first = add(1, "/app/a");
+  add(2, "/app/b");
+  now_ms += 6 * deletion_search::longest_pause_ms;
+  add(0, "/app");
+  CHECK(first_found() == first);
 }
 
 }  // namespace

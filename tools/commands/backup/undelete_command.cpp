@@ -31,7 +31,7 @@ struct undelete_options {
   std::string path, at;
   std::filesystem::path data;
   unsigned wait_s = 30;
-  bool dry_run = false, remove = false, yes = false, allow_gap = false;
+  bool dry_run = false, remove = false, yes = false, allow_gap = false, overwrite = false;
 };
 
 /// The history of a running ensemble: the repository, and then the transaction log of a node on this machine.
@@ -219,6 +219,26 @@ backup::moment moment_before(const undelete_options& o) {
   return when;
 }
 
+void print_left_out(const backup::deletion& found, const subtree_restore& earlier) {
+  if (found.unlisted_deletes != 0)
+    std::cout << "! " << found.unlisted_deletes << " older deletes were not examined; `troupe log --path` lists them\n";
+  for (const auto& znode : found.deletes)
+    if (!earlier.contains(znode.path))
+      std::cout << "! " << znode.path << " is not restored: it was ephemeral or absent at that moment; deleted at "
+                << to_hex(znode.zxid) << "\n";
+}
+
+void require_no_name_conflict(const undelete_options& o, const subtree_restore& earlier) {
+  if (o.overwrite || o.remove) return;
+  const auto conflicts = earlier.name_conflicts(connection_options(o.server));
+  if (conflicts.empty()) return;
+  for (const auto& path : conflicts)
+    std::cout << "! " << path << " was created again, with other data or another ACL\n";
+  throw std::runtime_error(o.path + ": " + std::to_string(conflicts.size()) +
+                           " newer znodes would be overwritten, such as " + conflicts.front() +
+                           "; nothing was changed. Move them away, or replace them with --overwrite");
+}
+
 subtree_restore find_earlier_subtree(const undelete_options& o) {
   auto when = moment_before(o);
   live_history history(o);
@@ -245,6 +265,9 @@ subtree_restore find_earlier_subtree(const undelete_options& o) {
               << (found.first == found.last ? "" : ", beginning with " + moment_text(found.first, found.first_ms))
               << "\n";
     when.zxid = found.first - 1;
+    auto earlier = history.subtree_at(when);
+    print_left_out(found, earlier);
+    return earlier;
   }
   return history.subtree_at(when);
 }
@@ -272,9 +295,15 @@ int undelete(undelete_options& o) {
   const auto earlier = find_earlier_subtree(o);
   if (earlier.empty() && !o.remove)
     throw std::runtime_error(o.path + " did not exist then, or was ephemeral; --delete removes what was created since");
+  if (o.at.empty() && earlier.is_emptied_container())
+    throw std::runtime_error(
+        o.path + " was an empty container then, which the server would remove again; name an earlier moment with --at");
+  require_no_name_conflict(o, earlier);
   const bool asks = !o.dry_run && !o.yes && ::isatty(STDIN_FILENO) == 1;
   if (asks) earlier.write(connection_options(o.server), o.remove, true);
   if (asks && !operator_agrees()) throw std::runtime_error("nothing was changed");
+  // Clients went on writing while the operator read the plan.
+  if (asks) require_no_name_conflict(o, earlier);
   earlier.write(connection_options(o.server), o.remove, o.dry_run);
   return std::cout.flush() ? 0 : 1;
 }
@@ -300,6 +329,8 @@ run_command add_undelete(CLI::App& app) {
       ->type_name("SECONDS");
   command->add_flag("--allow-gap", options->allow_gap, "continues even if transactions are missing from the history");
   command->add_flag("--delete", options->remove, "also deletes the znodes in the subtree that were created since");
+  command->add_flag("--overwrite", options->overwrite,
+                    "replaces znodes that were created again since; --delete implies it");
   command->add_flag("--dry-run", options->dry_run, "only prints what would change");
   command->add_flag("--yes", options->yes, "does not ask for confirmation on a terminal");
   return [options] {

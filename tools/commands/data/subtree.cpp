@@ -70,6 +70,7 @@ void read_znode(zkclient::client& from, const std::string& path, subtree& to) {
       return;
     }
     line.sequence = next_sequence_of(stat);
+    to.czxids[path] = stat.czxid;
     to.versions[path] = {stat.version, stat.aversion};
     to.znodes.emplace(path, std::move(line));
   });

@@ -17,6 +17,7 @@ using znode_lines = std::map<std::string, znode_line, tree::walk_order>;
 
 struct subtree {
   znode_lines znodes;
+  std::map<std::string, zxid_t> czxids;
   std::map<std::string, std::pair<std::int32_t, std::int32_t>> versions;  ///< of the data and of the ACL
   std::size_t ephemerals = 0;                                             ///< left out: they belong to a session
 };
@@ -27,6 +28,7 @@ subtree read_subtree(zkclient::client&, const std::string& top);
 
 struct import_result {
   std::size_t created = 0, changed = 0, same = 0;
+  std::map<std::string, zxid_t> overwritten;  ///< the czxid of each changed znode
 };
 
 /// Makes each znode as it is in `wanted`, and touches no other. Missing parents are created, as in `ancestors` if they are there.

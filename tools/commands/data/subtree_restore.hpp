@@ -2,6 +2,7 @@
 /// Brings a subtree of a running ensemble back to an earlier state, for `troupe restore --path` and `troupe undelete`.
 
 #include <string>
+#include <vector>
 
 #include "cluster/tree/database.hpp"
 #include "tools/commands/common/common_options.hpp"
@@ -15,11 +16,17 @@ class subtree_restore {
   subtree_restore(const tree::database& earlier, std::string top);
 
   bool empty() const { return znodes_.empty(); }
+  bool contains(const std::string& path) const { return znodes_.contains(path); }
+  /// True if there is only a container that has had children. The server would remove it again.
+  bool is_emptied_container() const;
+  /// The znodes that `write` would overwrite although they were created after the earlier state, and only share a name with it.
+  std::vector<std::string> name_conflicts(const client_options&) const;
   /// Prints each change, and a summary. `remove_later`: deletes the znodes that the earlier state does not have.
   void write(const client_options&, bool remove_later, bool dry_run) const;
 
  private:
   std::string top_;
+  zxid_t zxid_;
   znode_lines znodes_, ancestors_;
 };
 

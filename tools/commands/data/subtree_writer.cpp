@@ -170,6 +170,7 @@ class subtree_writer {
       return;
     }
     ++result_.changed;
+    result_.overwritten[line.path] = there_.czxids.at(line.path);
     told_("~ " + line.path + (other_data ? " " + preview(now.data) + " -> " + preview(line.data) : "") +
           (other_acl ? " " + acl_text(now.acl) + " -> " + acl_text(line.acl) : ""));
     if (dry_ || !other_data) return;
