@@ -18,6 +18,7 @@
 #include "tools/commands/backup/backup_place.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/time_argument.hpp"
 #include "tools/commands/data/subtree_restore.hpp"
 
@@ -27,7 +28,7 @@ namespace {
 
 struct undelete_options {
   backup_place place;
-  server_options server;
+  ensemble_options ensemble;
   std::string path, at;
   std::filesystem::path data;
   unsigned wait_s = 30;
@@ -127,10 +128,11 @@ class live_history {
     const auto of_archive = backup::owner_of(store_, all_, own);
     if (of_node == log_owner::another_ensemble || of_archive == log_owner::another_ensemble)
       throw std::runtime_error((of_node == log_owner::another_ensemble ? options_.data.string() : "the repository") +
-                               " is of another ensemble or timeline than " + options_.server.servers +
+                               " is of another ensemble or timeline than " + options_.ensemble.connection().servers +
                                "; check --server. To copy between ensembles, use `troupe restore --path`");
     if (of_node == log_owner::unknown && of_archive == log_owner::unknown)
-      complain("cannot confirm that the repository belongs to the ensemble at " + options_.server.servers +
+      complain("cannot confirm that the repository belongs to the ensemble at " +
+               options_.ensemble.connection().servers +
                "; on the machine of a running node, --data=DATA-DIR checks that");
   }
 
@@ -230,7 +232,7 @@ void print_left_out(const backup::deletion& found, const subtree_restore& earlie
 
 void require_no_name_conflict(const undelete_options& o, const subtree_restore& earlier) {
   if (o.overwrite || o.remove) return;
-  const auto conflicts = earlier.name_conflicts(connection_options(o.server));
+  const auto conflicts = earlier.name_conflicts(o.ensemble.connection());
   if (conflicts.empty()) return;
   for (const auto& path : conflicts)
     std::cout << "! " << path << " was created again, with other data or another ACL\n";
@@ -245,7 +247,7 @@ subtree_restore find_earlier_subtree(const undelete_options& o) {
   if (history.empty()) throw usage_error("undelete: the repository has no base backup yet");
   backup::own_transaction own;
   {
-    client ensemble(connection_options(o.server));
+    client ensemble(o.ensemble.connection());
     const auto committed = committed_zxid(ensemble);
     history.require_not_ahead_of(committed);
     if (when.zxid && *when.zxid >= committed)
@@ -289,8 +291,10 @@ bool has_readable_log(const std::filesystem::path& data_dir) {
 
 int undelete(undelete_options& o) {
   if (!tree::valid_path(o.path)) throw usage_error("'" + o.path + "' is not a path; one looks like /app/config");
-  if (o.server.servers.empty()) throw usage_error("undelete: --server=HOST:PORT is missing: the running ensemble");
-  complete(o.place);
+  if (!o.ensemble.is_named())
+    throw usage_error(
+        "undelete: --server=HOST:PORT is missing: the running ensemble (or --config-file, --zoo-cfg, --dir)");
+  complete(o.place, o.ensemble);
   if (o.data.empty() && o.place.node && has_readable_log(o.place.node->data_dir)) o.data = o.place.node->data_dir;
   const auto earlier = find_earlier_subtree(o);
   if (earlier.empty() && !o.remove)
@@ -300,11 +304,11 @@ int undelete(undelete_options& o) {
         o.path + " was an empty container then, which the server would remove again; name an earlier moment with --at");
   require_no_name_conflict(o, earlier);
   const bool asks = !o.dry_run && !o.yes && ::isatty(STDIN_FILENO) == 1;
-  if (asks) earlier.write(connection_options(o.server), o.remove, true);
+  if (asks) earlier.write(o.ensemble.connection(), o.remove, true);
   if (asks && !operator_agrees()) throw std::runtime_error("nothing was changed");
   // Clients went on writing while the operator read the plan.
   if (asks) require_no_name_conflict(o, earlier);
-  earlier.write(connection_options(o.server), o.remove, o.dry_run);
+  earlier.write(o.ensemble.connection(), o.remove, o.dry_run);
   return std::cout.flush() ? 0 : 1;
 }
 
@@ -318,8 +322,7 @@ run_command add_undelete(CLI::App& app) {
   command->add_option("path", options->path, "the znode, such as /app")->required();
   command->add_option("--at", options->at, "restores the state just before this zxid or time, instead of the deletion")
       ->type_name("ZXID|TIME");
-  add_server_options(*command, options->server);
-  add_place_options(*command, options->place);
+  add_place_options(*command, options->place, options->ensemble);
   command
       ->add_option("--data", options->data,
                    "the data-dir of a running node, for transactions that are not archived yet (that of the\n"

@@ -13,6 +13,7 @@
 #include "schema/expiring.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/data/subtree.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
@@ -25,7 +26,7 @@ namespace {
 
 struct export_options {
   fs::path data, zookeeper;
-  server_options server;
+  ensemble_options ensemble;
   std::string path = "/";
 };
 
@@ -94,7 +95,7 @@ void print_znode(znode_line line, std::size_t exported_children) {
 int export_lines(const export_options& o) {
   std::size_t ephemerals = 0;
   if (o.data.empty()) {
-    client from(connection_options(o.server));
+    client from(o.ensemble.connection());
     const auto found = while_showing("reading " + o.path, [&] { return read_subtree(from, o.path); });
     std::map<std::string_view, std::size_t> children;
     for (const auto& one : found.znodes)
@@ -128,7 +129,7 @@ int export_lines(const export_options& o) {
 
 int export_command(const export_options& o) {
   if (!o.zookeeper.empty()) return export_zookeeper(o);
-  if (o.data.empty() == o.server.servers.empty())
+  if (o.data.empty() != o.ensemble.is_named())
     throw usage_error(
         "export: give either --server=HOST:PORT (a running ensemble) or --data=DATA-DIR (a stopped node)");
   return export_lines(o);
@@ -145,7 +146,7 @@ run_command add_export(CLI::App& app) {
   command->add_option("--data", options->data, "the data-dir of a stopped node")->type_name("DATA-DIR");
   command->add_option("--zookeeper", options->zookeeper, "the dataDir of a server that has no data yet")
       ->type_name("DIR");
-  add_server_options(*command, options->server);
+  options->ensemble.add_to(*command);
   add_path_option(*command, options->path, "exports only this subtree")->excludes("--zookeeper");
   return [options] { return export_command(*options); };
 }

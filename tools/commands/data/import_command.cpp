@@ -14,6 +14,7 @@
 #include "persistence/zookeeper/files.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/data/subtree.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
@@ -29,7 +30,7 @@ struct import_options {
   zookeeper_directories from;
   bool rehearsal = false;
   std::vector<std::filesystem::path> into;
-  server_options server;
+  ensemble_options ensemble;
   std::string path = "/", file;
   bool dry_run = false;
 };
@@ -175,7 +176,7 @@ int import_lines(const import_options& o) {
   const auto [wanted, ancestors] =
       read_lines(o.file.empty() ? std::cin : file, o.file.empty() ? "standard input" : o.file, o.path);
   if (wanted.empty()) throw usage_error("import: the input has no znode" + (o.path == "/" ? "" : " at " + o.path));
-  client to(connection_options(o.server));
+  client to(o.ensemble.connection());
   const auto done = write_znodes(
       to, wanted, o.dry_run, [](const std::string& what) { std::cout << what << "\n"; }, ancestors);
   std::cout << done.created << (o.dry_run ? " to create, " : " created, ") << done.changed
@@ -184,7 +185,7 @@ int import_lines(const import_options& o) {
 }
 
 int import_command(const import_options& o) {
-  if (o.from.data.empty() == o.server.servers.empty())
+  if (o.from.data.empty() != o.ensemble.is_named())
     throw usage_error(
         "import: give either --zookeeper=DIR --into=DATA-DIR (ZooKeeper's data for new nodes), or --server=HOST:PORT "
         "(JSON lines for a running ensemble)");
@@ -207,8 +208,8 @@ run_command add_import(CLI::App& app) {
   command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of an ensemble")
       ->type_name("DATA-DIR")
       ->allow_extra_args(false);
-  add_server_options(*command, options->server);
-  add_path_option(*command, options->path, "with --server: imports only this subtree")->needs("--server");
+  options->ensemble.add_to(*command);
+  add_path_option(*command, options->path, "with --server: imports only this subtree")->excludes("--zookeeper");
   command->add_flag("--dry-run", options->dry_run, "prints the result, and changes nothing");
   command->add_option("file", options->file, "with --server: the file of JSON lines (default: standard input)");
   return [options] { return import_command(*options); };
