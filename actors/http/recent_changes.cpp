@@ -9,6 +9,7 @@
 #include "actors/http/own_client.hpp"
 #include "actors/io/scoped_actor.hpp"
 #include "actors/messages.hpp"
+#include "cluster/tree/path.hpp"
 
 namespace troupe::http {
 
@@ -32,8 +33,7 @@ bool concerns(const feed::change& change, const std::string& path) {
   if (change.what == kind::session_opened || change.what == kind::session_closed) return false;
   if (change.path == path) return true;
   if (change.what != kind::created && change.what != kind::deleted) return false;
-  const auto slash = change.path.rfind('/');
-  return (slash == 0 ? "/" : change.path.substr(0, slash)) == path;
+  return tree::parent_of(change.path) == path;
 }
 
 }  // namespace

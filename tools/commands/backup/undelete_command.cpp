@@ -9,6 +9,7 @@
 #include <iostream>
 #include <memory>
 
+#include "actors/zkclient/typed_client.hpp"
 #include "base/clock.hpp"
 #include "base/hex.hpp"
 #include "cluster/tree/path.hpp"
@@ -181,11 +182,9 @@ class live_history {
 };
 
 zxid_t committed_zxid(client& of) {
-  of.send(
-      zk::op::sync, [](jute::writer& out) { out.ustring("/"); },
-      [](zk::err error, jute::reader&) {
-        if (error != zk::err::ok) throw std::runtime_error("the ensemble refuses sync: " + text_of(error));
-      });
+  zkclient::typed_client(of).sync("/", [](zk::err error) {
+    if (error != zk::err::ok) throw std::runtime_error("the ensemble refuses sync: " + text_of(error));
+  });
   of.wait();
   return of.session().last_zxid;
 }
@@ -193,20 +192,11 @@ zxid_t committed_zxid(client& of) {
 /// A multi with one check changes nothing, but it is logged, even for a local session.
 backup::own_transaction log_own_transaction(client& ensemble) {
   const auto after = ensemble.session().last_zxid;
-  std::string body;
-  jute::writer out(body);
-  const auto add_header = [&](std::int32_t operation, bool done) {
-    out.i32(operation);
-    out.boolean(done);
-    out.i32(-1);
-  };
-  const auto check = static_cast<std::int32_t>(zk::op::check);
-  add_header(check, false);
-  out.ustring("/zookeeper/config");
-  out.i32(-1);  // any version
-  add_header(-1, true);
-  const auto reply = ensemble.request(zk::op::multi, body);
-  const bool logged = reply.error == zk::err::ok && jute::reader(reply.body).i32() == check;
+  constexpr std::int32_t any_version = -1;
+  bool logged = false;
+  zkclient::typed_client(ensemble).check("/zookeeper/config", any_version,
+                                         [&](zk::err error) { logged = error == zk::err::ok; });
+  ensemble.wait();
   return {ensemble.session().id, after, logged ? ensemble.session().last_zxid : after};
 }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "actors/zkclient/typed_client.hpp"
 #include "schema/sequence_counter.hpp"
-#include "schema/zookeeper_records.hpp"
 
 namespace troupe::tools {
 
@@ -14,35 +14,10 @@ namespace {
   throw std::runtime_error(path + ": its sequence counter cannot be raised: " + why);
 }
 
-void write_multi_header(jute::writer& out, zk::op type, bool done) {
-  out.i32(static_cast<std::int32_t>(type));
-  out.boolean(done);
-  out.i32(-1);
-}
-
 /// Creates and deletes a child so many times in one multi. No other client ever sees the child.
 void send_passing_children(zkclient::client& to, const std::string& path, std::int32_t number, std::int32_t times) {
   const auto child = (path == "/" ? path : path + "/") + std::string(sequence_child_prefix) + std::to_string(number);
-  const zk::acl_list acl{{zk::perm::all, {"world", "anyone"}}};
-  const auto write = [&](jute::writer& out) {
-    for (std::int32_t i = 0; i < times; ++i) {
-      write_multi_header(out, zk::op::create, false);
-      out.ustring(child);
-      out.null_buffer();
-      zk::write(out, acl);
-      out.i32(0);
-      write_multi_header(out, zk::op::del, false);
-      out.ustring(child);
-      out.i32(-1);
-    }
-    write_multi_header(out, zk::op::error, true);
-  };
-  to.send(zk::op::multi, write, [path](zk::err error, jute::reader& in) {
-    // In a multi that failed every result is an error, and the first that is not "ok" is the cause.
-    while (error == zk::err::ok && static_cast<zk::op>(in.i32()) == zk::op::error && !in.boolean() && in.ok()) {
-      in.i32();
-      error = static_cast<zk::err>(in.i32());
-    }
+  zkclient::typed_client(to).create_and_remove(child, times, [path](zk::err error) {
     // A container or a znode with a TTL may be gone already.
     if (error != zk::err::ok && error != zk::err::no_node) fail_counter(path, zkclient::text_of(error));
   });
@@ -53,14 +28,10 @@ std::map<std::string, std::int32_t> missing_steps(zkclient::client& from,
                                                   const std::map<std::string, std::int32_t>& wanted) {
   std::map<std::string, std::int32_t> missing;
   for (const auto& one : wanted) {
-    const auto write = [&](jute::writer& out) {
-      out.ustring(one.first);
-      out.boolean(false);
-    };
-    from.send(zk::op::exists, write, [&one, &missing](zk::err error, jute::reader& in) {
+    zkclient::typed_client(from).exists(one.first, [&one, &missing](zk::err error, const zk::stat& stat) {
       if (error == zk::err::no_node) return;
       if (error != zk::err::ok) fail_counter(one.first, zkclient::text_of(error));
-      const auto now = next_sequence_of(zk::read_stat(in));
+      const auto now = next_sequence_of(stat);
       if (now < one.second) missing[one.first] = one.second - now;
     });
   }

@@ -5,44 +5,35 @@
 #include <vector>
 
 #include "actors/zkclient/permissions.hpp"
+#include "actors/zkclient/subtree_walk.hpp"
 #include "cluster/tree/path.hpp"
-#include "schema/zookeeper_records.hpp"
 #include "tools/commands/data/sequence_counters.hpp"
 
 namespace troupe::tools {
 
 namespace {
 
-std::string child_of(const std::string& parent, std::string_view name) {
-  auto path = parent == "/" ? parent : parent + "/";
-  return path.append(name);
-}
-
-/// `found`: its children.
-void read_below(zkclient::client& from, const std::string& path, subtree& to, std::vector<std::string>& found) {
-  read_znode(from, path, to);
-  from.send(
-      zk::op::get_children,
-      [path](jute::writer& w) {
-        w.ustring(path);
-        w.boolean(false);
-      },
-      [path, &found](zk::err e, jute::reader& in) {
-        if (e == zk::err::no_node) return;
-        if (e != zk::err::ok) throw refused(path, "read", e);
-        for (auto n = in.count(4); n != 0 && in.ok(); --n) {
-          auto child = child_of(path, in.ustring());
-          if (child != "/zookeeper") found.push_back(std::move(child));
-        }
-      });
+void add_znode(subtree& to, znode_line line, const zk::stat& stat) {
+  if (stat.ephemeral_owner != 0) {
+    ++to.ephemerals;
+    return;
+  }
+  const auto path = line.path;
+  to.czxids[path] = stat.czxid;
+  to.versions[path] = {stat.version, stat.aversion};
+  to.znodes.emplace(path, std::move(line));
 }
 
 /// Empty if there is no such znode.
 subtree read_what_is_there(zkclient::client& from, const std::string& top) {
   subtree out;
-  for (std::vector<std::string> level{top}, next; !level.empty(); level = std::exchange(next, {})) {
-    for (const auto& path : level) read_below(from, path, out, next);
-    from.wait();
+  zkclient::typed_client typed(from);
+  for (zkclient::subtree_walk walk(top); !walk.is_done();) {
+    for (auto& znode : walk.next_batch(typed)) {
+      if (znode.error == zk::err::no_node) continue;
+      if (znode.error != zk::err::ok) throw refused(znode.line.path, "read", znode.error);
+      add_znode(out, std::move(znode.line), znode.stat);
+    }
   }
   return out;
 }
@@ -54,38 +45,22 @@ std::runtime_error refused(const std::string& path, const std::string& doing, zk
 }
 
 void read_znode(zkclient::client& from, const std::string& path, subtree& to) {
-  const auto path_only = [path](jute::writer& w) {
-    w.ustring(path);
-    w.boolean(false);
-  };
-  from.send(zk::op::get_data, path_only, [path, &to](zk::err e, jute::reader& in) {
+  zkclient::typed_client typed(from);
+  typed.get_data(path, [path, &to](zk::err e, zkclient::znode_data found) {
     if (e == zk::err::no_node) return;
     if (e != zk::err::ok) throw refused(path, "read", e);
-    bool null = false;
-    znode_line line{path, std::string(in.buffer(&null)), {}};
-    if (null) line.data.reset();
-    const auto stat = zk::read_stat(in);
-    if (stat.ephemeral_owner != 0) {
-      ++to.ephemerals;
+    add_znode(to, {path, std::move(found.data), {}, 0, next_sequence_of(found.stat)}, found.stat);
+  });
+  typed.get_acl(path, [path, &to](zk::err e, zk::acl_list acl) {
+    const auto at = to.znodes.find(path);
+    if (at == to.znodes.end()) return;
+    if (e == zk::err::no_node) {
+      to.znodes.erase(at);
       return;
     }
-    line.sequence = next_sequence_of(stat);
-    to.czxids[path] = stat.czxid;
-    to.versions[path] = {stat.version, stat.aversion};
-    to.znodes.emplace(path, std::move(line));
+    if (e != zk::err::ok) throw refused(path, "read", e);
+    at->second.acl = without_open_acl(std::move(acl));
   });
-  from.send(
-      zk::op::get_acl, [path](jute::writer& w) { w.ustring(path); },
-      [path, &to](zk::err e, jute::reader& in) {
-        const auto at = to.znodes.find(path);
-        if (at == to.znodes.end()) return;
-        if (e == zk::err::no_node) {
-          to.znodes.erase(at);
-          return;
-        }
-        if (e != zk::err::ok) throw refused(path, "read", e);
-        at->second.acl = without_open_acl(zk::read_acl(in));
-      });
 }
 
 subtree read_subtree(zkclient::client& from, const std::string& top) {
@@ -122,17 +97,10 @@ std::size_t remove_others(zkclient::client& at, const std::string& top,
     ++removed;
     told("- " + path + " " + preview(znode->second.data));
     if (dry) continue;
-    at.send(
-        zk::op::del,
-        [&](jute::writer& w) {
-          w.ustring(path);
-          w.i32(there.versions.at(path).first);
-        },
-        [path](zk::err e, jute::reader&) {
-          if (e == zk::err::not_empty)
-            throw std::runtime_error(path + ": cannot be deleted: it has ephemeral descendants");
-          if (e != zk::err::ok && e != zk::err::no_node) throw refused(path, "deleted", e);
-        });
+    zkclient::typed_client(at).remove(path, there.versions.at(path).first, [path](zk::err e) {
+      if (e == zk::err::not_empty) throw std::runtime_error(path + ": cannot be deleted: it has ephemeral descendants");
+      if (e != zk::err::ok && e != zk::err::no_node) throw refused(path, "deleted", e);
+    });
   }
   at.wait();
   return removed;

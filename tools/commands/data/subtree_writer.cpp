@@ -5,9 +5,8 @@
 #include <utility>
 
 #include "actors/zkclient/permissions.hpp"
+#include "actors/zkclient/typed_client.hpp"
 #include "cluster/tree/path.hpp"
-#include "schema/expiring.hpp"
-#include "schema/zookeeper_records.hpp"
 #include "tools/commands/data/sequence_counters.hpp"
 #include "tools/commands/data/subtree.hpp"
 
@@ -15,32 +14,8 @@ namespace troupe::tools {
 
 namespace {
 
-/// How a znode of that kind is asked for.
-struct create_mode {
-  zk::op op = zk::op::create;
-  std::int32_t flags = 0;
-};
-
-create_mode create_mode_of(const znode_line& line) {
-  if (line.expiry == container_owner) return {.op = zk::op::create_container, .flags = 4};
-  if (is_ttl_owner(line.expiry)) return {.op = zk::op::create_ttl, .flags = 5};
-  return {};
-}
-
-void write_data(jute::writer& out, const znode_line& line) {
-  if (line.data)
-    out.buffer(*line.data);
-  else
-    out.null_buffer();
-}
-
-void write_acl(jute::writer& out, const zk::acl_list& acl) {
-  static const zk::acl_list open_to_all{{zk::perm::all, {"world", "anyone"}}};
-  zk::write(out, acl.empty() ? open_to_all : acl);
-}
-
-zkclient::client::answer must_succeed(const std::string& path, const char* doing) {
-  return [path, doing](zk::err error, jute::reader&) {
+zkclient::on_result must_succeed(const std::string& path, const char* doing) {
+  return [path, doing](zk::err error) {
     if (error != zk::err::ok) throw refused(path, doing, error);
   };
 }
@@ -54,7 +29,7 @@ bool is_readable_by_all(const zk::acl_list& acl) {
 class subtree_writer {
  public:
   subtree_writer(zkclient::client& to, bool dry, const std::function<void(const std::string&)>& told)
-      : to_(to), dry_(dry), told_(told), permissions_(to) {}
+      : connection_(to), to_(to), dry_(dry), told_(told), permissions_(to) {}
 
   import_result write(const znode_lines& wanted, const znode_lines& ancestors) {
     auto all = wanted;
@@ -64,7 +39,7 @@ class subtree_writer {
         const auto known = ancestors.find(above);
         all.emplace(above, known != ancestors.end() ? known->second : znode_line{above, std::string(), {}});
       }
-    for (const auto& one : all) read_znode(to_, one.first, there_);
+    for (const auto& one : all) read_znode(connection_, one.first, there_);
     to_.wait();
     plan_counters(all, wanted);
     check_permissions(all, wanted);
@@ -77,7 +52,7 @@ class subtree_writer {
         update(line, now->second);
     }
     for (const auto& [path, number] : counters_) told_("# " + path + " next sequence number " + std::to_string(number));
-    if (!dry_) raise_sequence_counters(to_, counters_);
+    if (!dry_) raise_sequence_counters(connection_, counters_);
     set_acls(late_acls_, all);
     return result_;
   }
@@ -151,15 +126,7 @@ class subtree_writer {
     ++result_.created;
     told_("+ " + line.path + " " + preview(line.data));
     if (dry_) return;
-    const auto mode = create_mode_of(line);
-    const auto request = [&](jute::writer& out) {
-      out.ustring(line.path);
-      write_data(out, line);
-      write_acl(out, line.acl);
-      out.i32(mode.flags);
-      if (mode.op == zk::op::create_ttl) out.i64(ttl_of(line.expiry));
-    };
-    to_.send(mode.op, request, must_succeed(line.path, "created"));
+    to_.create(line, must_succeed(line.path, "created"));
   }
 
   void update(const znode_line& line, const znode_line& now) {
@@ -174,12 +141,7 @@ class subtree_writer {
     told_("~ " + line.path + (other_data ? " " + preview(now.data) + " -> " + preview(line.data) : "") +
           (other_acl ? " " + acl_text(now.acl) + " -> " + acl_text(line.acl) : ""));
     if (dry_ || !other_data) return;
-    const auto request = [&](jute::writer& out) {
-      out.ustring(line.path);
-      write_data(out, line);
-      out.i32(there_.versions.at(line.path).first);
-    };
-    to_.send(zk::op::set_data, request, must_succeed(line.path, "written"));
+    to_.set_data(line.path, line.data, there_.versions.at(line.path).first, must_succeed(line.path, "written"));
   }
 
   /// Waits before and after, so that a refused request stops the writes that rely on it.
@@ -191,18 +153,14 @@ class subtree_writer {
   }
 
   void set_acl(const std::string& path, const zk::acl_list& acl, std::int32_t version) {
-    const auto request = [&](jute::writer& out) {
-      out.ustring(path);
-      write_acl(out, acl);
-      out.i32(version);
-    };
-    to_.send(zk::op::set_acl, request, [path](zk::err error, jute::reader&) {
+    to_.set_acl(path, acl, version, [path](zk::err error) {
       // An empty container is deleted as soon as its counter is raised.
       if (error != zk::err::ok && error != zk::err::no_node) throw refused(path, "given its ACL", error);
     });
   }
 
-  zkclient::client& to_;
+  zkclient::client& connection_;
+  zkclient::typed_client to_;
   bool dry_;
   const std::function<void(const std::string&)>& told_;
   zkclient::session_permissions permissions_;

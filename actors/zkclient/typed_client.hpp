@@ -1,0 +1,57 @@
+#pragma once
+/// ZooKeeper's requests as functions. They are pipelined: handlers run in order, at the latest in `wait`, and must not send.
+
+#include <functional>
+#include <vector>
+
+#include "actors/zkclient/znode_line.hpp"
+
+namespace troupe::zkclient {
+
+class client;
+
+struct znode_data {
+  std::optional<std::string> data;
+  zk::stat stat;
+};
+
+/// After an error, the value is empty.
+template <class Value>
+using on_reply = std::function<void(zk::err, Value)>;
+using on_result = std::function<void(zk::err)>;
+
+class znode_source {
+ public:
+  virtual ~znode_source() = default;
+  virtual void get_data(const std::string& path, on_reply<znode_data> done) = 0;
+  virtual void get_acl(const std::string& path, on_reply<zk::acl_list> done) = 0;
+  virtual void get_children(const std::string& path, on_reply<std::vector<std::string>> done) = 0;
+  virtual void wait() = 0;
+};
+
+/// An empty ACL is sent as open to all.
+class typed_client final : public znode_source {
+ public:
+  explicit typed_client(client& connection) : client_(connection) {}
+
+  void get_data(const std::string& path, on_reply<znode_data> done) override;
+  void exists(const std::string& path, on_reply<zk::stat> done);
+  void get_acl(const std::string& path, on_reply<zk::acl_list> done) override;
+  void get_children(const std::string& path, on_reply<std::vector<std::string>> done) override;
+  void count_descendants(const std::string& path, on_reply<std::int32_t> done);
+  void sync(const std::string& path, on_result done);
+  void create(const znode_line& znode, on_result done);
+  void set_data(const std::string& path, const std::optional<std::string>& data, std::int32_t version, on_result done);
+  void set_acl(const std::string& path, const zk::acl_list& acl, std::int32_t version, on_result done);
+  void remove(const std::string& path, std::int32_t version, on_result done);
+  /// In one multi, so no other client ever sees the znode.
+  void create_and_remove(const std::string& path, std::int32_t times, on_result done);
+  /// A multi with this one check.
+  void check(const std::string& path, std::int32_t version, on_result done);
+  void wait() override;
+
+ private:
+  client& client_;
+};
+
+}  // namespace troupe::zkclient
