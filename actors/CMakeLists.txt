@@ -34,6 +34,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
+add_subdirectory(operations/data)
 add_subdirectory(operations/status)
 
 pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET GLOBAL krb5-gssapi krb5)

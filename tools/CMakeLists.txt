@@ -9,7 +9,7 @@ troupe_add_folder(troupe_commands STATIC tools/commands ONE_BATCH HEADERS node C
 target_sources(troupe_commands PRIVATE main.cpp)
 set_source_files_properties(main.cpp PROPERTIES UNITY_GROUP tools_commands)
 target_compile_definitions(troupe_commands PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_operations_status troupe_cli troupe_migration troupe_zookeeper CLI11::CLI11 PRIVATE PkgConfig::libcurl)
+target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_operations_data troupe_operations_status troupe_cli troupe_migration troupe_zookeeper CLI11::CLI11 PRIVATE PkgConfig::libcurl)
 
 set(TROUPE_EXECUTABLE_DIRECTORY ${CMAKE_BINARY_DIR} CACHE PATH "Where the executables troupe and troupe-simulate are put")
 get_property(hot_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)

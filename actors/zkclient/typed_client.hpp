@@ -30,24 +30,39 @@ class znode_source {
 };
 
 /// An empty ACL is sent as open to all.
-class typed_client final : public znode_source {
+class znode_client : public znode_source {
+ public:
+  virtual void exists(const std::string& path, on_reply<zk::stat> done) = 0;
+  virtual void count_descendants(const std::string& path, on_reply<std::int32_t> done) = 0;
+  virtual void sync(const std::string& path, on_result done) = 0;
+  virtual void create(const znode_line& znode, on_result done) = 0;
+  virtual void set_data(const std::string& path, const std::optional<std::string>& data, std::int32_t version,
+                        on_result done) = 0;
+  virtual void set_acl(const std::string& path, const zk::acl_list& acl, std::int32_t version, on_result done) = 0;
+  virtual void remove(const std::string& path, std::int32_t version, on_result done) = 0;
+  /// In one multi, so no other client ever sees the znode.
+  virtual void create_and_remove(const std::string& path, std::int32_t times, on_result done) = 0;
+  /// A multi with this one check.
+  virtual void check(const std::string& path, std::int32_t version, on_result done) = 0;
+};
+
+class typed_client final : public znode_client {
  public:
   explicit typed_client(client& connection) : client_(connection) {}
 
   void get_data(const std::string& path, on_reply<znode_data> done) override;
-  void exists(const std::string& path, on_reply<zk::stat> done);
+  void exists(const std::string& path, on_reply<zk::stat> done) override;
   void get_acl(const std::string& path, on_reply<zk::acl_list> done) override;
   void get_children(const std::string& path, on_reply<std::vector<std::string>> done) override;
-  void count_descendants(const std::string& path, on_reply<std::int32_t> done);
-  void sync(const std::string& path, on_result done);
-  void create(const znode_line& znode, on_result done);
-  void set_data(const std::string& path, const std::optional<std::string>& data, std::int32_t version, on_result done);
-  void set_acl(const std::string& path, const zk::acl_list& acl, std::int32_t version, on_result done);
-  void remove(const std::string& path, std::int32_t version, on_result done);
-  /// In one multi, so no other client ever sees the znode.
-  void create_and_remove(const std::string& path, std::int32_t times, on_result done);
-  /// A multi with this one check.
-  void check(const std::string& path, std::int32_t version, on_result done);
+  void count_descendants(const std::string& path, on_reply<std::int32_t> done) override;
+  void sync(const std::string& path, on_result done) override;
+  void create(const znode_line& znode, on_result done) override;
+  void set_data(const std::string& path, const std::optional<std::string>& data, std::int32_t version,
+                on_result done) override;
+  void set_acl(const std::string& path, const zk::acl_list& acl, std::int32_t version, on_result done) override;
+  void remove(const std::string& path, std::int32_t version, on_result done) override;
+  void create_and_remove(const std::string& path, std::int32_t times, on_result done) override;
+  void check(const std::string& path, std::int32_t version, on_result done) override;
   void wait() override;
 
  private:

@@ -42,6 +42,7 @@ ALLOWED = {
     "actors/zkclient": "cluster/tree actors/io actors/kerberos",
     "actors/client": "cluster/tree actors/io",
     "actors/recipes": "actors/client",
+    "actors/operations/data": "cluster/tree actors/zkclient",
     "actors/operations/status": "cluster/members cluster/status",
     "actors/admin": "cluster/*",
     "actors": "cluster/* persistence/store actors/io actors/admin",

@@ -220,9 +220,8 @@ void print_left_out(const backup::deletion& found, const subtree_restore& earlie
                 << to_hex(znode.zxid) << "\n";
 }
 
-void require_no_name_conflict(const undelete_options& o, const subtree_restore& earlier) {
+void require_no_name_conflict(const undelete_options& o, const std::vector<std::string>& conflicts) {
   if (o.overwrite || o.remove) return;
-  const auto conflicts = earlier.name_conflicts(o.ensemble.connection());
   if (conflicts.empty()) return;
   for (const auto& path : conflicts)
     std::cout << "! " << path << " was created again, with other data or another ACL\n";
@@ -292,13 +291,15 @@ int undelete(undelete_options& o) {
   if (o.at.empty() && earlier.is_emptied_container())
     throw std::runtime_error(
         o.path + " was an empty container then, which the server would remove again; name an earlier moment with --at");
-  require_no_name_conflict(o, earlier);
+  const auto server = o.ensemble.connection();
+  const auto plan = plan_on(server, earlier.request(o.remove));
+  print_changes(plan);
+  require_no_name_conflict(o, plan.name_conflicts(earlier.zxid()));
   const bool asks = !o.dry_run && !o.yes && ::isatty(STDIN_FILENO) == 1;
-  if (asks) earlier.write(o.ensemble.connection(), o.remove, true);
+  if (asks) print_totals(plan, true);
   if (asks && !operator_agrees()) throw std::runtime_error("nothing was changed");
-  // Clients went on writing while the operator read the plan.
-  if (asks) require_no_name_conflict(o, earlier);
-  earlier.write(o.ensemble.connection(), o.remove, o.dry_run);
+  if (!o.dry_run) execute_on(server, plan);
+  print_totals(plan, o.dry_run);
   return std::cout.flush() ? 0 : 1;
 }
 

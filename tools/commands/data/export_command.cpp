@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "actors/mirror/protocol/note.hpp"
+#include "actors/operations/data/subtree.hpp"
 #include "cluster/tree/path.hpp"
 #include "cluster/tree/walk.hpp"
 #include "persistence/directory/stopped_directory.hpp"
@@ -15,7 +16,7 @@
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
-#include "tools/commands/data/subtree.hpp"
+#include "tools/commands/data/znode_line.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 
 namespace troupe::tools {
@@ -96,7 +97,10 @@ int export_lines(const export_options& o) {
   std::size_t ephemerals = 0;
   if (o.data.empty()) {
     client from(o.ensemble.connection());
-    const auto found = while_showing("reading " + o.path, [&] { return read_subtree(from, o.path); });
+    zkclient::typed_client typed(from);
+    zkclient::session_permissions permissions(from);
+    const auto found =
+        while_showing("reading " + o.path, [&] { return subtrees::read_subtree(typed, permissions, o.path); });
     std::map<std::string_view, std::size_t> children;
     for (const auto& one : found.znodes)
       if (one.first != "/") ++children[tree::parent_of(one.first)];

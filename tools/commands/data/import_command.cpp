@@ -16,7 +16,7 @@
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
-#include "tools/commands/data/subtree.hpp"
+#include "tools/commands/data/subtree_restore.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/migration/running_server.hpp"
@@ -176,9 +176,10 @@ int import_lines(const import_options& o) {
   const auto [wanted, ancestors] =
       read_lines(o.file.empty() ? std::cin : file, o.file.empty() ? "standard input" : o.file, o.path);
   if (wanted.empty()) throw usage_error("import: the input has no znode" + (o.path == "/" ? "" : " at " + o.path));
-  client to(o.ensemble.connection());
-  const auto done = write_znodes(
-      to, wanted, o.dry_run, [](const std::string& what) { std::cout << what << "\n"; }, ancestors);
+  const auto server = o.ensemble.connection();
+  const auto done = plan_on(server, {wanted, ancestors});
+  print_changes(done);
+  if (!o.dry_run) execute_on(server, done);
   std::cout << done.created << (o.dry_run ? " to create, " : " created, ") << done.changed
             << (o.dry_run ? " to change, " : " changed, ") << done.same << " as they were\n";
   return 0;

@@ -29,27 +29,54 @@ bool subtree_restore::is_emptied_container() const {
   return top.expiry == container_owner && top.sequence > 0;
 }
 
-std::vector<std::string> subtree_restore::name_conflicts(const client_options& server) const {
-  client to(server);
-  const auto quiet = [](const std::string&) {};
-  const auto planned = write_znodes(to, znodes_, true, quiet, ancestors_);
-  std::vector<std::string> paths;
-  for (const auto& [path, czxid] : planned.overwritten)
-    if (czxid > zxid_) paths.push_back(path);
-  return paths;
+subtrees::write_request subtree_restore::request(bool remove_later) const {
+  return {znodes_, ancestors_, remove_later ? std::optional(top_) : std::nullopt};
 }
 
 void subtree_restore::write(const client_options& server, bool remove_later, bool dry_run) const {
-  client to(server);
-  const auto told = [](const std::string& what) { std::cout << what << "\n"; };
-  // A dry run checks the permissions for the writes before anything is deleted.
-  const auto quiet = [](const std::string&) {};
-  if (remove_later && !dry_run) write_znodes(to, znodes_, true, quiet, ancestors_);
-  const auto removed = remove_later ? remove_others(to, top_, znodes_, dry_run, told) : 0;
-  const auto done = write_znodes(to, znodes_, dry_run, told, ancestors_);
-  std::cout << done.created << (dry_run ? " to create, " : " created, ") << done.changed
-            << (dry_run ? " to change, " : " changed, ") << removed << (dry_run ? " to delete, " : " deleted, ")
-            << done.same << " as they were\n";
+  const auto plan = plan_on(server, request(remove_later));
+  print_changes(plan);
+  if (!dry_run) execute_on(server, plan);
+  print_totals(plan, dry_run);
+}
+
+subtrees::write_plan plan_on(const client_options& server, const subtrees::write_request& request) {
+  client connection(server);
+  zkclient::typed_client typed(connection);
+  zkclient::session_permissions permissions(connection);
+  return subtrees::plan_write(typed, permissions, request);
+}
+
+void execute_on(const client_options& server, const subtrees::write_plan& plan) {
+  client connection(server);
+  zkclient::typed_client typed(connection);
+  subtrees::execute(plan, typed);
+}
+
+void print_changes(const subtrees::write_plan& plan) {
+  const auto& present = plan.present.znodes;
+  for (const auto& path : plan.removals) std::cout << "- " << path << " " << preview(present.at(path).data) << "\n";
+  for (const auto& path : plan.unknown_acls)
+    std::cout << "# " << path << " keeps its ACL, whose passwords cannot be compared without ADMIN permission\n";
+  for (const auto& [path, line] : plan.writes) {
+    if (!present.contains(path)) {
+      std::cout << "+ " << path << " " << preview(line.data) << "\n";
+      continue;
+    }
+    const auto& now = present.at(path);
+    std::cout << "~ " << path;
+    if (now.data != line.data) std::cout << " " << preview(now.data) << " -> " << preview(line.data);
+    if (plan.changes_acl(path)) std::cout << " " << acl_text(now.acl) << " -> " << acl_text(line.acl);
+    std::cout << "\n";
+  }
+  for (const auto& [path, number] : plan.counters)
+    std::cout << "# " << path << " next sequence number " << number << "\n";
+}
+
+void print_totals(const subtrees::write_plan& plan, bool dry_run) {
+  std::cout << plan.created << (dry_run ? " to create, " : " created, ") << plan.changed
+            << (dry_run ? " to change, " : " changed, ") << plan.removals.size()
+            << (dry_run ? " to delete, " : " deleted, ") << plan.same << " as they were\n";
 }
 
 }  // namespace troupe::tools

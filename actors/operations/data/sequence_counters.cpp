@@ -1,12 +1,12 @@
-#include "tools/commands/data/sequence_counters.hpp"
+#include "actors/operations/data/sequence_counters.hpp"
 
 #include <algorithm>
 #include <stdexcept>
 
-#include "actors/zkclient/typed_client.hpp"
+#include "actors/zkclient/client.hpp"
 #include "schema/sequence_counter.hpp"
 
-namespace troupe::tools {
+namespace troupe::subtrees {
 
 namespace {
 
@@ -15,20 +15,21 @@ namespace {
 }
 
 /// Creates and deletes a child so many times in one multi. No other client ever sees the child.
-void send_passing_children(zkclient::client& to, const std::string& path, std::int32_t number, std::int32_t times) {
+void send_passing_children(zkclient::znode_client& to, const std::string& path, std::int32_t number,
+                           std::int32_t times) {
   const auto child = (path == "/" ? path : path + "/") + std::string(sequence_child_prefix) + std::to_string(number);
-  zkclient::typed_client(to).create_and_remove(child, times, [path](zk::err error) {
+  to.create_and_remove(child, times, [path](zk::err error) {
     // A container or a znode with a TTL may be gone already.
     if (error != zk::err::ok && error != zk::err::no_node) fail_counter(path, zkclient::text_of(error));
   });
 }
 
 /// By how much each counter is still too low.
-std::map<std::string, std::int32_t> missing_steps(zkclient::client& from,
+std::map<std::string, std::int32_t> missing_steps(zkclient::znode_client& from,
                                                   const std::map<std::string, std::int32_t>& wanted) {
   std::map<std::string, std::int32_t> missing;
   for (const auto& one : wanted) {
-    zkclient::typed_client(from).exists(one.first, [&one, &missing](zk::err error, const zk::stat& stat) {
+    from.exists(one.first, [&one, &missing](zk::err error, const zk::stat& stat) {
       if (error == zk::err::no_node) return;
       if (error != zk::err::ok) fail_counter(one.first, zkclient::text_of(error));
       const auto now = next_sequence_of(stat);
@@ -50,7 +51,7 @@ std::int32_t sequence_after(std::string_view path) {
   return std::stoi(std::string(suffix)) + 1;
 }
 
-void raise_sequence_counters(zkclient::client& to, const std::map<std::string, std::int32_t>& wanted) {
+void raise_sequence_counters(zkclient::znode_client& to, const std::map<std::string, std::int32_t>& wanted) {
   for (const auto& [path, number] : wanted) send_passing_children(to, path, number, 1);
   // ZooKeeper and older releases have counted one create. So has this release if the client may not set the ACL.
   for (const auto& [path, steps] : missing_steps(to, wanted)) {
@@ -65,4 +66,4 @@ void raise_sequence_counters(zkclient::client& to, const std::map<std::string, s
   to.wait();
 }
 
-}  // namespace troupe::tools
+}  // namespace troupe::subtrees

@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "actors/zkclient/client.hpp"
+#include "actors/zkclient/typed_client.hpp"
 #include "actors/zkclient/znode_line.hpp"
 
-namespace troupe::tools {
+namespace troupe::subtrees {
 
 using zkclient::next_sequence_of;
 
@@ -20,6 +20,6 @@ inline constexpr std::int32_t most_counter_steps = 1'000'000;
 std::int32_t sequence_after(std::string_view path);
 
 /// Raises the counter of each path to at least its number. Throws std::runtime_error.
-void raise_sequence_counters(zkclient::client&, const std::map<std::string, std::int32_t>& wanted);
+void raise_sequence_counters(zkclient::znode_client&, const std::map<std::string, std::int32_t>& wanted);
 
-}  // namespace troupe::tools
+}  // namespace troupe::subtrees

@@ -1,0 +1,239 @@
+#include "actors/operations/data/subtree_writer.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "actors/operations/data/sequence_counters.hpp"
+#include "actors/operations/data/subtree.hpp"
+#include "actors/zkclient/permissions.hpp"
+#include "actors/zkclient/typed_client.hpp"
+#include "cluster/tree/path.hpp"
+#include "schema/expiring.hpp"
+
+namespace troupe::subtrees {
+
+namespace {
+
+zkclient::on_result must_succeed(const std::string& path, const char* doing) {
+  return [path, doing](zk::err error) {
+    if (error != zk::err::ok) throw refused(path, doing, error);
+  };
+}
+
+bool is_readable_by_all(const zk::acl_list& acl) {
+  return acl.empty() || std::any_of(acl.begin(), acl.end(), [](const auto& entry) {
+           return entry.who.scheme == "world" && (entry.perms & zk::perm::read) != 0;
+         });
+}
+
+class write_planner {
+ public:
+  write_planner(zkclient::znode_client& to, zkclient::permission_check& permissions)
+      : to_(to), permissions_(permissions) {}
+
+  write_plan plan(const write_request& request) {
+    const auto& wanted = request.wanted;
+    const auto& ancestors = request.ancestors;
+    auto all = wanted;
+    for (const auto& one : wanted)
+      for (auto above = std::string(tree::parent_of(one.first)); above.size() > 1 && !all.contains(above);
+           above = std::string(tree::parent_of(above))) {
+        const auto known = ancestors.find(above);
+        all.emplace(above, known != ancestors.end() ? known->second : znode_line{above, std::string(), {}});
+      }
+    if (request.remove_below) there_ = read_what_is_there(to_, *request.remove_below);
+    plan_removals(wanted);
+    for (const auto& one : all)
+      if (!there_.znodes.contains(one.first)) read_znode(to_, one.first, there_);
+    to_.wait();
+    plan_counters(all, wanted);
+    check_permissions(all, wanted);
+    for (const auto& [path, line] : all) {
+      const auto now = there_.znodes.find(path);
+      if (now == there_.znodes.end())
+        create(line);
+      else if (wanted.contains(path))
+        update(line, now->second);
+    }
+    for (const auto& path : result_.removals) {
+      const auto parent = all.find(std::string(tree::parent_of(path)));
+      if (parent != all.end() && parent->second.expiry == container_owner &&
+          !result_.early_acls.contains(parent->first))
+        result_.late_removals.insert(path);
+    }
+    result_.present = std::move(there_);
+    return std::move(result_);
+  }
+
+ private:
+  void plan_removals(const znode_lines& wanted) {
+    for (auto znode = there_.znodes.rbegin(); znode != there_.znodes.rend(); ++znode) {
+      if (znode->first == "/" || wanted.contains(znode->first)) continue;
+      const std::string parent(tree::parent_of(znode->first));
+      if (const auto known = there_.znodes.find(parent); known != there_.znodes.end())
+        permissions_.require(parent, known->second.acl, zk::perm::del);
+      else
+        permissions_.require(parent, zk::perm::del);
+      result_.removals.push_back(znode->first);
+    }
+  }
+
+  /// Finds the counters that would be too low after the creates, each of which counts one.
+  void plan_counters(const znode_lines& all, const znode_lines& wanted) {
+    std::map<std::string, std::int32_t> needed;
+    for (const auto& [path, line] : all) {
+      const bool exists = there_.znodes.contains(path);
+      if (line.sequence > 0 && (!exists || wanted.contains(path))) needed[path] = line.sequence;
+      if (path == "/") continue;
+      const std::string parent(tree::parent_of(path));
+      if (!exists) ++new_children_[parent];
+      const auto after = wanted.contains(path) && all.contains(parent) ? sequence_after(path) : 0;
+      if (after != 0) needed[parent] = std::max(needed[parent], after);
+    }
+    for (const auto& [path, number] : needed) {
+      const auto now = there_.znodes.find(path);
+      const auto created = new_children_.find(path);
+      const auto reached = (now == there_.znodes.end() ? 0 : now->second.sequence) +
+                           (created == new_children_.end() ? 0 : created->second);
+      if (reached >= number) continue;
+      result_.counters[path] = number;
+      needed_permissions_[path] = zk::perm::create | zk::perm::del;
+      if (number - reached > most_counter_steps) needed_permissions_[path] |= zk::perm::admin;
+    }
+  }
+
+  /// A znode only ever has its present ACL or its wanted one, so one of the two must allow all the work on it.
+  void check_permissions(const znode_lines& all, const znode_lines& wanted) {
+    for (const auto& parent : new_children_) needed_permissions_[parent.first] |= zk::perm::create;
+    if (new_children_.contains("/") && !all.contains("/")) permissions_.require("/", zk::perm::create);
+    for (const auto& [path, line] : all) {
+      const auto found = needed_permissions_.find(path);
+      const auto needed = found == needed_permissions_.end() ? 0 : found->second;
+      const auto now = there_.znodes.find(path);
+      if (now == there_.znodes.end())
+        permissions_.require(path, line.acl, needed);
+      else if (wanted.contains(path))
+        plan_update(line, now->second, needed);
+      else
+        permissions_.require(path, now->second.acl, needed);
+    }
+  }
+
+  void plan_update(const znode_line& line, const znode_line& now, std::int32_t needed) {
+    if (now.data != line.data) needed |= zk::perm::write;
+    if (!acl_differs(line, now)) {
+      permissions_.require(line.path, line.acl, needed);
+      return;
+    }
+    permissions_.require(line.path, now.acl, zk::perm::admin);
+    // Where both orders work, a private ACL precedes the data that it protects, and a public one follows the overwrite.
+    const bool is_late = permissions_.missing(line.acl, needed) != 0 ||
+                         (is_readable_by_all(line.acl) && permissions_.missing(now.acl, needed) == 0);
+    if (is_late) permissions_.require(line.path, now.acl, needed);
+    (is_late ? result_.late_acls : result_.early_acls).insert(line.path);
+  }
+
+  bool acl_differs(const znode_line& line, const znode_line& now) {
+    if (now.acl == line.acl) return false;
+    if (now.acl != zkclient::with_masked_digests(line.acl)) return true;
+    // The server would not have masked an ACL that gives us ADMIN.
+    if (permissions_.missing(line.acl, zk::perm::admin) == 0) return true;
+    result_.unknown_acls.insert(line.path);
+    return false;
+  }
+
+  void create(const znode_line& line) {
+    ++result_.created;
+    result_.writes.emplace(line.path, line);
+  }
+
+  void update(const znode_line& line, const znode_line& now) {
+    if (now.data == line.data && !result_.changes_acl(line.path)) {
+      ++result_.same;
+      return;
+    }
+    ++result_.changed;
+    result_.writes.emplace(line.path, line);
+  }
+
+  zkclient::znode_client& to_;
+  zkclient::permission_check& permissions_;
+  subtree there_;
+  std::map<std::string, std::int64_t> new_children_;
+  std::map<std::string, std::int32_t> needed_permissions_;  ///< for a znode's children and its counter
+  write_plan result_;
+};
+
+/// An operator may take long to confirm a plan, and a version alone does not reveal a recreated znode.
+void require_current(const write_plan& plan, zkclient::znode_client& to) {
+  const auto check = [&](const std::string& path, bool is_removal) {
+    to.exists(path, [&plan, path, is_removal](zk::err error, const zk::stat& stat) {
+      if (error != zk::err::ok && error != zk::err::no_node) throw refused(path, "read", error);
+      const bool was_present = plan.present.znodes.contains(path);
+      if (error == zk::err::no_node && (is_removal || !was_present)) return;
+      if (error == zk::err::ok && was_present && stat.czxid == plan.present.czxids.at(path) &&
+          std::pair(stat.version, stat.aversion) == plan.present.versions.at(path))
+        return;
+      throw std::runtime_error(
+          path + (stat.ephemeral_owner != 0
+                      ? ": exists already as an ephemeral znode; nothing was changed. End its session first"
+                      : ": was written or deleted meanwhile; nothing was changed. Run the command again"));
+    });
+  };
+  for (const auto& write : plan.writes) check(write.first, false);
+  for (const auto& path : plan.removals) check(path, true);
+  to.wait();
+}
+
+void send_removal(const write_plan& plan, const std::string& path, zkclient::znode_client& to) {
+  to.remove(path, plan.present.versions.at(path).first, [path](zk::err error) {
+    if (error == zk::err::not_empty)
+      throw std::runtime_error(path + ": cannot be deleted: it has ephemeral descendants, or new ones");
+    if (error != zk::err::ok && error != zk::err::no_node) throw refused(path, "deleted", error);
+  });
+}
+
+/// Waits before and after, so that a refused request stops the writes that rely on it.
+void set_acls(const write_plan& plan, const std::set<std::string>& paths, zkclient::znode_client& to) {
+  to.wait();
+  for (const auto& path : paths)
+    to.set_acl(path, plan.writes.at(path).acl, plan.present.versions.at(path).second, [path](zk::err error) {
+      // An empty container is deleted as soon as its counter is raised.
+      if (error != zk::err::ok && error != zk::err::no_node) throw refused(path, "given its ACL", error);
+    });
+  to.wait();
+}
+
+}  // namespace
+
+std::vector<std::string> write_plan::name_conflicts(zxid_t zxid) const {
+  std::vector<std::string> paths;
+  for (const auto& write : writes)
+    if (present.znodes.contains(write.first) && present.czxids.at(write.first) > zxid) paths.push_back(write.first);
+  return paths;
+}
+
+write_plan plan_write(zkclient::znode_client& to, zkclient::permission_check& permissions,
+                      const write_request& request) {
+  return write_planner(to, permissions).plan(request);
+}
+
+void execute(const write_plan& plan, zkclient::znode_client& to) {
+  require_current(plan, to);
+  for (const auto& path : plan.removals)
+    if (!plan.late_removals.contains(path)) send_removal(plan, path, to);
+  set_acls(plan, plan.early_acls, to);
+  for (const auto& [path, line] : plan.writes) {
+    const auto now = plan.present.znodes.find(path);
+    if (now == plan.present.znodes.end())
+      to.create(line, must_succeed(path, "created"));
+    else if (now->second.data != line.data)
+      to.set_data(path, line.data, plan.present.versions.at(path).first, must_succeed(path, "written"));
+  }
+  for (const auto& path : plan.late_removals) send_removal(plan, path, to);
+  raise_sequence_counters(to, plan.counters);
+  set_acls(plan, plan.late_acls, to);
+}
+
+}  // namespace troupe::subtrees
