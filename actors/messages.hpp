@@ -1,9 +1,7 @@
 #pragma once
-/// Every message that the actors of a node send each other. Values travel in a `boxed` (actors/io/boxed.hpp).
-/// The tick of the I/O thread, msg::tick, stands there too.
+/// The messages between the actors of a node. inboxes.hpp says which actor accepts which; msg::tick is in actors/io/boxed.hpp.
 
-#include <caf/actor.hpp>
-#include <caf/message.hpp>
+#include <bitset>
 #include <cstdint>
 #include <functional>
 #include <limits>
@@ -14,10 +12,12 @@
 #include <vector>
 
 #include "actors/admin/reports.hpp"
-#include "actors/io/boxed.hpp"
+#include "actors/io/inbox.hpp"
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/roll_call.hpp"
 #include "cluster/commit/stream.hpp"
+#include "cluster/health/memory_budget.hpp"
+#include "cluster/status/node_report.hpp"
 #include "cluster/tree/state_changes.hpp"
 #include "cluster/watch/past_records.hpp"
 #include "cluster/zab/effects.hpp"
@@ -40,6 +40,50 @@ struct dealt_deliveries {
   std::vector<delivery_batch::item> items;
 };
 
+/// An actor -> itself: it continues its work after the messages that wait already.
+struct turn {};
+/// Commit -> itself: requests that were sent to the end of the mailbox.
+struct requeued {
+  boxed<request_batch> batch;
+};
+
+// ---- memory and disk space. Resources -> broadcast: health::node_health
+/// Commit, notifier, broadcast, links, gateways -> resources. It is a difference, because several actors have buffers.
+struct memory_used {
+  using part = std::uint64_t health::memory_use::*;
+  part what;
+  std::int64_t change_bytes;
+};
+/// Log writer -> resources.
+struct disk_space {
+  health::state level;
+  std::uint64_t free_bytes;
+};
+/// Resources -> notifier.
+struct watch_limits {
+  std::uint64_t new_bytes = health::unlimited;
+  std::uint64_t restored_bytes = health::unlimited;
+  bool operator==(const watch_limits&) const = default;
+};
+/// Resources -> gateways.
+struct free_memory {
+  std::uint64_t bytes;
+};
+
+// ---- status
+/// Broadcast -> status: twice a second, and when the role or a connection has changed.
+struct replication_state {
+  static constexpr std::int64_t period_ms = 500;
+
+  status::node_report report;
+  zab::membership members;
+  std::bitset<256> connected;
+};
+/// Reloader -> status: `members` as the configuration file has it now.
+struct listed_members {
+  zab::membership members;
+};
+
 // ---- limits of tenants
 /// Reloader -> commit: the limits of the configuration. Commit -> notifier: the limits in force.
 struct tenant_limits {
@@ -51,21 +95,18 @@ struct throttled {
 };
 
 // ---- peer links
-enum class channel : std::uint16_t {
-  election = 3,
-  zab = 4,
-  backup = 6,
-  status = 7,
-  mirror = 8
-};  ///< frame kinds of link.capnp
+/// Frame kinds of link.capnp.
+enum class channel : std::uint16_t { election = 3, zab = 4, backup = 6, status = 7, mirror = 8 };
 struct peer_frame {
   node_id from;
   channel what;
   shared_bytes body;
 };
+/// Links -> election, broadcast, backup, status.
 struct peer_frames {
   std::vector<peer_frame> list;
-};  ///< links -> election, broadcast, backup, status
+};
+/// -> links.
 struct peer_send {
   static constexpr node_id everyone =
       0;  ///< for the channels backup, status and mirror: each peer whose release accepts it
@@ -75,50 +116,64 @@ struct peer_send {
     shared_bytes body;
   };
   std::vector<one> frames;
-};  ///< -> links
+};
+/// Links -> election, broadcast.
 struct link_state {
   node_id peer;
   bool up;
-};  ///< links -> election, broadcast
+};
 /// Links -> broadcast: a peer has refused this node, because the ensemble has replaced its data directory.
 struct retired {};
 /// Links -> broadcast: this node has no data, and has left its earlier peers for a restored ensemble.
 struct joined_history {};
+/// Commit -> links: the tree is no longer empty, so this node must not join a restored ensemble.
+struct has_data {};
+/// Links -> commit: also of a peer that is refused because we are too old for it.
 struct peer_release {
   node_id peer;
   bool up;
   commit::release_level says;
   level_t ensemble = first_level;  ///< the ensemble's level, as the peer knows it
   endpoint clients{};              ///< where it serves clients; port 0: it does not say
-};                                 ///< links -> commit: also of a peer that is refused because we are too old for it
+};
+/// Links -> broadcast: for some time now, parts of one long frame have been coming from it.
 struct receiving {
   node_id peer;
-};  ///< links -> broadcast: for some time now, parts of one long frame have been coming from it
+};
+/// Broadcast -> links.
 struct drop_link {
   node_id peer;
-};  ///< broadcast -> links
+};
+/// Port mover -> links: this node serves clients there from now on.
 struct client_address {
   endpoint where;
-};  ///< port mover -> links: this node serves clients there from now on
+};
 
 // ---- election
+/// Broadcast -> election.
 struct look {
   zxid_t last_logged;
   epoch_t current_epoch;
   std::optional<zab::successor> heir{};
-};  ///< broadcast -> election
+};
+/// Broadcast -> election, links, commit: who belongs to the ensemble from now on.
 struct members {
   zab::membership now;
-};                      ///< broadcast -> election, links, commit: who belongs to the ensemble from now on
-struct hand_over {};    ///< supervisor -> broadcast: this node is about to end, and shall not lead
-struct handed_over {};  ///< back, at once, if it does not lead, or nobody else can
-struct rest {};         ///< broadcast -> election
+};
+/// Supervisor -> broadcast: this node is about to end, and shall not lead.
+struct hand_over {};
+/// Back, at once, if it does not lead, or nobody else can.
+struct handed_over {};
+/// Broadcast -> election.
+struct rest {};
+/// Election -> broadcast.
 struct decided {
   node_id leader;
-};  ///< election -> broadcast
+};
+/// Broadcast -> election.
 struct established {
   epoch_t epoch;
-};  ///< broadcast -> election
+};
 
 // ---- broadcast <-> commit
 /// `epoch`: of the role in which commit made them; those of an earlier role are dropped.
@@ -130,33 +185,40 @@ struct forwards {
   epoch_t epoch = 0;
   std::vector<commit::forwarded_request> list;
 };
+/// Broadcast -> commit: in order.
 struct local {
   std::vector<zab::local_op> ops;
   log_records proposed{};  ///< zab::effects::proposed
-};                         ///< broadcast -> commit: in order
+};
+/// Broadcast -> commit: SNAP is in place.
 struct replaced {
   zxid_t zxid;
   std::unique_ptr<tree::database> database;
-};  ///< broadcast -> commit: SNAP is in place
+};
 
 // ---- sessions
+/// Commit -> tracker.
 struct session_changes {
   bool reset = false;
   std::vector<commit::effects::session_change> list;
-};  ///< commit -> tracker
+};
+/// Commit (at each tick, also if there is none), broadcast -> tracker -> broadcast.
 struct touched {
   std::vector<session_id> list;
   bool from_peer = false;
-};  ///< commit (at each tick, also if there is none), broadcast -> tracker -> broadcast
+};
+/// Commit -> broadcast: whether it is the tree of the others.
 struct tree_sums {
   std::vector<tree::tree_sum> list;
-};  ///< commit -> broadcast: whether it is the tree of the others
+};
+/// Tracker -> commit.
 struct expired {
   std::vector<session_id> list;
-};  ///< tracker -> commit
+};
+/// Broadcast, mirror -> tracker, gateway, supervisor, checkpointer, links; broadcast -> port mover.
 struct role {
   zab::role_change what;
-};  ///< broadcast -> tracker, gateway, supervisor, checkpointer
+};
 
 // ---- mirror of ZooKeeper
 /// Mirror -> broadcast: ZooKeeper's history has ended, and ZAB begins on this log.
@@ -174,128 +236,164 @@ struct session_grace {
 };
 
 // ---- disk
+/// Broadcast -> log writer.
 struct persist {
   std::uint64_t token;
   std::vector<zab::persist_op> ops;
-};  ///< broadcast -> log writer
+};
+/// Log writer -> broadcast.
 struct durable {
   std::uint64_t token;
-};  ///< log writer -> broadcast
+};
+/// Broadcast -> log writer.
 struct log_read {
   zab::read_log what;
-};  ///< broadcast -> log writer
+};
+/// Log writer or reader -> broadcast.
 struct log_read_done {
   zab::read_log what;
   zab::zab_peer::log_read_result result;
-};  ///< log writer or reader -> broadcast
+};
+/// Log writer -> log reader.
 struct finish_read {
-  /// Makes the answer of what was read, and of where the log began then.
-  using answering = std::function<caf::message(zab::zab_peer::log_read_result, zxid_t base)>;
+  /// Sends the answer, given the records and where the log began when they were read.
+  using answering = std::function<void(zab::zab_peer::log_read_result, zxid_t base)>;
   std::unique_ptr<persistence::log_reading> reading;
   zxid_t base;
-  caf::actor asker;
   answering answer;
-};                    ///< log writer -> log reader
-struct read_over {};  ///< back: it is free for the next
+};
+/// Back: it is free for the next.
+struct read_over {};
+/// Log reader -> log writer.
 struct log_scrubbed {
   zxid_t last;  ///< 0: the next time from the beginning
-};              ///< log reader -> log writer
+  std::uint64_t bytes = 0;
+};
 /// Log writer -> log flusher. The log keeps a reference, so that it can cancel the flush or wait for it.
 struct run_flush {
   std::shared_ptr<persistence::log_flush> flush;
 };
 /// Log flusher -> log writer.
 struct flush_over {};
+/// Broadcast -> log writer.
 struct reached {
   std::vector<zab::reach> list;
-};  ///< broadcast -> log writer
+};
+/// Broadcast -> log writer.
 struct commit_point {
   zxid_t zxid = 0;
-};  ///< broadcast -> log writer
+};
+/// Broadcast -> log writer.
 struct find_records {
   zab::find_records what;
-};  ///< broadcast -> log writer
+};
+/// Log writer -> broadcast.
 struct records_read {
   zab::find_records what;
   zab::zab_peer::found_records result;
-};  ///< log writer -> broadcast
+};
+/// Log writer -> commit: the disk is nearly full, at each tick of that time; or it is no more.
 struct space {
   bool low;
   std::uint64_t free;  ///< bytes of the disk
-};                     ///< log writer -> commit: the disk is nearly full, at each tick of that time; or it is no more
+};
+/// Commit -> log writer -> checkpointer: a checkpoint is never ahead of the log on disk.
 struct checkpoint {
   tree::state_changes changes;
-};  ///< commit -> log writer -> checkpointer: a checkpoint is never ahead of the log on disk
+};
+/// Commit -> checkpointer, before any checkpoint that has it; commit -> links, broadcast; checkpointer -> log writer.
 struct ensemble_level {
   level_t level;
-};  ///< commit -> checkpointer, before any checkpoint that has it; commit -> links
+};
+/// Checkpointer -> commit, log writer.
 struct checkpointed {
   zxid_t zxid;
   zxid_t keep_after = std::numeric_limits<zxid_t>::max();  ///< a learner still needs the log after it
-};                                                         ///< checkpointer -> commit, log writer
+};
+/// Backup -> log writer.
 struct backed_up {
   zxid_t last = std::numeric_limits<zxid_t>::max();  ///< the backups still need the log after it
-};                                                   ///< backup -> log writer
-struct progress_wanted {};                           ///< backup -> commit
+};
+/// Backup -> broadcast -> commit.
+struct progress_wanted {
+  zxid_t commit_point = 0;  ///< from broadcast: the log on disk has committed records up to here
+};
+/// Commit -> backup, once for each progress_wanted.
 struct progress {
   commit::role role;
   bool standalone;  ///< this node is the only member
   zxid_t committed;
   bool legacy_backup_worker = false;  ///< a node of release 0.2 takes the backups
   std::uint64_t tree_bytes = 0;       ///< estimated
-};                                    ///< commit -> backup, once for each progress_wanted
+};
+/// Broadcast -> checkpointer.
 struct snapshot_read {
   zab::read_snapshot what;
-};  ///< broadcast -> checkpointer
+};
+/// Checkpointer -> broadcast.
 struct snapshot_chunk {
   node_id learner;
   zab::snap_chunk chunk;
-};  ///< checkpointer -> broadcast
+};
+/// Broadcast -> checkpointer.
 struct install {
   zab::install_chunk what;
-};  ///< broadcast -> checkpointer
+};
+/// Back.
 struct installed {
   std::uint32_t index;
   bool last;
   zxid_t zxid;
   std::unique_ptr<tree::database> database;
-};  ///< back
+};
 
 // ---- subscriptions that catch up
+/// Notifier -> commit; commit, feed -> log writer: committed records.
 struct read_past_records {
   watch::past_records_wanted what;
-  std::size_t max_bytes;                   ///< about
-};                                         ///< notifier -> commit; commit, feed -> log writer: committed records
+  std::size_t max_bytes;  ///< about
+  io::inbox<watch::past_records> reply_to{};
+};
 using past_records = watch::past_records;  ///< log writer or reader -> who asked
+/// Notifier -> commit, which answers in its stream.
 struct states_wanted {
   std::vector<watch::state_wanted> list;
-};  ///< notifier -> commit, which answers in its stream
+};
+/// Gateway -> notifier: what was paced is out, but for a little.
 struct drained {
   conn_id conn;
-};  ///< gateway -> notifier: what was paced is out, but for a little
+};
 
 // ---- actors of one's own in the node
+/// Feed -> commit: say when there is something behind this.
 struct committed_wanted {
   zxid_t after;
-};  ///< feed -> commit: say when there is something behind this
+};
+/// Commit -> feed: everything up to here is committed and applied.
 struct committed {
   zxid_t zxid;
-};  ///< commit -> feed: everything up to here is committed and applied
+};
+/// Node actors -> itself, after a pause.
+struct restart_actor {
+  std::string name;
+};
+/// Commit -> node actors; each gets one `outcome`.
 struct questions {
   std::vector<commit::question> list;
-};  ///< commit -> node actors; each gets one `outcome`
+};
+/// Node actors -> commit.
 struct outcome {
   std::uint64_t id;
   zk::err error;
   std::string body;  ///< the answer, or what is wrong
-};                   ///< node actors -> commit
+};
 
 // ---- four-letter words, admin commands and the console
 /// A query that each actor on its way fills in. It starts at the first gateway or at the HTTP port, and returns there.
 /// Its way is commit, then the tracker (dump) or the notifier (watches); or, for connections, each gateway of the port.
 struct report {
   admin::report data{};
-  caf::actor reply_to{};  ///< null: the first gateway prints `word` on the connection `asked_by`
+  io::inbox<report> reply_to{};  ///< null: the first gateway prints `word` on the connection `asked_by`
   conn_id asked_by = 0;
   const admin::four_letter_word* word = nullptr;           ///< a row of a constant table
   std::vector<std::pair<conn_id, session_id>> sessions{};  ///< commit -> notifier: of this node's connections

@@ -9,7 +9,7 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 
 get_property(node_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)
-list(FILTER node_targets INCLUDE REGEX "_(node|gateway|peer|log|lmdb|store|checkpoint)$")
+list(FILTER node_targets INCLUDE REGEX "_(core|gateway|peer|log|lmdb|store|checkpoint)$")
 list(APPEND node_targets troupe_commit troupe_zab troupe_watch troupe_session troupe_members troupe_checksum)
 # Programs link these archives with their own compiler, so they must hold machine code.
 set(installed_targets troupe_tree troupe_io)

@@ -43,11 +43,9 @@ backup::coordinator_settings fast_coordinator_settings(node_id self, std::uint64
   return s;
 }
 
-backup::clock_reading clocks_of(const node& n) { return {n.ctx->monotonic_ms(), n.ctx->wall_ms()}; }
+backup::clock_reading clocks_of(const node& n) { return {n.env->monotonic_ms(), n.env->wall_ms()}; }
 
-zxid_t archivable_on(const node& n) {
-  return std::min<zxid_t>(n.processor->database().zxid(), n.ctx->stats.commit_point);
-}
+zxid_t archivable_on(const node& n) { return std::min<zxid_t>(n.processor->database().zxid(), n.zab->commit_point()); }
 
 /// A worker that has never heard of the repository may have nothing that links it to backups without a history id. The worker is then
 /// rightly refused, until the work moves to a node that remembers the repository.
@@ -99,7 +97,7 @@ backups::backups(world& w, ensemble& e)
     auto* receiver = agent_of(to);
     if (receiver == nullptr) return;
     if (from == receiver->announced.worker) receiver->orphaned_since_ms.reset();
-    receiver->coordinator.on_heartbeat(from, backup::decode_heartbeat(body), receiver->host.ctx->monotonic_ms());
+    receiver->coordinator.on_heartbeat(from, backup::decode_heartbeat(body), receiver->host.env->monotonic_ms());
   };
 }
 
@@ -153,7 +151,7 @@ void backups::tick(agent& a) {
 
 /// Whether or not it is the worker, and whether or not the worker lives.
 void backups::check_lag(agent& a, zxid_t committed) {
-  const auto now_ms = a.host.ctx->monotonic_ms();
+  const auto now_ms = a.host.env->monotonic_ms();
   const auto stored = repository_.highest_ever_stored();
   if (a.unarchived <= stored) {
     a.unarchived = committed;
@@ -175,7 +173,7 @@ void backups::check_lag(agent& a, zxid_t committed) {
 void backups::check_takeover(agent& a) {
   const auto worker = a.announced.worker;
   if (a.host.role != commit::role::leading || (worker != 0 && nodes_.at(worker).up)) return a.orphaned_since_ms.reset();
-  const auto now_ms = a.host.ctx->monotonic_ms();
+  const auto now_ms = a.host.env->monotonic_ms();
   if (!a.orphaned_since_ms) a.orphaned_since_ms = now_ms;
   if (now_ms - *a.orphaned_since_ms > a.settings.takeover_ms + a.settings.settle_ms)
     world_.breach("backups_current", "leader " + std::to_string(a.host.id) + " has left the backups to node " +
@@ -190,7 +188,7 @@ void backups::start_worker(agent& a) {
   world_.count("backups taken over");
   a.reported = a.coordinator.order().known;
   backup::keeper_callbacks callbacks;
-  callbacks.now_ms = [&a] { return a.host.ctx->wall_ms(); };
+  callbacks.now_ms = [&a] { return a.host.env->wall_ms(); };
   callbacks.log = [this](const backup::notice& line) { world_.trace([&] { return "  backups say: " + line.text; }); };
   callbacks.committed = [&a] { return archivable_on(a.host); };
   callbacks.new_id = [this] { return chance_() | 1; };
@@ -198,7 +196,7 @@ void backups::start_worker(agent& a) {
     // After a jump of the wall clock, the time of the last listing changes without a listing.
     const bool listed = state.checked_ms != a.reported.checked_ms && world_.times("wall clock jump") == 0;
     a.reported = state;
-    a.coordinator.on_report(job, state, a.host.ctx->monotonic_ms());
+    a.coordinator.on_report(job, state, a.host.env->monotonic_ms());
     if (listed) check_.on_listed(state);
   };
   a.worker.emplace([this] { return repository_.open(); },
@@ -229,7 +227,7 @@ void backups::run_worker(agent& a) {
   // No node may be left that remembers the repository. This stands in for `troupe backup now --take-over`.
   auto vouched = state;
   vouched.repository_id = backup::read_repository_id(repository_.inspect()).value_or(0);
-  a.coordinator.on_report(*a.job, vouched, a.host.ctx->monotonic_ms());
+  a.coordinator.on_report(*a.job, vouched, a.host.env->monotonic_ms());
   start_worker(a);
 }
 
@@ -261,7 +259,7 @@ bool backups::settled(std::string* why) const {
     const auto& n = nodes_.at(id);
     if (!n.up || n.release < known_level) continue;
     const auto* a = agent_of(id);
-    const auto status = a != nullptr ? a->coordinator.current_status(n.ctx->monotonic_ms()) : backup::status{};
+    const auto status = a != nullptr ? a->coordinator.current_status(n.env->monotonic_ms()) : backup::status{};
     // Until the worker's next heartbeat, another node may name a base backup that retention has just removed.
     if (!base_name) base_name = status.archive.base_name;
     const bool is_current =
@@ -279,7 +277,7 @@ void backups::judge() {
   for (const auto id : nodes_.ids()) {
     const auto* a = agent_of(id);
     if (a == nullptr || !has_sound_node()) continue;
-    check_.restore_reported(a->coordinator.current_status(a->host.ctx->monotonic_ms()).archive, true);
+    check_.restore_reported(a->coordinator.current_status(a->host.env->monotonic_ms()).archive, true);
     break;
   }
   check_.restore_at_random();

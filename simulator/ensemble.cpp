@@ -1,16 +1,11 @@
 #include "simulator/ensemble.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 
-#include "actors/node/checkpointer.hpp"
-#include "actors/node/election_actor.hpp"
-#include "actors/node/log_flusher.hpp"
-#include "actors/node/log_reader.hpp"
-#include "actors/node/log_writer.hpp"
-#include "actors/node/session_tracker_actor.hpp"
+#include "actors/core/broadcast_actor.hpp"
+#include "actors/core/commit_actor.hpp"
 #include "actors/node/startup.hpp"
-#include "actors/node/watch_notifier_actor.hpp"
+#include "actors/node/system_environment.hpp"
 #include "base/work.hpp"
 #include "cluster/commit/tenants/heavy_hitters.hpp"
 #include "cluster/health/memory_budget.hpp"
@@ -42,11 +37,6 @@ std::uint64_t work_of_last_item(const options& o, const tree::database& db) {
 constexpr std::uint64_t deepest_path = 6;
 constexpr std::uint64_t work_of_usage_report = 2 * commit::heavy_hitters::capacity * (deepest_path + 1);
 
-template <class T>
-T* sent(caf::message& m) {
-  return m.match_elements<boxed<T>>() ? m.get_as<boxed<T>>(0).value.get() : nullptr;
-}
-
 /// Simulated tables keep no former state for those who read: what is read at once is told late.
 class read_already final : public persistence::log_reading {
  public:
@@ -74,9 +64,9 @@ class observed_flush final : public persistence::log_flush {
 }  // namespace
 
 const char* name_of(std::size_t part) {
-  static constexpr const char* names[parts] = {"commit",          "broadcast",      "election",
-                                               "session tracker", "watch notifier", "log writer",
-                                               "checkpointer",    "log reader",     "log flusher"};
+  static constexpr const char* names[parts] = {"commit",         "broadcast",  "election",   "session tracker",
+                                               "watch notifier", "resources",  "log writer", "checkpointer",
+                                               "log reader",     "log flusher"};
   return names[part];
 }
 
@@ -191,9 +181,9 @@ watch::subscription_limits subscription_limits_of(const options& o) {
 
 }  // namespace
 
-class ensemble::virtual_surroundings final : public surroundings {
+class ensemble::virtual_environment final : public environment {
  public:
-  virtual_surroundings(world& w, observer& o, node& n)
+  virtual_environment(world& w, observer& o, node& n)
       : world_(w), observer_(o), node_(n), directory_(small_storage(n.id).directory, n.on_disk.medium()) {}
   std::int64_t monotonic_us() const override { return clock_us(world_, node_); }
   std::int64_t wall_ms() const override { return wall_start_ms + node_.wall_offset_ms + world_.now_ms(); }
@@ -233,7 +223,7 @@ class ensemble::virtual_surroundings final : public surroundings {
   world& world_;
   observer& observer_;
   node& node_;
-  real_surroundings directory_;  ///< for what a node writes into its data directory
+  system_environment directory_;  ///< for what a node writes into its data directory
 };
 
 ensemble::ensemble(stage& s, world& w)
@@ -279,21 +269,23 @@ ensemble::ensemble(stage& s, world& w)
   r.frame = [this](node_id to, node_id from, msg::channel what, const shared_bytes& body) {
     when_awake(to, from, [this, to, from, what, body] {
       if (what == msg::channel::backup) return on_backup_frame(to, from, body);
-      auto& c = *at(to).ctx;
       if (what == msg::channel::zab && at(to).role == commit::role::leading)
         observer_of(at(to)).on_receive(at(to), from, zab::decode_message(body));
       msg::peer_frames frames;
       frames.list.push_back({from, what, body});
-      caf::anon_send(what == msg::channel::election ? c.election : c.broadcast, box(std::move(frames)));
+      if (what == msg::channel::election)
+        at(to).inboxes.election.send(std::move(frames));
+      else
+        at(to).inboxes.broadcast.send(std::move(frames));
     });
   };
   r.link = [this](node_id to, node_id from, bool up) {
     when_awake(to, from, [this, to, from, up] {
-      if (!up) at(to).port->on_link_down(from, world_.now_ms());
+      if (!up) at(to).port->rules().on_connection_lost(from, 0, world_.now_ms());
       if (!up) observer_of(at(to)).on_parted(at(to), from);
-      caf::anon_send(at(to).ctx->election, box(msg::link_state{from, up}));
-      caf::anon_send(at(to).ctx->broadcast, box(msg::link_state{from, up}));
-      caf::anon_send(at(to).ctx->commit, box(msg::peer_release{from, up, {at(from).release}}));
+      at(to).inboxes.election.send(msg::link_state{from, up});
+      at(to).inboxes.broadcast.send(msg::link_state{from, up});
+      at(to).inboxes.commit.send(msg::peer_release{from, up, {at(from).release}});
     });
   };
   network_ = std::make_unique<network>(world_, ids_, std::move(r));
@@ -301,7 +293,7 @@ ensemble::ensemble(stage& s, world& w)
   p.up = [this](node_id id) { return at(id).up && !is_stray(id); };
   p.when_awake = [this](node_id id, std::function<void()> f) { when_awake(id, 0, std::move(f)); };
   p.requests = [this](node_id id, std::shared_ptr<request_batch> b) {
-    caf::anon_send(at(id).ctx->commit, boxed<request_batch>{std::move(b)});
+    at(id).inboxes.commit.send(boxed<request_batch>{std::move(b)});
   };
   p.heard = [this](node_id id, session_id s) { observer_of(at(id)).on_heard(at(id), s); };
   p.answers = [this](node_id id) { observer_of(at(id)).on_answer(at(id)); };
@@ -460,54 +452,46 @@ bool ensemble::fails_to_start(node& n, std::uint64_t errors_before, const std::s
 
 void ensemble::make_actors(node& n, const node_config& config, persistence::storage storage) {
   auto& system = stage_.actors();
-  auto log_state = persistence::state_of(storage);
-  auto applied = storage.database->zxid();
-  auto ctx = n.ctx =
-      std::make_shared<node_context>(config, std::make_unique<virtual_surroundings>(world_, observer_of(n), n));
+  n.env = std::make_unique<virtual_environment>(world_, observer_of(n), n);
+  n.stats = std::make_unique<node_stats>();
   n.instance = storage.instance;
-  ctx->instance = storage.instance;
-  ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
+  n.step_work = config.step_work;
+  storage.log = std::make_unique<observed_log>(n, *this, std::move(storage.log));
+  storage.state = std::make_unique<observed_state>(n, observer_of(n), std::move(storage.state));
+  n.log = storage.log.get();
+  auto& all = n.inboxes;
+  all = spawn_core(system, config, std::move(storage), {.subscriptions = subscription_limits_of(world_.set)}, *n.env,
+                   *n.stats);
+  const auto port = [&](void (ensemble::*handle)(node&, const envelope&)) {
+    return system.spawn<port_actor>([this, &n, handle](const envelope& m) { (this->*handle)(n, m); });
+  };
+  all.supervisor = supervisor_inbox(port(&ensemble::from_node));
+  all.gateways.emplace_back(port(&ensemble::from_node));
+  all.links = links_inbox(port(&ensemble::to_links));
+  connect_core(all);
 
-  auto port = [&] { return system.spawn<port_actor>([this, &n](caf::message& m) { from_node(n, m); }); };
-  ctx->supervisor = port();
-  ctx->gateway = port();
-  ctx->links = system.spawn<port_actor>([this, &n](caf::message& m) { to_links(n, m); });
-  auto log = std::make_unique<observed_log>(n, *this, std::move(storage.log));
-  n.log = log.get();
-  ctx->log_reader = system.spawn<log_reader>(ctx);
-  ctx->log_flusher = system.spawn<log_flusher>(ctx);
-  ctx->log_writer = system.spawn<log_writer>(ctx, std::move(log), applied);
-  ctx->checkpointer =
-      system.spawn<checkpointer>(ctx, std::make_unique<observed_state>(n, observer_of(n), std::move(storage.state)));
-  caf::execution_unit* host = nullptr;
-  ctx->notifier = system.spawn<watch_notifier_actor>(host, ctx, subscription_limits_of(world_.set));
-  ctx->commit = system.spawn<commit_actor>(host, ctx, std::move(storage.database), log_state.committed);
-  ctx->tracker = system.spawn<session_tracker_actor>(host, ctx);
-  ctx->broadcast = system.spawn<broadcast_actor>(host, ctx, log_state, applied);
-  ctx->election = system.spawn<election_actor>(host, ctx);
-
-  const caf::actor* of_part[parts] = {&ctx->commit,       &ctx->broadcast,  &ctx->election,
-                                      &ctx->tracker,      &ctx->notifier,   &ctx->log_writer,
-                                      &ctx->checkpointer, &ctx->log_reader, &ctx->log_flusher};
+  const io::inbox<> of_part[parts] = {all.commit,    all.broadcast,  all.election,     all.tracker,    all.notifier,
+                                      all.resources, all.log_writer, all.checkpointer, all.log_reader, all.log_flusher};
   for (std::size_t i = 0; i < parts; ++i) {
-    n.seats[i] = {*of_part[i], nullptr, n.id, i};
+    n.seats[i] = {of_part[i].actor(), nullptr, n.id, i};
     stage_.add(n.seats[i]);
   }
-  n.processor = &dynamic_cast<commit_actor&>(*caf::actor_cast<caf::abstract_actor*>(ctx->commit)).machine();
-  n.zab = &dynamic_cast<broadcast_actor&>(*caf::actor_cast<caf::abstract_actor*>(ctx->broadcast)).machine();
+  n.processor = &dynamic_cast<commit_actor&>(*caf::actor_cast<caf::abstract_actor*>(all.commit.actor())).machine();
+  n.zab = &dynamic_cast<broadcast_actor&>(*caf::actor_cast<caf::abstract_actor*>(all.broadcast.actor())).machine();
   observer_of(n).compare_tree(n);
 
   auto& o = world_.set;
   for (auto p : {part_election, part_broadcast}) subscribe_tick(n.id, p, o.zab_tick_ms, n.boot);
   subscribe_tick(n.id, part_commit, o.session_tick_ms, n.boot);
-  for (auto p : {part_log, part_state}) subscribe_tick(n.id, p, 300, n.boot);
+  for (auto p : {part_log, part_state, part_notifier, part_resources}) subscribe_tick(n.id, p, 300, n.boot);
+  all.resources.send(msg::tick{n.env->monotonic_ms()});
 }
 
 void ensemble::subscribe_tick(node_id id, std::size_t part, std::int64_t period_ms, std::uint64_t boot) {
   world_.after(chance_.between(1, period_ms * 1000), [=, this] {
     auto& n = at(id);
     if (!n.up || n.boot != boot) return;
-    if (!n.paused) caf::anon_send(n.seats[part].who, box(msg::tick{n.ctx->monotonic_ms()}));
+    if (!n.paused) io::inbox<msg::tick>(n.seats[part].who).send(msg::tick{n.env->monotonic_ms()});
     subscribe_tick(id, part, period_ms, boot);
   });
 }
@@ -536,12 +520,9 @@ void ensemble::take_down(node& n) {
   n.processor = nullptr, n.zab = nullptr, n.log = nullptr;
   std::erase_if(ready_, [&](seat* s) { return s->node == n.id; });
   for (auto& s : n.seats) stage_.remove(s);
-  for (auto* p : {&n.ctx->supervisor, &n.ctx->links, &n.ctx->gateway}) {
-    auto held = *p;
-    stage_.forget(held);
-  }
-  n.ctx->forget_actors();
-  n.ctx.reset();
+  for (auto port : {n.inboxes.supervisor.actor(), n.inboxes.links.actor(), n.inboxes.gateways.front().actor()})
+    stage_.forget(port);
+  n.inboxes = {};
   n.parked.clear();
   n.role = commit::role::looking;
   network_->node_ended(n.id);
@@ -651,30 +632,31 @@ bool ensemble::shake_hands(node& a, node& b) {
 
 void ensemble::pass_on_news(node& n) {
   const auto news = n.port->take_news();
-  if (news.retired) caf::anon_send(n.ctx->broadcast, box(msg::retired{}));
+  if (news.retired) n.inboxes.broadcast.send(msg::retired{});
   if (!news.joined_history) return;
   for (const auto other : ids_) {
     if (other == n.id) continue;
     network_->drop_link(n.id, other);
     network_->break_link(n.id, other);  // also one that is not up yet
   }
-  caf::anon_send(n.ctx->broadcast, box(msg::joined_history{}));
+  n.inboxes.broadcast.send(msg::joined_history{});
 }
 
-void ensemble::to_links(node& n, caf::message& m) {
+void ensemble::to_links(node& n, const envelope& m) {
   if (!n.up) return;
-  if (auto* members = sent<msg::members>(m)) {
-    n.port->on_members(members->now);
+  if (auto* members = m.get_if<msg::members>()) {
+    n.port->on_members(members->now, world_.now_ms());
     note_retired_instances(members->now);
     n.members_logged = n.zab->last_logged();
   }
-  if (auto* raised = sent<msg::ensemble_level>(m)) n.port->on_level(raised->level);
+  if (auto* raised = m.get_if<msg::ensemble_level>()) n.port->rules().on_level(raised->level);
+  if (m.get_if<msg::has_data>()) n.port->rules().on_data();
   from_node(n, m);
 }
 
-void ensemble::from_node(node& n, caf::message& m) {
+void ensemble::from_node(node& n, const envelope& m) {
   if (!n.up) return;
-  if (auto* out = sent<msg::peer_send>(m)) {
+  if (auto* out = m.get_if<msg::peer_send>()) {
     for (auto& f : out->frames) {
       if (f.what == msg::channel::zab) {
         auto m = zab::decode_message(f.body.aligned() ? f.body : shared_bytes::copy_of(f.body.view()));
@@ -692,22 +674,22 @@ void ensemble::from_node(node& n, caf::message& m) {
       }
       network_->send(n.id, f.to, f.what, f.body.aligned() ? f.body : shared_bytes::copy_of(f.body.view()));
     }
-  } else if (auto* drop = sent<msg::drop_link>(m)) {
+  } else if (auto* drop = m.get_if<msg::drop_link>()) {
     observer_of(n).on_parted(n, drop->peer);
     network_->drop_link(n.id, drop->peer);
-  } else if (auto* d = sent<delivery_batch>(m)) {
+  } else if (auto* d = m.get_if<delivery_batch>()) {
     ports_->deliver(n.id, *d);
     for (auto& i : d->items)  // its buffers have no end
-      if (i.paced) caf::anon_send(n.ctx->notifier, box(msg::drained{i.conn}));
-  } else if (sent<msg::throttled>(m)) {
+      if (i.paced) n.inboxes.notifier.send(msg::drained{i.conn});
+  } else if (m.get_if<msg::throttled>()) {
     world_.count("throttled by a tenant's rate");
-  } else if (auto* f = sent<msg::fatal>(m)) {
+  } else if (auto* f = m.get_if<msg::fatal>()) {
     on_fatal(n, f->why, f->damage);
-  } else if (auto* members = sent<msg::members>(m)) {
+  } else if (auto* members = m.get_if<msg::members>()) {
     n.decides_alone = members->now.quorum({n.id});
     follow_members(n);
-  } else if (auto* r = sent<msg::role>(m)) {
-    if (n.role == r->what.role && n.epoch == r->what.epoch) return;  // gateway and supervisor both hear of it
+  } else if (auto* r = m.get_if<msg::role>()) {
+    if (n.role == r->what.role && n.epoch == r->what.epoch) return;  // several ports hear of it
     n.role = r->what.role, n.epoch = r->what.epoch, n.turned_us = world_.now_us();
     world_.note(code_role, n.id, static_cast<std::uint64_t>(n.role), n.epoch);
     world_.trace([&] {
@@ -717,7 +699,7 @@ void ensemble::from_node(node& n, caf::message& m) {
     });
     world_.count("role changed");
     if (n.role == commit::role::leading) world_.count("leader established");
-    n.port->on_role(n.role, world_.now_ms());
+    n.port->rules().dials().on_role(n.role != commit::role::looking, world_.now_ms());
     if (n.lineage < current_ && n.role != commit::role::looking)
       world_.breach("ensembles_apart", "node " + std::to_string(n.id) + " serves with data from before the recovery");
     if (is_retired(n.instance) && n.role != commit::role::looking)
@@ -763,7 +745,7 @@ bool ensemble::ask_leader(zk::op op, std::string body) {
   r.creds = std::make_shared<const tree::credentials>(tree::credentials{{"super", ""}});
   msg::local asked;
   asked.ops.emplace_back(zab::forwarded{l, {std::move(r)}});
-  caf::anon_send(at(l).ctx->commit, box(std::move(asked)));
+  at(l).inboxes.commit.send(std::move(asked));
   return true;
 }
 
@@ -780,7 +762,7 @@ bool ensemble::reconfigure(const std::vector<zab::member>& list) {
 bool ensemble::hand_over() {
   auto l = leader();
   if (!l || at(l).paused) return false;
-  caf::anon_send(at(l).ctx->broadcast, box(msg::hand_over{}));
+  at(l).inboxes.broadcast.send(msg::hand_over{});
   return true;
 }
 
@@ -895,7 +877,7 @@ void ensemble::run(seat& s) {
 }
 
 void ensemble::check_work(const node& n, std::size_t part, std::uint64_t work, std::uint64_t last_item_before) {
-  const auto budget = n.ctx->config.step_work;
+  const auto budget = n.step_work;
   if (work < budget) return;
   world_.count(part == part_commit ? "budget spent by commit" : "budget spent by watch notifier");
   const auto allowed = budget + std::max(last_item_before, work_of_last_item(world_.set, n.processor->database()));

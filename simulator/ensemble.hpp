@@ -97,7 +97,7 @@ class ensemble {
  private:
   class observed_log;
   class observed_state;
-  class virtual_surroundings;
+  class virtual_environment;
 
   node_config config_of(node_id) const;
   observer& observer_of(const node& n) { return observers_[n.lineage]; }
@@ -111,8 +111,8 @@ class ensemble {
   void make_actors(node&, const node_config&, persistence::storage);
   void take_down(node&);
   void subscribe_tick(node_id, std::size_t part, std::int64_t period_ms, std::uint64_t boot);
-  void to_links(node&, caf::message&);
-  void from_node(node&, caf::message&);
+  void to_links(node&, const envelope&);
+  void from_node(node&, const envelope&);
   /// What comes by one link keeps its order, also over a pause.
   void when_awake(node_id, node_id link, std::function<void()>);
   void wake(node&, node_id link);

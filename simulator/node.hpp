@@ -1,5 +1,5 @@
 #pragma once
-/// One simulated node: the actors of actors/node as they are, over a simulated disk. What is left out of a real node is
+/// One simulated node: the actors of actors/core as they are, over a simulated disk. What is left out of a real node is
 /// the supervisor, the gateway and the peer links: there its messages leave for the simulated world.
 
 #include <array>
@@ -12,9 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/node/broadcast_actor.hpp"
-#include "actors/node/commit_actor.hpp"
-#include "actors/node/context.hpp"
+#include "actors/node/core_wiring.hpp"
 #include "persistence/store/log_store.hpp"
 #include "schema/levels.hpp"
 #include "simulator/disk/disk.hpp"
@@ -31,12 +29,13 @@ enum part : std::size_t {
   part_election,
   part_tracker,
   part_notifier,
+  part_resources,
   part_log,
   part_state,
   part_reader,
   part_flusher
 };
-inline constexpr std::size_t parts = 9;
+inline constexpr std::size_t parts = 10;
 constexpr bool is_of_disk(std::size_t part) { return part >= part_log; }
 const char* name_of(std::size_t part);
 
@@ -85,7 +84,10 @@ struct node {
   std::optional<std::int64_t> frozen_us;  ///< where its monotonic clock stands still
 
   // ---- its actors
-  actors::context_ptr ctx;
+  std::unique_ptr<actors::environment> env;
+  std::unique_ptr<node_stats> stats;
+  actors::node_inboxes inboxes;
+  std::uint64_t step_work = 0;
   std::optional<peer_port> port;
   std::array<seat, parts> seats;
   const zab::zab_peer* zab = nullptr;

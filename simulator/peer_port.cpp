@@ -1,78 +1,63 @@
 #include "simulator/peer_port.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "actors/config/listen_addresses.hpp"
-#include "actors/peer/admission.hpp"
 
 namespace troupe::sim {
 
 namespace {
 
 /// Releases are left to the commit actor, which hears of each one when the link is up.
-bool refuses(const peer::hello_result& said) { return !said.error.empty() && !said.peer_too_old && !said.we_too_old; }
+bool refuses(const peer::handshake_step& step, const peer::handshake& state) {
+  return !step.error.empty() && !state.said.peer_too_old && !state.said.we_too_old;
+}
+
+peer::options with_scaled_timeouts(peer::options own) {
+  const peer::options shipped;
+  own.call_all_after_ms = own.timeout_ms * shipped.call_all_after_ms / shipped.timeout_ms;
+  return own;
+}
 
 }  // namespace
 
-peer_port::peer_port(peer::options o, node_config file, const std::string& host, std::int64_t now_ms)
-    : options_(std::move(o)),
+peer_port::peer_port(peer::options own, node_config file, const std::string& host, std::int64_t now_ms)
+    : rules_(with_scaled_timeouts(std::move(own)), now_ms),
       file_(std::move(file)),
-      listening_{host, file_.peer_address.value_or(endpoint{}).port},
-      level_(options_.ensemble_level),
-      started_ms_(now_ms),
-      looking_since_ms_(now_ms) {
-  const peer::options shipped;
-  options_.call_all_after_ms = options_.timeout_ms * shipped.call_all_after_ms / shipped.timeout_ms;
-}
+      listening_{host, file_.peer_address.value_or(endpoint{}).port} {}
 
-void peer_port::on_members(const zab::membership& now) {
+void peer_port::on_members(const zab::membership& now, std::int64_t now_ms) {
   if (const auto wanted = wanted_peer_address(file_, now); wanted && wanted->host == listening_.host)
     listening_ = *wanted;
-  peer::take_membership(options_, now);
-  is_stranger_ = !now.find(options_.self);
-}
-
-void peer_port::on_role(commit::role role, std::int64_t now_ms) {
-  serves_ = role != commit::role::looking;
-  if (serves_) options_.fresh = false;
-  looking_since_ms_ = now_ms;
+  rules_.on_members(now, now_ms);
 }
 
 bool peer_port::connect(peer_port& a, peer_port& b, std::int64_t now_ms) {
-  return (b.dials(a, now_ms) && b.greet(a)) || (a.dials(b, now_ms) && a.greet(b));
+  return (b.dials(a, now_ms) && b.greet(a, now_ms)) || (a.dials(b, now_ms) && a.greet(b, now_ms));
 }
 
-bool peer_port::dials(const peer_port& other, std::int64_t now_ms) const {
-  const auto id = other.options_.self;
-  const auto lists = [&](const std::vector<peer::member>& list) {
-    return std::ranges::any_of(list, [&](const auto& m) {
-      return m.id == id && endpoint{m.host, m.port} == other.listening_;
-    });
-  };
-  const bool leaderless = !serves_ && now_ms - looking_since_ms_ > options_.call_all_after_ms;
-  if (leaderless && lists(options_.configured)) return true;
-  const auto linked = linked_ms_.find(id);
-  const auto unlinked_ms = now_ms - (linked == linked_ms_.end() ? started_ms_ : linked->second);
-  return lists(options_.members) && (id < options_.self || is_stranger_ || unlinked_ms > options_.call_all_after_ms);
+bool peer_port::dials(const peer_port& other, std::int64_t now_ms) {
+  if (!rules_.dials().should_dial(other.file_.id, now_ms)) return false;
+  const auto address = rules_.dials().next_address(other.file_.id, now_ms);
+  return endpoint{address.host, address.port} == other.listening_;
 }
 
-bool peer_port::greet(peer_port& acceptor) {
-  const auto hello = peer::make_hello(options_, acceptor.options_.self, level_);
-  const auto heard = peer::check_hello(acceptor.options_, hello, acceptor.level_);
-  if (refuses(heard) && !heard.refusal_is_answered()) return false;
-  if (!refuses(heard)) acceptor.join(heard);
-  const auto answer = peer::answer_hello(acceptor.options_, heard, acceptor.level_);
-  const auto answered = peer::check_hello(options_, answer, level_);
-  if (refuses(answered)) return false;
+bool peer_port::greet(peer_port& acceptor, std::int64_t now_ms) {
+  peer::handshake ours{acceptor.file_.id};
+  peer::handshake theirs;
+  const auto heard = acceptor.rules_.on_hello(theirs, rules_.first_hello(ours), now_ms);
+  if (!refuses(heard, theirs)) acceptor.join(theirs);
+  if (!heard.reply) return !refuses(heard, theirs);
+  const auto answered = rules_.on_hello(ours, heard.reply->body, now_ms);
   news_.retired = news_.retired || answered.we_are_retired;
-  join(answered);
-  return !refuses(heard);
+  if (refuses(answered, ours)) return false;
+  join(ours);
+  return !refuses(heard, theirs);
 }
 
-void peer_port::join(const peer::hello_result& other) {
+void peer_port::join(const peer::handshake& accepted) {
   joining_ = true;
-  if (peer::join_history(options_, other)) news_.joined_history = true;
+  if (rules_.joins(accepted)) news_.joined_history = true;
   joining_ = false;
 }
 

@@ -1,15 +1,12 @@
 #pragma once
-/// What actors/peer knows and decides, without its sockets: where a node listens, whom it dials at which address, and whose
-/// Hello it accepts. The Hello is the real one.
+/// Runs the real rules of actors/peer without sockets. The delays of the simulated network take the place of their back-off.
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <utility>
 
 #include "actors/config/configuration.hpp"
-#include "actors/peer/hello.hpp"
-#include "actors/peer/options.hpp"
+#include "actors/peer/peer_rules.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/zab/effects.hpp"
 
@@ -20,10 +17,8 @@ class peer_port {
   /// `file`: the configuration as it was read. `host`: the machine, whose other addresses the node cannot open.
   peer_port(peer::options, node_config file, const std::string& host, std::int64_t now_ms);
 
-  void on_members(const zab::membership&);
-  void on_level(level_t level) { level_ = level; }
-  void on_link_down(node_id peer, std::int64_t now_ms) { linked_ms_[peer] = now_ms; }
-  void on_role(commit::role, std::int64_t now_ms);
+  void on_members(const zab::membership&, std::int64_t now_ms);
+  peer::peer_rules& rules() { return rules_; }
 
   /// One attempt by each of the two. Throws what the disk throws when a node stores the mark of a recovered ensemble.
   static bool connect(peer_port&, peer_port&, std::int64_t now_ms);
@@ -36,21 +31,15 @@ class peer_port {
   news take_news() { return std::exchange(news_, {}); }
 
  private:
-  bool dials(const peer_port&, std::int64_t now_ms) const;
-  bool greet(peer_port& acceptor);
-  void join(const peer::hello_result&);
+  bool dials(const peer_port&, std::int64_t now_ms);
+  bool greet(peer_port& acceptor, std::int64_t now_ms);
+  void join(const peer::handshake&);
 
-  peer::options options_;
+  peer::peer_rules rules_;
   node_config file_;
   endpoint listening_;
-  level_t level_;
-  bool is_stranger_ = false;
-  bool serves_ = false;
   bool joining_ = false;
   news news_;
-  std::int64_t started_ms_;
-  std::int64_t looking_since_ms_;
-  std::map<node_id, std::int64_t> linked_ms_;  ///< when each link was last up
 };
 
 }  // namespace troupe::sim

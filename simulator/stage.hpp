@@ -28,12 +28,11 @@ struct seat {
 /// Everything sent to it is handled at once, within the sender's turn: where a node ends and the simulated world begins.
 class port_actor : public caf::event_based_actor {
  public:
-  using handler = std::function<void(caf::message&)>;
+  using handler = std::function<void(const envelope&)>;
   port_actor(caf::actor_config& cfg, handler h) : caf::event_based_actor(cfg), handler_(std::move(h)) {}
   using caf::event_based_actor::enqueue;
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override {
-    auto m = element->move_content_to_message();
-    handler_(m);
+    handler_(element->content().get_as<envelope>(0));
   }
   void launch(caf::execution_unit*, bool, bool) override {}
 
@@ -63,8 +62,8 @@ class stage final : public caf::execution_unit {
   template <class T>
   const T* next(const seat& s) const {
     auto* element = s.scheduled->peek_at_next_mailbox_element();
-    if (!element || !element->content().template match_elements<boxed<T>>()) return nullptr;
-    return element->content().template get_as<boxed<T>>(0).value.get();
+    if (!element || !element->content().template match_elements<envelope>()) return nullptr;
+    return element->content().template get_as<envelope>(0).template get_if<T>();
   }
   /// Its actor has ended by itself, such as by what it threw.
   bool has_ended(const seat&) const;

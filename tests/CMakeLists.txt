@@ -118,6 +118,7 @@ troupe_unit_test(tools/shell troupe_cli)
 
 troupe_python_test(structure structure/plugin_interface.py ${CMAKE_CXX_COMPILER})
 troupe_python_test(structure structure/include_direction.py ${CMAKE_SOURCE_DIR})
+troupe_python_test(structure structure/isolation.py ${CMAKE_SOURCE_DIR})
 troupe_python_test(structure structure/documents.py ${CMAKE_SOURCE_DIR})
 troupe_python_test(structure structure/skip_report.py)
 if(TARGET troupe)

@@ -59,7 +59,7 @@ json run_server_stats(const command_input& in) {
                  {"server_stats", std::move(server)},
                  {"client_response", responses}};
   if (in.node.leads_ensemble())
-    answer["proposal_stats"] = buffer_sizes(stats.proposal_size_last, stats.proposal_size_min, stats.proposal_size_max);
+    answer["proposal_stats"] = buffer_sizes(stats.proposal_size.last, stats.proposal_size.min, stats.proposal_size.max);
   answer["node_count"] = stats.node_count.load();
   return answer;
 }

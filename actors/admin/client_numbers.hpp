@@ -13,8 +13,7 @@ namespace troupe {
 
 struct alignas(64) client_numbers {
   relaxed<std::uint64_t> packets_received, packets_sent, bytes_received, bytes_sent;
-  relaxed<std::uint64_t> outstanding;     ///< requests without a reply yet
-  relaxed<std::uint64_t> buffered_bytes;  ///< of input, requests and output
+  relaxed<std::uint64_t> outstanding;  ///< requests without a reply yet
   /// Request's last byte read until its reply is handed to the socket's buffer, microseconds. min is ~0 before the
   /// first.
   relaxed<std::uint64_t> latency_min_us{~0ull}, latency_max_us, latency_sum_us, latency_count;

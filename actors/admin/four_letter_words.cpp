@@ -47,8 +47,8 @@ std::string server_lines(const node_view& node) {
   out += fmt::format("Connections: {}\nOutstanding: {}\n", stats.connections.load(), clients.outstanding.load());
   out += fmt::format("Zxid: {:#x}\nMode: {}\nNode count: {}\n", zxid, node.mode(), stats.node_count.load());
   if (node.leads_ensemble())
-    out += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", stats.proposal_size_last.load(),
-                       stats.proposal_size_min.load(), stats.proposal_size_max.load());
+    out += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", stats.proposal_size.last.load(),
+                       stats.proposal_size.min.load(), stats.proposal_size.max.load());
   return out;
 }
 

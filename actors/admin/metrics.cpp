@@ -204,10 +204,10 @@ void add_operation_counters(std::vector<metric>& table) {
 // ---- ZooKeeper's Grafana dashboard
 
 void add_dashboard_metrics(std::vector<metric>& table) {
-  using stats = dashboard_stats;
-  const auto add = [&table](const char* name, kind type, std::string_view help, auto stats::*field) {
+  using stats = node_stats;
+  const auto add = [&table](const char* name, kind type, std::string_view help, auto field) {
     table.push_back({name, type, metric::origin::zookeeper, metric::scope::all, help,
-                     [field](input in) { return value_of(in.stats.dashboard.*field); }});
+                     [field](input in) { return value_of(in.stats.*field); }});
   };
   add("connection_request_count", kind::counter, "Clients that asked for a session", &stats::connect_requests);
   add("connection_revalidate_count", kind::counter, "Clients that came back to a session at this node",
@@ -328,7 +328,7 @@ std::vector<metric> make_metric_table() {
       {"tenant_disconnects_total", kind::counter, troupe, all,
        "Connections closed for a tenant's limit on connections or watches",
        [](input in) {
-         return value_of(in.stats.tenants.get()->closed_connections + in.stats.tenants.closed_for_watches.load());
+         return value_of(in.stats.tenants.get()->closed_connections + in.stats.closed_for_watches.load());
        }},
       {"queued_writes", kind::gauge, troupe, all, "Writes that wait in the leader's fair queue",
        [](input in) { return value_of(in.stats.tenants.get()->queued_writes); }},
@@ -421,18 +421,18 @@ std::vector<metric> make_metric_table() {
       {"memory_used_bytes", kind::gauge, troupe, all, "Memory that counts against the limit",
        [](input in) { return value_of(in.stats.others.own_health().memory_used_bytes); }},
       {"memory_tree_bytes", kind::gauge, troupe, all, "Memory of znodes, ACLs and sessions",
-       [](input in) { return value_of(in.stats.resources.tree_bytes); }},
+       [](input in) { return value_of(in.stats.tree_bytes); }},
       {"memory_watches_bytes", kind::gauge, troupe, all, "Memory of watches",
-       [](input in) { return value_of(in.stats.resources.watch_bytes); }},
+       [](input in) { return value_of(in.stats.watch_bytes); }},
       {"memory_events_bytes", kind::gauge, troupe, all,
        "Memory of events kept for subscriptions and persistent watches",
-       [](input in) { return value_of(in.stats.resources.event_bytes); }},
+       [](input in) { return value_of(in.stats.event_bytes); }},
       {"memory_buffers_bytes", kind::gauge, troupe, all, "Memory of connection buffers and recent transactions",
-       [](input in) { return value_of(in.stats.resources.buffer_bytes); }},
+       [](input in) { return value_of(in.stats.buffer_bytes); }},
       {"memory_overhead_bytes", kind::gauge, troupe, all, "Memory that the process uses beside those four parts",
-       [](input in) { return value_of(in.stats.resources.overhead_bytes); }},
+       [](input in) { return value_of(in.stats.overhead_bytes); }},
       {"watches_refused_total", kind::counter, troupe, all, "Watches refused for lack of memory",
-       [](input in) { return value_of(in.stats.resources.watches_refused); }},
+       [](input in) { return value_of(in.stats.watches_refused); }},
       // Backups
       {"backup_configured", kind::gauge, troupe, all, "1 if the configuration has the key backup",
        [](input in) { return value_of(in.stats.backups.wanted); }, "[backups](backup.md#monitoring)"},
@@ -515,11 +515,11 @@ std::vector<metric> make_metric_table() {
       {"digest_mismatches_count", kind::counter, zookeeper, leader, "The same as troupe_tree_differences_total",
        [](input in) { return value_of(in.stats.tree_differences); }},
       {"last_proposal_size", kind::gauge, zookeeper, leader, "Bytes of the last transaction",
-       [](input in) { return value_of(in.stats.proposal_size_last); }},
+       [](input in) { return value_of(in.stats.proposal_size.last); }},
       {"max_proposal_size", kind::gauge, zookeeper, leader, "Bytes of the largest transaction",
-       [](input in) { return value_of(in.stats.proposal_size_max); }},
+       [](input in) { return value_of(in.stats.proposal_size.max); }},
       {"min_proposal_size", kind::gauge, zookeeper, leader, "Bytes of the smallest transaction",
-       [](input in) { return value_of(in.stats.proposal_size_min); }},
+       [](input in) { return value_of(in.stats.proposal_size.min); }},
   };
   add_operation_counters(table);
   const std::vector<metric> summaries{
@@ -629,7 +629,7 @@ std::vector<monitor_entry> monitor_entries(const node_view& node) {
     }
   }
   for (const auto& row : total_metric_table()) {
-    for (const auto& one : row.source(node.stats.dashboard)) {
+    for (const auto& one : row.source(node.stats)) {
       const auto name = one.key.empty() ? std::string(row.name) : fmt::format("{}_{}", one.key, row.name);
       entries.push_back({"cnt_" + name, one.count});
       entries.push_back({"sum_" + name, one.sum / row.divisor});

@@ -86,7 +86,7 @@ const std::vector<request_type_metric>& request_type_metric_table();
 struct total_metric {
   std::string_view name;  ///< ZooKeeper's
   std::string_view help;
-  std::function<std::vector<keyed_total>(const dashboard_stats&)> source;
+  std::function<std::vector<keyed_total>(const node_stats&)> source;
   std::uint64_t divisor = 1;  ///< of the sum
 };
 

@@ -23,7 +23,27 @@ class other_nodes {
     zxid_t logged = 0;  ///< by the leader itself, at the same moment
   };
 
-  /// What the peer connections have learned about a node.
+  void set(const view& now) {
+    const std::lock_guard lock(mutex_);
+    now_ = now;
+  }
+  health::node_health own_health() const {
+    const std::lock_guard lock(mutex_);
+    return now_.own_health;
+  }
+  view get() const {
+    const std::lock_guard lock(mutex_);
+    return now_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  view now_;
+};
+
+/// What the peer connections have learned about each node.
+class peer_contacts {
+ public:
   struct contact {
     level_t known_level = 0;  ///< from its last handshake; 0: there was none
     endpoint clients{};
@@ -38,36 +58,13 @@ class other_nodes {
     const std::lock_guard lock(mutex_);
     contacts_[peer].problem = problem;
   }
-  std::map<node_id, contact> contacts() const {
+  std::map<node_id, contact> get() const {
     const std::lock_guard lock(mutex_);
     return contacts_;
   }
 
-  void set_linked(node_id peer, bool up) {
-    const std::lock_guard lock(mutex_);
-    now_.linked.set(peer, up);
-  }
-  void set_positions(std::vector<zab::learner_position> positions, zxid_t logged) {
-    const std::lock_guard lock(mutex_);
-    now_.positions = std::move(positions);
-    now_.logged = logged;
-  }
-  void set_own_health(const health::node_health& health) {
-    const std::lock_guard lock(mutex_);
-    now_.own_health = health;
-  }
-  health::node_health own_health() const {
-    const std::lock_guard lock(mutex_);
-    return now_.own_health;
-  }
-  view get() const {
-    const std::lock_guard lock(mutex_);
-    return now_;
-  }
-
  private:
   mutable std::mutex mutex_;
-  view now_;
   std::map<node_id, contact> contacts_;
 };
 

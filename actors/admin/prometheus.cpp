@@ -60,7 +60,7 @@ std::string summary_lines(const std::string& name, const summary& times) {
 
 std::string total_lines(const total_metric& row, const node_stats& stats) {
   auto out = help_and_type(row.name, "summary", row.help);
-  for (const auto& one : row.source(stats.dashboard)) {
+  for (const auto& one : row.source(stats)) {
     const auto label = one.key.empty() ? std::string() : fmt::format("{{key=\"{}\"}}", escape_label(one.key));
     const auto sum = static_cast<double>(one.sum) / static_cast<double>(row.divisor);
     out += fmt::format("{0}_sum{1} {2}\n{0}_count{1} {3}\n", row.name, label, sum, one.count);

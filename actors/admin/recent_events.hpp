@@ -113,4 +113,18 @@ class recent_events {
   std::deque<recent_event> node_, sessions_, mishaps_, slow_;
 };
 
+/// Lets an actor add events, but not read them.
+class event_log {
+ public:
+  event_log(recent_events& events) : events_(&events) {}
+
+  void add(std::string text) const { events_->add(recent_event::kind::node, 0, std::move(text)); }
+  void add_mishap(session_id session, std::string text) const {
+    events_->add(recent_event::kind::mishap, session, std::move(text));
+  }
+
+ private:
+  recent_events* events_;
+};
+
 }  // namespace troupe

@@ -81,7 +81,7 @@ void report_watches(report& answer, const watch::watch_notifier& notifier,
     answer.watchers = list_watchers(answer.path, notifier, session_by_connection(sessions.begin(), sessions.end()));
 }
 
-void publish_traffic(dashboard_stats& stats, const commit::traffic_report& traffic) {
+void publish_traffic(commit_stats& stats, const commit::traffic_report& traffic) {
   std::vector<keyed_total> reads;
   std::vector<keyed_total> writes;
   reads.reserve(traffic.size());
@@ -94,7 +94,7 @@ void publish_traffic(dashboard_stats& stats, const commit::traffic_report& traff
   stats.namespace_writes.set(std::move(writes));
 }
 
-void publish_fired_watches(dashboard_stats& stats, const watch::watch_notifier& notifier) {
+void publish_fired_watches(notifier_stats& stats, const watch::watch_notifier& notifier) {
   for (std::size_t i = 0; i < stats.fired_watches.size(); ++i) {
     stats.fired_watches[i].count = notifier.fired()[i].changes;
     stats.fired_watches[i].sum = notifier.fired()[i].watches;

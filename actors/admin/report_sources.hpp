@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/admin/dashboard_stats.hpp"
+#include "actors/admin/core_stats.hpp"
 #include "actors/admin/reports.hpp"
 #include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/session/session_tracker.hpp"
@@ -44,7 +44,7 @@ class watches_collector {
 /// Answers the queries watch_summary and watchers. `sessions` are those of this node's connections.
 void report_watches(report&, const watch::watch_notifier&, const std::vector<std::pair<conn_id, session_id>>& sessions);
 
-void publish_traffic(dashboard_stats&, const commit::traffic_report&);
-void publish_fired_watches(dashboard_stats&, const watch::watch_notifier&);
+void publish_traffic(commit_stats&, const commit::traffic_report&);
+void publish_fired_watches(notifier_stats&, const watch::watch_notifier&);
 
 }  // namespace troupe::admin

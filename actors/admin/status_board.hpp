@@ -5,8 +5,6 @@
 #include <mutex>
 #include <utility>
 
-#include "base/relaxed.hpp"
-
 namespace troupe {
 
 namespace status {
@@ -16,8 +14,6 @@ struct ensemble_status;  // cluster/status/ensemble_status.hpp
 class status_board {
  public:
   using snapshot = std::shared_ptr<const status::ensemble_status>;
-
-  relaxed<bool> mirroring{false};  ///< the node mirrors a ZooKeeper ensemble, and holds no elections
 
   void set(snapshot now) {
     const std::lock_guard lock(mutex_);

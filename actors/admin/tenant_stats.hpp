@@ -6,7 +6,6 @@
 #include <mutex>
 #include <utility>
 
-#include "base/relaxed.hpp"
 #include "cluster/commit/tenants/tenant_report.hpp"
 
 namespace troupe {
@@ -23,8 +22,6 @@ class tenant_stats {
     const std::lock_guard lock(mutex_);
     return report_;
   }
-
-  relaxed<std::uint64_t> closed_for_watches;  ///< connections; counted by the watch notifier
 
  private:
   mutable std::mutex mutex_;

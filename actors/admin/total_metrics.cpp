@@ -11,12 +11,12 @@ using totals = std::vector<keyed_total>;
 totals without_key(const running_total& total) { return {{"", total.count, total.sum}}; }
 
 auto watches_fired_by(zk::event event) {
-  return [event](const dashboard_stats& stats) {
+  return [event](const node_stats& stats) {
     return without_key(stats.fired_watches.at(static_cast<std::size_t>(event) - 1));
   };
 }
 
-totals acks_by_node(const dashboard_stats& stats) {
+totals acks_by_node(const node_stats& stats) {
   totals found;
   for (std::size_t id = 0; id < stats.acks.size(); ++id)
     if (const auto& acks = stats.acks[id]; acks.count != 0) found.push_back({std::to_string(id), acks.count, acks.sum});
@@ -26,7 +26,7 @@ totals acks_by_node(const dashboard_stats& stats) {
 }  // namespace
 
 const std::vector<total_metric>& total_metric_table() {
-  using stats = const dashboard_stats&;
+  using stats = const node_stats&;
   constexpr std::uint64_t us_per_ms = 1'000;
   static const std::vector<total_metric> table{
       {"read_per_namespace", "Bytes of paths and replies of reads; the label `key` is the top-level znode",

@@ -13,22 +13,21 @@ namespace troupe::actors {
 namespace {
 
 constexpr std::int64_t start_again_after_ms = 2000;
-constexpr std::int64_t heartbeat_warning_ms = 60'000;
 
-backup::clock_reading read_clocks(const node_context& ctx) { return {ctx.monotonic_ms(), ctx.wall_ms()}; }
+backup::clock_reading read_clocks(const environment& env) { return {env.monotonic_ms(), env.wall_ms()}; }
 
-backup::coordinator make_coordinator(const node_context& ctx) {
+backup::coordinator make_coordinator(const node_config& config, const environment& env) {
   backup::coordinator_settings settings;
-  settings.self = ctx.config.id;
-  settings.incarnation = ctx.around->random_number();
-  settings.archive_every_ms = ctx.config.backup.log_every_ms;
+  settings.self = config.id;
+  settings.incarnation = env.random_number();
+  settings.archive_every_ms = config.backup.log_every_ms;
   backup::saved_record saved;
   try {
-    saved = read_archive_file(ctx.config.data_dir);
+    saved = read_archive_file(config.data_dir);
   } catch (const std::exception& e) {
     spdlog::warn(fmt::format("backup: {}; the state is taken from the other nodes and the repository", e.what()));
   }
-  return {settings, saved, read_clocks(ctx)};
+  return {settings, saved, read_clocks(env)};
 }
 
 void log_notice(const backup::notice& line) {
@@ -41,18 +40,19 @@ void log_notice(const backup::notice& line) {
 
 }  // namespace
 
-backup_actor::backup_actor(caf::actor_config& cfg, context_ptr ctx)
-    : io::event_based_actor(cfg), ctx_(std::move(ctx)), coordinator_(make_coordinator(*ctx_)) {}
+backup_actor::backup_actor(caf::actor_config& cfg, node_config config, const environment& env, backup_stats& stats)
+    : isolated_actor(cfg, nullptr, "backup"),
+      config_(std::move(config)),
+      env_(env),
+      stats_(stats),
+      coordinator_(make_coordinator(config_, env)) {}
 
 caf::behavior backup_actor::make_behavior() {
-  stop_node_on_exception(this, ctx_, "backup");
-  return {
-      [this](boxed<msg::tick>&) { send(ctx_->commit, box(msg::progress_wanted{})); },
-      [this](boxed<msg::progress>& now) { on_progress(*now); },
-      [this](boxed<msg::peer_frames>& frames) {
-        for (const auto& frame : frames->list) on_heartbeat(frame);
-      },
-  };
+  return inbox::receive([this](boxed<msg::tick>&) { to_.broadcast.send(msg::progress_wanted{}); },
+                        [this](boxed<msg::progress>& now) { on_progress(*now); },
+                        [this](boxed<msg::peer_frames>& frames) {
+                          for (const auto& frame : frames->list) on_heartbeat(frame);
+                        });
 }
 
 void backup_actor::on_progress(const msg::progress& now) {
@@ -66,39 +66,36 @@ void backup_actor::on_progress(const msg::progress& now) {
   node.legacy_worker = now.legacy_backup_worker;
   node.tree_bytes = now.tree_bytes;
   node.keys = *keys_;
-  const auto effects = coordinator_.on_tick(node, read_clocks(*ctx_));
+  const auto effects = coordinator_.on_tick(node, read_clocks(env_));
 
   for (const auto& line : effects.log) log_notice(line);
   if (effects.broadcast) {
     msg::peer_send out;
     out.frames.push_back({msg::peer_send::everyone, msg::channel::backup, backup::encode(*effects.broadcast)});
-    send(ctx_->links, box(std::move(out)));
+    to_.links.send(std::move(out));
   }
   if (effects.save) save(*effects.save);
   supervise_process();
   msg::backed_up hold;
   if (const auto after = coordinator_.log_needed_after(); after != 0) hold.last = after;
-  send(ctx_->log_writer, box(hold));
-  ctx_->stats.backups.set(coordinator_.current_status(ctx_->monotonic_ms()));
+  to_.log_writer.send(hold);
+  stats_.set(coordinator_.current_status(env_.monotonic_ms()));
 }
 
 void backup_actor::on_heartbeat(const msg::peer_frame& frame) {
-  const auto now_ms = ctx_->monotonic_ms();
+  const auto now_ms = env_.monotonic_ms();
   try {
     coordinator_.on_heartbeat(frame.from, backup::decode_heartbeat(frame.body), now_ms);
   } catch (const std::exception& e) {
-    if (now_ms < warn_again_ms_) return;
-    warn_again_ms_ = now_ms + heartbeat_warning_ms;
+    if (!malformed_heartbeat_warnings_.is_due(now_ms)) return;
     spdlog::warn(fmt::format("backup: ignoring a malformed heartbeat from node {}: {}", frame.from, e.what()));
   }
 }
 
 /// A restore will use the key file as it is now, so the backup process must not go on with keys that the file has lost.
 void backup_actor::read_keys() {
-  constexpr std::int64_t read_every_ms = 1000;
-  if (keys_ && ctx_->monotonic_ms() < read_keys_again_ms_) return;
-  read_keys_again_ms_ = ctx_->monotonic_ms() + read_every_ms;
-  const auto& file = ctx_->config.backup.key_file;
+  if (!key_reads_.is_due(env_.monotonic_ms())) return;
+  const auto& file = config_.backup.key_file;
   backup::key_ids keys;
   try {
     keys = file.empty() ? backup::key_ids{""} : backup::read_secret(file).ids();
@@ -117,7 +114,7 @@ void backup_actor::read_reports() {
   try {
     for (const auto& report : process_->receive()) {
       if (const auto* state = std::get_if<backup::archive_state>(&report))
-        coordinator_.on_report(process_job_, *state, ctx_->monotonic_ms());
+        coordinator_.on_report(process_job_, *state, env_.monotonic_ms());
       else
         log_notice(std::get<backup::notice>(report));
     }
@@ -136,10 +133,10 @@ void backup_actor::supervise_process() {
       process_.reset();
     }
   }
-  if (!process_ && job && ctx_->monotonic_ms() >= start_again_ms_) {
+  if (!process_ && job && env_.monotonic_ms() >= start_again_ms_) {
     process_job_ = *job;
     try {
-      process_.emplace(ctx_->config);
+      process_.emplace(config_);
     } catch (const std::system_error& e) {
       on_process_failure("the backup process cannot be started: " + e.code().message());
     }
@@ -148,7 +145,7 @@ void backup_actor::supervise_process() {
 }
 
 void backup_actor::on_process_failure(const std::string& why) {
-  const auto now_ms = ctx_->monotonic_ms();
+  const auto now_ms = env_.monotonic_ms();
   start_again_ms_ = now_ms + start_again_after_ms;
   coordinator_.on_worker_failure(process_job_, why, now_ms);
   spdlog::warn("backup: " + why + "; starting it again");
@@ -157,7 +154,7 @@ void backup_actor::on_process_failure(const std::string& why) {
 /// The file is only a copy, so a failure to write it does not stop the node.
 void backup_actor::save(const backup::saved_record& record) {
   try {
-    write_archive_file(ctx_->config.data_dir, record);
+    write_archive_file(config_.data_dir, record);
   } catch (const persistence::storage_error& e) {
     spdlog::warn(fmt::format("backup: {}", e.what()));
   }

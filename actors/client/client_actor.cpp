@@ -66,7 +66,8 @@ caf::behavior client_actor::behavior_for() {
   return {
       [this](const Rs& r) { on_request(r, 0, 0); }...,
       [this](const batch& b) { on_batch(b, 0, 0); },
-      [this](boxed<msg::tick>& t) { machine_.on_tick(t->now_ms); },
+      unbox([this](boxed<msg::tick>& t) { machine_.on_tick(t->now_ms); },
+            [this](boxed<io::resolved>& r) { on_resolved(*r); }, [this](boxed<finished>&) { quit(); }),
       [this](const limited<Rs>& r) { on_request(r.request, r.deadline.count(), r.tag); }...,
       [this](const limited<batch>& b) { on_batch(b.request, b.deadline.count(), b.tag); },
       [this](const cancel& c) { on_cancel(c); },
@@ -78,8 +79,6 @@ caf::behavior client_actor::behavior_for() {
       [this](limited<update>& r) { return send_on_errand(std::move(r.request), r.deadline); },
       [this](const watch_session& w) { on_watch(w); },
       [this](const session_event& report) { on_report(report); },
-      [this](boxed<io::resolved>& r) { on_resolved(*r); },
-      [this](boxed<finished>&) { quit(); },
   };
 }
 

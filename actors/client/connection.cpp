@@ -54,7 +54,8 @@ void client_actor::begin_dial() {
   if (auto r = io::look_up(what, true); !r.addresses.empty()) return on_resolved(r);
   auto& d = destinations_[node_];
   if (!std::exchange(d.resolving, true)) {
-    if (!resolver_) resolver_ = io::spawn_resolver(system());
+    if (!resolver_) resolver_ = io::spawn_resolver(system()).actor();
+    what.reply_to = io::inbox<io::resolved>(caf::actor_cast<caf::actor>(this));
     send(resolver_, box(std::move(what)));
   }
   if (!d.addresses.empty()) connect({});

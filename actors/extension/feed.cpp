@@ -48,12 +48,11 @@ feed::transaction told(zxid_t zxid, const shared_bytes& payload) {
   return out;
 }
 
-feed_actor::feed_actor(caf::actor_config& cfg, caf::execution_unit* unit, context_ptr ctx)
-    : io::pinned_actor(cfg, unit), ctx_(std::move(ctx)) {}
+feed_actor::feed_actor(caf::actor_config& cfg, std::size_t chunk_bytes)
+    : isolated_actor(cfg, nullptr, "feed"), chunk_bytes_(chunk_bytes) {}
 
 caf::behavior feed_actor::make_behavior() {
-  stop_node_on_exception(this, ctx_, "feed");
-  end_only_with_node(this, ctx_);
+  end_only_with_node();
   set_down_handler([this](const caf::down_msg& down) {
     known_.erase(down.source);
     // The first one's read of the log may be under way: its answer goes nowhere.
@@ -74,12 +73,13 @@ caf::behavior feed_actor::make_behavior() {
         serve();
         return promise;
       },
-      [this](boxed<msg::committed>& m) {
-        asked_commit_.reset();
-        committed_ = std::max(committed_, m->zxid);
-        serve();
-      },
-      [this](boxed<msg::past_records>& m) { on_past_records(*m); },
+      unbox(
+          [this](boxed<msg::committed>& m) {
+            asked_commit_.reset();
+            committed_ = std::max(committed_, m->zxid);
+            serve();
+          },
+          [this](boxed<msg::past_records>& m) { on_past_records(*m); }),
   };
 }
 
@@ -99,7 +99,7 @@ void feed_actor::serve() {
       std::rotate(waiting_.begin(), it, it + 1);
       reading_ = ++last_serial_;
       watch::past_records_wanted wanted{reading_, 0, waiting_.front().what.after, committed_};
-      send(ctx_->log_writer, box(msg::read_past_records{wanted, ctx_->config.chunk_bytes}));
+      to_.log_writer.send(msg::read_past_records{wanted, chunk_bytes_, own_inbox()});
     }
   }
   zxid_t lowest = 0;
@@ -110,7 +110,7 @@ void feed_actor::serve() {
   auto after = std::max(lowest, committed_);
   if (asked_commit_ && *asked_commit_ <= after) return;
   asked_commit_ = after;  // in place of a higher one: who is further behind does not wait for who is ahead
-  send(ctx_->commit, box(msg::committed_wanted{after}));
+  to_.commit.send(msg::committed_wanted{after});
 }
 
 void feed_actor::on_past_records(msg::past_records& h) {

@@ -1,10 +1,7 @@
 #pragma once
 /// The feed: tells actors inside the node what was committed, from the log, at their own pace.
 ///
-/// Takes   next (in-node actors), answered by `batch`; msg::past_records (log writer); msg::committed (commit)
-/// Sends   msg::read_past_records -> log writer, one at a time, for each that waits in its turn; msg::committed_wanted ->
-///         commit, only while somebody waits for what is not there yet
-/// Dies    with the node.
+/// It exits with the node.
 /// Invariants: nothing that is not committed is told, and nothing that is, is left out between two `next` of which the
 ///         second goes on where the first ended; without a waiting request nobody is asked anything.
 
@@ -13,21 +10,25 @@
 #include <set>
 
 #include "actors/extension/node_actor.hpp"
-#include "actors/io/pinned_actor.hpp"
-#include "actors/node/context.hpp"
+#include "actors/isolated_actor.hpp"
 
 namespace troupe::actors {
 
 /// Requests that may wait; one more is answered with an error.
 inline constexpr std::size_t max_feed_requests = 1024;
 
-class feed_actor : public io::pinned_actor {
+struct feed_recipients {
+  supervisor_inbox supervisor;
+  commit_inbox commit;
+  log_writer_inbox log_writer;
+};
+
+class feed_actor : public isolated_actor<feed_inbox, feed_recipients> {
  public:
-  /// On CAF's workers, unless `unit` says otherwise.
-  feed_actor(caf::actor_config&, caf::execution_unit* unit, context_ptr);
+  /// It runs on CAF's workers. Besides its inbox it answers feed::next, from custom actors, with a feed::batch.
+  feed_actor(caf::actor_config&, std::size_t chunk_bytes);
   caf::behavior make_behavior() override;
   void on_exit() override;
-  const char* name() const override { return "feed"; }
 
  private:
   void serve();
@@ -38,7 +39,7 @@ class feed_actor : public io::pinned_actor {
     caf::typed_response_promise<feed::batch> promise;
     caf::actor_addr who;
   };
-  context_ptr ctx_;
+  const std::size_t chunk_bytes_;
   std::deque<request> waiting_;
   std::set<caf::actor_addr> known_;     ///< who has asked and lives
   zxid_t committed_ = 0;                ///< as far as we heard

@@ -64,7 +64,7 @@ class request_type_actor : public io::event_based_actor {
  public:
   explicit request_type_actor(caf::actor_config& cfg) : io::event_based_actor(cfg) {}
   caf::behavior make_behavior() override {
-    return {[](boxed<std::shared_ptr<job>>& j) { handle(**j); }};
+    return {unbox([](boxed<std::shared_ptr<job>>& j) { handle(**j); })};
   }
   const char* name() const override { return "request type"; }
 };

@@ -3,36 +3,34 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <caf/atom.hpp>
+#include <caf/send.hpp>
 #include <stdexcept>
 
 namespace troupe::actors {
 
 namespace {
-using again_atom = caf::atom_constant<caf::atom("again")>;
 
 std::string not_there(const std::string& name) {
   return "actor '" + name + "' has ended and has not been restarted yet";
 }
 }  // namespace
 
-node_actors::node_actors(caf::actor_config& cfg, caf::execution_unit* unit, context_ptr ctx,
+node_actors::node_actors(caf::actor_config& cfg, const node_config& config, const feed_inbox& feed,
                          const node_actor_types& types, std::shared_ptr<std::atomic<int>> alive,
                          node_actors_settings settings)
-    : io::pinned_actor(cfg, unit), ctx_(std::move(ctx)), alive_(std::move(alive)), settings_(settings) {
-  for (auto& c : ctx_->config.actors) {
+    : isolated_actor(cfg, nullptr, "node actors"), alive_(std::move(alive)), settings_(settings) {
+  for (auto& c : config.actors) {
     auto& a = actors_[c.name];
     a.make = types.find(c.type);
     if (!a.make) throw std::logic_error("unknown actor type '" + c.type + "'");
-    a.setup.name = c.name, a.setup.node = ctx_->config.id, a.setup.directory = ctx_->config.directory;
+    a.setup.name = c.name, a.setup.node = config.id, a.setup.directory = config.directory;
     for (auto& [key, value] : c.options) a.setup.options[key] = value.text;
-    a.setup.feed = ctx_->feed;
+    a.setup.feed = feed.actor();
   }
 }
 
 caf::behavior node_actors::make_behavior() {
-  stop_node_on_exception(this, ctx_, "node actors");
-  end_only_with_node(this, ctx_);
+  end_only_with_node();
   set_down_handler([this](caf::down_msg& down) {
     for (auto& [name, a] : actors_)
       if (a.handle && a.handle.address() == down.source) {
@@ -45,12 +43,11 @@ caf::behavior node_actors::make_behavior() {
       }
   });
   for (auto& [name, a] : actors_) spawn_one(name);
-  return {
+  return inbox::receive(
       [this](boxed<msg::questions>& m) {
         for (auto& q : m->list) ask(q);
       },
-      [this](again_atom, const std::string& name) { spawn_one(name); },
-  };
+      [this](boxed<msg::restart_actor>& m) { spawn_one(m->name); });
 }
 
 void node_actors::on_exit() {
@@ -83,11 +80,11 @@ void node_actors::ended(one& a, const std::string& why) {
   a.pause = lived >= settings_.healthy || a.pause.count() == 0 ? settings_.first_pause
                                                                : std::min(2 * a.pause, settings_.longest_pause);
   spdlog::error(fmt::format("actor '{}' ended: {}; restarting it in {} ms", a.setup.name, why, a.pause.count()));
-  delayed_send(this, a.pause, again_atom::value, a.setup.name);
+  delayed_send(this, a.pause, box(msg::restart_actor{a.setup.name}));
 }
 
 void node_actors::settle(std::uint64_t id, zk::err e, std::string body) {
-  send(ctx_->commit, box(msg::outcome{id, e, std::move(body)}));
+  to_.commit.send(msg::outcome{id, e, std::move(body)});
 }
 
 void node_actors::ask(commit::question& q) {

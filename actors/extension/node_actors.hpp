@@ -2,19 +2,16 @@
 /// The keeper of the in-node actors that the configuration names: spawns them, and again when they end with an error, and
 /// is the only way by which the world outside reaches them.
 ///
-/// Takes   msg::questions (commit): each goes to the actor of that name, if it says that it may be asked
-/// Sends   asked -> in-node actors; msg::outcome -> commit, one for each question: the answer, the text of the actor's
-///         error, or what came instead of an answer (no such actor, too many questions, time is over)
-/// Dies    with the node, and takes them along.
+/// It exits with the node, and takes them along.
 /// Invariant: what an in-node actor does ends neither this nor the node.
 
 #include <atomic>
 #include <map>
 #include <memory>
 
+#include "actors/config/configuration.hpp"
 #include "actors/extension/node_actor_types.hpp"
-#include "actors/io/pinned_actor.hpp"
-#include "actors/node/context.hpp"
+#include "actors/isolated_actor.hpp"
 
 namespace troupe::actors {
 
@@ -26,15 +23,18 @@ struct node_actors_settings {
   std::size_t max_questions = 256;  ///< that one actor has not answered
 };
 
-class node_actors : public io::pinned_actor {
+struct node_actors_recipients {
+  supervisor_inbox supervisor;
+  commit_inbox commit;
+};
+
+class node_actors : public isolated_actor<node_actors_inbox, node_actors_recipients> {
  public:
-  /// `types` outlives it. `alive` counts in-node actors that have not ended: they may outlive this. On CAF's workers,
-  /// unless `unit` says otherwise.
-  node_actors(caf::actor_config&, caf::execution_unit* unit, context_ptr, const node_actor_types& types,
+  /// `types` outlives it. `alive` counts in-node actors that have not ended: they may outlive this. It runs on CAF's workers.
+  node_actors(caf::actor_config&, const node_config&, const feed_inbox&, const node_actor_types& types,
               std::shared_ptr<std::atomic<int>> alive, node_actors_settings = {});
   caf::behavior make_behavior() override;
   void on_exit() override;
-  const char* name() const override { return "node actors"; }
 
  private:
   struct one {
@@ -51,7 +51,6 @@ class node_actors : public io::pinned_actor {
   void ask(commit::question&);
   void settle(std::uint64_t id, zk::err, std::string body);
 
-  context_ptr ctx_;
   std::shared_ptr<std::atomic<int>> alive_;
   node_actors_settings settings_;
   std::map<std::string, one> actors_;

@@ -38,7 +38,7 @@ void admin_handler::answer_word(connection& conn, const admin::four_letter_word&
   if (auto refusal = admin::refusal_of(word, {port_.opts.admin, port_.stats}))
     return send_and_close(conn, std::move(*refusal));
   if (word.sets_trace_mask) port_.stats.trace_mask = jute::reader(argument).i64();
-  auto request = box(msg::report{.asked_by = conn.id, .word = &word});
+  boxed<msg::report> request{std::make_shared<msg::report>(msg::report{.asked_by = conn.id, .word = &word})};
   if (!word.needs) return print_and_close(conn, word, request->data);
   request->data.what = *word.needs;
   const bool is_for_gateways = admin::is_for_gateways(*word.needs);
@@ -47,7 +47,7 @@ void admin_handler::answer_word(connection& conn, const admin::four_letter_word&
     connections_.update_events(conn);
   }
   if (is_for_gateways) return on_report(std::move(request));
-  port_.self.send(batcher_.commit_actor(), std::move(request));
+  batcher_.commit_actor().send(std::move(request));
 }
 
 void admin_handler::on_report(boxed<msg::report> report) {
@@ -55,14 +55,14 @@ void admin_handler::on_report(boxed<msg::report> report) {
   auto& data = report->data;
   if (!group_.is_first()) {
     answer_locally(data);
-    return port_.self.send(group_.first(), std::move(report));
+    return group_.first().send(std::move(report));
   }
   if (report->word && report->word->also_lists_connections) data.what = admin::query::connections;
   if (!admin::is_for_gateways(data.what)) return finish(std::move(report));
   if (report->gateways_asked == 0) answer_locally(data);
   if (report->gateways_asked == group_.others().size()) return finish(std::move(report));
   const auto& next = group_.others()[report->gateways_asked++];
-  port_.self.send(next, std::move(report));
+  next.send(std::move(report));
 }
 
 /// This gateway's part of a query for all gateways.
@@ -80,13 +80,14 @@ void admin_handler::answer_locally(admin::report& data) {
 
 void admin_handler::finish(boxed<msg::report> report) {
   if (report->data.what == admin::query::reset_server_stats) port_.stats.reset();
-  if (const auto asker = report->reply_to) return port_.self.send(asker, std::move(report));
+  if (const auto asker = report->reply_to) return asker.send(std::move(report));
   auto* conn = connections_.find(report->asked_by);
   if (!conn || conn->state > connection::phase::asked) return;  // the client did not wait
   if (report->printed) return send_and_close(*conn, std::move(*report->printed));
   if (report->word->shows_paths) {
-    const auto printer = port_.self.system().spawn<report_printer>(port_.opts.admin, port_.loop.now_ms());
-    return port_.self.send(printer, std::move(report));
+    const io::inbox<msg::report> printer(
+        port_.loop.system().spawn<report_printer>(port_.opts.admin, port_.loop.now_ms(), port_.self));
+    return printer.send(std::move(report));
   }
   print_and_close(*conn, *report->word, report->data);
 }

@@ -84,16 +84,16 @@ class connection final : public io::fd_handler {
   const io::peer_name peer;
   std::string certificate;  ///< the subject of that which its client has shown; empty: none
   phase state = phase::fresh;
-  bool opened = false;             ///< the commit actor knows of it
-  bool paused = false;             ///< not read: a bound was reached
-  bool dirty = false;              ///< in the list of those to flush
-  bool waiting = false;            ///< in the list of those that a bound over all connections stopped
-  bool unheard = false;            ///< in the list of those whose pings may lie unread
-  bool throttled = false;          ///< the commit actor holds its requests for a tenant's rate
-  bool refused = false;            ///< closed for a bound or a bad frame
-  bool only_word = false;          ///< beyond the bounds: it may ask a four-letter word, and nothing else
-  std::uint32_t events = 0;        ///< what epoll was last told
-  caf::strong_actor_ptr paced_by;  ///< waits for msg::drained
+  bool opened = false;       ///< the commit actor knows of it
+  bool paused = false;       ///< not read: a bound was reached
+  bool dirty = false;        ///< in the list of those to flush
+  bool waiting = false;      ///< in the list of those that a bound over all connections stopped
+  bool unheard = false;      ///< in the list of those whose pings may lie unread
+  bool throttled = false;    ///< the commit actor holds its requests for a tenant's rate
+  bool refused = false;      ///< closed for a bound or a bad frame
+  bool only_word = false;    ///< beyond the bounds: it may ask a four-letter word, and nothing else
+  std::uint32_t events = 0;  ///< what epoll was last told
+  bool is_paced = false;     ///< the watch notifier waits for msg::drained
   std::string in, out;
   std::unique_ptr<actor_translator> translator;  ///< of the actor port's connections
   std::unique_ptr<keeper_framing> keeper;        ///< of a ClickHouse client whose frames are not ZooKeeper's

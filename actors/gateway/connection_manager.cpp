@@ -229,7 +229,7 @@ void connection_manager::expire(deadline_queue& queue, std::int64_t now_ms) {
     } else if (conn->translator) {
       refuse_with_reply(*conn, "did not send a complete Hello in time");
     } else {
-      ++port_.stats.dashboard.handshake_timeouts;
+      ++port_.stats.handshake_timeouts;
       refuse(*conn, "did not send a complete ConnectRequest in time");
     }
   }

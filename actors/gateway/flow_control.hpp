@@ -53,16 +53,12 @@ class flow_control {
     counters_.outstanding = counters_.outstanding + own_.outstanding - published_outstanding_;
     published_outstanding_ = own_.outstanding;
   }
-  /// The same for the memory that the connections take.
-  void publish_buffered_bytes() {
-    const auto bytes = input_bytes() + own_.outstanding_bytes + own_.unsent;
-    counters_.buffered_bytes = counters_.buffered_bytes + bytes - std::exchange(published_bytes_, bytes);
-  }
+  /// The memory that the connections take.
+  std::size_t buffered_bytes() const { return input_bytes() + own_.outstanding_bytes + own_.unsent; }
   void clear() {
     own_ = {};
     throttled_bytes_ = 0;
     publish_outstanding();
-    publish_buffered_bytes();
   }
 
   // ---- The other gateways of the port
@@ -72,7 +68,6 @@ class flow_control {
   }
   /// `waits`: a connection of this gateway is paused by a limit over all connections.
   void notify_other_threads(bool waits) {
-    publish_buffered_bytes();
     if (!load_) return;
     own_.waits = waits;
     auto told = own_;
@@ -216,7 +211,6 @@ class flow_control {
   held_for_clients others_;  ///< as they last reported
   std::size_t throttled_bytes_ = 0;
   std::size_t published_outstanding_ = 0;
-  std::size_t published_bytes_ = 0;
 };
 
 }  // namespace troupe::gateway

@@ -3,7 +3,6 @@
 #include <sys/epoll.h>
 
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <stdexcept>
 #include <utility>
 
@@ -12,6 +11,7 @@
 #include "actors/gateway/connection_manager.hpp"
 #include "actors/gateway/reply_writer.hpp"
 #include "actors/gateway/request_reader.hpp"
+#include "actors/memory_reporter.hpp"
 #include "cluster/commit/reply.hpp"
 
 namespace troupe::gateway {
@@ -34,7 +34,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   gateway_actor(caf::actor_config& cfg, io::io_thread* loop, io::listener listener, options opts, node_stats* stats,
                 std::size_t thread, std::shared_ptr<port_load> load)
       : pinned_actor(cfg, loop),
-        port_{*this, *loop, std::move(opts), *stats, stats->of_clients.at(thread), thread},
+        port_{*loop, std::move(opts), *stats, stats->of_clients.at(thread), thread},
         group_(port_),
         flow_(port_.opts, port_.counters, thread, std::move(load)),
         batcher_(port_, flow_),
@@ -53,10 +53,10 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   const char* name() const override { return "gateway"; }
 
   caf::behavior make_behavior() override {
-    self_ = caf::actor_cast<caf::strong_actor_ptr>(this);
+    port_.self = gateway_inbox(caf::actor_cast<caf::actor>(this));
     port_.loop.add_hook(this);
     port_.loop.subscribe_tick(caf::actor_cast<caf::actor>(this), tick_ms);
-    return {
+    return gateway_inbox::receive(
         [this](boxed<delivery_batch>& batch) { writer_.deliver(batch->bytes, batch->items); },
         [this](boxed<msg::dealt_deliveries>& part) { writer_.deliver(*part->bytes, part->items); },
         [this](boxed<msg::tick>& tick) { on_tick(tick->now_ms); },
@@ -64,14 +64,12 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         [this](boxed<msg::throttled>& changes) {
           for (const auto& change : changes->list) reader_.set_throttled(change.conn, change.is_throttled);
         },
-        [this](boxed<reloaded>& fresh) { on_reloaded(*fresh); },
-        [this](boxed<adopted>& conn) { adopt(*conn); },
+        [this](boxed<reloaded>& fresh) { on_reloaded(*fresh); }, [this](boxed<adopted>& conn) { adopt(*conn); },
         [this](boxed<io::listener>& next) { acceptor_.replace_listener(std::move(*next)); },
         [this](boxed<departed>& gone) { connections_.on_departed(*gone); },
         [this](boxed<msg::report>& report) { admin_.on_report(std::move(report)); },
         [this](boxed<start>& wiring) { on_start(*wiring); },
-        [this](const start& wiring) { on_start(wiring); },
-    };
+        [this](boxed<msg::free_memory>& free) { free_memory_bytes_ = free->bytes; });
   }
 
   void on_exit() override {
@@ -80,14 +78,18 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     acceptor_.stop();
     connections_.close_all();
     flow_.clear();
-    batcher_.set_commit_actor(nullptr);
-    group_.set_members(nullptr, {});
-    self_ = nullptr;  // the caller holds a reference of its own
+    batcher_.set_commit_actor({});
+    port_.self = {};
+    port_.notifier = {};
+    resources_ = {};
+    group_.set_members({}, {});
   }
 
  private:
   void on_start(const start& wiring) {
     batcher_.set_commit_actor(wiring.commit);
+    port_.notifier = wiring.notifier;
+    resources_ = wiring.resources;
     group_.set_members(wiring.first, wiring.others);
     if (acceptor_.start()) leaderless_since_us_ = port_.loop.now_us();
   }
@@ -115,15 +117,9 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     connections_.expire(now_ms);
     answer_unread_pings(reader_.keep_paused_sessions_alive());
     connections_.release_idle_buffers();
-    flow_.fit_to_free_memory(free_memory_bytes());
+    flow_.fit_to_free_memory(free_memory_bytes_);
+    buffer_memory_.on_tick(resources_, flow_.buffered_bytes());
     writer_.close_stalled_readers();
-  }
-
-  /// Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
-  std::size_t free_memory_bytes() const {
-    const std::uint64_t limit = port_.stats.resources.restored_watch_limit_bytes;
-    const std::uint64_t used = port_.stats.resources.watch_bytes;
-    return limit > used ? limit - used : 0;
   }
 
   /// A throttled connection may get no reply for a long time, and its client would take the node for dead. ZooKeeper's
@@ -177,6 +173,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     writer_.flush_scheduled();
     batcher_.send();
     flow_.notify_other_threads(reader_.has_waiting());
+    buffer_memory_.on_step(resources_, flow_.buffered_bytes());
     if (reader_.has_queued()) port_.loop.defer([] {});  // keeps the loop from sleeping
   }
 
@@ -189,33 +186,37 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   admin_handler admin_;
   request_reader reader_;
   reply_writer writer_;
-  caf::strong_actor_ptr self_;            ///< the loop points at this actor until on_exit
+  resources_inbox resources_;
+  actors::memory_reporter buffer_memory_{&health::memory_use::buffers};
+  std::uint64_t free_memory_bytes_ = health::unlimited;
   std::int64_t leaderless_since_us_ = 0;  ///< 0 while there is a leader
 };
 
 }  // namespace
 
-caf::actor spawn_gateway(caf::actor_system& system, io::io_thread& loop, io::listener listener, const options& opts,
-                         node_stats& stats) {
+gateway_inbox spawn_gateway(caf::actor_system& system, io::io_thread& loop, io::listener listener, const options& opts,
+                            node_stats& stats) {
   return spawn_gateways(system, {&loop}, std::move(listener), opts, stats).front();
 }
 
-std::vector<caf::actor> spawn_gateways(caf::actor_system& system, const std::vector<io::io_thread*>& loops,
-                                       io::listener listener, const options& opts, node_stats& stats) {
+std::vector<gateway_inbox> spawn_gateways(caf::actor_system& system, const std::vector<io::io_thread*>& loops,
+                                          io::listener listener, const options& opts, node_stats& stats) {
   const auto load = loops.size() > 1 ? std::make_shared<port_load>(loops) : nullptr;
-  std::vector<caf::actor> gateways;
+  std::vector<gateway_inbox> gateways;
   for (std::size_t thread = 0; thread < loops.size(); ++thread) {
     auto only_for_first = std::exchange(listener, {});
-    gateways.push_back(
+    gateways.emplace_back(
         system.spawn<gateway_actor>(loops[thread], std::move(only_for_first), opts, &stats, thread, load));
   }
   return gateways;
 }
 
-void start_gateways(const std::vector<caf::actor>& gateways, const caf::actor& commit) {
-  const auto& first = gateways.front();
-  for (std::size_t i = 1; i < gateways.size(); ++i) caf::anon_send(gateways[i], box(start{commit, {}, first}));
-  caf::anon_send(first, box(start{commit, {gateways.begin() + 1, gateways.end()}, {}}));
+void start_gateways(const std::vector<gateway_inbox>& gateways, start recipients) {
+  auto of_others = recipients;
+  of_others.first = gateways.front();
+  recipients.others = {gateways.begin() + 1, gateways.end()};
+  for (const auto& other : recipients.others) other.send(of_others);
+  gateways.front().send(std::move(recipients));
 }
 
 }  // namespace troupe::gateway

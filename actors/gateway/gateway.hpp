@@ -2,10 +2,6 @@
 /// The gateway actor serves a port for clients, ZooKeeper's or actors. README.md lists its parts.
 ///
 /// Owns      the listening socket, the connections and their buffers.
-/// Receives  start (the wiring); delivery_batch (watch notifier); msg::role (broadcast), for the metrics; msg::throttled (commit);
-///           reloaded (reloader); msg::tick (the
-///           I/O thread); msg::report (session tracker, watch notifier, HTTP); adopted (TLS, HTTP);
-///           io::listener (port mover), which replaces its own; adopted, departed and msg::report from the other gateways of the port.
 /// Sends     one request_batch a wake-up, and msg::report, to commit; msg::drained to the notifier once the output of a
 ///           paced item is down to half of pause_output.
 /// Exits     with the node, closing every connection.
@@ -22,21 +18,23 @@
 #include "actors/gateway/connection.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/port_load.hpp"
+#include "actors/inboxes.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/pinned_actor.hpp"
 #include "actors/io/socket.hpp"
-#include "actors/messages.hpp"
 
 namespace troupe::gateway {
 
 /// Wiring -> gateway. A port has one gateway on each I/O thread.
 struct start {
-  caf::actor commit;
-  std::vector<caf::actor> others{};  ///< for the first gateway
-  caf::actor first{};                ///< for the other gateways
+  commit_inbox commit;
+  notifier_inbox notifier{};
+  resources_inbox resources{};
+  std::vector<gateway_inbox> others{};  ///< for the first gateway
+  gateway_inbox first{};                ///< for the other gateways
 };
 
-/// TLS port or HTTP port -> gateway, boxed: a connection to serve as if it had been accepted here. The first gateway sends
+/// TLS port or HTTP port -> gateway: a connection to serve as if it had been accepted here. The first gateway sends
 /// the same to another, with the bytes that it has received already.
 struct adopted {
   io::descriptor fd;          ///< a non-blocking stream socket, such as one end of a socketpair
@@ -46,13 +44,13 @@ struct adopted {
   std::unique_ptr<io::tls_stream> secured{};  ///< over `fd`, after its handshake
 };
 
-/// Another gateway -> the first, boxed: a connection that was handed over is gone.
+/// Another gateway -> the first: a connection that was handed over is gone.
 struct departed {
   std::size_t thread;
   std::string address;
 };
 
-/// Reloader -> each gateway, boxed: the options that can change while the node runs.
+/// Reloader -> each gateway: the options that can change while the node runs.
 struct reloaded {
   std::size_t max_connections_per_address;
   std::size_t max_outstanding_total;
@@ -61,16 +59,11 @@ struct reloaded {
 
 /// Spawns a gateway hosted by `loop`. It accepts connections once it has received `start`. `loop` and the statistics
 /// outlive it. Throws std::logic_error for options out of range.
-caf::actor spawn_gateway(caf::actor_system&, io::io_thread& loop, io::listener, const options&, node_stats&);
+gateway_inbox spawn_gateway(caf::actor_system&, io::io_thread& loop, io::listener, const options&, node_stats&);
 /// Spawns one for each loop. The statistics must have client_numbers for as many threads.
-std::vector<caf::actor> spawn_gateways(caf::actor_system&, const std::vector<io::io_thread*>& loops, io::listener,
-                                       const options&, node_stats&);
+std::vector<gateway_inbox> spawn_gateways(caf::actor_system&, const std::vector<io::io_thread*>& loops, io::listener,
+                                          const options&, node_stats&);
 /// Sends `start` to the gateways of one port.
-void start_gateways(const std::vector<caf::actor>&, const caf::actor& commit);
+void start_gateways(const std::vector<gateway_inbox>&, start recipients);
 
 }  // namespace troupe::gateway
-
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::gateway::start> : std::true_type {};
-}  // namespace caf

@@ -14,7 +14,7 @@ constexpr std::size_t tree_costs_as_one_in = 3;
 
 }  // namespace
 
-void gateway_group::set_members(caf::actor first, std::vector<caf::actor> others) {
+void gateway_group::set_members(gateway_inbox first, std::vector<gateway_inbox> others) {
   first_ = std::move(first);
   others_ = std::move(others);
   handed_over_.assign(others_.size(), 0);
@@ -30,11 +30,9 @@ std::size_t gateway_group::choose_thread(std::size_t connections) const {
 
 void gateway_group::hand_over(std::size_t thread, adopted conn) {
   ++handed_over_[thread - 1];
-  port_.self.send(others_[thread - 1], box(std::move(conn)));
+  others_[thread - 1].send(std::move(conn));
 }
 
-void gateway_group::report_departure(const std::string& address) {
-  port_.self.send(first_, box(departed{port_.thread, address}));
-}
+void gateway_group::report_departure(const std::string& address) { first_.send(departed{port_.thread, address}); }
 
 }  // namespace troupe::gateway

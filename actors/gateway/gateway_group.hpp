@@ -16,12 +16,12 @@ class gateway_group {
  public:
   explicit gateway_group(port_context& port) : port_(port) {}
 
-  void set_members(caf::actor first, std::vector<caf::actor> others);
+  void set_members(gateway_inbox first, std::vector<gateway_inbox> others);
 
   bool is_first() const { return !first_; }
-  const caf::actor& first() const { return first_; }
+  const gateway_inbox& first() const { return first_; }
   /// Empty except at the first gateway.
-  const std::vector<caf::actor>& others() const { return others_; }
+  const std::vector<gateway_inbox>& others() const { return others_; }
 
   // ---- At the first gateway
   /// The thread that should serve the newest of the port's `connections`.
@@ -34,8 +34,8 @@ class gateway_group {
 
  private:
   port_context& port_;
-  caf::actor first_;  ///< null at the first gateway
-  std::vector<caf::actor> others_;
+  gateway_inbox first_;  ///< null at the first gateway
+  std::vector<gateway_inbox> others_;
   std::vector<std::size_t> handed_over_;  ///< live connections of each of `others_`
 };
 

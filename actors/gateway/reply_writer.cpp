@@ -66,7 +66,7 @@ void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const 
     on_output_added(*conn, conn->out.size() - size_before);
     if (!frame.empty()) count_sent(*conn);
     if (item.is_reply) tracker_.on_reply(*conn, frame, now_us);
-    if (item.paced) conn->paced_by = port_.self.current_sender();
+    if (item.paced) conn->is_paced = true;
     if (item.close) {
       close(*conn, item.exceeded);
     } else if (flow_.exceeds_output_limit(*conn)) {
@@ -92,7 +92,7 @@ void reply_writer::deliver_to_actor_clients(const std::string& bytes, const item
       count_sent(*conn);
     }
     if (item.is_reply) tracker_.on_reply(*conn, frame, now_us);
-    if (item.paced) conn->paced_by = port_.self.current_sender();
+    if (item.paced) conn->is_paced = true;
     if (!item.close) continue;
     write_collected_frames(*conn);
     conn = connections_.find(item.conn);
@@ -198,8 +198,8 @@ void reply_writer::flush(connection& conn) {
     conn.out.substr(erased).swap(conn.out);
     conn.out_at -= erased;
   }
-  if (conn.paced_by && conn.unsent() <= port_.opts.pause_output / 16)
-    port_.self.send(caf::actor_cast<caf::actor>(std::exchange(conn.paced_by, nullptr)), box(msg::drained{conn.id}));
+  if (conn.unsent() <= port_.opts.pause_output / 16 && std::exchange(conn.is_paced, false))
+    port_.notifier.send(msg::drained{conn.id});
   connections_.update_events(conn);
   if (conn.paused) reader_.resume(conn);
 }

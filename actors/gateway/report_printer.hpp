@@ -9,6 +9,7 @@
 #include <cstdint>
 
 #include "actors/admin/settings.hpp"
+#include "actors/inboxes.hpp"
 #include "actors/io/event_based_actor.hpp"
 
 namespace troupe::gateway {
@@ -16,13 +17,14 @@ namespace troupe::gateway {
 class report_printer : public io::event_based_actor {
  public:
   /// `now_ms`: the monotonic time of the report.
-  report_printer(caf::actor_config&, admin::settings, std::int64_t now_ms);
+  report_printer(caf::actor_config&, admin::settings, std::int64_t now_ms, gateway_inbox asker);
   caf::behavior make_behavior() override;
   const char* name() const override { return "report printer"; }
 
  private:
   admin::settings settings_;
   std::int64_t now_ms_;
+  gateway_inbox asker_;
 };
 
 }  // namespace troupe::gateway

@@ -18,8 +18,8 @@ class request_batcher {
  public:
   request_batcher(port_context& port, flow_control& flow) : port_(port), flow_(flow) {}
 
-  void set_commit_actor(caf::actor commit) { commit_ = std::move(commit); }
-  const caf::actor& commit_actor() const { return commit_; }
+  void set_commit_actor(commit_inbox commit) { commit_ = std::move(commit); }
+  const commit_inbox& commit_actor() const { return commit_; }
 
   /// A batch that has room for this many more bytes. It stays valid until the next `reserve` or `send`.
   request_batch& reserve(std::size_t bytes) {
@@ -55,13 +55,13 @@ class request_batcher {
     if (!batch_) return;
     last_size_ = batch_->bytes.size();
     flow_.publish_outstanding();
-    port_.self.send(commit_, boxed<request_batch>{std::exchange(batch_, nullptr)});
+    commit_.send(boxed<request_batch>{std::exchange(batch_, nullptr)});
   }
 
  private:
   port_context& port_;
   flow_control& flow_;
-  caf::actor commit_;
+  commit_inbox commit_;
   std::shared_ptr<request_batch> batch_;
   std::size_t last_size_ = 0;  ///< in bytes; the next batch reserves as much
 };

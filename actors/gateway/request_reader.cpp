@@ -194,7 +194,7 @@ std::size_t request_reader::read_actor_frames(connection& conn, std::string_view
 
 /// Introduces the connection to the commit actor, before its first request.
 void request_reader::announce(const connection& conn) {
-  ++port_.stats.dashboard.connect_requests;
+  ++port_.stats.connect_requests;
   batcher_.add(conn.id, request_batch::kind::opened, conn.peer.address);
   if (!conn.certificate.empty()) batcher_.add(conn.id, request_batch::kind::certificate, conn.certificate);
 }

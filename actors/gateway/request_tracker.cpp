@@ -104,7 +104,7 @@ void request_tracker::on_connect_response(connection& conn, jute::reader& respon
   response.i32();  // protocolVersion
   conn.timeout_ms = response.i32();
   conn.session = response.i64();
-  if (conn.asked_session != 0) ++port_.stats.dashboard.reconnects;
+  if (conn.asked_session != 0) ++port_.stats.reconnects;
   const auto from = fmt::format("{}:{}", conn.peer.address, conn.peer.port);
   auto& events = port_.stats.events;
   if (conn.timeout_ms > 0) {

@@ -29,7 +29,7 @@ class request_tracker {
 
   port_context& port_;
   flow_control& flow_;
-  once_a_second slow_log_;
+  io::rate_limit slow_log_;
   std::size_t slow_since_logged_ = 0;
 };
 

@@ -2,12 +2,12 @@
 /// What the console shows of the node, the ensemble and their clients: no more than the admin commands tell anybody at this port.
 /// 64-bit numbers are text, since a browser would round them.
 
-#include <caf/actor.hpp>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
 #include "actors/admin/node_view.hpp"
 #include "actors/config/configuration.hpp"
+#include "actors/inboxes.hpp"
 
 namespace troupe::http {
 
@@ -16,10 +16,10 @@ class history_recorder;
 struct console_context {
   const node_config& config;
   admin::node_view node;
-  caf::actor gateway;
-  caf::actor actor_gateway;  ///< null if the node has no actor port
-  caf::actor commit;
-  caf::actor log_writer;
+  gateway_inbox gateway;
+  gateway_inbox actor_gateway;  ///< null if the node has no actor port
+  commit_inbox commit;
+  log_writer_inbox log_writer;
   const history_recorder& history;
 };
 

@@ -17,18 +17,18 @@ namespace {
 constexpr int reply_timeout_s = 10;
 
 /// Our end of a connection of which the gateway has the other.
-io::descriptor connect_to(const caf::actor& gateway, const io::peer_name& who, const std::string& certificate) {
+io::descriptor connect_to(const gateway_inbox& gateway, const io::peer_name& who, const std::string& certificate) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0)
     throw std::system_error(errno, std::generic_category(), "the console cannot connect to its own node");
   io::descriptor ours(ends[0]);
-  caf::anon_send(gateway, box(gateway::adopted{io::descriptor(ends[1]), who, certificate}));
+  gateway.send(gateway::adopted{io::descriptor(ends[1]), who, certificate});
   return ours;
 }
 
 }  // namespace
 
-std::unique_ptr<own_client> open_own_client(const caf::actor& gateway, const io::peer_name& who,
+std::unique_ptr<own_client> open_own_client(const gateway_inbox& gateway, const io::peer_name& who,
                                             const std::string& certificate, std::int32_t timeout_ms) {
   zkclient::client_options options;
   options.servers = "the node";

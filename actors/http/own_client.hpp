@@ -3,11 +3,11 @@
 /// any connection. So whoever asks by HTTP has the rights and the bounds of any other client, and the threads of HTTP share
 /// nothing with the actors.
 
-#include <caf/actor.hpp>
 #include <cstdint>
 #include <memory>
 #include <string>
 
+#include "actors/inboxes.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/zkclient/client.hpp"
 
@@ -19,7 +19,7 @@ using no_answer = zkclient::connection_lost;
 
 /// Opens a session for the user at the address `who`. `certificate`: the subject of the user's certificate, or empty.
 /// Throws no_answer.
-std::unique_ptr<own_client> open_own_client(const caf::actor& gateway, const io::peer_name& who,
+std::unique_ptr<own_client> open_own_client(const gateway_inbox& gateway, const io::peer_name& who,
                                             const std::string& certificate, std::int32_t timeout_ms);
 
 /// Calls a request type (docs/request-types.md) with JSON. The body of the reply is the JSON of its answer.

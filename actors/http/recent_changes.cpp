@@ -38,21 +38,23 @@ bool concerns(const feed::change& change, const std::string& path) {
 
 }  // namespace
 
-recent_changes changes_of(const std::string& path, zxid_t seen, const caf::actor& log_writer, const node_stats& stats) {
+recent_changes changes_of(const std::string& path, zxid_t seen, const log_writer_inbox& log_writer,
+                          const node_stats& stats) {
   recent_changes out;
   std::deque<feed::transaction> found;
   const zxid_t upto = std::max<zxid_t>(stats.zxid, seen);
   out.since = beginning(stats);
-  io::scoped_actor self(log_writer.home_system());
+  io::scoped_actor self(log_writer.actor().home_system());
+  const io::inbox<msg::past_records> own(caf::actor_cast<caf::actor>(self.ptr()));
   for (auto after = out.since; after < upto;) {
     watch::past_records answer;
-    self->send(log_writer, box(msg::read_past_records{{0, 0, after, upto}, piece_bytes}));
+    log_writer.send(msg::read_past_records{{0, 0, after, upto}, piece_bytes, own});
     bool came = false;
     self->receive(
-        [&](boxed<msg::past_records>& m) {
+        unbox([&](boxed<msg::past_records>& m) {
           answer = std::move(*m);
           came = true;
-        },
+        }),
         caf::after(log_patience) >> [] {});
     if (!came) throw no_answer("reading the transaction log timed out: the node's disk may be slow");
     if (answer.too_old) {  // it was trimmed meanwhile

@@ -1,13 +1,13 @@
 #pragma once
 /// Who changed a znode and its children of late, as the log of the node has it.
 
-#include <caf/actor.hpp>
 #include <cstddef>
 #include <string>
 #include <vector>
 
 #include "actors/admin/node_stats.hpp"
 #include "actors/extension/node_actor.hpp"
+#include "actors/inboxes.hpp"
 
 namespace troupe::http {
 
@@ -22,6 +22,6 @@ struct recent_changes {
 };
 
 /// Reads at least up to `seen`, if the log on disk has that transaction. Throws no_answer.
-recent_changes changes_of(const std::string& path, zxid_t seen, const caf::actor& log_writer, const node_stats&);
+recent_changes changes_of(const std::string& path, zxid_t seen, const log_writer_inbox& log_writer, const node_stats&);
 
 }  // namespace troupe::http

@@ -231,7 +231,7 @@ struct server::impl {
 
   admin::command_context command_context() const {
     const auto ask = [this](admin::query what) {
-      return query_node(admin::is_for_gateways(what) ? of_node.gateway : of_node.commit, what);
+      return admin::is_for_gateways(what) ? query_node(of_node.gateway, what) : query_node(of_node.commit, what);
     };
     return {view(), config.id, ask, [this](std::int64_t mask) { of_node.stats->trace_mask = mask; }};
   }
@@ -292,7 +292,7 @@ struct server::impl {
   }
 
   void start() {
-    auto& system = of_node.gateway.home_system();
+    auto& system = of_node.gateway.actor().home_system();
     sessions = std::make_unique<signed_in>(of_node.gateway);
     if (http_listener.fd) {
       auto how = port_options("HTTP port", &impl::http_port_route);

@@ -4,7 +4,6 @@
 /// Each kind of request has threads of its own, so that a slow handler delays only its own kind. The handlers read the node's
 /// statistics, and otherwise are clients like any other.
 
-#include <caf/actor.hpp>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,6 +11,7 @@
 #include "actors/admin/node_stats.hpp"
 #include "actors/admin/settings.hpp"
 #include "actors/config/configuration.hpp"
+#include "actors/inboxes.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/tls/live_certificates.hpp"
 
@@ -27,13 +27,13 @@ class server {
   server& operator=(const server&) = delete;
 
   struct node {
-    caf::actor gateway;
+    gateway_inbox gateway;
     admin::settings settings;
     node_stats* stats;
     std::vector<io::io_thread*> loops;  ///< that serve clients
-    caf::actor log_writer;
-    caf::actor commit;
-    caf::actor actor_gateway;                                      ///< null: the node has no actor port
+    log_writer_inbox log_writer;
+    commit_inbox commit;
+    gateway_inbox actor_gateway;                                   ///< null: the node has no actor port
     std::shared_ptr<const tls::live_certificates> certificates{};  ///< if the configuration wants TLS
   };
   void start(node);

@@ -2,7 +2,6 @@
 /// Sessions of those who look at the tree in the console: one for each address and identity, kept for some time, since each costs
 /// the ensemble a transaction to open.
 
-#include <caf/actor.hpp>
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -14,6 +13,7 @@
 #include <utility>
 
 #include "actors/http/own_client.hpp"
+#include "actors/inboxes.hpp"
 
 namespace troupe::http {
 
@@ -34,7 +34,7 @@ class signed_in {
   static constexpr std::size_t max_sessions = 16;
   static constexpr auto kept = std::chrono::seconds(20);
 
-  explicit signed_in(caf::actor gateway) : gateway_(std::move(gateway)) {}
+  explicit signed_in(gateway_inbox gateway) : gateway_(std::move(gateway)) {}
 
   /// `what` has the session for itself. Throws no_answer, wrong_credentials, and what `what` throws.
   void with(const identity&, const std::function<void(own_client&)>& what);
@@ -51,7 +51,7 @@ class signed_in {
   std::shared_ptr<entry> find(const identity&);
   std::unique_ptr<own_client> open(const identity&) const;
 
-  const caf::actor gateway_;
+  const gateway_inbox gateway_;
   std::mutex mutex_;
   std::map<identity, std::shared_ptr<entry>> entries_;
 };

@@ -12,6 +12,8 @@
 #include <thread>
 #include <utility>
 
+#include "actors/io/event_based_actor.hpp"
+
 namespace troupe::io {
 
 class actor_thread final : private caf::execution_unit {
@@ -23,10 +25,10 @@ class actor_thread final : private caf::execution_unit {
   actor_thread(const actor_thread&) = delete;
   actor_thread& operator=(const actor_thread&) = delete;
 
-  /// Call it once. Ordinary actors that this actor wakes run on the scheduler's workers.
+  /// Call it once. The actor begins with its first message. Ordinary actors that this actor wakes run on the scheduler's workers.
   template <class Actor, class... Arguments>
   caf::actor spawn(Arguments&&... arguments) {
-    return system().spawn<hosted<Actor>>(claim(), std::forward<Arguments>(arguments)...);
+    return system().spawn<hosted<Actor>, caf::lazy_init>(claim(), std::forward<Arguments>(arguments)...);
   }
 
  private:
@@ -39,9 +41,9 @@ class actor_thread final : private caf::execution_unit {
 
     using Actor::enqueue;
     void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override {
-      Actor::enqueue(std::move(element), unit_);
+      event_based_actor::enqueue(std::move(element), unit_);
     }
-    void launch(caf::execution_unit*, bool lazy, bool hide) override { Actor::launch(unit_, lazy, hide); }
+    void launch(caf::execution_unit*, bool lazy, bool hide) override { event_based_actor::launch(unit_, lazy, hide); }
 
    private:
     caf::execution_unit* const unit_;

@@ -214,14 +214,12 @@ bool io_thread::wait_for_events(bool may_sleep) {
 
 void io_thread::send_ticks() {
   auto now = now_ms();
-  caf::message tick;
   for (auto& s : subscribers_) {
     if (s.due_ms > now) continue;
     s.due_ms += s.period_ms;
     // After a standstill sockets are read for a whole period before the next tick judges who has been silent.
     if (s.due_ms <= now) s.due_ms = now + s.period_ms;
-    if (tick.empty()) tick = caf::make_message(box(msg::tick{now}));  // one for all: nobody changes it
-    s.who->enqueue(nullptr, caf::make_message_id(), tick, this);
+    s.who->enqueue(caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, box(msg::tick{now})), this);
   }
 }
 

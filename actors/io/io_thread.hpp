@@ -63,7 +63,7 @@ class io_thread final : public caf::execution_unit {
   void exec_later(caf::resumable*) override;
   /// Runs `what` on the loop's thread, from any thread. Dropped when the loop has stopped.
   void post(std::function<void()> what);
-  /// Sends boxed<msg::tick> to `who` each `period_ms`, from any thread. Keeps `who` alive until unsubscribed or
+  /// Sends msg::tick to `who` each `period_ms`, from any thread. Keeps `who` alive until unsubscribed or
   /// stopped. Ticks that a busy loop misses are not made up for.
   void subscribe_tick(caf::actor who, std::int64_t period_ms);
   void unsubscribe_tick(const caf::actor_addr& who);

@@ -20,13 +20,14 @@ class resolver final : public event_based_actor {
   using event_based_actor::event_based_actor;
   const char* name() const override { return "resolver"; }
   caf::behavior make_behavior() override {
-    return {
-        [this](boxed<resolve>& r) { send(caf::actor_cast<caf::actor>(current_sender()), box(look_up(*r, false))); }};
+    return inbox<resolve>::receive([](boxed<resolve>& r) { r->reply_to.send(look_up(*r, false)); });
   }
 };
 
 }  // namespace
 
-caf::actor spawn_resolver(caf::actor_system& system) { return system.spawn<resolver, caf::detached>(); }
+inbox<resolve> spawn_resolver(caf::actor_system& system) {
+  return inbox<resolve>(system.spawn<resolver, caf::detached>());
+}
 
 }  // namespace troupe::io

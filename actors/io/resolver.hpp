@@ -7,15 +7,19 @@
 #include <string>
 #include <vector>
 
+#include "actors/io/inbox.hpp"
 #include "base/socket_address.hpp"
 
 namespace troupe::io {
+
+struct resolved;
 
 /// -> resolver.
 struct resolve {
   std::uint64_t tag = 0;  ///< the asker's own
   std::string host;
   std::uint16_t port = 0;
+  inbox<resolved> reply_to{};
 };
 
 using address = socket_address;
@@ -30,8 +34,8 @@ struct resolved {
 /// Without blocking if `numeric_only`; then a name is an error.
 resolved look_up(const resolve&, bool numeric_only);
 
-/// A detached actor: takes boxed<resolve>, answers the sender with boxed<resolved>. The end of the actor system waits
+/// A detached actor. The end of the actor system waits
 /// for a look-up that is under way.
-caf::actor spawn_resolver(caf::actor_system&);
+inbox<resolve> spawn_resolver(caf::actor_system&);
 
 }  // namespace troupe::io

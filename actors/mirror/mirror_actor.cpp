@@ -25,8 +25,7 @@ std::vector<std::string> mirror_addresses_of(const node_config& config) {
   return addresses;
 }
 
-mirror::settings mirror_settings_of(const node_context& ctx) {
-  const auto& config = ctx.config;
+mirror::settings mirror_settings_of(const node_config& config, const environment& env) {
   mirror::settings s;
   s.self = config.id;
   for (const auto& member : config.membership().members)
@@ -35,8 +34,8 @@ mirror::settings mirror_settings_of(const node_context& ctx) {
   s.id_base = config.mirror_id_base;
   s.sasl_user = config.mirror_sasl_user;
   s.sasl_password = mirror_password_of(config);
-  s.seed = ctx.around->random_number();
-  s.seal_seed = ctx.around->random_number();
+  s.seed = env.random_number();
+  s.seal_seed = env.random_number();
   s.init_timeout_ms = config.init_timeout_ms;
   s.sync_timeout_ms = config.sync_timeout_ms;
   s.chunk_bytes = config.chunk_bytes;
@@ -44,29 +43,29 @@ mirror::settings mirror_settings_of(const node_context& ctx) {
   return s;
 }
 
-class mirror_actor final : public io::pinned_actor, public zookeeper_socket::owner {
+class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
  public:
-  mirror_actor(caf::actor_config& cfg, io::io_thread* loop, context_ptr ctx, mirror_start start)
-      : io::pinned_actor(cfg, loop),
+  mirror_actor(caf::actor_config& cfg, io::io_thread* loop, node_config config, const environment& env,
+               node_stats& stats, mirror_start start)
+      : mirror_base(cfg, loop, "mirror"),
         loop_(*loop),
-        ctx_(std::move(ctx)),
-        servers_(parse_mirror_servers(ctx_->config.mirror_servers)),
-        machine_(mirror_settings_of(*ctx_), start.note, start.log, std::move(start.checkpoint)),
-        socket_(loop_, *this, ctx_->config.mirror_verifies_names),
-        owns_log_(!start.note.taken_over) {
-    if (!ctx_->config.mirror_tls.certificate.empty())
-      tls_ = tls::load(ctx_->config.mirror_tls, tls::other_end::node).context;
-    ctx_->stats.mirror.configured = true;
+        config_(std::move(config)),
+        env_(env),
+        stats_(stats),
+        servers_(parse_mirror_servers(config_.mirror_servers)),
+        machine_(mirror_settings_of(config_, env), start.note, start.log, std::move(start.checkpoint)),
+        socket_(loop_, *this, config_.mirror_verifies_names),
+        owns_log_(!start.note.taken_over),
+        commit_point_(start.log.committed) {
+    if (!config_.mirror_tls.certificate.empty()) tls_ = tls::load(config_.mirror_tls, tls::other_end::node).context;
+    stats_.mirror.configured = true;
     publish_status();
   }
 
-  const char* name() const override { return "mirror"; }
-
   caf::behavior make_behavior() override {
-    stop_node_on_exception(this, ctx_, "mirror");
     self_ = caf::actor_cast<caf::strong_actor_ptr>(this);
     loop_.subscribe_tick(caf::actor_cast<caf::actor>(this), mirror_tick_ms);
-    return {
+    return inbox::receive(
         [this](boxed<msg::forwards>& m) {
           machine_.forward(m->epoch, std::move(m->list), now_ms(), effects_);
           dispatch();
@@ -80,7 +79,7 @@ class mirror_actor final : public io::pinned_actor, public zookeeper_socket::own
           dispatch();
         },
         [this](boxed<msg::installed>& m) {
-          if (m->last) send(ctx_->commit, box(msg::replaced{m->zxid, std::move(m->database)}));
+          if (m->last) to_.commit.send(msg::replaced{m->zxid, std::move(m->database)});
           machine_.on_installed(m->last, now_ms(), effects_);
           dispatch();
         },
@@ -101,8 +100,7 @@ class mirror_actor final : public io::pinned_actor, public zookeeper_socket::own
           dispatch();
           record_commit_point();
           publish_status();
-        },
-    };
+        });
   }
 
   void on_exit() override {
@@ -112,7 +110,7 @@ class mirror_actor final : public io::pinned_actor, public zookeeper_socket::own
   }
 
  private:
-  std::int64_t now_ms() const { return ctx_->monotonic_ms(); }
+  std::int64_t now_ms() const { return env_.monotonic_ms(); }
 
   void on_connected() override {
     machine_.on_connected(now_ms(), effects_);
@@ -133,21 +131,21 @@ class mirror_actor final : public io::pinned_actor, public zookeeper_socket::own
         order ? machine_.on_order(*order, received.from_superuser, now_ms(), effects_)
               : mirror::answer{"the request is malformed, or comes from a later release", machine_.status()};
     dispatch();
-    send(ctx_->commit, box(commit::mirror_order{received.conn, false, mirror::encode(answer)}));
+    to_.commit.send(commit::mirror_order{received.conn, false, mirror::encode(answer)});
   }
 
   void dispatch() {
     auto fx = std::exchange(effects_, {});
-    if (fx.note) mirror::write_note(ctx_->config.data_dir, *fx.note, persistence::system_medium());
+    if (fx.note) mirror::write_note(config_.data_dir, *fx.note, persistence::system_medium());
     for (const auto& line : fx.log) spdlog::info(line);
     for (const auto& line : fx.warnings) spdlog::warn(line);
     for (const auto& line : fx.alarms) spdlog::error(line);
     if (!fx.send.empty()) socket_.send(fx.send);
     if (fx.disconnect) socket_.close();
     // The log writer must have the records before a checkpoint of them.
-    if (!fx.persist.empty()) send(ctx_->log_writer, box(msg::persist{fx.persist_token, std::move(fx.persist)}));
-    if (fx.log_read) send(ctx_->log_writer, box(msg::log_read{*fx.log_read}));
-    if (fx.install) send(ctx_->checkpointer, box(msg::install{{std::move(*fx.install)}}));
+    if (!fx.persist.empty()) to_.log_writer.send(msg::persist{fx.persist_token, std::move(fx.persist)});
+    if (fx.log_read) to_.log_writer.send(msg::log_read{*fx.log_read});
+    if (fx.install) to_.checkpointer.send(msg::install{{std::move(*fx.install)}});
     if (!fx.local.empty()) deliver(std::move(fx.local));
     if (fx.announce_seal != 0) announce_seal(fx.announce_seal);
     if (fx.take_over) take_over(std::move(*fx.take_over));
@@ -158,42 +156,38 @@ class mirror_actor final : public io::pinned_actor, public zookeeper_socket::own
   void deliver(std::vector<zab::local_op> ops) {
     for (const auto& op : ops) {
       const auto* role = std::get_if<zab::role_change>(&op);
-      if (role == nullptr) continue;
-      for (const auto* to : {&ctx_->tracker, &ctx_->gateway, &ctx_->supervisor, &ctx_->checkpointer})
-        send(*to, box(msg::role{*role}));
+      if (role != nullptr) send_to_all(to_.role_listeners, msg::role{*role});
     }
-    send(ctx_->commit, box(msg::local{std::move(ops)}));
+    to_.commit.send(msg::local{std::move(ops)});
   }
 
   void announce_seal(zxid_t seal) {
     std::string body;
     jute::writer(body).i64(seal);
-    send(ctx_->links,
-         box(msg::peer_send{{{msg::peer_send::everyone, msg::channel::mirror, shared_bytes::copy_of(body)}}}));
+    to_.links.send(msg::peer_send{{{msg::peer_send::everyone, msg::channel::mirror, shared_bytes::copy_of(body)}}});
   }
 
   void take_over(mirror::effects::handed_log from) {
     record_commit_point();
     owns_log_ = false;
     // A server of ZooKeeper that is cut off from its leader may still answer the pings of a lock's holder for so long.
-    send(ctx_->tracker, box(msg::session_grace{now_ms() + ctx_->config.mirror_session_grace_ms}));
-    send(ctx_->broadcast, box(std::move(from.answers)));
-    send(ctx_->broadcast, box(msg::take_over{std::move(from.log), from.applied}));
+    to_.tracker.send(msg::session_grace{now_ms() + config_.mirror_session_grace_ms});
+    to_.broadcast.send(std::move(from.answers));
+    to_.broadcast.send(msg::take_over{std::move(from.log), from.applied});
   }
 
   void record_commit_point() {
     const auto point = machine_.commit_point();
-    if (!owns_log_ || point <= ctx_->stats.commit_point) return;
-    ctx_->stats.commit_point.raise(point);
-    send(ctx_->log_writer, box(msg::commit_point{point}));
+    if (!owns_log_ || point <= commit_point_) return;
+    commit_point_ = point;
+    to_.log_writer.send(msg::commit_point{point});
   }
 
   void publish_status() {
     const auto now = machine_.status();
-    if (owns_log_) ctx_->stats.last_logged = now.last_zxid;
-    auto& stats = ctx_->stats.mirror;
+    if (owns_log_) stats_.last_logged = now.last_zxid;
+    auto& stats = stats_.mirror;
     stats.active = owns_log_;
-    ctx_->stats.status.mirroring = owns_log_;
     stats.in_sync = now.lag_ms >= 0;
     stats.lag_ms = std::max<std::int64_t>(now.lag_ms, 0);
     stats.in_doubt = now.phase == mirror::phase::in_doubt;
@@ -202,13 +196,16 @@ class mirror_actor final : public io::pinned_actor, public zookeeper_socket::own
   }
 
   io::io_thread& loop_;
-  context_ptr ctx_;
+  const node_config config_;
+  const environment& env_;
+  node_stats& stats_;
   const std::vector<endpoint> servers_;
   std::shared_ptr<SSL_CTX> tls_;
   mirror::machine machine_;
   mirror::effects effects_;
   zookeeper_socket socket_;
   bool owns_log_;
+  zxid_t commit_point_;         ///< the last one that was recorded
   caf::strong_actor_ptr self_;  ///< the loop points at the socket, so the actor lives until on_exit
 };
 
@@ -238,8 +235,9 @@ std::optional<mirror_start> mirror_start_of(const node_config& config, persisten
   return mirror_start{*note, std::move(log), storage.state->load()};
 }
 
-caf::actor spawn_mirror(caf::actor_system& system, io::io_thread& loop, context_ptr ctx, mirror_start start) {
-  return system.spawn<mirror_actor, caf::lazy_init>(&loop, std::move(ctx), std::move(start));
+mirror_inbox spawn_mirror(caf::actor_system& system, io::io_thread& loop, const node_config& config,
+                          const environment& env, node_stats& stats, mirror_start start) {
+  return spawn<mirror_actor>(system, &loop, config, env, stats, std::move(start));
 }
 
 }  // namespace troupe::actors

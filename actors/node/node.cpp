@@ -8,7 +8,6 @@
 #include <caf/send.hpp>
 #include <chrono>
 #include <cstdlib>
-#include <random>
 #include <thread>
 
 #include "actors/backup/backup_actor.hpp"
@@ -24,24 +23,19 @@
 #include "actors/io/io_threads.hpp"
 #include "actors/io/resolver.hpp"
 #include "actors/mirror/mirror_actor.hpp"
-#include "actors/node/broadcast_actor.hpp"
-#include "actors/node/checkpointer.hpp"
-#include "actors/node/commit_actor.hpp"
-#include "actors/node/election_actor.hpp"
+#include "actors/node/core_settings.hpp"
+#include "actors/node/core_wiring.hpp"
 #include "actors/node/kerberos_actor.hpp"
 #include "actors/node/listening.hpp"
-#include "actors/node/log_flusher.hpp"
-#include "actors/node/log_reader.hpp"
-#include "actors/node/log_writer.hpp"
+#include "actors/node/node_data.hpp"
 #include "actors/node/node_tls.hpp"
 #include "actors/node/port_mover.hpp"
 #include "actors/node/service_manager.hpp"
-#include "actors/node/session_tracker_actor.hpp"
 #include "actors/node/signals.hpp"
 #include "actors/node/startup.hpp"
 #include "actors/node/status_actor.hpp"
 #include "actors/node/supervisor.hpp"
-#include "actors/node/watch_notifier_actor.hpp"
+#include "actors/node/system_environment.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "persistence/directory/storage.hpp"
 
@@ -87,15 +81,6 @@ gateway::options actor_gateway_of(const node_config& c) {
   return o;
 }
 
-reloader::hook limits_hook(const node_context& ctx) {
-  return [commit = ctx.commit, gateways = ctx.gateways()](const node_config& fresh) {
-    caf::anon_send(commit, box(msg::tenant_limits{fresh.limits}));
-    for (const auto& one : gateways)
-      caf::anon_send(
-          one, box(gateway::reloaded{fresh.max_client_connections, fresh.max_outstanding, fresh.slow_request_ms}));
-  };
-}
-
 /// Whether the links need look-ups: they have none for addresses.
 bool dials_names(const peer::options& o) {
   return std::any_of(o.members.begin(), o.members.end(), [&](auto& m) {
@@ -126,180 +111,237 @@ std::unique_ptr<http::server> open_http_ports(node_config& config) {
 
 void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
 
-}  // namespace
+/// The threads and actors of a node.
+class node_process {
+ public:
+  /// `file`: the configuration as it was read. The references outlive the node.
+  node_process(const node_config& file, const node_config& config, const node_types& types, const reload_source& source,
+               caf::actor_system_config& caf_config, bool has_mirror)
+      : file_(file),
+        config_(config),
+        types_(types),
+        source_(source),
+        env_(config.data_dir),
+        system_(caf_config),
+        more_threads_(system_, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once),
+        mirror_thread_(system_, has_mirror ? 1 : 0, end_at_once),
+        loops_(more_threads_.loops()) {
+    loops_.insert(loops_.begin(), &loop_);
+  }
 
-int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source) {
-  if (given.mirrors()) actors::recopy_if_requested(given);
-  auto config = with_known_members(with_start_addresses(given));
-  const auto client_address = persistence::read_client_address(config.data_dir);
-  auto known = open_node_types(config);
-  auto types = known.requests;
-  signals on_signal;
-  const auto opening = std::chrono::steady_clock::now();
-  auto storage = persistence::open_storage(storage_of(config));
-  const auto load_time = std::chrono::steady_clock::now() - opening;
-  if (!storage.warning.empty()) spdlog::warn(storage.warning);
-  if (const auto remark = persistence::warn_of_network(config.data_dir); !remark.empty()) spdlog::warn(remark);
-  if (!storage.healing.empty()) spdlog::warn(storage.healing);
-  if (storage.copied && !storage_of(config).decides_alone) spdlog::warn(persistence::advice_on_copy(config.data_dir));
-  auto log_state = persistence::state_of(storage);
-  auto applied = storage.database->zxid();
-  auto mirror_start = mirror_start_of(config, storage);
-  auto links = links_of(given, config, storage);
-  spdlog::info(fmt::format("data of {}: checkpoint at {:#x} with {} znodes, log from {:#x} to {:#x}, epoch {}",
-                           config.data_dir.string(), applied, storage.database->node_count(), log_state.base,
-                           log_state.last, log_state.current_epoch));
-  if (config.peer_address)
-    spdlog::info("the instance id of the data directory is " + zab::instance_text(storage.instance));
+  /// Returns when the supervisor has ended the actors.
+  void run(node_data data, node_ports& ports, std::unique_ptr<http::server> web, signals& on_signal) {
+    prepare_statistics(data);
+    executor_ = new node_executor(system_, types_.requests->known, stats_);
+    types_.requests->how.reset(executor_);
+    if (!config_.audit_file.empty()) audit_ = std::make_unique<audit::trail>(config_.audit_file, config_.audit_form);
+    node_tls tls(config_, stats_, audit_.get());
+    const core_options how{host_, &log_thread_, types_.requests, data.mirror && !data.mirror->note.taken_over};
+    all_ = spawn_core(system_, config_, std::move(data.storage), how, env_, stats_);
+    spawn_ports(ports, std::move(data.links), tls);
+    spawn_services(data);
+    connect_actors();
 
-  auto ports = open_ports(config);
-  auto web = open_http_ports(config);
+    service_manager manager(loop_, stats_);
+    reloader reload(source_);
+    add_reload_hooks(reload, tls);
+    const auto shut_down = [&](const char* name) {
+      manager.stopping();
+      all_.supervisor.send(msg::shut_down{name});
+    };
+    on_signal.deliver_to(loop_, shut_down, [&] { reload.request(); });
 
-  caf::actor_system system(caf_config);
-  io::io_thread loop(system);
-  io::io_threads more_threads(system, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once);
-  io::io_threads mirror_thread(system, mirror_start ? 1 : 0, end_at_once);
-  io::actor_thread log_thread(system, "log-writer");
-  auto loops = more_threads.loops();
-  loops.insert(loops.begin(), &loop);
-  caf::execution_unit* host = config.host_actors_on_io_thread ? &loop : nullptr;
-  auto ctx = std::make_shared<node_context>(config, std::make_unique<real_surroundings>(config.data_dir));
-  ctx->instance = storage.instance;
-  ctx->marked_new = log_state.is_new && log_state.current_epoch == 0;
-  ctx->starts_as_mirror = mirror_start && !mirror_start->note.taken_over;
-  ctx->stats.of_clients.resize(loops.size());
-  for (auto* each : loops)
-    each->observe_turns([ctx](std::int64_t now_ms, std::uint64_t duration_us, std::uint64_t work) {
-      ctx->stats.longest_step_us.add(now_ms, duration_us);
-      ctx->stats.largest_step_work.add(now_ms, work);
-    });
-  ctx->stats.checkpoint_zxid = applied;
-  ctx->stats.dashboard.database_loads.add(static_cast<std::uint64_t>(load_time / std::chrono::microseconds(1)));
-  ctx->stats.members.set(config.membership(), config.id);
-  ctx->stats.members.set_own_addresses({config.clients(), config.peer_address});
-  auto* runs_types = new node_executor(system, types->known, ctx->stats);
-  types->how.reset(runs_types);
-  ctx->types = types;
-  int code = 0;
+    start_actors();
+    const auto actor_gateway = config_.serves_actors() ? all_.actor_gateways.front() : gateway_inbox{};
+    tls.serve(system_, ports, all_.gateways.front(), actor_gateway);
+    if (web)
+      web->start({all_.gateways.front(), gateway_of(config_).admin, &stats_, loops_, all_.log_writer, all_.commit,
+                  actor_gateway, tls.of_http()});
+    loop_.run();
+    web = nullptr;
+    if (all_.port_mover) caf::anon_send_exit(all_.port_mover.actor(), caf::exit_reason::user_shutdown);
+  }
 
-  // Actors that run code of others, which may never return: actors of one's own, their keeper, the resolver and the port mover.
-  auto stragglers = std::make_shared<std::atomic<int>>(0);
-  auto may_straggle = [&](const caf::actor& a) {
-    ++*stragglers;
-    a->attach_functor([stragglers] { --*stragglers; });
-  };
-
-  try {
-    // `ctx` is complete before anyone reads it: the detached ones only answer, and the others wait for a first message,
-    // which nobody sends before `loop.run()`. Without lazy_init they would begin at once when CAF's workers host them.
-    ctx->log_reader = system.spawn<log_reader, caf::detached>(ctx);
-    ctx->log_flusher = system.spawn<log_flusher, caf::detached>(ctx);
-    ctx->log_writer = log_thread.spawn<log_writer>(ctx, std::move(storage.log), applied);
-    ctx->checkpointer = system.spawn<checkpointer, caf::detached>(ctx, std::move(storage.state));
-    if (const auto server = sasl_credentials_of(config); !server.keytab.empty())
-      ctx->kerberos = system.spawn<kerberos_actor, caf::detached>(ctx, server);
-    ctx->notifier = system.spawn<watch_notifier_actor, caf::lazy_init>(host, ctx);
-    ctx->commit =
-        system.spawn<commit_actor, caf::lazy_init>(host, ctx, std::move(storage.database), log_state.committed);
-    ctx->tracker = system.spawn<session_tracker_actor, caf::lazy_init>(host, ctx);
-    ctx->broadcast = system.spawn<broadcast_actor, caf::lazy_init>(host, ctx, log_state, applied);
-    ctx->election = system.spawn<election_actor, caf::lazy_init>(host, ctx);
-    if (mirror_start) ctx->mirror = spawn_mirror(system, *mirror_thread.loops().front(), ctx, std::move(*mirror_start));
-    ctx->status = system.spawn<status_actor, caf::lazy_init>(host, ctx, detect_deployment(config, source.flags),
-                                                             given.membership());
-    node_tls tls(*ctx);
-    if (!config.audit_file.empty()) ctx->audit = std::make_unique<audit::trail>(config.audit_file, config.audit_form);
-    links.boot = static_cast<std::uint64_t>(std::random_device{}()) << 32 | std::random_device{}();
-    links.secret = link_secret_of(config);
-    links.certificates = tls.of_links();
-    caf::actor resolver;
-    if (dials_names(links)) {
-      resolver = io::spawn_resolver(system);
-      may_straggle(resolver);
+  /// Returns the exit code, or exits if the actor system would wait for ever.
+  int finish() {
+    for (int i = 0; *stragglers_ > 0 && i < stragglers_end_ms; i += 10)
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    if (executor_->stuck() != 0 || *stragglers_ > 0) {
+      spdlog::warn(
+          "shutdown: a custom request type, plug-in actor or DNS lookup is still running; exiting without waiting");
+      spdlog::shutdown();
+      std::_Exit(code_ == starts_again ? 1 : code_);
     }
-    ctx->links = peer::spawn_peer_links(system, loop, std::move(ports.peers), std::move(links), ctx->stats);
-    auto of_client_port = gateway_of(config);
-    if (config.client_port_tls)
+    types_.requests->how = nullptr;  // Its actors must end before the actor system can.
+    return code_;
+  }
+
+ private:
+  void prepare_statistics(const node_data& data) {
+    stats_.of_clients.resize(loops_.size());
+    for (auto* each : loops_)
+      each->observe_turns([this](std::int64_t now_ms, std::uint64_t duration_us, std::uint64_t work) {
+        stats_.longest_step_us.add(now_ms, duration_us);
+        stats_.largest_step_work.add(now_ms, work);
+      });
+    stats_.checkpoint_zxid = data.storage.database->zxid();
+    stats_.database_loads.add(static_cast<std::uint64_t>(data.load_time.count()));
+    stats_.members.set(config_.membership(), config_.id);
+    stats_.members.set_own_addresses({config_.clients(), config_.peer_address});
+    stats_.backups.wanted = config_.backup.on();
+    stats_.started_ms = env_.monotonic_ms();
+    stats_.started_wall_ms = env_.wall_ms();
+  }
+
+  void spawn_ports(node_ports& ports, peer::options links, node_tls& tls) {
+    links.boot = env_.random_number();
+    links.secret = link_secret_of(config_);
+    links.certificates = tls.of_links();
+    if (dials_names(links)) resolver_ = io::spawn_resolver(system_);
+    all_.links =
+        spawn<peer::peer_links>(system_, &loop_, std::move(ports.peers), std::move(links), stats_, stats_.events);
+    auto of_client_port = gateway_of(config_);
+    if (config_.client_port_tls)
       of_client_port.detect_tls = [&tls](io::descriptor fd, io::peer_name from) {
         tls.detect_tls(std::move(fd), std::move(from));
       };
-    const auto client_port =
-        gateway::spawn_gateways(system, loops, std::move(ports.clients), of_client_port, ctx->stats);
-    ctx->gateway = client_port.front();
-    ctx->more_gateways = {client_port.begin() + 1, client_port.end()};
-    std::vector<caf::actor> actor_port;
-    if (config.serves_actors()) {
-      actor_port =
-          gateway::spawn_gateways(system, loops, std::move(ports.actors), actor_gateway_of(config), ctx->stats);
-      ctx->actor_gateway = actor_port.front();
-      ctx->more_actor_gateways = {actor_port.begin() + 1, actor_port.end()};
-    }
-    if (!config.actors.empty()) {
-      ctx->feed = system.spawn<feed_actor, caf::lazy_init>(nullptr, ctx);
-      ctx->node_actors = system.spawn<node_actors, caf::lazy_init>(nullptr, ctx, known.actors, stragglers);
-      may_straggle(ctx->node_actors);
-    }
-    ctx->stats.backups.wanted = config.backup.on();
-    if (config.backup.on()) ctx->backup = system.spawn<backup_actor, caf::detached>(ctx);
-    if (config.peer_address) {
-      ctx->port_mover = system.spawn<port_mover, caf::detached>(ctx, given, client_address);
-      may_straggle(ctx->port_mover);
-      loop.subscribe_tick(ctx->port_mover, port_tick_ms);
-    }
-    ctx->supervisor = system.spawn<supervisor>(host, ctx, [&](int c) { code = c, loop.stop(); });
+    all_.gateways = gateway::spawn_gateways(system_, loops_, std::move(ports.clients), of_client_port, stats_);
+    if (config_.serves_actors())
+      all_.actor_gateways =
+          gateway::spawn_gateways(system_, loops_, std::move(ports.actors), actor_gateway_of(config_), stats_);
+  }
 
-    for (auto& a : {ctx->election, ctx->broadcast}) loop.subscribe_tick(a, zab_tick_ms);
-    loop.subscribe_tick(ctx->commit, session_tick_ms);
-    for (auto& a : {ctx->log_writer, ctx->checkpointer}) loop.subscribe_tick(a, disk_tick_ms);
-    if (ctx->backup) loop.subscribe_tick(ctx->backup, backup_tick_ms);
-    service_manager manager(loop, ctx->stats);
-    reloader reload(source);
+  void spawn_services(node_data& data) {
+    all_.status = spawn<status_actor>(system_, host_, config_, env_, stats_, detect_deployment(config_, source_.flags),
+                                      file_.membership());
+    if (const auto server = sasl_credentials_of(config_); !server.keytab.empty())
+      all_.kerberos = spawn<kerberos_actor, caf::detached>(system_, config_, server);
+    if (data.mirror)
+      all_.mirror =
+          spawn_mirror(system_, *mirror_thread_.loops().front(), config_, env_, stats_, std::move(*data.mirror));
+    if (!config_.actors.empty()) {
+      all_.feed = spawn<feed_actor>(system_, config_.chunk_bytes);
+      all_.node_actors = spawn<node_actors>(system_, config_, all_.feed, types_.actors, stragglers_);
+    }
+    if (config_.backup.on()) all_.backup = spawn<backup_actor, caf::detached>(system_, config_, env_, stats_.backups);
+    if (config_.peer_address)
+      all_.port_mover = spawn<port_mover, caf::detached>(system_, file_, config_, data.client_address, env_,
+                                                         stats_.members, stats_.events);
+    const auto ended = [this](int code) {
+      code_ = code;
+      loop_.stop();
+    };
+    all_.supervisor =
+        spawn<supervisor>(system_, host_, config_.id, storage_of(config_).decides_alone, env_, stats_.events, ended);
+    for (const auto& actor : {resolver_.actor(), all_.node_actors.actor(), all_.port_mover.actor()}) {
+      if (!actor) continue;
+      ++*stragglers_;
+      actor->attach_functor([count = stragglers_] { --*count; });
+    }
+  }
+
+  void connect_actors() const {
+    const auto& all = all_;
+    connect_core(all, [trail = audit_.get()](std::vector<audited> entries) {
+      if (trail) trail->add(std::move(entries));
+    });
+    peer::peer_links::connect(all.links, {all.supervisor, all.election, all.broadcast, all.commit, all.resources,
+                                          all.backup, all.mirror, all.status, resolver_});
+    status_actor::connect(all.status, {all.supervisor, all.links});
+    kerberos_actor::connect(all.kerberos, {all.supervisor, all.commit});
+    mirror_base::connect(all.mirror, {all.supervisor, all.commit, all.broadcast, all.tracker, all.log_writer,
+                                      all.checkpointer, all.links, all.role_listeners()});
+    feed_actor::connect(all.feed, {all.supervisor, all.commit, all.log_writer});
+    node_actors::connect(all.node_actors, {all.supervisor, all.commit});
+    backup_actor::connect(all.backup, {all.supervisor, all.broadcast, all.links, all.log_writer});
+    port_mover::connect(all.port_mover, {all.supervisor, all.links, all.gateways.front()});
+
+    std::vector<caf::actor> supervised;
+    for (const auto& one : all.gateways_of_both_ports()) supervised.push_back(one.actor());
+    const std::vector<io::inbox<>> others{all.links,        all.election,   all.broadcast,   all.commit,
+                                          all.tracker,      all.notifier,   all.resources,   all.log_writer,
+                                          all.checkpointer, all.feed,       all.backup,      all.status,
+                                          all.mirror,       all.log_reader, all.log_flusher, all.kerberos};
+    for (const auto& one : others)
+      if (one) supervised.push_back(one.actor());
+    supervisor::connect(all.supervisor, {{}, all.broadcast, std::move(supervised), all.node_actors.actor()});
+  }
+
+  void add_reload_hooks(reloader& reload, const node_tls& tls) const {
     reload.add("the log level", set_log_level, {"log-level"});
     tls.add_hooks(reload);
-    reload.add("users and superusers", [ctx](const node_config& fresh) { reload_accounts(ctx->commit, fresh); },
+    reload.add("users and superusers", [this](const node_config& fresh) { all_.commit.send(accounts_of(fresh)); },
                {"sasl-users", "sasl-section", "jaas-properties", "sasl-super-user", "sasl-super-users", "super-digest",
                 "x509-super-user"});
-    reload.add("the limits on clients", limits_hook(*ctx),
-               {"limits", "max-client-connections", "max-outstanding", "slow-request"});
-    reload.add("the list of members", [ctx](const node_config& fresh) {
-      caf::anon_send(ctx->status, box(listed_members{fresh.membership()}));
-    });
-    const auto shut_down = [&](const char* name) {
-      manager.stopping();
-      caf::anon_send(ctx->supervisor, box(msg::shut_down{name}));
+    const auto send_limits = [this](const node_config& fresh) {
+      all_.commit.send(msg::tenant_limits{fresh.limits});
+      send_to_all(all_.gateways_of_both_ports(),
+                  gateway::reloaded{fresh.max_client_connections, fresh.max_outstanding, fresh.slow_request_ms});
     };
-    on_signal.deliver_to(loop, shut_down, [&] { reload.request(); });
+    reload.add("the limits on clients", send_limits,
+               {"limits", "max-client-connections", "max-outstanding", "slow-request"});
+    reload.add("the list of members",
+               [this](const node_config& fresh) { all_.status.send(msg::listed_members{fresh.membership()}); });
+  }
 
-    ctx->stats.started_ms = ctx->monotonic_ms(), ctx->stats.started_wall_ms = ctx->wall_ms();
-    caf::anon_send(ctx->links, peer::start{ctx->election, ctx->broadcast, resolver, ctx->commit, ctx->backup,
-                                           ctx->mirror, ctx->status});
-    if (ctx->mirror) caf::anon_send(ctx->mirror, box(msg::tick{ctx->monotonic_ms()}));  // its first message: it begins
-    gateway::start_gateways(client_port, ctx->commit);
-    if (!actor_port.empty()) gateway::start_gateways(actor_port, ctx->commit);
-    if (ctx->node_actors) caf::anon_send(ctx->node_actors, box(msg::questions{}));  // its first message: it begins
-    tls.serve(system, ports);
-    if (web)
-      web->start({ctx->gateway, gateway_of(config).admin, &ctx->stats, loops, ctx->log_writer, ctx->commit,
-                  ctx->actor_gateway, tls.of_http()});
-    loop.run();
-    web = nullptr;
-    if (ctx->port_mover) caf::anon_send_exit(ctx->port_mover, caf::exit_reason::user_shutdown);
+  void start_actors() {
+    const auto tick = [this](std::int64_t period_ms, const std::vector<io::inbox<msg::tick>>& actors) {
+      for (const auto& one : actors)
+        if (one) loop_.subscribe_tick(one.actor(), period_ms);
+    };
+    tick(zab_tick_ms, {all_.election, all_.broadcast});
+    tick(session_tick_ms, {all_.commit, all_.notifier, all_.resources});
+    tick(disk_tick_ms, {all_.log_writer, all_.checkpointer});
+    tick(backup_tick_ms, {all_.backup});
+    tick(port_tick_ms, {all_.port_mover});
+    for (const auto* port : {&all_.gateways, &all_.actor_gateways})
+      if (!port->empty()) gateway::start_gateways(*port, {all_.commit, all_.notifier, all_.resources});
+    // An actor begins with its first message. The limits on memory and disk space must hold from the first write on.
+    const std::vector<io::inbox<msg::tick>> first{all_.resources, all_.log_writer, all_.links, all_.mirror};
+    send_to_all(first, msg::tick{env_.monotonic_ms()});
+    all_.node_actors.send(msg::questions{});
+  }
+
+  const node_config& file_;
+  const node_config& config_;
+  const node_types& types_;
+  const reload_source& source_;
+  // The destructor of the actor system waits for all actors, so what they refer to comes before it.
+  system_environment env_;
+  node_stats stats_;
+  std::unique_ptr<audit::trail> audit_;
+  caf::actor_system system_;
+  io::io_thread loop_{system_};
+  io::io_threads more_threads_;
+  io::io_threads mirror_thread_;
+  io::actor_thread log_thread_{system_, "log-writer"};
+  std::vector<io::io_thread*> loops_;  ///< that serve clients
+  caf::execution_unit* const host_ = config_.host_actors_on_io_thread ? &loop_ : nullptr;
+  node_executor* executor_ = nullptr;  ///< owned by the request types
+  node_inboxes all_;
+  io::inbox<io::resolve> resolver_;
+  /// Counts the actors that may never end, because they run custom code or look up names.
+  std::shared_ptr<std::atomic<int>> stragglers_ = std::make_shared<std::atomic<int>>(0);
+  int code_ = 0;
+};
+
+}  // namespace
+
+int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source) {
+  if (given.mirrors()) recopy_if_requested(given);
+  auto config = with_known_members(with_start_addresses(given));
+  const auto types = open_node_types(config);
+  signals on_signal;
+  auto data = open_node_data(given, config);
+  auto ports = open_ports(config);
+  auto web = open_http_ports(config);
+  node_process node(given, config, types, source, caf_config, data.mirror.has_value());
+  try {
+    node.run(std::move(data), ports, std::move(web), on_signal);
   } catch (const std::exception& e) {
     end_at_once(e);
   }
-  for (int i = 0; *stragglers > 0 && i < stragglers_end_ms; i += 10)
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  // Everybody else has ended, but the actor system would wait for these.
-  if (runs_types->stuck() != 0 || *stragglers > 0) {
-    spdlog::warn(
-        "shutdown: a custom request type, plug-in actor or DNS lookup is still running; exiting without waiting");
-    spdlog::shutdown();
-    std::_Exit(code == starts_again ? 1 : code);
-  }
-  ctx->audit = nullptr;
-  ctx->forget_actors();  // not before: the keeper of actors of one's own asks for others until it ends
-  types->how = nullptr;  // its actors end, so that the system can
-  return code;
+  return node.finish();
 }
 
 }  // namespace troupe

@@ -1,6 +1,5 @@
 #include "actors/node/node_tls.hpp"
 
-#include <caf/send.hpp>
 #include <utility>
 
 #include "actors/config/credentials.hpp"
@@ -8,8 +7,8 @@
 
 namespace troupe {
 
-node_tls::node_tls(actors::node_context& ctx) : ctx_(ctx) {
-  const auto& c = ctx.config;
+node_tls::node_tls(const node_config& c, node_stats& stats, audit::trail* audit)
+    : config_(c), stats_(stats), audit_(audit) {
   auto of_ports = c.tls;
   of_ports.ticket_secret = link_secret_of(c);
   tls::certificate_keeper::list all;
@@ -21,7 +20,7 @@ node_tls::node_tls(actors::node_context& ctx) : ctx_(ctx) {
     of_links_ = make("TLS between nodes", c.link_tls, tls::other_end::node);
   if (c.http_port != 0 && c.http_tls) of_http_ = make("TLS for HTTP", c.http_tls_settings(), tls::other_end::http);
   keeper_ = std::make_unique<tls::certificate_keeper>(
-      std::move(all), [&stats = ctx.stats](std::int64_t first_end_s) { stats.certificate_ends_s = first_end_s; });
+      std::move(all), [&stats](std::int64_t first_end_s) { stats.certificate_ends_s = first_end_s; });
 }
 
 void node_tls::add_hooks(reloader& reload) const {
@@ -33,7 +32,7 @@ void node_tls::add_hooks(reloader& reload) const {
     reload.add("TLS for clients", apply, keys);
   }
   if (of_http_) {
-    const auto apply = [certificates = of_http_, console = ctx_.config.has_console()](node_config fresh) {
+    const auto apply = [certificates = of_http_, console = config_.has_console()](node_config fresh) {
       fresh.console = console;  // changes only with a restart
       certificates->reload(fresh.http_tls_settings());
     };
@@ -49,28 +48,29 @@ void node_tls::add_hooks(reloader& reload) const {
   }
 }
 
-void node_tls::serve(caf::actor_system& system, node_ports& ports) {
-  if (ports.secure_clients.fd) clients_ = open(system, ports.secure_clients, "secure client port", ctx_.gateway);
-  if (ports.secure_actors.fd) actors_ = open(system, ports.secure_actors, "secure actor port", ctx_.actor_gateway);
+void node_tls::serve(caf::actor_system& system, node_ports& ports, const gateway_inbox& of_clients,
+                     const gateway_inbox& of_actors) {
+  if (ports.secure_clients.fd) clients_ = open(system, ports.secure_clients, "secure client port", of_clients);
+  if (ports.secure_actors.fd) actors_ = open(system, ports.secure_actors, "secure actor port", of_actors);
   io::listener none;  // the gateway keeps the client port, which a reconfiguration may move
-  if (ctx_.config.client_port_tls) shared_ = open(system, none, "client port", ctx_.gateway);
+  if (config_.client_port_tls) shared_ = open(system, none, "client port", of_clients);
 }
 
 std::unique_ptr<tls::tls_port> node_tls::open(caf::actor_system& system, io::listener& at, const char* name,
-                                              const caf::actor& gateway) {
+                                              const gateway_inbox& gateway) {
   tls::tls_port::surroundings around;
   around.name = name;
   around.take = [to = gateway](tls::shaken client, io::peer_name from, std::string certificate) {
-    caf::anon_send(to, box(gateway::adopted{.fd = std::move(client.fd),
-                                            .peer = std::move(from),
-                                            .certificate = std::move(certificate),
-                                            .secured = std::move(client.secured)}));
+    to.send(gateway::adopted{.fd = std::move(client.fd),
+                             .peer = std::move(from),
+                             .certificate = std::move(certificate),
+                             .secured = std::move(client.secured)});
   };
-  around.refused = [&ctx = ctx_](const io::peer_name& from, const std::string& why) {
-    ++ctx.stats.handshakes_refused;
-    if (!ctx.audit) return;
+  around.refused = [this](const io::peer_name& from, const std::string& why) {
+    ++stats_.handshakes_refused;
+    if (!audit_) return;
     const auto who = std::make_shared<const tree::credentials>(tree::credentials{{"ip", from.address}});
-    ctx.audit->add({{.operation = "handshake", .who = who, .why = why}});
+    audit_->add({{.operation = "handshake", .who = who, .why = why}});
   };
   return std::make_unique<tls::tls_port>(system, std::move(at), of_clients_, std::move(around));
 }

@@ -4,7 +4,9 @@
 #include <caf/fwd.hpp>
 #include <memory>
 
-#include "actors/node/context.hpp"
+#include "actors/admin/node_stats.hpp"
+#include "actors/audit/audit_trail.hpp"
+#include "actors/inboxes.hpp"
 #include "actors/node/listening.hpp"
 #include "actors/node/reloader.hpp"
 #include "actors/tls/live_certificates.hpp"
@@ -14,8 +16,8 @@ namespace troupe {
 
 class node_tls {
  public:
-  /// Throws as tls::load does. The context outlives it.
-  explicit node_tls(actors::node_context&);
+  /// Throws as tls::load does. The arguments outlive it; the audit trail may be null.
+  node_tls(const node_config&, node_stats&, audit::trail*);
 
   /// Null: none is wanted.
   std::shared_ptr<const tls::live_certificates> of_links() const { return of_links_; }
@@ -24,15 +26,18 @@ class node_tls {
   void add_hooks(reloader&) const;
 
   /// Takes connections from here on.
-  void serve(caf::actor_system&, node_ports&);
+  void serve(caf::actor_system&, node_ports&, const gateway_inbox& of_clients, const gateway_inbox& of_actors);
 
   /// With `client-port-tls`, for each connection of the client port. Call it after `serve`.
   void detect_tls(io::descriptor fd, io::peer_name peer) { shared_->adopt(std::move(fd), std::move(peer)); }
 
  private:
-  std::unique_ptr<tls::tls_port> open(caf::actor_system&, io::listener&, const char* name, const caf::actor& gateway);
+  std::unique_ptr<tls::tls_port> open(caf::actor_system&, io::listener&, const char* name,
+                                      const gateway_inbox& gateway);
 
-  actors::node_context& ctx_;
+  const node_config& config_;
+  node_stats& stats_;
+  audit::trail* audit_;
   std::shared_ptr<tls::live_certificates> of_clients_, of_links_, of_http_;
   std::unique_ptr<tls::certificate_keeper> keeper_;
   std::unique_ptr<tls::tls_port> clients_, actors_, shared_;

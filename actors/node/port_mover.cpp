@@ -12,8 +12,6 @@ namespace troupe::actors {
 
 namespace {
 
-constexpr std::int64_t repeat_failure_ms = 30'000;
-
 /// Two spellings of one address, such as a name and its number. The node cannot open it a second time, and need not.
 bool is_same_socket(const endpoint& one, const endpoint& other) {
   if (one.port != other.port) return false;
@@ -27,20 +25,22 @@ bool is_same_socket(const endpoint& one, const endpoint& other) {
 
 }  // namespace
 
-port_mover::port_mover(caf::actor_config& cfg, context_ptr ctx, node_config file,
-                       std::optional<client_address_state> stored)
-    : io::event_based_actor(cfg),
-      ctx_(std::move(ctx)),
+port_mover::port_mover(caf::actor_config& cfg, node_config file, node_config present,
+                       std::optional<client_address_state> stored, const environment& env, current_members& shown,
+                       event_log events)
+    : isolated_actor(cfg, nullptr, "port mover"),
+      env_(env),
+      shown_(shown),
+      events_(events),
       file_(std::move(file)),
-      present_(ctx_->config),
+      present_(std::move(present)),
       clients_(at_start(stored, file_.clients())),
       stored_(std::move(stored)) {
   clients_.listening = present_.clients();
 }
 
 caf::behavior port_mover::make_behavior() {
-  stop_node_on_exception(this, ctx_, "port mover");
-  return {
+  return inbox::receive(
       [this](boxed<msg::members>& m) {
         members_ = std::move(m->now);
         present_.take_members(members_);
@@ -50,8 +50,7 @@ caf::behavior port_mover::make_behavior() {
         serves_ = m->what.role != commit::role::looking;
         follow_membership();
       },
-      [this](boxed<msg::tick>&) { follow_membership(); },
-  };
+      [this](boxed<msg::tick>&) { follow_membership(); });
 }
 
 void port_mover::follow_membership() {
@@ -70,7 +69,7 @@ void port_mover::move_peer_port() {
   auto next = present_;
   next.peer_address = wanted;
   const auto from = present_.peer_address.value_or(endpoint{});
-  move_listener("peer port", from, *wanted, open_peer_port, std::move(next), ctx_->links, of_peer_port_);
+  move_listener("peer port", from, *wanted, open_peer_port, std::move(next), to_.links, of_peer_port_);
 }
 
 void port_mover::move_client_port() {
@@ -79,18 +78,18 @@ void port_mover::move_client_port() {
   auto next = present_;
   next.client_address = wanted.host;
   next.client_port = wanted.port;
-  if (!move_listener("client port", clients_.listening, wanted, open_client_port, std::move(next), ctx_->gateway,
+  if (!move_listener("client port", clients_.listening, wanted, open_client_port, std::move(next), to_.gateway,
                      of_client_port_))
     return;
   clients_.listening = wanted;
-  send(ctx_->links, box(msg::client_address{wanted}));
+  to_.links.send(msg::client_address{wanted});
 }
 
 bool port_mover::move_listener(const char* what, const endpoint& from, const endpoint& to, opener open_port,
-                               node_config next, const caf::actor& owner, failure& last) {
+                               node_config next, const io::inbox<io::listener>& owner, failure& last) {
   if (!is_same_socket(from, to)) {
     try {
-      send(owner, box(open_port(next)));
+      owner.send(open_port(next));
     } catch (const std::runtime_error& e) {
       report(last, fmt::format("cannot move the {} from {} to {}: {}. The node stays at the old address and retries; "
                                "free the new address, start the node on the machine that has it, or choose another "
@@ -100,11 +99,11 @@ bool port_mover::move_listener(const char* what, const endpoint& from, const end
     }
     const auto text = fmt::format("moved the {} from {} to {}", what, from.text(), to.text());
     spdlog::info(text);
-    ctx_->stats.events.add(recent_event::kind::node, 0, text);
+    events_.add(text);
   }
   last = {};
   present_ = std::move(next);
-  ctx_->stats.members.set_own_addresses({present_.clients(), present_.peer_address});
+  shown_.set_own_addresses({present_.clients(), present_.peer_address});
   return true;
 }
 
@@ -131,11 +130,10 @@ void port_mover::warn_of_listed_client_port() {
 }
 
 void port_mover::report(failure& last, const std::string& text) {
-  const auto now_ms = ctx_->monotonic_ms();
-  if (text == last.text && now_ms < last.log_again_ms) return;
-  last = {text, now_ms + repeat_failure_ms};
+  if (text != last.text) last = {text};
+  if (!last.repeats.is_due(env_.monotonic_ms())) return;
   spdlog::error(text);
-  ctx_->stats.events.add(recent_event::kind::node, 0, text);
+  events_.add(text);
 }
 
 }  // namespace troupe::actors

@@ -3,32 +3,40 @@
 /// own, because it resolves names and syncs a file. The rules are in actors/config/listen_addresses.hpp.
 ///
 /// Owns    the file `client-address` of the data directory.
-/// Takes   msg::members, msg::role (broadcast); msg::tick (the I/O thread): it retries an address that could not be opened
-/// Sends   io::listener -> peer links or gateway, which close their old one; msg::client_address -> peer links
-/// Dies    after the other actors, when the wiring ends it.
+/// It exits after the other actors, when the wiring ends it.
 /// Invariants: an old port is closed only after the new one is open; established connections stay.
 
 #include <optional>
 
+#include "actors/admin/current_members.hpp"
+#include "actors/admin/recent_events.hpp"
+#include "actors/config/configuration.hpp"
 #include "actors/config/listen_addresses.hpp"
-#include "actors/io/event_based_actor.hpp"
+#include "actors/environment.hpp"
+#include "actors/io/rate_limit.hpp"
 #include "actors/io/socket.hpp"
-#include "actors/node/context.hpp"
+#include "actors/isolated_actor.hpp"
 
 namespace troupe::actors {
 
-class port_mover : public io::event_based_actor {
+struct port_mover_recipients {
+  supervisor_inbox supervisor;
+  links_inbox links;
+  gateway_inbox gateway;
+};
+
+class port_mover : public isolated_actor<port_mover_inbox, port_mover_recipients> {
  public:
-  /// `file`: the configuration as it was read. The context's configuration has the addresses that the node opened at its start.
-  port_mover(caf::actor_config&, context_ptr, node_config file, std::optional<client_address_state> stored);
+  /// `file`: the configuration as it was read. `present` has the addresses that the node opened at its start.
+  port_mover(caf::actor_config&, node_config file, node_config present, std::optional<client_address_state> stored,
+             const environment&, current_members& shown, event_log);
   caf::behavior make_behavior() override;
-  const char* name() const override { return "port mover"; }
 
  private:
   /// Limits how often a failure that persists is logged.
   struct failure {
     std::string text;
-    std::int64_t log_again_ms = 0;
+    io::rate_limit repeats{30'000};
   };
   using opener = io::listener (*)(const node_config&);
 
@@ -39,10 +47,12 @@ class port_mover : public io::event_based_actor {
   void store_client_address();
   /// Opens a port of `next`, which becomes the present configuration. False, and the node stays at `from`, if that fails.
   bool move_listener(const char* what, const endpoint& from, const endpoint& to, opener, node_config next,
-                     const caf::actor& owner, failure&);
+                     const io::inbox<io::listener>& owner, failure&);
   void report(failure&, const std::string& text);
 
-  context_ptr ctx_;
+  const environment& env_;
+  current_members& shown_;
+  event_log events_;
   const node_config file_;
   node_config present_;  ///< with the addresses at which the node listens now
   zab::membership members_;

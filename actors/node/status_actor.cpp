@@ -18,8 +18,6 @@ namespace troupe::actors {
 
 namespace {
 
-constexpr std::int64_t malformed_report_warning_ms = 60'000;
-
 bool file_exists(const std::filesystem::path& file) {
   std::error_code ignored;
   return std::filesystem::exists(file, ignored);
@@ -85,33 +83,34 @@ status::deployment detect_deployment(const node_config& config, const start_flag
   return found;
 }
 
-status_actor::status_actor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx,
-                           status::deployment deployed, zab::membership listed)
-    : io::pinned_actor(cfg, host),
-      ctx_(std::move(ctx)),
+status_actor::status_actor(caf::actor_config& cfg, caf::execution_unit* host, node_config config,
+                           const environment& env, node_stats& stats, status::deployment deployed,
+                           zab::membership listed)
+    : isolated_actor(cfg, host, "status"),
+      config_(std::move(config)),
+      env_(env),
+      stats_(stats),
+      events_(stats.events),
       deployed_(std::move(deployed)),
       listed_(std::move(listed)),
-      tracker_(ctx_->config.ensemble) {}
+      tracker_(config_.ensemble) {}
 
 caf::behavior status_actor::make_behavior() {
-  stop_node_on_exception(this, ctx_, "status");
-  return {
-      [this](boxed<replication_state>& now) { on_replication_state(*now); },
-      [this](boxed<msg::peer_frames>& frames) {
-        for (const auto& frame : frames->list) on_report(frame);
-      },
-      [this](boxed<listed_members>& file) { listed_ = std::move(file->members); },
-  };
+  return inbox::receive([this](boxed<msg::replication_state>& now) { on_replication_state(*now); },
+                        [this](boxed<msg::peer_frames>& frames) {
+                          for (const auto& frame : frames->list) on_report(frame);
+                        },
+                        [this](boxed<msg::listed_members>& file) { listed_ = std::move(file->members); });
 }
 
-void status_actor::on_replication_state(replication_state& now) {
+void status_actor::on_replication_state(msg::replication_state& now) {
   status::local_state local{std::move(now.report), std::move(now.members), {}};
   add_identity(local.own);
   add_statistics(local.own);
   const bool is_recorded = local.members.identity.id != 0 || local.members.version != 0;
   local.own.members_file_differs =
       is_recorded && local.members.former.empty() && status::differs_from(listed_, local.members);
-  for (const auto& [id, contact] : ctx_->stats.others.contacts()) {
+  for (const auto& [id, contact] : stats_.contacts.get()) {
     local.contacts.push_back({.id = id,
                               .connected = now.connected.test(id),
                               .connection_problem = contact.problem,
@@ -121,24 +120,23 @@ void status_actor::on_replication_state(replication_state& now) {
   if (now.connected.any()) {
     msg::peer_send out;
     out.frames.push_back({msg::peer_send::everyone, msg::channel::status, status::encode(local.own)});
-    send(ctx_->links, box(std::move(out)));
+    to_.links.send(std::move(out));
   }
   local_ = std::move(local);
   publish();
 }
 
 void status_actor::on_report(const msg::peer_frame& frame) {
-  const auto now_ms = ctx_->monotonic_ms();
+  const auto now_ms = env_.monotonic_ms();
   status::node_report report;
   try {
     report = status::decode_report(frame.body);
   } catch (const std::exception& e) {
-    if (now_ms < warn_again_ms_) return;
-    warn_again_ms_ = now_ms + malformed_report_warning_ms;
+    if (!malformed_report_warnings_.is_due(now_ms)) return;
     spdlog::warn(fmt::format("ignoring a malformed status report from node {}: {}", frame.from, e.what()));
     return;
   }
-  const auto shown = ctx_->stats.status.get();
+  const auto shown = stats_.status.get();
   const auto* before = shown ? shown->view.report_of(frame.from) : nullptr;
   const bool has_new_role = before == nullptr || before->role != report.role;
   tracker_.on_report(frame.from, std::move(report), now_ms);
@@ -146,8 +144,8 @@ void status_actor::on_report(const msg::peer_frame& frame) {
 }
 
 void status_actor::add_identity(status::node_report& report) const {
-  const auto& config = ctx_->config;
-  const auto& stats = ctx_->stats;
+  const auto& config = config_;
+  const auto& stats = stats_;
   report.release = TROUPE_VERSION_TEXT;
   report.known_level = config.known_level;
   report.max_level = config.max_level;
@@ -156,10 +154,10 @@ void status_actor::add_identity(status::node_report& report) const {
   report.client_address = stats.members.own_addresses().clients;
   report.http_address = {config.http_address, config.http_port};
   report.http_tls = config.http_tls;
-  report.uptime_ms = ctx_->monotonic_ms() - stats.started_ms;
+  report.uptime_ms = env_.monotonic_ms() - stats.started_ms;
   if (!report.has_leader() && stats.read_only) report.role = status::node_role::read_only;
   if (stats.mirror.zookeeper_is_back) report.mirror = status::mirror_problem::zookeeper_is_back;
-  if (!stats.status.mirroring) return;
+  if (!stats.mirror.active) return;
   if (stats.mirror.digest_differs) report.mirror = status::mirror_problem::digest_differs;
   // This problem is the graver one: without ZooKeeper's leader the node can neither serve nor take a new copy.
   if (!stats.mirror.in_sync) report.mirror = status::mirror_problem::not_in_sync;
@@ -170,7 +168,7 @@ void status_actor::add_identity(status::node_report& report) const {
 }
 
 void status_actor::add_statistics(status::node_report& report) {
-  const auto& stats = ctx_->stats;
+  const auto& stats = stats_;
   report.connections = stats.connections;
   report.sessions = stats.sessions;
   report.znodes = stats.node_count;
@@ -186,7 +184,7 @@ void status_actor::add_statistics(status::node_report& report) {
   }
   report.totals.fsyncs = stats.log_writes.count();
   report.totals.fsync_us = stats.log_writes.sum_us();
-  report.rates = rates_.update(report.totals, ctx_->monotonic_ms());
+  report.rates = rates_.update(report.totals, env_.monotonic_ms());
   report.certificate_expires_s = stats.certificate_ends_s;
   if (!stats.backups.wanted) return;
   auto backups = stats.backups.get();
@@ -198,10 +196,10 @@ void status_actor::add_statistics(status::node_report& report) {
 
 void status_actor::publish() {
   if (!local_) return;
-  const auto wall_ms = ctx_->wall_ms();
-  auto effects = tracker_.update(*local_, ctx_->monotonic_ms(), wall_ms);
+  const auto wall_ms = env_.wall_ms();
+  auto effects = tracker_.update(*local_, env_.monotonic_ms(), wall_ms);
   for (const auto& notice : effects.log) log_notice(notice, wall_ms);
-  ctx_->stats.status.set(std::make_shared<const status::ensemble_status>(std::move(effects.status)));
+  stats_.status.set(std::make_shared<const status::ensemble_status>(std::move(effects.status)));
 }
 
 void status_actor::log_notice(const status::tracker::notice& notice, std::int64_t wall_ms) {
@@ -210,7 +208,7 @@ void status_actor::log_notice(const status::tracker::notice& notice, std::int64_
   const bool is_info = found.level == status::severity::info;
   if (notice.what == kind::resolved) {
     spdlog::info(fmt::format("resolved [{}]: {}", found.id, found.summary));
-    if (!is_info) ctx_->stats.events.add(recent_event::kind::node, 0, "no longer reports: " + found.summary);
+    if (!is_info) events_.add("no longer reports: " + found.summary);
     return;
   }
   const auto level = found.level == status::severity::critical ? spdlog::level::err
@@ -218,8 +216,7 @@ void status_actor::log_notice(const status::tracker::notice& notice, std::int64_
                                                                : spdlog::level::warn;
   spdlog::log(level, fmt::format("finding [{}] for {}: {}", found.id, status::duration_text(wall_ms - found.since_ms),
                                  status::log_line(found)));
-  if (!is_info && notice.what == kind::raised)
-    ctx_->stats.events.add(recent_event::kind::node, 0, "reports: " + found.summary);
+  if (!is_info && notice.what == kind::raised) events_.add("reports: " + found.summary);
 }
 
 }  // namespace troupe::actors

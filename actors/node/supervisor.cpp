@@ -32,17 +32,21 @@ void log_reason_for_stop(const msg::fatal& reason, bool repairs) {
 
 }  // namespace
 
-supervisor::supervisor(caf::actor_config& cfg, caf::execution_unit* host, context_ptr ctx,
-                       std::function<void(int)> ended)
-    : io::pinned_actor(cfg, host), ctx_(std::move(ctx)), ended_(std::move(ended)) {}
+supervisor::supervisor(caf::actor_config& cfg, caf::execution_unit* host, node_id self, bool decides_alone,
+                       const environment& env, event_log events, std::function<void(int)> ended)
+    : isolated_actor(cfg, host, "supervisor"),
+      self_(self),
+      env_(env),
+      events_(events),
+      decides_alone_(decides_alone),
+      ended_(std::move(ended)) {}
 
 caf::behavior supervisor::make_behavior() {
-  for (auto* a : ctx_->others()) {
-    monitor(*a);
-    if (a != &ctx_->node_actors) ++alive_;
-  }
+  for (const auto& actor : to_.supervised) monitor(actor);
+  if (to_.node_actors) monitor(to_.node_actors);
+  alive_ = to_.supervised.size();
   set_down_handler([this](caf::down_msg& down) {
-    if (ctx_->node_actors != down.source) --alive_;
+    if (to_.node_actors != down.source) --alive_;
     if (!stopping_) {
       spdlog::critical(
           fmt::format("an actor of this node failed: {}; stopping the node, so that the ensemble continues without it",
@@ -54,40 +58,39 @@ caf::behavior supervisor::make_behavior() {
       quit();
     }
   });
-  return {
+  return inbox::receive(
       [this](boxed<msg::fatal>& m) {
-        const bool repairs = m->damage != persistence::damage::none &&
-                             !decides_alone_.value_or(ctx_->config.membership().quorum({ctx_->config.id}));
+        const bool repairs = m->damage != persistence::damage::none && !decides_alone_;
         if (!stopping_) log_reason_for_stop(*m, repairs);
         stop(1);
         // The end of the actor that threw may have been heard of before.
         if (!repairs) return;
-        ctx_->around->note_damage(m->damage);
+        env_.note_damage(m->damage);
         if (code_ == 1) code_ = starts_again;
       },
-      [this](boxed<msg::members>& m) { decides_alone_ = m->now.quorum({ctx_->config.id}); },
+      [this](boxed<msg::members>& m) { decides_alone_ = m->now.quorum({self_}); },
       [this](boxed<msg::shut_down>& m) {
         spdlog::info(fmt::format("{}: stopping", m->why));
         if (std::exchange(leaving_, true) || !leads_) return stop(0);  // told twice: somebody is in a hurry
-        send(ctx_->broadcast, box(msg::hand_over{}));
+        to_.broadcast.send(msg::hand_over{});
         delayed_send(this, most_handing_over, box(msg::handed_over{}));
       },
       [this](boxed<msg::handed_over>&) { stop(0); },
       [this](boxed<msg::role>& m) {
         const auto text = text_of(m->what);
-        spdlog::info(fmt::format("node {} {}", ctx_->config.id, text));
-        ctx_->stats.events.add(recent_event::kind::node, 0, text);
+        spdlog::info(fmt::format("node {} {}", self_, text));
+        events_.add(text);
         leads_ = m->what.role == commit::role::leading;
         if (leaving_ && !leads_) stop(0);
-      },
-  };
+      });
 }
 
 void supervisor::stop(int code) {
   if (stopping_) return;
   stopping_ = true;
   code_ = code;
-  for (auto* a : ctx_->others()) send_exit(*a, caf::exit_reason::user_shutdown);
+  for (const auto& actor : to_.supervised) send_exit(actor, caf::exit_reason::user_shutdown);
+  if (to_.node_actors) send_exit(to_.node_actors, caf::exit_reason::user_shutdown);
 }
 
 }  // namespace troupe::actors

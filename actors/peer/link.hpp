@@ -9,7 +9,7 @@
 #include "actors/io/socket.hpp"
 #include "actors/io/tls_stream.hpp"
 #include "actors/peer/frames.hpp"
-#include "actors/peer/hello.hpp"
+#include "actors/peer/peer_rules.hpp"
 #include "schema/ids.hpp"
 #include "schema/levels.hpp"
 
@@ -53,16 +53,14 @@ class link final : public io::fd_handler {
   std::uint64_t number = 0;     ///< no other link of this node has had it
   bool first_is_known = false;  ///< the other end, which has dialled, began without TLS
   bool dirty = false;
-  level_t level = first_level;    ///< that the peer's release knows
-  zab::instance_id instance = 0;  ///< of the peer's data directory
-  std::uint32_t events = 0;       ///< what epoll was last told
+  std::uint32_t events = 0;  ///< what epoll was last told
   frame_reader in;
   frame_writer out;
   std::int64_t since_ms = 0, heard_ms = 0, sent_ms = 0;
   std::int64_t told_ms = 0;  ///< last frame, or last msg::receiving in the middle of one
-  std::string address;       ///< for the log
-  std::string challenge;     ///< ours, until the peer has answered it
-  hello_result said;         ///< in `proving`: its Hello
+  handshake greeting;
+
+  level_t level() const { return greeting.said.says.known; }  ///< that the peer's release knows
 
  private:
   link_owner& owner_;

@@ -25,7 +25,16 @@ struct member {
   node_id id = 0;
   std::string host;  ///< an address, or a name, which is resolved anew at each dial if it can be
   std::uint16_t port = 0;
+
+  bool operator==(const member&) const = default;
 };
+
+/// Null if the list has no such member.
+inline const member* find_member(const std::vector<member>& list, node_id id) {
+  for (const auto& one : list)
+    if (one.id == id) return &one;
+  return nullptr;
+}
 
 struct options {
   node_id self = 1;
@@ -41,8 +50,8 @@ struct options {
   std::uint64_t ensemble_id = 0;    ///< zab::membership::binding_id
   std::uint64_t boot = 0;           ///< drawn anew at each start
   commit::release_level release{known_level};
-  level_t ensemble_level = first_level;  ///< at start
-  std::vector<member> members;           ///< at start; we ourselves may be among them
+  level_t ensemble_level = first_level;
+  std::vector<member> members;     ///< we ourselves may be among them
   std::vector<member> configured;  ///< as the configuration file lists them: also dialled while there is no leader
   endpoint clients{};              ///< where we serve clients, for the others to know; port 0: nobody is told
   std::string secret;              ///< of the ensemble; empty: whoever knows its name is taken for a node

@@ -33,12 +33,6 @@ bool peer_links::is_readable(link& l) {
   return true;
 }
 
-bool peer_links::begins_with_tls(const link& l) {
-  auto* p = find(l.peer);
-  const bool open = p != nullptr && std::exchange(p->dial_open, false);
-  return !open && options_.certificates;
-}
-
 void peer_links::secure(link& l) {
   using side = io::tls_stream::side;
   loop_.unwatch(l.fd.get());
@@ -51,35 +45,17 @@ void peer_links::on_shaken(tls::shaken& s) {
   auto& l = **found;
   const bool dialled = l.state == link::phase::connecting;
   if (!s.secured) {
-    auto* p = find(l.peer);
-    const bool may_be_open = dialled && p != nullptr && !s.was_answered && !options_.tls_required;
-    if (may_be_open) p->dial_open = true;
+    const bool may_be_open = dialled && !s.was_answered && !options_.tls_required;
+    if (may_be_open) peers_[l.peer].dial_open = true;
     return drop(l, may_be_open ? "the peer does not use TLS yet: retrying without TLS" : s.error);
   }
   l.fd = std::move(s.fd);
   l.secured = std::move(s.secured);
+  l.greeting.is_certificate_for = [&l](const std::string& host) { return l.secured->is_for(host); };
+  l.greeting.certificate_names = l.secured->names_of_other_end();
   if (!watch(l, EPOLLIN)) return;
   if (dialled) say_hello(l);
   receive(l);  // of what has come already, no event tells
-}
-
-/// The authority may have signed certificates of others, too, such as clients.
-std::string peer_links::wrong_with_certificate(const link& l, node_id from) const {
-  if (!l.secured || !options_.verifies_names) return {};
-  const auto who =
-      std::find_if(options_.members.begin(), options_.members.end(), [&](auto& m) { return m.id == from; });
-  if (who == options_.members.end()) {  // no list says whose certificate it has to have
-    if (!options_.secret.empty() && options_.secret_required) return {};
-    return fmt::format(
-        "node {} is not a member; add it as an observer first, with `troupe member add {} HOST:PORT --observer`", from,
-        from);
-  }
-  if (l.secured->is_for(who->host)) return {};
-  // The member may have moved while this node was down, and only the file knows its new host.
-  const auto* configured = in_file(from);
-  if (configured != nullptr && is_leaderless(loop_.now_ms()) && l.secured->is_for(configured->host)) return {};
-  return fmt::format("node {} is {} in members, and its certificate is for {} (peer-tls-certificate)", from, who->host,
-                     l.secured->names_of_other_end());
 }
 
 }  // namespace troupe::peer

@@ -392,7 +392,7 @@ void observer::on_receive(const node& n, node_id from, const zab::message& m) {
 void observer::on_parted(const node& n, node_id peer) { nodes_.at(n.id).followers.erase(peer); }
 
 void observer::on_heard(const node& n, session_id s) {
-  if (n.role == commit::role::leading) nodes_.at(n.id).signs.hear(s, world_.now_us(), n.ctx->monotonic_ms());
+  if (n.role == commit::role::leading) nodes_.at(n.id).signs.hear(s, world_.now_us(), n.env->monotonic_ms());
 }
 
 void observer::on_expiry(const node& n, const std::vector<session_id>& list) {
@@ -401,7 +401,7 @@ void observer::on_expiry(const node& n, const std::vector<session_id>& list) {
     auto* s = n.processor->database().find_session(id);
     if (!s) continue;  // it was closed
     world_.count("session overdue");
-    auto silent_ms = n.ctx->monotonic_ms() - nodes_.at(n.id).signs.last_ms(id, world_.now_us());
+    auto silent_ms = n.env->monotonic_ms() - nodes_.at(n.id).signs.last_ms(id, world_.now_us());
     if (silent_ms < s->timeout_ms)
       breach("full_timeout", n,
              "ends session " + std::to_string(id) + ", of which it heard " + std::to_string(silent_ms) +
@@ -419,7 +419,7 @@ void observer::on_answer(const node& n) {
 
 void observer::on_role(const node& n, const zab::role_change& r) {
   if (r.role != commit::role::leading) return;
-  nodes_.at(n.id).signs.begin(n.ctx->monotonic_ms());
+  nodes_.at(n.id).signs.begin(n.env->monotonic_ms());
   auto [it, fresh] = established_.emplace(r.epoch, n.id);
   if (!fresh)
     breach(
@@ -489,9 +489,9 @@ void observer::after_step(const node& n, std::size_t part) {
 }
 
 void observer::check_accusations(const node& n, node_view& v) {
-  if (n.ctx->stats.tree_differences != 0) breach("same_tree", n, "finds another tree than its own");
-  if (n.ctx->stats.accusations == v.accusations) return;
-  v.accusations = n.ctx->stats.accusations;
+  if (n.stats->tree_differences != 0) breach("same_tree", n, "finds another tree than its own");
+  if (n.stats->accusations == v.accusations) return;
+  v.accusations = n.stats->accusations;
   breach("no_accusation", n, "accuses a peer: the trace says of what");
 }
 

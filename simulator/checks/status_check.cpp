@@ -13,8 +13,8 @@ namespace {
 constexpr std::int64_t status_period_ms = 500;
 
 status::local_state local_state_of(const node& n, const std::vector<node_id>& ids) {
-  const auto others = n.ctx->stats.others.get();
-  status::local_state local{status::report_replication(n.id, *n.zab, n.ctx->monotonic_ms()), n.zab->members(), {}};
+  const auto others = n.stats->others.get();
+  status::local_state local{status::report_replication(n.id, *n.zab, n.env->monotonic_ms()), n.zab->members(), {}};
   status::add_learners(local.own, others.positions, others.logged, others.linked);
   local.contacts.reserve(ids.size());
   for (const auto id : ids) local.contacts.push_back({.id = id, .connected = others.linked.test(id)});

@@ -37,7 +37,12 @@ struct small_node {
     book_.processor->on_role(commit::role::leading, fx);
   }
   caf::behavior make_behavior() {
-    return {[this](boxed<request_batch>& b) { on_batch(*b); },
+    return {unbox([this](boxed<request_batch>& b) { on_batch(*b); },
+                  [this](boxed<msg::drained>& d) {
+                    delivery_batch out;
+                    notifier_.on_drained(d->conn, out);
+                    deliver(std::move(out));
+                  }),
             [this](const std::string& piece) {
               delivery_batch out;
               out.bytes = piece;
@@ -47,11 +52,6 @@ struct small_node {
             [this](std::uint64_t) {
               for (auto& d : book_.held) self_->send(gateway_, box(std::move(d)));
               book_.held.clear();
-            },
-            [this](boxed<msg::drained>& d) {
-              delivery_batch out;
-              notifier_.on_drained(d->conn, out);
-              deliver(std::move(out));
             }};
   }
   void on_batch(const request_batch& b) {
@@ -102,9 +102,9 @@ struct port_fixture : turned_fixture, local_listener {
   explicit port_fixture(gateway::options o = {}) {
     o.spoken = gateway::protocol::actors;
     o.max_connections_per_address = 0;
-    gate = gateway::spawn_gateway(system, loop, std::move(listener), std::move(o), stats);
+    gate = gateway::spawn_gateway(system, loop, std::move(listener), std::move(o), stats).actor();
     node = io::spawn_pinned<small_node>(system, &loop, gate, &book);
-    caf::anon_send(gate, box(gateway::start{node}));
+    caf::anon_send(gate, box(gateway::start{commit_inbox(node), notifier_inbox(node)}));
     settle();
   }
   ~port_fixture() {

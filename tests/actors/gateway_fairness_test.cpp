@@ -15,9 +15,9 @@ using gateway::turn_scheduler;
 
 struct shared_gateway : turned_fixture, local_listener {
   explicit shared_gateway(const gateway::options& options = {}) {
-    gate = gateway::spawn_gateway(system, loop, std::move(listener), options, stats);
+    gate = gateway::spawn_gateway(system, loop, std::move(listener), options, stats).actor();
     commit = io::spawn_pinned<echo_commit>(system, &loop, gate, &log);
-    caf::anon_send(gate, box(gateway::start{commit}));
+    caf::anon_send(gate, box(gateway::start{commit_inbox(commit), notifier_inbox(commit)}));
     settle();
   }
   ~shared_gateway() {

@@ -91,16 +91,17 @@ struct echo_commit {
   echo_commit(io::pinned_actor* self, caf::actor gateway, commit_log* log)
       : self_(self), gateway_(gateway), log_(log) {}
   caf::behavior make_behavior() {
-    return {[this](boxed<request_batch>& b) { on_batch(*b); }, [this](std::uint64_t) { answer_held(); },
-            [this](boxed<msg::report>& r) {
-              fill_sample_report(r->data);
-              self_->send(gateway_, std::move(r));
-            },
-            [this](boxed<msg::drained>&) {
-              std::lock_guard lock(log_->mutex);
-              ++log_->drained;
-              log_->changed.notify_all();
-            }};
+    return {unbox([this](boxed<request_batch>& b) { on_batch(*b); },
+                  [this](boxed<msg::report>& r) {
+                    fill_sample_report(r->data);
+                    self_->send(gateway_, envelope(r));
+                  },
+                  [this](boxed<msg::drained>&) {
+                    std::lock_guard lock(log_->mutex);
+                    ++log_->drained;
+                    log_->changed.notify_all();
+                  }),
+            [this](std::uint64_t) { answer_held(); }};
   }
   void on_batch(const request_batch& b) {
     std::lock_guard lock(log_->mutex);
@@ -144,9 +145,9 @@ struct gateway_fixture : loop_fixture {
     if (o.max_connections_per_address == 60) o.max_connections_per_address = 0;
     auto l = io::listen_on("127.0.0.1", 0, 128);
     port = l.port;
-    gate = gateway::spawn_gateway(system, loop, std::move(l), std::move(o), stats);
+    gate = gateway::spawn_gateway(system, loop, std::move(l), std::move(o), stats).actor();
     commit = io::spawn_pinned<echo_commit>(system, &loop, gate, &log);
-    caf::anon_send(gate, box(gateway::start{commit}));
+    caf::anon_send(gate, box(gateway::start{commit_inbox(commit), notifier_inbox(commit)}));
   }
   ~gateway_fixture() {
     end(gate);

@@ -37,7 +37,7 @@ struct late_echo {
   };
   late_echo(io::pinned_actor* self, book* b) : self_(self), book_(*b) {}
   caf::behavior make_behavior() {
-    return {[this](boxed<request_batch>& b) {
+    return {unbox([this](boxed<request_batch>& b) {
               for (auto& i : b->items) {
                 if (i.what != request_batch::kind::frame) continue;
                 ++book_.frames, book_.asked.push_back(i.conn);
@@ -50,7 +50,7 @@ struct late_echo {
                 book_.held.push_back(std::move(out));
               }
               if (!book_.hold) release(SIZE_MAX);
-            },
+            }),
             [this](std::uint64_t n) { release(n); }};
   }
   static std::string reply_to(std::string_view frame) {
@@ -94,9 +94,9 @@ gateway::options tiny(std::mt19937_64& random, gateway::protocol spoken) {
 class schedule : testing::turned_fixture, testing::local_listener {
  public:
   schedule(std::uint64_t seed, gateway::protocol spoken) : random_(seed), actors_(spoken == gateway::protocol::actors) {
-    book_.gateway = gateway::spawn_gateway(system, loop, std::move(listener), tiny(random_, spoken), stats_);
+    book_.gateway = gateway::spawn_gateway(system, loop, std::move(listener), tiny(random_, spoken), stats_).actor();
     commit_ = io::spawn_pinned<late_echo>(system, &loop, &book_);
-    caf::anon_send(book_.gateway, box(gateway::start{commit_}));
+    caf::anon_send(book_.gateway, box(gateway::start{commit_inbox(commit_), notifier_inbox(commit_)}));
     settle();
   }
   ~schedule() {
@@ -266,9 +266,9 @@ TEST_CASE("whoever meets the bound over all connections is read in its turn, how
     fixture() {
       gateway::options o;
       o.max_outstanding_total = 8;
-      book.gateway = gateway::spawn_gateway(system, loop, std::move(listener), o, stats);
+      book.gateway = gateway::spawn_gateway(system, loop, std::move(listener), o, stats).actor();
       commit = io::spawn_pinned<late_echo>(system, &loop, &book);
-      caf::anon_send(book.gateway, box(gateway::start{commit}));
+      caf::anon_send(book.gateway, box(gateway::start{commit_inbox(commit), notifier_inbox(commit)}));
       settle();
     }
     ~fixture() { end(book.gateway), end(commit); }

@@ -72,9 +72,9 @@ int option_of(int fd, int level, int name) {
 /// The same gateway in the test's own thread: what is not there after `settle` never comes.
 struct turned_gateway : turned_fixture, local_listener {
   explicit turned_gateway(const gateway::options& o = {}) {
-    gate = gateway::spawn_gateway(system, loop, std::move(listener), o, stats);
+    gate = gateway::spawn_gateway(system, loop, std::move(listener), o, stats).actor();
     commit = io::spawn_pinned<echo_commit>(system, &loop, gate, &log);
-    caf::anon_send(gate, box(gateway::start{commit}));
+    caf::anon_send(gate, box(gateway::start{commit_inbox(commit), notifier_inbox(commit)}));
     settle();
   }
   ~turned_gateway() { end(gate), end(commit); }

@@ -5,11 +5,12 @@
 #include <regex>
 #include <set>
 
+#include "actors/core/watch_notifier_actor.hpp"
 #include "actors/gateway/connection_id.hpp"
 #include "actors/io/io_threads.hpp"
-#include "actors/node/watch_notifier_actor.hpp"
 #include "cluster/commit/reply.hpp"
 #include "tests/actors/gateway_fixture.hpp"
+#include "tests/actors/stand_in.hpp"
 
 namespace troupe::testing {
 namespace {
@@ -32,19 +33,20 @@ struct seen_by_tree {
 /// Stands for commit: "write" changes the znode, "watch" leaves a watch on it. Each reply has the zxid of the last change.
 struct small_tree {
   static constexpr const char* name = "small tree";
-  small_tree(io::pinned_actor* self, actors::context_ptr ctx, seen_by_tree* seen)
-      : self_(self), ctx_(std::move(ctx)), seen_(seen) {}
+  small_tree(io::pinned_actor*, gateway_inbox gate, notifier_inbox notifier, seen_by_tree* seen)
+      : gate_(std::move(gate)), notifier_(std::move(notifier)), seen_(seen) {}
 
   caf::behavior make_behavior() {
-    return {[this](boxed<request_batch>& b) {
-              for (auto& i : b->items) take(i, b->view(i));
-              if (!seen_->hold) answer();
-            },
-            [this](std::uint64_t) { answer(); },
-            [this](boxed<msg::report>& r) {
-              fill_sample_report(r->data);
-              self_->send(ctx_->gateway, std::move(r));
-            }};
+    return {unbox(
+                [this](boxed<request_batch>& b) {
+                  for (auto& i : b->items) take(i, b->view(i));
+                  if (!seen_->hold) answer();
+                },
+                [this](boxed<msg::report>& r) {
+                  fill_sample_report(r->data);
+                  gate_.send(std::move(r));
+                }),
+            [this](std::uint64_t) { answer(); }};
   }
 
   void take(const request_batch::item& i, std::string_view body) {
@@ -66,11 +68,11 @@ struct small_tree {
     commit::push_reply(out_, i.conn, begin);
   }
   void answer() {
-    if (!out_.items.empty()) self_->send(ctx_->notifier, box(std::exchange(out_, {})));
+    if (!out_.items.empty()) notifier_.send(std::exchange(out_, {}));
   }
 
-  io::pinned_actor* self_;
-  actors::context_ptr ctx_;
+  gateway_inbox gate_;
+  notifier_inbox notifier_;
   seen_by_tree* seen_;
   stream_batch out_;
   zxid_t zxid_ = 0;
@@ -92,24 +94,26 @@ answer_frame next(const client& c) {
 struct threads_fixture : loop_fixture {
   explicit threads_fixture(gateway::options o = {}) {
     if (o.max_connections_per_address == 60) o.max_connections_per_address = 0;
-    ctx->stats.of_clients.resize(threads);
-    ctx->notifier = system.spawn<actors::watch_notifier_actor>(static_cast<caf::execution_unit*>(&loop), ctx);
-    ctx->commit = io::spawn_pinned<small_tree>(system, &loop, ctx, &seen);
+    stats.of_clients.resize(threads);
     auto listener = io::listen_on("127.0.0.1", 0, 128);
     port = listener.port;
     auto loops = more.loops();
     loops.insert(loops.begin(), &loop);
-    const auto gates = gateway::spawn_gateways(system, loops, std::move(listener), o, ctx->stats);
-    ctx->gateway = gates.front();
-    ctx->more_gateways = {gates.begin() + 1, gates.end()};
-    caf::anon_send(ctx->gateway, box(msg::role{{troupe::commit::role::leading, 3, 1}}));
-    gateway::start_gateways(gates, ctx->commit);
+    gates = gateway::spawn_gateways(system, loops, std::move(listener), o, stats);
+    const actors::notifier_settings settings{.step_work = 20'000, .chunk_bytes = 1};
+    notifier = spawn_for<actors::watch_notifier_actor>({{}, {}, {}, gates, {}}, system, &loop, settings, env, stats,
+                                                       stats.events);
+    tree = io::spawn_pinned<small_tree>(system, &loop, gates.front(), notifier_inbox(notifier), &seen);
+    gates.front().send(msg::role{{troupe::commit::role::leading, 3, 1}});
+    gateway::start_gateways(gates, {commit_inbox(tree), notifier_inbox(notifier)});
   }
   ~threads_fixture() {
-    end(ctx->gateway);
-    for (auto& one : ctx->more_gateways) end(one);
-    end(ctx->commit);
-    end(ctx->notifier);
+    for (const auto& one : gates) {
+      auto actor = one.actor();
+      end(actor);
+    }
+    end(tree);
+    end(notifier);
   }
   std::unique_ptr<client> session() const {
     auto c = std::make_unique<client>(port);
@@ -123,8 +127,10 @@ struct threads_fixture : loop_fixture {
     return c.read_all();
   }
 
-  actors::context_ptr ctx =
-      std::make_shared<actors::node_context>(node_config{}, std::make_unique<actors::real_surroundings>("."));
+  stopped_clocks env;
+  node_stats stats;
+  std::vector<gateway_inbox> gates;
+  caf::actor tree, notifier;
   io::io_threads more{system, threads - 1, [](const std::exception& e) { FAIL(e.what()); }};
   seen_by_tree seen;
   std::uint16_t port = 0;
@@ -149,7 +155,7 @@ TEST_CASE("connections are spread over the threads of a port, and each is served
   for (const auto id : f.seen.opened) ++on[gateway::io_thread_of(id)];
   CHECK(on.size() == threads);
   CHECK(on[0] < on[1]);  // it has the tree, too
-  CHECK(f.ctx->stats.connections == 9);
+  CHECK(f.stats.connections == 9);
 }
 
 TEST_CASE("a watcher is told of a change before any reply that shows it, though the writer is on another thread") {
@@ -184,10 +190,10 @@ TEST_CASE("the bounds on connections hold over all threads, and whoever ends mak
     std::vector<std::unique_ptr<client>> clients;
     for (int i = 0; i < 5; ++i) REQUIRE(clients.emplace_back(f.session()));
     CHECK_FALSE(f.session());
-    CHECK(f.ctx->stats.connections_refused == 1);
+    CHECK(f.stats.connections_refused == 1);
     CHECK(f.ask("ruok") == "imok");
     clients.clear();
-    while (f.ctx->stats.connections != 0) std::this_thread::yield();
+    while (f.stats.connections != 0) std::this_thread::yield();
     for (int i = 0; i < 5; ++i) CHECK(clients.emplace_back(f.session()));
   }
 }
@@ -203,9 +209,9 @@ TEST_CASE("four-letter words tell of the connections of all threads, and reset t
   CHECK(f.ask("mntr").find("zk_op_count_total\t6\n") != std::string::npos);
   CHECK(f.ask("crst") == "Connection stats reset.\n");
   CHECK(count(f.ask("cons"), "recved=0,sent=0") == 6);
-  CHECK(f.ctx->stats.clients().latency_count.load() == 6);
+  CHECK(f.stats.clients().latency_count.load() == 6);
   CHECK(f.ask("srst") == "Server stats reset.\n");
-  CHECK(f.ctx->stats.clients().latency_count.load() == 0);
+  CHECK(f.stats.clients().latency_count.load() == 0);
 }
 
 TEST_CASE("requests past the bound of all connections wait, on whatever thread, and none is lost") {
@@ -220,10 +226,10 @@ TEST_CASE("requests past the bound of all connections wait, on whatever thread, 
   for (auto& c : clients) c->send(many);
   f.seen.wait([&] { return f.seen.frames >= 6 + 8; });
   f.seen.hold = false;
-  caf::anon_send(f.ctx->commit, std::uint64_t{0});
+  caf::anon_send(f.tree, std::uint64_t{0});
   for (auto& c : clients)
     for (int i = 0; i < 500; ++i) REQUIRE(next(*c).xid == 1);
-  CHECK(f.ctx->stats.clients().outstanding.load() == 0);
+  CHECK(f.stats.clients().outstanding.load() == 0);
 }
 
 TEST_CASE("what others hold counts, and who waits for it is woken once there is room") {

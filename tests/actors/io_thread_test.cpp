@@ -92,10 +92,10 @@ struct ticked {
   static constexpr const char* name = "ticked";
   ticked(io::pinned_actor*, std::promise<bool>* done) : done_(done) {}
   caf::behavior make_behavior() {
-    return {[this](boxed<msg::tick>& t) {
+    return {unbox([this](boxed<msg::tick>& t) {
       grows_ = grows_ && t->now_ms > last_, last_ = t->now_ms;
       if (++count_ == 5) done_->set_value(grows_);
-    }};
+    })};
   }
   std::promise<bool>* done_;
   std::int64_t last_ = 0;
@@ -107,7 +107,7 @@ struct tick_times {
   static constexpr const char* name = "tick times";
   tick_times(io::pinned_actor*, std::vector<std::int64_t>* times) : times_(times) {}
   caf::behavior make_behavior() {
-    return {[this](boxed<msg::tick>& t) { times_->push_back(t->now_ms); }};
+    return {unbox([this](boxed<msg::tick>& t) { times_->push_back(t->now_ms); })};
   }
   std::vector<std::int64_t>* times_;
 };

@@ -10,6 +10,7 @@
 #include "actors/peer/hello.hpp"
 #include "actors/peer/secret.hpp"
 #include "tests/actors/gateway_fixture.hpp"
+#include "tests/actors/stand_in.hpp"
 
 using namespace troupe;
 using namespace troupe::testing;
@@ -36,25 +37,26 @@ struct listener_stub {
   static constexpr const char* name = "listener stub";
   listener_stub(io::pinned_actor*, heard* h) : heard_(h) {}
   caf::behavior make_behavior() {
-    return {[this](boxed<msg::peer_frames>& m) {
-              std::lock_guard lock(heard_->mutex);
-              for (auto& f : m->list) {
-                heard_->aligned = heard_->aligned && f.body.aligned();
-                heard_->frames.emplace_back(f.body.view());
-                heard_->kept.push_back(f.body);
-              }
-              heard_->changed.notify_all();
-            },
-            [this](boxed<msg::link_state>& s) {
-              std::lock_guard lock(heard_->mutex);
-              heard_->states.emplace_back(s->peer, s->up);
-              heard_->changed.notify_all();
-            },
-            [this](boxed<msg::receiving>& r) {
-              std::lock_guard lock(heard_->mutex);
-              heard_->receiving_from = r->peer;
-              heard_->changed.notify_all();
-            }};
+    return {unbox(
+        [this](boxed<msg::peer_frames>& m) {
+          std::lock_guard lock(heard_->mutex);
+          for (auto& f : m->list) {
+            heard_->aligned = heard_->aligned && f.body.aligned();
+            heard_->frames.emplace_back(f.body.view());
+            heard_->kept.push_back(f.body);
+          }
+          heard_->changed.notify_all();
+        },
+        [this](boxed<msg::link_state>& s) {
+          std::lock_guard lock(heard_->mutex);
+          heard_->states.emplace_back(s->peer, s->up);
+          heard_->changed.notify_all();
+        },
+        [this](boxed<msg::receiving>& r) {
+          std::lock_guard lock(heard_->mutex);
+          heard_->receiving_from = r->peer;
+          heard_->changed.notify_all();
+        })};
   }
   heard* heard_;
 };
@@ -62,28 +64,30 @@ struct listener_stub {
 /// Knows every name once; then it has no answer, or says nothing for ever.
 struct failing_resolver {
   static constexpr const char* name = "failing resolver";
-  failing_resolver(io::pinned_actor* self, bool answers) : self_(self), answers_(answers) {}
+  failing_resolver(io::pinned_actor*, bool answers) : answers_(answers) {}
   caf::behavior make_behavior() {
-    return {[this](boxed<io::resolve>& r) {
+    return {unbox([this](boxed<io::resolve>& r) {
       io::resolved out{r->tag, {}, "Temporary failure in name resolution"};
       if (!std::exchange(asked_, true))
         out = io::look_up({r->tag, "127.0.0.1", r->port}, true);
       else if (!answers_)
         return;
-      self_->send(caf::actor_cast<caf::actor>(self_->current_sender()), box(std::move(out)));
-    }};
+      r->reply_to.send(std::move(out));
+    })};
   }
-  io::pinned_actor* self_;
   bool answers_, asked_ = false;
 };
 
 /// One end: links, election and broadcast stubs on one loop.
 struct node_end {
   node_end(loop_fixture& f, peer::options o, io::listener l, const caf::actor& resolver = {}) : fixture(f) {
-    links = peer::spawn_peer_links(f.system, f.loop, std::move(l), std::move(o), stats);
     election = io::spawn_pinned<listener_stub>(f.system, &f.loop, &elections);
     broadcast = io::spawn_pinned<listener_stub>(f.system, &f.loop, &broadcasts);
-    caf::anon_send(links, box(peer::start{election, broadcast, resolver}));
+    const peer::links_recipients to{.election = election_inbox(election),
+                                    .broadcast = broadcast_inbox(broadcast),
+                                    .resolver = io::inbox<io::resolve>(resolver)};
+    links = spawn_for<peer::peer_links>(to, f.system, &f.loop, std::move(l), std::move(o), stats, stats.events);
+    caf::anon_send(links, box(msg::tick{io::io_thread::clock_us() / 1000}));
   }
   ~node_end() { fixture.end(links), fixture.end(election), fixture.end(broadcast); }
   void send(node_id to, msg::channel what, std::string_view body) {
@@ -270,8 +274,8 @@ TEST_CASE("a node records why it cannot connect to a peer") {
   loop_fixture f;
   const auto port = any_port().port;  // nobody listens there any more
   node_end alone(f, options_of(2, {{1, "127.0.0.1", port}}), any_port());
-  while (alone.stats.others.contacts().empty()) std::this_thread::yield();
-  CHECK(alone.stats.others.contacts()[1].problem == "Connection refused");
+  while (alone.stats.contacts.get().empty()) std::this_thread::yield();
+  CHECK(alone.stats.contacts.get()[1].problem == "Connection refused");
 }
 
 TEST_CASE("a node that finds a wrong id at a member's address says so, and names both addresses if it is its own") {
@@ -289,11 +293,10 @@ TEST_CASE("a node that finds a wrong id at a member's address says so, and names
   auto o = options_of(2, members);
   node_end other(f, options_of(their_id, {{2, "127.0.0.1", ours.port}}), std::move(theirs));
   node_end we(f, o, std::move(ours));
-  const auto tells = [&] { return we.stats.others.contacts()[1].problem.find(why) != std::string::npos; };
+  const auto tells = [&] { return we.stats.contacts.get()[1].problem.find(why) != std::string::npos; };
   constexpr std::uint64_t attempts = 200;
   while (!tells() && other.stats.links_refused < attempts) std::this_thread::yield();
   CHECK(tells());
-  we.stats.role = node_stats::role_is::following;
 }
 
 TEST_CASE("a link that breaks is dialled again soon, one that breaks again and again later and later") {

@@ -16,7 +16,7 @@ void read_stats(fuzz::input& in, node_stats& s) {
   if (packed & 4)
     clients.latency_count = in.u64(), clients.latency_min_us = in.u64(), clients.latency_sum_us = in.u64();
   if (packed & 8) s.log_writes.add(in.u64()), s.log_records = in.u64();
-  if (packed & 16) s.zxid = in.i64(), s.proposal_size_last = in.i64(), s.started_ms = in.i64() >> 1;
+  if (packed & 16) s.zxid = in.i64(), s.proposal_size.last = in.i64(), s.started_ms = in.i64() >> 1;
   if (packed & 32) s.connections = in.u64(), s.node_count = in.u64(), s.watch_count = in.u64();
 }
 

@@ -55,7 +55,7 @@ struct echo {
   echo(io::pinned_actor* self, caf::actor gateway, record* r)
       : self_(self), gateway_(std::move(gateway)), record_(*r) {}
   caf::behavior make_behavior() {
-    return {[this](boxed<request_batch>& b) {
+    return {unbox([this](boxed<request_batch>& b) {
       delivery_batch out;
       for (auto& i : b->items) {
         record_.closed += i.what == request_batch::kind::closed;
@@ -67,7 +67,7 @@ struct echo {
         record_.frames.emplace_back(b->view(i));
       }
       if (!out.items.empty()) self_->send(gateway_, box(std::move(out)));
-    }};
+    })};
   }
   io::pinned_actor* self_;
   caf::actor gateway_;
@@ -81,8 +81,8 @@ struct server : testing::turned_fixture, testing::local_listener {
     o.max_connections_per_address = 0;
     o.admin.conf.entries.push_back({"dataDir", std::string("data")});  // As on a node, `conf` has an answer.
     o.max_outstanding = 4, o.max_outstanding_bytes = 250;
-    auto gate = gateway::spawn_gateway(system, loop, std::move(listener), std::move(o), stats);
-    caf::anon_send(gate, box(gateway::start{io::spawn_pinned<echo>(system, &loop, gate, &seen)}));
+    auto gate = gateway::spawn_gateway(system, loop, std::move(listener), std::move(o), stats).actor();
+    caf::anon_send(gate, box(gateway::start{commit_inbox(io::spawn_pinned<echo>(system, &loop, gate, &seen))}));
     settle();
   }
   record seen;

@@ -46,6 +46,8 @@ ALLOWED = {
     "actors/operations/status": "cluster/members cluster/status",
     "actors/admin": "cluster/*",
     "actors": "cluster/* persistence/store actors/io actors/admin",
+    "actors/core": "cluster/* persistence/store persistence/log persistence/checkpoint actors actors/io actors/admin actors/gateway "
+                   "actors/mirror/protocol",
     "actors/audit": "cluster/commit actors/io",
     "actors/gateway": "cluster/* actors actors/io actors/admin",
     "actors/peer": "cluster/* actors actors/io actors/tls actors/admin",
@@ -57,7 +59,7 @@ ALLOWED = {
     "actors/mirror/protocol": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/directory "
                               "persistence/zookeeper",
     "actors/mirror": "cluster/* persistence/* actors/mirror/protocol actors actors/io actors/tls actors/zkclient actors/admin actors/config",
-    "actors/node": "cluster/* persistence/* actors actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
+    "actors/node": "cluster/* persistence/* actors actors/core actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
                    "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror actors/mirror/protocol",
 
     "simulator/history": "",
@@ -79,10 +81,6 @@ CYCLES = {
     "persistence/store": "persistence/lmdb/lmdb_env.hpp persistence/directory/data_directory.hpp",
     # Opening the storage repairs it.
     "persistence/directory": "persistence/repair/healing.hpp",
-    # Their actors run in a node, and find the other actors in its context.
-    "actors/extension": "actors/node/context.hpp",
-    "actors/backup": "actors/node/context.hpp",
-    "actors/mirror": "actors/node/context.hpp",
 }
 
 # What nothing in cluster/ and schema/ may touch: threads, clocks, random sources, sockets, files, CAF, LMDB.

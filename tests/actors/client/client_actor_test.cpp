@@ -73,13 +73,13 @@ struct client_by_name {
     s.nodes = {{0, "node.example", 1}};
     s.what.connect_timeout = 1h;  // no dial is given up for the clock's sake
     s.resolver = f.system.spawn([answer](caf::event_based_actor* self) -> caf::behavior {
-      return {[self, answer, n = std::size_t{0}](boxed<io::resolve>& r) mutable {
+      return {unbox([self, answer, n = std::size_t{0}](boxed<io::resolve>& r) mutable {
         auto asker = caf::actor_cast<caf::actor>(self->current_sender());
         auto out = answer(n++, asker);
         if (!out) return;
         out->tag = r->tag;
         self->send(asker, box(std::move(*out)));
-      }};
+      })};
     });
     client = f.system.spawn<c::client_actor>(&f.loop, std::move(s));
   }

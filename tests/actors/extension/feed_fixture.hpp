@@ -5,23 +5,18 @@
 
 #include <caf/actor_system_config.hpp>
 
+#include "actors/core/log_writer.hpp"
 #include "actors/extension/feed.hpp"
-#include "actors/io/scoped_actor.hpp"
-#include "actors/node/log_writer.hpp"
+#include "actors/node/core_settings.hpp"
 #include "cluster/commit/transaction_builder.hpp"
 #include "persistence/store/memory_store.hpp"
+#include "tests/actors/stand_in.hpp"
 
 namespace troupe::testing {
 
 using namespace actors;
 
 inline zxid_t z(std::uint32_t counter) { return make_zxid(1, counter); }
-
-struct still : surroundings {
-  std::int64_t monotonic_us() const override { return 0; }
-  std::int64_t wall_ms() const override { return 0; }
-  std::uint64_t free_bytes() const override { return 1 << 30; }
-};
 
 /// Sets /a to its counter; every fifth opens a session and creates, too.
 inline log_record record(std::uint32_t counter) {
@@ -40,40 +35,39 @@ inline log_record record(std::uint32_t counter) {
 struct feed_fixture {
   feed_fixture() {
     node_config c;
-    c.id = 3;
     c.trim_step = 1, c.log_retain = 1;
-    ctx = std::make_shared<node_context>(c, std::make_unique<still>());
-    ctx->gateway = ctx->commit = ctx->broadcast = ctx->supervisor = caf::actor_cast<caf::actor>(self);
-    ctx->log_writer = writer = system.spawn<log_writer>(ctx, std::make_unique<persistence::memory_log>());
-    ctx->feed = feed = system.spawn<feed_actor>(static_cast<caf::execution_unit*>(nullptr), ctx);
+    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, stats,
+                                   stats.events, std::make_unique<persistence::memory_log>());
+    feed = spawn_for<feed_actor>({test, test, log_writer_inbox(writer)}, system, c.chunk_bytes);
   }
   ~feed_fixture() {
     caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
     // As the supervisor: the feed obeys nobody else.
     self->send_exit(feed, caf::exit_reason::user_shutdown);
-    self->wait_for(writer, feed);  // they ask the context for each other
-    ctx->forget_actors();
+    self->wait_for(writer, feed);
   }
   void append(std::uint32_t from, std::uint32_t to) {
     for (auto i = from; i <= to; ++i) {
       self->send(writer, box(msg::persist{++token, {zab::append_records{{record(i)}}}}));
-      self->receive([](boxed<msg::durable>&) {}, [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+      self->receive(unbox([](boxed<msg::durable>&) {}, [&](boxed<msg::fatal>& m) { FAIL(m->why); }));
     }
   }
   void trim(zxid_t checkpoint) { self->send(writer, box(msg::checkpointed{checkpoint})); }
   /// What the feed asks of commit.
   zxid_t wanted() {
     zxid_t out = -1;
-    self->receive([&](boxed<msg::committed_wanted>& m) { out = m->after; });
+    self->receive(unbox([&](boxed<msg::committed_wanted>& m) { out = m->after; }));
     return out;
   }
   void committed(zxid_t upto) { self->send(feed, box(msg::committed{upto})); }
 
   std::uint64_t token = 0;
+  stopped_clocks env;
+  node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
   io::scoped_actor self{system};
-  context_ptr ctx;
+  const stand_in test{self};
   caf::actor writer, feed;
 };
 

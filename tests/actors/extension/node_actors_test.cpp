@@ -57,9 +57,12 @@ struct fixture : feed_fixture {
     while (*alive > 0) std::this_thread::yield();
   }
   void start(const std::string& type, std::map<std::string, named_actor_config::value> options = {}) {
-    ctx->config.directory = "/somewhere";
-    ctx->config.actors.push_back({"it", type, std::move(options)});
-    keeper = system.spawn<node_actors>(static_cast<caf::execution_unit*>(nullptr), ctx, types, alive, settings);
+    node_config config;
+    config.id = 3;
+    config.directory = "/somewhere";
+    config.actors.push_back({"it", type, std::move(options)});
+    keeper = spawn_for<node_actors>({test, test}, system, config, feed_inbox(feed), types, alive, settings);
+    self->send(keeper, box(msg::questions{}));  // It begins with its first message.
   }
   void send(const std::string& message, const std::string& actor = "it") {
     commit::question q{++id, 0x42, std::make_shared<const tree::credentials>(tree::credentials{{"ip", "x"}}), actor,
@@ -68,7 +71,7 @@ struct fixture : feed_fixture {
   }
   msg::outcome take() {
     msg::outcome out{};
-    self->receive([&](boxed<msg::outcome>& m) { out = std::move(*m); });
+    self->receive(unbox([&](boxed<msg::outcome>& m) { out = std::move(*m); }));
     return out;
   }
   msg::outcome ask(const std::string& message, const std::string& actor = "it") {
@@ -93,12 +96,13 @@ struct fixture : feed_fixture {
 /// Stands for commit: everything up to a zxid is committed when the test says so.
 class committing : public caf::event_based_actor {
  public:
-  using caf::event_based_actor::event_based_actor;
+  committing(caf::actor_config& config, caf::actor feed) : caf::event_based_actor(config), feed_(std::move(feed)) {}
   caf::behavior make_behavior() override {
-    return {[this](boxed<msg::committed_wanted>& m) {
-              wanted_ = m->after, who_ = caf::actor_cast<caf::actor>(current_sender());
+    return {unbox([this](boxed<msg::committed_wanted>& m) {
+              wanted_ = m->after;
+              who_ = feed_;
               tell();
-            },
+            }),
             [this](zxid_t z) {
               committed_ = z;
               tell();
@@ -111,7 +115,7 @@ class committing : public caf::event_based_actor {
     send(std::exchange(who_, nullptr), box(msg::committed{committed_}));
   }
   zxid_t committed_ = 0, wanted_ = 0;
-  caf::actor who_;
+  caf::actor feed_, who_;
 };
 
 /// Until the change feed has written everything up to here.
@@ -226,12 +230,13 @@ TEST_CASE("the change feed writes what is committed, over a death and a restart,
   {
     feed_fixture f;
     f.append(1, 20);
-    f.ctx->commit = f.system.spawn<committing>();
+    const auto committer = f.system.spawn<committing>(f.feed);
+    feed_actor::connect(feed_inbox(f.feed), {f.test, commit_inbox(committer), log_writer_inbox(f.writer)});
     node_actor_setup s{"it", 3, {{"file", "audit.jsonl"}}, dir, f.feed};
     for (std::uint32_t upto : {7, 7, 13, 20}) {
       auto a = spawn_change_feed(f.system, s);
       CHECK(a.may_be_asked);
-      caf::anon_send(f.ctx->commit, z(upto));
+      caf::anon_send(committer, z(upto));
       far_as(f, a.handle, z(upto));
       caf::anon_send_exit(a.handle, caf::exit_reason::kill);
       f.self->wait_for(a.handle);

@@ -1,23 +1,17 @@
-#include "actors/node/checkpointer.hpp"
+#include "actors/core/checkpointer.hpp"
 
 #include <capnp/message.h>
 #include <doctest/doctest.h>
 
 #include <caf/actor_system_config.hpp>
 
-#include "actors/io/scoped_actor.hpp"
 #include "persistence/store/memory_store.hpp"
+#include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {
 namespace {
 
 using persistence::memory_state;
-
-struct no_surroundings : surroundings {
-  std::int64_t monotonic_us() const override { return 0; }
-  std::int64_t wall_ms() const override { return 0; }
-  std::uint64_t free_bytes() const override { return 0; }
-};
 
 /// A checkpoint of `zxid`: sessions 1 to `sessions`.
 tree::state_delta delta(zxid_t zxid, std::uint64_t sessions) {
@@ -41,13 +35,10 @@ constexpr zxid_t former = make_zxid(1, 10), ours = make_zxid(1, 20), of_leader =
 /// The test stands for all other actors. Another state store gives the leader's checkpoint, in several chunks.
 struct checkpointer_fixture {
   checkpointer_fixture() {
-    node_config c;
-    c.chunk_bytes = 1;  // an entry a chunk
-    ctx = std::make_shared<node_context>(c, std::make_unique<no_surroundings>());
-    ctx->commit = ctx->broadcast = ctx->supervisor = ctx->log_writer = caf::actor_cast<caf::actor>(self);
+    const checkpointer_settings settings{.chunk_bytes = 1, .scrub_bytes = 0};  // an entry a chunk
     auto state = std::make_unique<memory_state>();
     state->write(delta(former, 2));
-    checkpoint = system.spawn<checkpointer>(ctx, std::move(state));
+    checkpoint = spawn_for<checkpointer>({test, test, test, test}, system, settings, env, stats, std::move(state));
     memory_state leader;
     leader.write(delta(of_leader, 9));
     do chunks.push_back(leader.read_chunk(static_cast<std::uint32_t>(chunks.size()), 1));
@@ -56,8 +47,7 @@ struct checkpointer_fixture {
   }
   ~checkpointer_fixture() {
     caf::anon_send_exit(checkpoint, caf::exit_reason::user_shutdown);
-    self->wait_for(checkpoint);  // it asks the context for the others
-    ctx->forget_actors();
+    self->wait_for(checkpoint);
   }
 
   template <class T>
@@ -68,7 +58,8 @@ struct checkpointer_fixture {
   msg::installed install(std::size_t index) {
     tell(msg::install{{chunks[index]}});
     msg::installed out{};
-    self->receive([&](boxed<msg::installed>& m) { out = std::move(*m); }, [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+    self->receive(
+        unbox([&](boxed<msg::installed>& m) { out = std::move(*m); }, [&](boxed<msg::fatal>& m) { FAIL(m->why); }));
     return out;
   }
   /// The checkpoint that stands, as a learner gets it. It is answered behind everything that was sent before.
@@ -77,8 +68,8 @@ struct checkpointer_fixture {
     bool last = false;
     for (std::uint32_t i = 0; !last; ++i) {
       tell(msg::snapshot_read{{learner, i, false}});
-      self->receive([&](boxed<msg::snapshot_chunk>& m) { zxid = m->chunk.zxid, last = m->chunk.last; },
-                    [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+      self->receive(unbox([&](boxed<msg::snapshot_chunk>& m) { zxid = m->chunk.zxid, last = m->chunk.last; },
+                          [&](boxed<msg::fatal>& m) { FAIL(m->why); }));
     }
     return zxid;
   }
@@ -92,16 +83,19 @@ struct checkpointer_fixture {
   std::vector<zxid_t> reported() {
     std::vector<zxid_t> out;
     bool more = true;
-    self->receive_while(more)([&](boxed<msg::checkpointed>& m) { out.push_back(m->zxid), keep_after = m->keep_after; },
-                              caf::after(std::chrono::seconds(0)) >> [&] { more = false; });
+    self->receive_while(more)(
+        unbox([&](boxed<msg::checkpointed>& m) { out.push_back(m->zxid), keep_after = m->keep_after; }),
+        caf::after(std::chrono::seconds(0)) >> [&] { more = false; });
     return out;
   }
   void role(commit::role r) { tell(msg::role{{r, 2, 1}}); }
 
+  stopped_clocks env;
+  node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
   io::scoped_actor self{system};
-  context_ptr ctx;
+  const stand_in test{self};
   caf::actor checkpoint;
   zxid_t keep_after = 0;  ///< as reported last
   std::vector<zab::snap_chunk> chunks;
@@ -174,7 +168,7 @@ TEST_CASE("an install that begins anew after it was given up still keeps a check
 TEST_CASE("a checkpoint waits while a learner reads the former one, and is written when the learner is gone") {
   checkpointer_fixture f;
   f.tell(msg::snapshot_read{{2, 0, false}});
-  f.self->receive([&](boxed<msg::snapshot_chunk>& m) { REQUIRE_FALSE(m->chunk.last); });
+  f.self->receive(unbox([&](boxed<msg::snapshot_chunk>& m) { REQUIRE_FALSE(m->chunk.last); }));
   f.tell(msg::checkpoint{delta(ours, 1)});
   REQUIRE(f.stands() == former);  // read by another learner
   CHECK(f.reported().empty());
@@ -203,7 +197,7 @@ TEST_CASE("what an install holds that was given up is released when the node ser
   f.role(commit::role::following);
   f.tell(msg::install{{f.chunks[1]}});
   bool refused = false;  // it is not the next one any more
-  f.self->receive([&](boxed<msg::installed>&) {}, [&](boxed<msg::fatal>&) { refused = true; });
+  f.self->receive(unbox([&](boxed<msg::installed>&) {}, [&](boxed<msg::fatal>&) { refused = true; }));
   CHECK(refused);
 }
 

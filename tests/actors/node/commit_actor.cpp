@@ -1,4 +1,4 @@
-#include "actors/node/commit_actor.hpp"
+#include "actors/core/commit_actor.hpp"
 
 #include <capnp/message.h>
 #include <capnp/serialize.h>
@@ -6,16 +6,11 @@
 
 #include <caf/actor_system_config.hpp>
 
-#include "actors/io/scoped_actor.hpp"
+#include "actors/node/core_settings.hpp"
+#include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {
 namespace {
-
-struct clock_at_0 : surroundings {
-  std::int64_t monotonic_us() const override { return 0; }
-  std::int64_t wall_ms() const override { return 0; }
-  std::uint64_t free_bytes() const override { return 0; }
-};
 
 log_record session_opened(std::uint32_t counter) {
   capnp::MallocMessageBuilder message;
@@ -33,15 +28,19 @@ struct commit_fixture {
   explicit commit_fixture(std::size_t snapshot_distance_bytes) {
     node_config c;
     c.snapshot_distance_bytes = snapshot_distance_bytes;
-    ctx = std::make_shared<node_context>(c, std::make_unique<clock_at_0>());
-    for (auto* a : ctx->others()) *a = caf::actor_cast<caf::actor>(self);
-    ctx->supervisor = ctx->feed = caf::actor_cast<caf::actor>(self);
-    ctx->commit = commit = system.spawn<commit_actor>(nullptr, ctx, std::make_unique<tree::database>());
+    commit_recipients to;
+    to.supervisor = test;
+    to.broadcast = test;
+    to.tracker = test;
+    to.log_writer = test;
+    to.checkpointer = test;
+    to.feed = test;
+    commit = spawn_for<commit_actor>(to, system, nullptr, commit_settings_of(c, {}), env, stats,
+                                     std::make_unique<tree::database>());
   }
   ~commit_fixture() {
     caf::anon_send_exit(commit, caf::exit_reason::user_shutdown);
-    self->wait_for(commit);  // it asks the context for the others
-    ctx->forget_actors();
+    self->wait_for(commit);
   }
   /// Of which zxids checkpoints begin with this message. A feed's question, which is answered behind it, ends the wait.
   template <class T>
@@ -50,9 +49,9 @@ struct commit_fixture {
     self->send(commit, box(std::move(what)));
     self->send(commit, box(msg::committed_wanted{-1}));
     bool more = true;
-    self->receive_while(more)([&](boxed<msg::checkpoint>& m) { out.push_back(m->changes.zxid()); },
-                              [&](boxed<msg::committed>&) { more = false; }, [&](boxed<msg::session_changes>&) {},
-                              [&](stream_batch&) {}, [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+    self->receive_while(more)(unbox([&](boxed<msg::checkpoint>& m) { out.push_back(m->changes.zxid()); },
+                                    [&](boxed<msg::committed>&) { more = false; }, [&](boxed<msg::session_changes>&) {},
+                                    [&](boxed<msg::fatal>& m) { FAIL(m->why); }));
     return out;
   }
   msg::local delivered(std::uint32_t from, std::uint32_t to) {
@@ -63,10 +62,12 @@ struct commit_fixture {
     return out;
   }
 
+  stopped_clocks env;
+  node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
   io::scoped_actor self{system};
-  context_ptr ctx;
+  const stand_in test{self};
   caf::actor commit;
 };
 
@@ -92,17 +93,17 @@ TEST_CASE("a checkpoint begins at once when the disk becomes low, if there is so
 TEST_CASE("the session tracker has a report at each tick, also if no client said anything: it has no other clock") {
   commit_fixture f(1 << 20);
   f.self->send(f.commit, box(msg::tick{0}));
-  f.self->receive([](boxed<msg::session_changes>&) {});
-  f.self->receive([](boxed<msg::touched>& m) {
+  f.self->receive(unbox([](boxed<msg::session_changes>&) {}));
+  f.self->receive(unbox([](boxed<msg::touched>& m) {
     CHECK(m->list.empty());
     CHECK_FALSE(m->from_peer);
-  });
+  }));
 }
 
 TEST_CASE("a node that is too old for the ensemble's level stops, whoever tells it") {
   commit_fixture f(1 << 20);
   f.self->send(f.commit, box(msg::peer_release{2, false, {known_level + 1}, known_level + 1}));
-  f.self->receive([](boxed<msg::fatal>& m) { CHECK(m->why == too_old_for(known_level + 1, known_level)); });
+  f.self->receive(unbox([](boxed<msg::fatal>& m) { CHECK(m->why == too_old_for(known_level + 1, known_level)); }));
 }
 
 TEST_CASE("a node that is alone raises the level when it leads, and says so before its next checkpoint") {
@@ -111,15 +112,16 @@ TEST_CASE("a node that is alone raises the level when it leads, and says so befo
   leads.ops.push_back(zab::role_change{troupe::commit::role::leading, 1, 1});
   f.self->send(f.commit, box(std::move(leads)));
   zab::deliver d;
-  f.self->receive([&](boxed<msg::proposals>& m) {
+  f.self->receive(unbox([&](boxed<msg::proposals>& m) {
     REQUIRE(m->list.size() == 1);
     d.committed.push_back({make_zxid(1, 1), m->list[0].txn});
-  });
+  }));
   msg::local committed;
   committed.ops.push_back(std::move(d));
   f.self->send(f.commit, box(std::move(committed)));
   level_t told = 0;
-  f.self->receive_while([&] { return told != known_level; })([&](boxed<msg::ensemble_level>& m) { told = m->level; });
+  f.self->receive_while([&] { return told != known_level; })(
+      unbox([&](boxed<msg::ensemble_level>& m) { told = m->level; }));
 }
 
 }  // namespace

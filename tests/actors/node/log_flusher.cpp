@@ -1,4 +1,4 @@
-#include "actors/node/log_flusher.hpp"
+#include "actors/core/log_flusher.hpp"
 
 #include <doctest/doctest.h>
 
@@ -8,14 +8,14 @@
 #include <variant>
 
 #include "actors/admin/metrics.hpp"
-#include "actors/io/scoped_actor.hpp"
+#include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {
 namespace {
 
 constexpr std::int64_t flush_began_ms = 1000;
 
-struct stopped_clock : surroundings {
+struct stopped_clock : environment {
   std::int64_t monotonic_us() const override { return flush_began_ms * 1000; }
   std::int64_t wall_ms() const override { return 0; }
   std::uint64_t free_bytes() const override { return 0; }
@@ -42,28 +42,27 @@ double flush_running_seconds(const node_stats& stats, std::int64_t now_ms) {
 }
 
 TEST_CASE("a metric shows how long a background commit has been running") {
+  const stopped_clock env;
+  node_stats stats;
   caf::actor_system_config config;
   caf::actor_system system(config);
   const io::scoped_actor self(system);
-  const auto ctx = std::make_shared<node_context>(node_config{}, std::make_unique<stopped_clock>());
-  ctx->log_writer = caf::actor_cast<caf::actor>(self);
-  const auto flusher = system.spawn<log_flusher>(ctx);
+  const auto flusher = spawn_for<log_flusher>({{}, stand_in(self)}, system, env, stats);
   const auto later_ms = flush_began_ms + 2500;
-  CHECK(flush_running_seconds(ctx->stats, later_ms) == 0);
+  CHECK(flush_running_seconds(stats, later_ms) == 0);
 
   const auto flush = std::make_shared<hanging_flush>();
   auto started = flush->started.get_future();
   self->send(flusher, box(msg::run_flush{flush}));
   started.wait();
-  CHECK(flush_running_seconds(ctx->stats, later_ms) == 2.5);
+  CHECK(flush_running_seconds(stats, later_ms) == 2.5);
 
   flush->released.set_value();
-  self->receive([](boxed<msg::flush_over>&) {});
-  CHECK(flush_running_seconds(ctx->stats, later_ms) == 0);
+  self->receive(unbox([](boxed<msg::flush_over>&) {}));
+  CHECK(flush_running_seconds(stats, later_ms) == 0);
 
   self->send_exit(flusher, caf::exit_reason::user_shutdown);
   self->wait_for(flusher);
-  ctx->forget_actors();
 }
 
 }  // namespace

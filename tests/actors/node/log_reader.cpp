@@ -1,6 +1,6 @@
 // The log writer with its reader, over a disk that reads when the test lets it. The test stands for all other actors.
 
-#include "actors/node/log_reader.hpp"
+#include "actors/core/log_reader.hpp"
 
 #include <doctest/doctest.h>
 
@@ -8,9 +8,10 @@
 #include <caf/actor_system_config.hpp>
 #include <future>
 
-#include "actors/io/scoped_actor.hpp"
-#include "actors/node/log_writer.hpp"
+#include "actors/core/log_writer.hpp"
+#include "actors/node/core_settings.hpp"
 #include "persistence/store/memory_store.hpp"
+#include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -50,7 +51,7 @@ class slow_log : public persistence::memory_log {
 };
 
 /// A second passes whenever somebody looks.
-struct hasty_clock : surroundings {
+struct hasty_clock : environment {
   std::int64_t monotonic_us() const override { return now_us += 1'000'000; }
   std::int64_t wall_ms() const override { return 0; }
   std::uint64_t free_bytes() const override { return UINT64_MAX / 2; }
@@ -59,19 +60,20 @@ struct hasty_clock : surroundings {
 
 struct log_reader_fixture {
   log_reader_fixture() {
-    ctx->commit = ctx->broadcast = ctx->supervisor = caf::actor_cast<caf::actor>(self);
-    ctx->log_reader = system.spawn<log_reader, caf::detached>(ctx);
-    ctx->log_writer = system.spawn<log_writer, caf::detached>(ctx, std::make_unique<slow_log>(disk));
+    reader = spawn<log_reader, caf::detached>(system);
+    writer = log_writer_inbox(spawn_for<log_writer>({test, test, test, {}, {}, reader, {}}, system,
+                                                    log_writer_settings_of({}, 0), env, stats, stats.events,
+                                                    std::make_unique<slow_log>(disk)));
+    log_reader::connect(reader, {test, writer});
     persist({zab::set_accepted_epoch{1}, zab::set_current_epoch{1}});
     append();
   }
   ~log_reader_fixture() {
     disk.lets_read = {};  // a read that still waits ends
-    for (const auto& one : {ctx->log_reader, ctx->log_writer}) {
+    for (const auto& one : {reader.actor(), writer.actor()}) {
       caf::anon_send_exit(one, caf::exit_reason::user_shutdown);
       self->wait_for(one);
     }
-    ctx->forget_actors();
   }
   log_reader_fixture(const log_reader_fixture&) = delete;
   log_reader_fixture& operator=(const log_reader_fixture&) = delete;
@@ -79,12 +81,13 @@ struct log_reader_fixture {
   template <class Message>
   Message next() {
     Message out{};
-    self->receive([&](boxed<Message>& m) { out = std::move(*m); },
-                  caf::after(std::chrono::seconds(60)) >> [] { FAIL("nothing was said"); });
+    self->receive(
+        unbox([&](boxed<Message>& m) { out = std::move(*m); }),
+        caf::after(std::chrono::seconds(60)) >> [] { FAIL("nothing was said"); });
     return out;
   }
   void persist(std::vector<zab::persist_op> ops) {
-    self->send(ctx->log_writer, box(msg::persist{++token, std::move(ops)}));
+    writer.send(msg::persist{++token, std::move(ops)});
     REQUIRE(next<msg::durable>().token == token);
   }
   void append() { persist({zab::append_records{{{++last, shared_bytes::copy_of("payload")}}}}); }
@@ -92,16 +95,20 @@ struct log_reader_fixture {
   slow_disk disk;
   std::uint64_t token = 0;
   zxid_t last = make_zxid(1, 0);
+  hasty_clock env;
+  node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
   io::scoped_actor self{system};
-  context_ptr ctx = std::make_shared<node_context>(node_config{}, std::make_unique<hasty_clock>());
+  const stand_in test{self};
+  log_reader_inbox reader;
+  log_writer_inbox writer;
 };
 
 TEST_CASE_FIXTURE(log_reader_fixture,
                   "writes are acknowledged while reads for a learner and a subscriber wait for the disk") {
-  self->send(ctx->log_writer, box(msg::log_read{{2, 0, 1000, 7}}));
-  self->send(ctx->log_writer, box(msg::read_past_records{{8, 9, 0, make_zxid(1, 2)}, 1000}));
+  writer.send(msg::log_read{{2, 0, 1000, 7}});
+  writer.send(msg::read_past_records{{8, 9, 0, make_zxid(1, 2)}, 1000, test});
   append();
   append();
   CHECK(disk.reads == 1);
@@ -116,18 +123,19 @@ TEST_CASE_FIXTURE(log_reader_fixture,
 
 TEST_CASE_FIXTURE(log_reader_fixture, "writes are acknowledged while the scrubber waits for the disk, with one read") {
   for (int i = 0; i < 3; ++i) {
-    self->send(ctx->log_writer, box(msg::tick{0}));
+    writer.send(msg::tick{0});
     append();
   }
   disk.lets_read.set_value();
-  self->send(ctx->log_writer, box(msg::log_read{{2, 0, 1000, 7}}));
+  writer.send(msg::log_read{{2, 0, 1000, 7}});
   next<msg::log_read_done>();
+  append();  // The writer has counted the scrubbed bytes before it answers this.
   CHECK(disk.reads == 2);
-  CHECK(ctx->stats.scrubbed_log == std::string_view("payload").size());
+  CHECK(stats.scrubbed_log == std::string_view("payload").size());
 }
 
 TEST_CASE_FIXTURE(log_reader_fixture, "a rotten record that the log reader meets ends the node, which is to heal") {
-  self->send(ctx->log_writer, box(msg::log_read{{2, 0, 1000, 7}}));
+  writer.send(msg::log_read{{2, 0, 1000, 7}});
   disk.lets_read.set_exception(std::make_exception_ptr(persistence::data_damage("record 0x100000001 is damaged")));
   const auto end = next<msg::fatal>();
   CHECK(end.why.starts_with("log: record 0x100000001 is damaged"));

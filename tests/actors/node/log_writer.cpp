@@ -1,12 +1,13 @@
-#include "actors/node/log_writer.hpp"
+#include "actors/core/log_writer.hpp"
 
 #include <doctest/doctest.h>
 
 #include <atomic>
 #include <caf/actor_system_config.hpp>
 
-#include "actors/io/scoped_actor.hpp"
+#include "actors/node/core_settings.hpp"
 #include "persistence/store/memory_store.hpp"
+#include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -17,7 +18,7 @@ constexpr std::uint64_t min_free_bytes = 1000;
 constexpr std::uint64_t log_retain = 3;
 
 /// A disk with as much room as the test says.
-struct fake_disk : surroundings {
+struct fake_disk : environment {
   explicit fake_disk(std::atomic<std::uint64_t>& free) : free(free) {}
   std::int64_t monotonic_us() const override { return 0; }
   std::int64_t wall_ms() const override { return 0; }
@@ -40,18 +41,16 @@ struct log_writer_fixture {
     node_config c;
     c.min_free_bytes = min_free_bytes;
     c.trim_step = 1, c.log_retain = log_retain, c.log_retain_bytes = log_retain_bytes;
-    ctx = std::make_shared<node_context>(c, std::make_unique<fake_disk>(free));
-    ctx->commit = ctx->broadcast = ctx->supervisor = caf::actor_cast<caf::actor>(self);
     auto log = std::make_unique<trimmed_log>(reusable);
     for (std::uint32_t i = 1; i <= left_over; ++i)
       log->write(std::vector<zab::persist_op>{
           zab::append_records{{{make_zxid(1, i), shared_bytes::copy_of("of a former life")}}}});
-    writer = system.spawn<log_writer>(ctx, std::move(log), checkpoint);
+    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, stats,
+                                   stats.events, std::move(log), checkpoint);
   }
   ~log_writer_fixture() {
     caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
-    self->wait_for(writer);  // it asks the context for the others
-    ctx->forget_actors();
+    self->wait_for(writer);
   }
   /// What the writer says of the space at its next tick. It answers the read behind the tick, so silence is known too.
   std::vector<bool> said_at_a_tick() {
@@ -59,15 +58,16 @@ struct log_writer_fixture {
     self->send(writer, box(msg::tick{0}));
     self->send(writer, box(msg::log_read{{2, 0, 1, 1}}));
     for (bool done = false; !done;)
-      self->receive([&](boxed<msg::space>& m) { said.push_back(m->low); },
-                    [&](boxed<msg::log_read_done>&) { done = true; });
+      self->receive(unbox([&](boxed<msg::space>& m) { said.push_back(m->low); },
+                          [&](boxed<msg::log_read_done>&) { done = true; }));
     return said;
   }
   /// One write of the log: on disk on return.
   void persist(std::vector<zab::persist_op> ops) {
     self->send(writer, box(msg::persist{++token, std::move(ops)}));
     std::uint64_t durable = 0;
-    self->receive([&](boxed<msg::durable>& m) { durable = m->token; }, [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+    self->receive(
+        unbox([&](boxed<msg::durable>& m) { durable = m->token; }, [&](boxed<msg::fatal>& m) { FAIL(m->why); }));
     REQUIRE(durable == token);
   }
   /// Records (epoch, from) to (epoch, to), each a write of its own: the end of the log after each is remembered.
@@ -85,21 +85,23 @@ struct log_writer_fixture {
     zxid_t base = 0;
     for (auto z : candidates) {
       self->send(writer, box(msg::log_read{{2, z, 1, 1}}));
-      self->receive(
+      self->receive(unbox(
           [&](boxed<msg::log_read_done>& m) {
             if (!base && m->result.position == m->what.after) base = m->what.after;
           },
-          [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+          [&](boxed<msg::fatal>& m) { FAIL(m->why); }));
     }
     return base;
   }
 
   std::uint64_t token = 0;
+  std::atomic<std::uint64_t> free{2 * min_free_bytes}, reusable{0};
+  fake_disk env{free};
+  node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
   io::scoped_actor self{system};
-  std::atomic<std::uint64_t> free{2 * min_free_bytes}, reusable{0};
-  context_ptr ctx;
+  const stand_in test{self};
   caf::actor writer;
 };
 
@@ -156,8 +158,9 @@ TEST_CASE("the disk is looked at after so many bytes were written, too, without 
   f.persist({half(3)});
   f.persist({half(4)});
   bool low = false;
-  f.self->receive([&](boxed<msg::space>& m) { low = m->low; },
-                  caf::after(std::chrono::seconds(10)) >> [] { FAIL("nothing was said"); });
+  f.self->receive(
+      unbox([&](boxed<msg::space>& m) { low = m->low; }),
+      caf::after(std::chrono::seconds(10)) >> [] { FAIL("nothing was said"); });
   CHECK(low);
 }
 
@@ -206,7 +209,7 @@ TEST_CASE(
   CHECK(f.said_at_a_tick() == said{true});
   f.self->send(f.writer, box(msg::persist{7, {zab::set_accepted_epoch{1}}}));
   std::uint64_t durable = 0;
-  f.self->receive([&](boxed<msg::durable>& m) { durable = m->token; });
+  f.self->receive(unbox([&](boxed<msg::durable>& m) { durable = m->token; }));
   CHECK(durable == 7);
 }
 
@@ -267,7 +270,7 @@ TEST_CASE("the log writer keeps a former life's log that is no longer than what 
   log_writer_fixture f(log_retain);
   f.self->send(f.writer, box(msg::checkpointed{make_zxid(1, log_retain)}));
   f.self->send(f.writer, box(msg::log_read{{2, 0, 1, 1}}));
-  f.self->receive([&](boxed<msg::log_read_done>& m) { CHECK(m->result.position == 0); });
+  f.self->receive(unbox([&](boxed<msg::log_read_done>& m) { CHECK(m->result.position == 0); }));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "actors/node/session_tracker_actor.hpp"
+#include "actors/core/session_tracker_actor.hpp"
 
 #include <doctest/doctest.h>
 
@@ -6,12 +6,12 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
 
-#include "actors/io/scoped_actor.hpp"
+#include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {
 namespace {
 
-struct fake_clock : surroundings {
+struct fake_clock : environment {
   explicit fake_clock(std::atomic<std::int64_t>& now_ms) : now_ms(now_ms) {}
   std::int64_t monotonic_us() const override { return now_ms * 1'000; }
   std::int64_t wall_ms() const override { return now_ms; }
@@ -22,9 +22,8 @@ struct fake_clock : surroundings {
 /// The test stands for all other actors. The tracker leads, and has session 7 with a timeout of 4 s.
 struct tracker_fixture {
   tracker_fixture() : system(cfg.set("scheduler.policy", caf::atom("testing"))) {
-    ctx = std::make_shared<node_context>(node_config{}, std::make_unique<fake_clock>(now_ms));
-    ctx->commit = ctx->broadcast = ctx->supervisor = caf::actor_cast<caf::actor>(self);
-    tracker = system.spawn<session_tracker_actor>(nullptr, ctx);
+    tracker =
+        spawn_for<session_tracker_actor>({test, test, test, {}}, system, nullptr, 2'000, env, stats, stats.events);
     self->send(tracker, box(msg::role{{commit::role::leading, 1, 1}}));
     self->send(tracker, box(msg::session_changes{true, {{7, 4'000, true}}}));
     tick_after(0);
@@ -32,7 +31,6 @@ struct tracker_fixture {
   ~tracker_fixture() {
     caf::anon_send_exit(tracker, caf::exit_reason::user_shutdown);
     dynamic_cast<caf::scheduler::test_coordinator&>(system.scheduler()).run();
-    ctx->forget_actors();
   }
   /// A tick of the commit actor, which heard of these since the last one.
   void tick_after(std::int64_t ms, std::vector<session_id> heard = {}) {
@@ -44,16 +42,19 @@ struct tracker_fixture {
   std::vector<session_id> expired() {
     std::vector<session_id> out;
     bool more = true;
-    self->receive_while(more)([&](boxed<msg::expired>& m) { out.insert(out.end(), m->list.begin(), m->list.end()); },
-                              caf::after(std::chrono::seconds(0)) >> [&] { more = false; });
+    self->receive_while(more)(
+        unbox([&](boxed<msg::expired>& m) { out.insert(out.end(), m->list.begin(), m->list.end()); }),
+        caf::after(std::chrono::seconds(0)) >> [&] { more = false; });
     return out;
   }
 
   std::atomic<std::int64_t> now_ms{1'000'000};
+  fake_clock env{now_ms};
+  node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system;
   io::scoped_actor self{system};
-  context_ptr ctx;
+  const stand_in test{self};
   caf::actor tracker;
 };
 

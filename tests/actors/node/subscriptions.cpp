@@ -4,24 +4,19 @@
 
 #include <caf/actor_system_config.hpp>
 
+#include "actors/core/log_writer.hpp"
+#include "actors/core/watch_notifier_actor.hpp"
 #include "actors/io/io_thread.hpp"
-#include "actors/io/scoped_actor.hpp"
-#include "actors/node/log_writer.hpp"
-#include "actors/node/watch_notifier_actor.hpp"
+#include "actors/node/core_settings.hpp"
 #include "cluster/commit/transaction_builder.hpp"
 #include "persistence/store/memory_store.hpp"
+#include "tests/actors/stand_in.hpp"
 #include "tests/cluster/commit/subscription_bodies.hpp"
 
 namespace troupe::actors {
 namespace {
 
 zxid_t z(std::uint32_t counter) { return make_zxid(1, counter); }
-
-struct still : surroundings {
-  std::int64_t monotonic_us() const override { return 0; }
-  std::int64_t wall_ms() const override { return 0; }
-  std::uint64_t free_bytes() const override { return 1 << 30; }
-};
 
 /// What a disk does that has forgotten.
 struct rotten_log : persistence::memory_log {
@@ -41,20 +36,24 @@ struct subscription_fixture {
   explicit subscription_fixture(
       std::unique_ptr<persistence::log_store> log = std::make_unique<persistence::memory_log>()) {
     node_config c;
-    c.chunk_bytes = 1;  // a record a read
     c.trim_step = 1, c.log_retain = 1;
-    ctx = std::make_shared<node_context>(c, std::make_unique<still>());
-    ctx->gateway = ctx->commit = ctx->broadcast = ctx->supervisor = caf::actor_cast<caf::actor>(self);
-    ctx->log_writer = writer = system.spawn<log_writer>(ctx, std::move(log));
+    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, stats,
+                                   stats.events, std::move(log));
     watch::subscription_limits l;
     l.recent_bytes = 0;
-    ctx->notifier = notifier = system.spawn<watch_notifier_actor>(static_cast<caf::execution_unit*>(nullptr), ctx, l);
+    start_notifier(nullptr, l);
+  }
+  void start_notifier(caf::execution_unit* host, watch::subscription_limits limits) {
+    const notifier_settings settings{
+        .step_work = 20'000, .chunk_bytes = 1, .subscriptions = limits};  // a record a read
+    const std::vector<gateway_inbox> gateways(1, test);
+    notifier = spawn_for<watch_notifier_actor>({test, test, {}, gateways, {}}, system, host, settings, env, stats,
+                                               stats.events);
   }
   ~subscription_fixture() {
     caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(notifier, caf::exit_reason::user_shutdown);
-    self->wait_for(writer, notifier);  // they ask the context for each other
-    ctx->forget_actors();
+    self->wait_for(writer, notifier);
   }
   /// Without waiting for the disk.
   void append(std::uint32_t from, std::uint32_t to) {
@@ -63,11 +62,11 @@ struct subscription_fixture {
     self->send(writer, box(msg::persist{++token, {std::move(a)}}));
   }
   msg::past_records read(zxid_t after, zxid_t upto, std::size_t max_bytes = 1 << 20) {
-    self->send(writer, box(msg::read_past_records{{5, 6, after, upto}, max_bytes}));
+    self->send(writer, box(msg::read_past_records{{5, 6, after, upto}, max_bytes, test}));
     msg::past_records out;
     for (bool done = false; !done;)
-      self->receive([&](boxed<msg::past_records>& m) { out = std::move(*m), done = true; },
-                    [&](boxed<msg::durable>&) {}, [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+      self->receive(unbox([&](boxed<msg::past_records>& m) { out = std::move(*m), done = true; },
+                          [&](boxed<msg::durable>&) {}, [&](boxed<msg::fatal>& m) { FAIL(m->why); }));
     return out;
   }
   void subscribe(conn_id conn, zxid_t since, zxid_t position) {
@@ -83,18 +82,20 @@ struct subscription_fixture {
     self->send(notifier, box(std::move(s)));
   }
   /// The notifier's reads go through the commit actor.
-  void pass_on(const msg::read_past_records& read) { self->send(writer, box(msg::read_past_records{read})); }
+  void pass_on(const msg::read_past_records& read) {
+    self->send(writer, box(msg::read_past_records{read.what, read.max_bytes, test}));
+  }
   /// The next delivered frame: the zxid of its header, and the data that it tells; "reply" for a reply.
   std::pair<zxid_t, std::string> next() {
     while (frames.empty())
-      self->receive(
+      self->receive(unbox(
           [&](boxed<delivery_batch>& d) {
             for (auto& i : d->items)
               if (!i.held) frames.push_back(d->bytes.substr(i.at, i.size));
           },
           [&](boxed<msg::read_past_records>& m) { pass_on(*m); },
-          [&](boxed<msg::past_records>& m) { self->send(notifier, std::move(m)); }, [&](boxed<msg::durable>&) {},
-          [&](boxed<msg::fatal>& m) { FAIL(m->why); });
+          [&](boxed<msg::past_records>& m) { self->send(notifier, envelope(m)); }, [&](boxed<msg::durable>&) {},
+          [&](boxed<msg::fatal>& m) { FAIL(m->why); }));
     auto f = std::move(frames.front());
     frames.pop_front();
     jute::reader r(std::string_view(f).substr(4));
@@ -108,10 +109,12 @@ struct subscription_fixture {
 
   std::uint64_t token = 0;
   std::deque<std::string> frames;
+  stopped_clocks env;
+  node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
   io::scoped_actor self{system};
-  context_ptr ctx;
+  const stand_in test{self};
   caf::actor writer, notifier;
 };
 
@@ -147,9 +150,10 @@ TEST_CASE("the log writer says when the log begins later than what is wanted, an
 
 TEST_CASE("a rotten record ends the node: it is told as nothing else") {
   subscription_fixture f(std::make_unique<rotten_log>());
-  f.self->send(f.writer, box(msg::read_past_records{{1, 1, 0, z(5)}, 1}));
+  f.self->send(f.writer, box(msg::read_past_records{{1, 1, 0, z(5)}, 1, f.test}));
   std::string why;
-  f.self->receive([&](boxed<msg::fatal>& m) { why = m->why; }, [&](boxed<msg::past_records>&) { why = "history"; });
+  f.self->receive(
+      unbox([&](boxed<msg::fatal>& m) { why = m->why; }, [&](boxed<msg::past_records>&) { why = "history"; }));
   CHECK(why == "log: record 0x100000001 is damaged");
 }
 
@@ -174,10 +178,10 @@ TEST_CASE("a subscription for which the log begins too late asks the commit acto
   for (std::uint32_t i = 1; i <= 9; ++i) f.append(i, i), f.read(0, z(i));
   f.self->send(f.writer, box(msg::checkpointed{z(9)}));
   f.subscribe(actor_port_bit | 1, z(2), z(9));
-  f.self->receive([&](boxed<msg::read_past_records>& m) { f.pass_on(*m); });
-  f.self->receive([&](boxed<msg::past_records>& m) { f.self->send(f.notifier, std::move(m)); });
+  f.self->receive(unbox([&](boxed<msg::read_past_records>& m) { f.pass_on(*m); }));
+  f.self->receive(unbox([&](boxed<msg::past_records>& m) { f.self->send(f.notifier, envelope(m)); }));
   watch::state_wanted asked;
-  f.self->receive([&](boxed<msg::states_wanted>& m) { asked = m->list.at(0); });
+  f.self->receive(unbox([&](boxed<msg::states_wanted>& m) { asked = m->list.at(0); }));
   CHECK(asked.conn == (actor_port_bit | 1));
   CHECK(asked.number == 1);
   CHECK(asked.serial == 77);
@@ -199,8 +203,7 @@ TEST_CASE("a connection that catches up goes on when the gateway says that it is
   watch::subscription_limits l;
   l.recent_bytes = 0, l.pace_bytes = 1;
   caf::anon_send_exit(f.notifier, caf::exit_reason::user_shutdown);
-  f.ctx->notifier = f.notifier =
-      f.system.spawn<watch_notifier_actor>(static_cast<caf::execution_unit*>(nullptr), f.ctx, l);
+  f.start_notifier(nullptr, l);
   f.append(1, 3);
   f.subscribe(actor_port_bit | 1, z(1), z(3));
   for (std::uint32_t i = 2; i <= 3; ++i) {
@@ -217,13 +220,13 @@ TEST_CASE("sockets are looked at between the turns of a connection that catches 
   const watch::subscription_limits limits{.recent_bytes = 0, .turn_bytes = 1};
   caf::anon_send_exit(f.notifier, caf::exit_reason::user_shutdown);
   f.self->wait_for(f.notifier);
-  f.ctx->notifier = f.notifier = f.system.spawn<watch_notifier_actor>(&loop, f.ctx, limits);
+  f.start_notifier(&loop, limits);
   f.subscribe(actor_port_bit | 1, z(1), z(4));
   loop.turn();
-  f.self->receive([&](boxed<msg::read_past_records>& m) {
+  f.self->receive(unbox([&](boxed<msg::read_past_records>& m) {
     f.self->send(f.notifier, box(msg::past_records{m->what, {record(2), record(3), record(4)}, false, 0}));
-  });
-  f.self->receive([](boxed<delivery_batch>&) {});  // says that the reply is held
+  }));
+  f.self->receive(unbox([](boxed<delivery_batch>&) {}));  // says that the reply is held
   for (std::uint32_t i = 2; i <= 4; ++i) {
     loop.turn();
     CHECK(f.next() == told{z(i), std::to_string(i)});

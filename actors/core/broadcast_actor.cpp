@@ -1,0 +1,343 @@
+#include "actors/core/broadcast_actor.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/core/decode.hpp"
+#include "cluster/status/own_report.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// Of transactions that leave at once, about: each link has to take them all, and has a bound.
+constexpr std::size_t submit_bytes = std::size_t{32} << 20;
+
+/// Why a role ended is also kept for `troupe why`.
+void tell_operator(event_log events, const std::string& line) {
+  constexpr std::string_view role_ended = "looking: ";
+  spdlog::info(line);
+  if (line.starts_with(role_ended)) events.add("restarts the leader election: " + line.substr(role_ended.size()));
+}
+
+void log_replacements(const zab::instance_table& before, const zab::instance_table& now) {
+  for (const auto& old : before.bound)
+    if (now.is_retired(old.instance))
+      spdlog::info(fmt::format("node {} was replaced: its instance id is now {}, and instance {} is retired", old.node,
+                               zab::instance_text(now.of(old.node)), zab::instance_text(old.instance)));
+}
+
+}  // namespace
+
+broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* host, broadcast_settings settings,
+                                 const environment& env, broadcast_stats& stats, event_log events,
+                                 const zab::log_state& log, zxid_t applied)
+    : isolated_actor(cfg, host, "broadcast"),
+      settings_(std::move(settings)),
+      env_(env),
+      stats_(stats),
+      events_(events),
+      peer_(zab_settings_now(), log, applied),
+      durable_commit_(peer_.commit_point()),
+      commit_point_(log.committed),
+      meter_(stats, env, log.last) {}
+
+caf::behavior broadcast_actor::make_behavior() {
+  // The log may say more of the members than the configuration.
+  announce_members(peer_.members());
+  return settings_.starts_as_mirror ? stand_by() : begin_zab();
+}
+
+zab::zab_settings broadcast_actor::zab_settings_now() const {
+  auto result = settings_.zab;
+  if (settings_.callers_expected_ms)
+    result.callers_expected_until_ms = env_.monotonic_ms() + *settings_.callers_expected_ms;
+  return result;
+}
+
+caf::behavior broadcast_actor::begin_zab() {
+  if (!peer_.mending()) to_.election.send(msg::look{peer_.last_logged(), peer_.current_epoch(), {}});
+  return inbox::receive(
+      [this](boxed<msg::proposals>& m) {
+        if (m->epoch != serving_) return;
+        if (gathered_.empty())
+          gathered_ = std::move(m->list);
+        else
+          gathered_.insert(gathered_.end(), std::make_move_iterator(m->list.begin()),
+                           std::make_move_iterator(m->list.end()));
+        submit_gathered();
+        dispatch();
+      },
+      [this](boxed<msg::forwards>& m) {
+        if (m->epoch != serving_) return;
+        peer_.forward(std::move(m->list), env_.monotonic_ms(), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::peer_frames>& m) {
+        for (auto& f : m->list) {
+          zab::message decoded_message;
+          if (std::string why; !decoded(f.body, decoded_message, why)) {
+            spdlog::warn(fmt::format("node {} sent a malformed message, closing the peer connection: {}", f.from, why));
+            to_.links.send(msg::drop_link{f.from});
+            continue;
+          }
+          meter_.on_message(f.from, decoded_message);
+          peer_.on_message(f.from, std::move(decoded_message), env_.monotonic_ms(), effects_);
+          submit_gathered();
+          dispatch();
+        }
+      },
+      [this](boxed<msg::durable>& m) {
+        meter_.on_durable(m->token);
+        peer_.on_durable(m->token, env_.monotonic_ms(), effects_);
+        submit_gathered();
+        dispatch();
+      },
+      [this](boxed<msg::decided>& m) {
+        if (m->leader == settings_.zab.self)
+          peer_.lead(env_.monotonic_ms(), effects_);
+        else
+          peer_.follow(m->leader, env_.monotonic_ms(), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::link_state>& m) {
+        on_link_state(*m);
+        peer_.on_link(m->peer, m->up, env_.monotonic_ms(), effects_);
+        report_due_ms_ = 0;
+        dispatch();
+      },
+      [this](boxed<msg::retired>&) {
+        peer_.on_retired(env_.monotonic_ms(), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::joined_history>&) {
+        peer_.on_joined_history(effects_);
+        dispatch();
+      },
+      [this](boxed<msg::receiving>& m) {
+        peer_.on_receiving(m->peer, env_.monotonic_ms(), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::log_read_done>& m) {
+        peer_.on_log_read(m->what, std::move(m->result), env_.monotonic_ms(), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::records_read>& m) {
+        peer_.on_records_read(m->what, std::move(m->result), env_.monotonic_ms(), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::snapshot_chunk>& m) {
+        peer_.on_snapshot_chunk(m->learner, std::move(m->chunk), env_.monotonic_ms(), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::installed>& m) {
+        if (!m->last) {
+          peer_.on_chunk_installed(m->index, env_.monotonic_ms(), effects_);
+        } else {
+          to_.commit.send(msg::replaced{m->zxid, std::move(m->database)});
+          peer_.on_installed(m->zxid, env_.monotonic_ms(), effects_);
+        }
+        dispatch();
+      },
+      [this](boxed<msg::tree_sums>& m) {
+        peer_.on_tree_sums(m->list, effects_);
+        dispatch();
+      },
+      [this](boxed<msg::touched>& m) { peer_.touched(std::move(m->list)); },
+      [this](boxed<msg::hand_over>&) {
+        if (!can_transfer_leadership_ || !peer_.hand_over(0, env_.monotonic_ms(), effects_))
+          to_.supervisor.send(msg::handed_over{});
+        dispatch();
+      },
+      [this](boxed<msg::ensemble_level>& m) { on_level(m->level); },
+      [this](boxed<health::node_health>& m) { on_resources(*m); },
+      [this](boxed<msg::progress_wanted>&) { to_.commit.send(msg::progress_wanted{durable_commit_}); },
+      // The mirror actor sends these once, during the standby.
+      io::ignore<mirror::tail_answers>{}, io::ignore<msg::take_over>{},
+      [this](boxed<msg::tick>&) {
+        log_memory_.on_tick(to_.resources, peer_.log_memory_bytes());
+        peer_.on_resources(resources_, can_transfer_leadership_);  // This also updates the speed of the disk.
+        peer_.tick(env_.monotonic_ms(), effects_);
+        publish_health();
+        submit_gathered();
+        dispatch();
+        record_commit_point();
+        update_stats();
+        if (env_.monotonic_ms() >= report_due_ms_) report_status();
+      });
+}
+
+void broadcast_actor::on_level(level_t level) {
+  can_transfer_leadership_ = level >= level_since("Zab.successor");
+  peer_.on_resources(resources_, can_transfer_leadership_);
+}
+
+void broadcast_actor::on_resources(const health::node_health& now) {
+  resources_ = now;
+  peer_.on_resources(resources_, can_transfer_leadership_);
+}
+
+void broadcast_actor::on_link_state(const msg::link_state& link) {
+  others_.linked.set(link.peer, link.up);
+  stats_.others.set(others_);
+}
+
+void broadcast_actor::set_positions(std::vector<zab::learner_position> positions, zxid_t logged) {
+  others_.positions = std::move(positions);
+  others_.logged = logged;
+  stats_.others.set(others_);
+}
+
+void broadcast_actor::publish_health() {
+  if (peer_.health() == others_.own_health) return;
+  const bool was_slow = others_.own_health.disk_speed == health::state::critical;
+  const bool is_slow = peer_.health().disk_speed == health::state::critical;
+  if (is_slow != was_slow) log_disk_speed(is_slow);
+  others_.own_health = peer_.health();
+  stats_.others.set(others_);
+}
+
+void broadcast_actor::log_disk_speed(bool is_slow) const {
+  const auto text = is_slow ? fmt::format(
+                                  "the disk of {} is slow: writes of the transaction log keep taking longer than {} ms "
+                                  "(slow-disk); check the disk and what else uses it",
+                                  settings_.data_dir, settings_.zab.slow_disk_ms)
+                            : fmt::format("the disk of {} is fast again", settings_.data_dir);
+  spdlog::log(is_slow ? spdlog::level::warn : spdlog::level::info, text);
+  events_.add("reports: " + text);
+}
+
+void broadcast_actor::submit_gathered() {
+  if (gathered_.empty() || peer_.has_batch_in_flight()) return;
+  auto end = gathered_.begin();
+  for (std::size_t bytes = 0; end != gathered_.end() && bytes < submit_bytes; ++end) bytes += end->txn.size();
+  std::vector<commit::prepared> now;
+  if (end == gathered_.end())
+    now = std::move(gathered_), gathered_.clear();
+  else  // the rest is the next batch
+    now.assign(std::make_move_iterator(gathered_.begin()), std::make_move_iterator(end)),
+        gathered_.erase(gathered_.begin(), end);
+  peer_.submit(std::move(now), env_.monotonic_ms(), effects_);  // dropped by one that does not lead
+}
+
+void broadcast_actor::dispatch() {
+  auto& e = effects_;
+  for (auto& line : e.log) tell_operator(events_, line);
+  for (auto& line : e.warnings) spdlog::warn(line);
+  for (auto& line : e.alarms) spdlog::error(line);
+  stats_.tree_differences += e.alarms.size();
+  stats_.accusations += e.accused.size();
+  if (e.fatal) {
+    if (e.retired) env_.note_retired(*e.fatal);
+    if (e.set_aside && e.members) {  // The next start must know that there are others to fetch the data from.
+      env_.note_members(*e.members);
+      to_.supervisor.send(msg::members{*e.members});
+    }
+    to_.supervisor.send(
+        msg::fatal{*e.fatal, e.set_aside ? persistence::damage::beyond_mending : persistence::damage::none});
+    e.clear();
+    return;
+  }
+  meter_.on_effects(e);
+  if (e.positions) set_positions(std::move(*e.positions), peer_.last_logged());
+  if (e.members) announce_members(*e.members);
+  durable_commit_ = std::max(durable_commit_, peer_.commit_point());
+  // To disk first: the log writer works while the rest goes out, and has the records before a checkpoint of them.
+  if (!e.persist.empty()) {
+    if (peer_.role() == commit::role::leading) count_proposals(e.persist);
+    to_.log_writer.send(msg::persist{e.persist_token, std::move(e.persist)});
+  }
+  if (e.reached) to_.log_writer.send(msg::reached{std::move(*e.reached)});
+  if (!e.send.empty()) {
+    msg::peer_send out;
+    out.frames.reserve(e.send.size());
+    for (auto& s : e.send)
+      out.frames.push_back(
+          {s.to, msg::channel::zab, s.same ? out.frames.back().body : shared_bytes::take(zab::encode(s.what))});
+    to_.links.send(std::move(out));
+  }
+  if (!e.local.empty() || !e.proposed.empty()) {
+    if (settings_.read_only_mode) record_commit_point();
+    if (!tail_answers_.empty()) tail_answers_.insert_into(e.local);
+    for (auto& op : e.local)
+      if (auto* r = std::get_if<zab::role_change>(&op)) announce(*r);
+    to_.commit.send(msg::local{std::move(e.local), std::move(e.proposed)});
+  }
+  for (auto& r : e.log_reads) to_.log_writer.send(msg::log_read{r});
+  for (auto& f : e.finds) to_.log_writer.send(msg::find_records{std::move(f)});
+  for (auto& r : e.snapshot_reads) to_.checkpointer.send(msg::snapshot_read{r});
+  for (auto& i : e.installs) to_.checkpointer.send(msg::install{std::move(i)});
+  if (!e.touched.empty()) to_.tracker.send(msg::touched{std::move(e.touched), true});
+  for (auto peer : e.drop_links) to_.links.send(msg::drop_link{peer});
+  if (e.rest) to_.election.send(msg::rest{});
+  if (e.look) to_.election.send(msg::look{peer_.last_logged(), peer_.current_epoch(), e.heir});
+  e.clear();
+  if (report_due_ms_ == 0) report_status();
+}
+
+/// With read-only-mode, the commit point must be in the page cache before any client sees the transaction, so this actor
+/// writes it itself: the log writer may be in the middle of a sync. Without that mode, it only guards against truncation,
+/// so the log writer gets it once per tick and this thread stays away from the file system.
+void broadcast_actor::record_commit_point() {
+  if (peer_.commit_point() <= commit_point_) return;
+  commit_point_ = peer_.commit_point();
+  if (settings_.read_only_mode)
+    env_.note_commit_point(commit_point_);
+  else
+    to_.log_writer.send(msg::commit_point{commit_point_});
+}
+
+void broadcast_actor::announce_members(const zab::membership& now) {
+  send_to_all(to_.member_listeners, msg::members{now});
+  report_due_ms_ = 0;
+  log_replacements(std::exchange(instances_, now.committed_instances), now.committed_instances);
+  if (!now.former.empty()) return;
+  if (now.identity.id != 0 && std::exchange(ensemble_id_, now.identity.id) != now.identity.id)
+    spdlog::info(fmt::format("the ensemble id is {}", now.identity.text()));
+  if (const bool belongs = now.find(settings_.zab.self); std::exchange(belongs_, belongs) && !belongs)
+    spdlog::warn(
+        "this node is not a member of the ensemble: it replicates the data and serves clients, but has no vote. "
+        "Add it with `troupe member add`, or stop it if it was removed");
+}
+
+void broadcast_actor::announce(const zab::role_change& r) {
+  serving_ = r.role == commit::role::looking ? 0 : r.epoch;
+  gathered_.clear();
+  update_stats();
+  report_due_ms_ = 0;
+  if (r.role == commit::role::looking) set_positions({}, 0);
+  send_to_all(to_.role_listeners, msg::role{r});
+  if (r.role != commit::role::looking) to_.election.send(msg::established{r.epoch});
+}
+
+void broadcast_actor::count_proposals(const std::vector<zab::persist_op>& ops) {
+  for (auto& op : ops) {
+    auto* a = std::get_if<zab::append_records>(&op);
+    if (!a) continue;
+    for (auto& r : a->records) stats_.proposal_size.add(static_cast<std::int64_t>(r.payload.size()));
+    stats_.proposal_count += a->records.size();
+  }
+}
+
+void broadcast_actor::report_status() {
+  const auto now_ms = env_.monotonic_ms();
+  report_due_ms_ = now_ms + msg::replication_state::period_ms;
+  if (!to_.status) return;
+  msg::replication_state now{status::report_replication(settings_.zab.self, peer_, now_ms), peer_.members(),
+                             others_.linked};
+  status::add_learners(now.report, others_.positions, others_.logged, others_.linked);
+  to_.status.send(std::move(now));
+}
+
+void broadcast_actor::update_stats() {
+  stats_.learners = peer_.learners();
+  stats_.last_logged = peer_.last_logged();
+  stats_.synced_followers = peer_.synced_followers();
+  stats_.synced_observers = peer_.synced_observers();
+  stats_.lagging_learners = peer_.lagging_learners();
+  stats_.pending_syncs = peer_.learners() - peer_.synced_followers() - peer_.synced_observers();
+}
+
+}  // namespace troupe::actors

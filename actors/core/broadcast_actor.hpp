@@ -1,0 +1,101 @@
+#pragma once
+/// The broadcast actor (leader or learner): owns the order of the history, in one zab::zab_peer.
+///
+/// On a node that mirrors ZooKeeper, ZAB rests until msg::take_over, and what is addressed to this actor goes to the mirror actor
+/// (broadcast_standby.cpp).
+/// It exits with the node.
+/// Batches: proposals gather until the batch before them is committed or, on a slow network, is on our own disk. That
+/// makes one append, one frame to each peer and one ack of what would be many. Invariant: what may be said only once
+/// something is on disk stays in the zab_peer until the log writer says `durable`.
+
+#include <map>
+
+#include "actors/admin/core_stats.hpp"
+#include "actors/admin/recent_events.hpp"
+#include "actors/core/broadcast_meter.hpp"
+#include "actors/environment.hpp"
+#include "actors/isolated_actor.hpp"
+#include "actors/memory_reporter.hpp"
+#include "actors/mirror/protocol/tail_answers.hpp"
+#include "cluster/zab/zab_peer.hpp"
+
+namespace troupe::actors {
+
+struct broadcast_settings {
+  zab::zab_settings zab;
+  std::optional<std::int64_t> callers_expected_ms;  ///< after ZAB begins; nothing without a peer port
+  std::string data_dir;                             ///< for the server log
+  bool read_only_mode;
+  bool starts_as_mirror;  ///< ZAB rests until the mirror actor sends msg::take_over
+};
+
+struct broadcast_recipients {
+  supervisor_inbox supervisor;
+  commit_inbox commit;
+  election_inbox election;
+  tracker_inbox tracker;
+  log_writer_inbox log_writer;
+  checkpointer_inbox checkpointer;
+  resources_inbox resources;
+  links_inbox links;
+  status_inbox status;
+  mirror_inbox mirror;
+  std::vector<io::inbox<msg::role>> role_listeners;
+  std::vector<io::inbox<msg::members>> member_listeners;
+};
+
+class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipients> {
+ public:
+  broadcast_actor(caf::actor_config&, caf::execution_unit* host, broadcast_settings, const environment&,
+                  broadcast_stats&, event_log, const zab::log_state&, zxid_t applied);
+  caf::behavior make_behavior() override;
+
+  /// For the simulator's invariants, which ask between two messages.
+  const zab::zab_peer& machine() const { return peer_; }
+
+ private:
+  caf::behavior begin_zab();
+  caf::behavior stand_by();
+  void on_frame_in_standby(const msg::peer_frame&);
+  void take_over(const msg::take_over&);
+  zab::zab_settings zab_settings_now() const;
+  void on_level(level_t);
+  void on_resources(const health::node_health&);
+  void on_link_state(const msg::link_state&);
+  void set_positions(std::vector<zab::learner_position>, zxid_t logged);
+  void publish_health();
+  void log_disk_speed(bool is_slow) const;
+  void submit_gathered();
+  void dispatch();
+  void record_commit_point();
+  void announce(const zab::role_change&);
+  void announce_members(const zab::membership&);
+  void count_proposals(const std::vector<zab::persist_op>&);
+  void update_stats();
+  void report_status();
+
+  const broadcast_settings settings_;
+  const environment& env_;
+  broadcast_stats& stats_;
+  event_log events_;
+  zab::zab_peer peer_;
+  zab::effects effects_;
+  health::node_health resources_;  ///< as the resource actor last reported them
+  bool can_transfer_leadership_ = false;
+  memory_reporter log_memory_{&health::memory_use::buffers};
+  other_nodes::view others_;
+  zxid_t durable_commit_;                   ///< the highest commit point so far; backups may read the log up to it
+  epoch_t serving_ = 0;                     ///< epoch of our role as commit was told; 0 while looking
+  std::uint64_t ensemble_id_ = 0;           ///< as the server log last named it
+  zab::instance_table instances_;           ///< likewise
+  std::int64_t report_due_ms_ = 0;          ///< to the status actor; 0: with the next effects
+  bool belongs_ = true;                     ///< to the ensemble, as far as we know
+  std::vector<commit::prepared> gathered_;  ///< waits for the batch in flight
+  zxid_t commit_point_;                     ///< the last one that was recorded
+  broadcast_meter meter_;
+  mirror::tail_answers tail_answers_;
+  std::map<node_id, std::optional<zab::message>>
+      standby_links_;  ///< the connected peers, with their last introductions
+};
+
+}  // namespace troupe::actors

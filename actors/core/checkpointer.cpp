@@ -1,0 +1,81 @@
+#include "actors/core/checkpointer.hpp"
+
+#include <algorithm>
+
+namespace troupe::actors {
+
+checkpointer::checkpointer(caf::actor_config& cfg, checkpointer_settings settings, const environment& env,
+                           checkpointer_stats& stats, std::unique_ptr<persistence::state_store> state)
+    : isolated_actor(cfg, nullptr, "checkpoint"),
+      settings_(settings),
+      env_(env),
+      stats_(stats),
+      state_(std::move(state)) {}
+
+caf::behavior checkpointer::make_behavior() {
+  return inbox::receive(
+      [this](boxed<msg::checkpoint>& m) {
+        if (m->changes.zxid() <= state_->zxid()) return;  // of the database that an install has replaced meanwhile
+        waiting_ = std::move(m->changes);
+        write_waiting();
+      },
+      [this](boxed<msg::ensemble_level>& m) {
+        env_.mark_level(m->level);
+        to_.log_writer.send(msg::ensemble_level{m->level});  // only now may the log use its format
+      },
+      [this](boxed<msg::snapshot_read>& m) {
+        auto& r = m->what;
+        if (r.close) {
+          readers_.erase(r.learner), sent_to_.erase(r.learner);
+        } else {
+          auto chunk = state_->read_chunk(r.index, settings_.chunk_bytes);
+          readers_.insert(r.learner), sent_to_[r.learner] = chunk.zxid;
+          if (chunk.last) readers_.erase(r.learner);
+          to_.broadcast.send(msg::snapshot_chunk{r.learner, std::move(chunk)});
+        }
+        write_waiting();
+      },
+      [this](boxed<msg::install>& m) {
+        auto& c = m->what.chunk;
+        installing_ = !c.last;
+        msg::installed done{c.index, false, c.zxid, nullptr};
+        if (state_->install_chunk(c)) {
+          waiting_.reset();  // of the database that has just been replaced
+          done.last = true;
+          done.database = state_->load();
+        }
+        to_.broadcast.send(std::move(done));
+      },
+      [this](boxed<msg::tick>&) {
+        const auto now = env_.monotonic_us();
+        if (installing_ || settings_.scrub_bytes == 0 || now - scrubbed_us_ < 1'000'000) return;
+        scrubbed_us_ = now;
+        stats_.scrubbed_state += state_->scrub(settings_.scrub_bytes);
+      },
+      [this](boxed<msg::role>& m) {
+        if (m->what.role == commit::role::looking) return;
+        installing_ = false;  // whether it came to its end or was given up: we serve
+        state_->abandon_install();
+        write_waiting();
+      });
+}
+
+void checkpointer::write_waiting() {
+  if (!waiting_ || !readers_.empty() || installing_) return;
+  const auto zxid = waiting_->zxid();
+  const auto before_us = env_.monotonic_us();
+  state_->write(waiting_->take_rows());
+  stats_.checkpoint_writes.add(static_cast<std::uint64_t>(env_.monotonic_us() - before_us));
+  waiting_.reset();
+  stats_.checkpoint_zxid = zxid;
+  stats_.checkpoint_wall_ms = env_.wall_ms();
+  stats_.state_size = state_->size_bytes();
+  ++stats_.checkpoints;
+  msg::checkpointed done{zxid};
+  // A log that is trimmed past what a learner has just copied would make it copy again, for ever on a busy leader.
+  for (auto& [learner, sent] : sent_to_) done.keep_after = std::min(done.keep_after, sent);
+  to_.commit.send(done);
+  to_.log_writer.send(done);
+}
+
+}  // namespace troupe::actors

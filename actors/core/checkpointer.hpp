@@ -1,0 +1,52 @@
+#pragma once
+/// The checkpointer: owns the state environment, alone, on a thread of its own.
+///
+/// It exits at the first failed write or sync, and the node with it.
+/// Invariants: while a learner reads the checkpoint, or a leader's is being installed, it does not move; a checkpoint that
+/// comes meanwhile waits. Until a learner has what came after the checkpoint that it was sent, the log keeps that, but on
+/// a disk that is low.
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include "actors/admin/core_stats.hpp"
+#include "actors/environment.hpp"
+#include "actors/isolated_actor.hpp"
+#include "persistence/store/state_store.hpp"
+
+namespace troupe::actors {
+
+struct checkpointer_settings {
+  std::size_t chunk_bytes;
+  std::size_t scrub_bytes;  ///< per second
+};
+
+struct checkpointer_recipients {
+  supervisor_inbox supervisor;
+  commit_inbox commit;
+  broadcast_inbox broadcast;
+  log_writer_inbox log_writer;
+};
+
+class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_recipients> {
+ public:
+  checkpointer(caf::actor_config&, checkpointer_settings, const environment&, checkpointer_stats&,
+               std::unique_ptr<persistence::state_store>);
+  caf::behavior make_behavior() override;
+
+ private:
+  void write_waiting();
+
+  const checkpointer_settings settings_;
+  const environment& env_;
+  checkpointer_stats& stats_;
+  std::unique_ptr<persistence::state_store> state_;
+  std::set<node_id> readers_;          ///< learners in the middle of a SNAP, each at its own piece
+  std::map<node_id, zxid_t> sent_to_;  ///< those, and the ones that are sent what came after; of which checkpoint
+  bool installing_ = false;
+  std::int64_t scrubbed_us_ = 0;  ///< when a part of the checkpoint was read again
+  std::optional<tree::state_changes> waiting_;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,131 @@
+#pragma once
+/// The commit actor: owns the tree, the sessions that exist and (on the leader) the overlay of pending changes, in one
+/// commit::commit_processor.
+///
+/// It exits with the node.
+/// Each message has a budget of work. The actor goes on with the rest when it receives its own msg::turn.
+
+#include <deque>
+#include <optional>
+
+#include "actors/admin/core_stats.hpp"
+#include "actors/admin/report_sources.hpp"
+#include "actors/core/next_turn.hpp"
+#include "actors/core/ordered_inputs.hpp"
+#include "actors/environment.hpp"
+#include "actors/io/rate_limit.hpp"
+#include "actors/isolated_actor.hpp"
+#include "actors/memory_reporter.hpp"
+#include "cluster/commit/commit_processor.hpp"
+#include "cluster/commit/roll_call.hpp"
+#include "persistence/checkpoint/checkpoint_schedule.hpp"
+
+namespace troupe::actors {
+
+struct commit_settings {
+  commit::settings processor;
+  std::shared_ptr<const extension::request_types> types;
+  commit::roll_call releases;  ///< at the start
+  persistence::checkpoint_limits checkpoints;
+  endpoint clients;
+  bool has_peer_port;
+  bool marked_new;  ///< the operator says that this node has never belonged to an ensemble
+  std::uint64_t step_work;
+  std::size_t chunk_bytes;
+};
+
+struct commit_recipients {
+  supervisor_inbox supervisor;
+  notifier_inbox notifier;
+  broadcast_inbox broadcast;
+  tracker_inbox tracker;
+  log_writer_inbox log_writer;
+  checkpointer_inbox checkpointer;
+  resources_inbox resources;
+  links_inbox links;
+  std::vector<gateway_inbox> gateways;
+  // These are null unless the configuration asks for them.
+  backup_inbox backup;
+  feed_inbox feed;
+  node_actors_inbox node_actors;
+  kerberos_inbox kerberos;
+  mirror_inbox mirror;
+  std::function<void(std::vector<audited>)> audit;
+};
+
+class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
+ public:
+  commit_actor(caf::actor_config&, caf::execution_unit* host, commit_settings, const environment&, commit_stats&,
+               std::unique_ptr<tree::database>);
+  caf::behavior make_behavior() override;
+
+  /// For the simulator's invariants, which ask between two messages.
+  const commit::commit_processor& machine() const { return processor_; }
+
+ private:
+  struct dump {
+    boxed<msg::report> report;
+    admin::ephemerals_collector collector;
+  };
+
+  void begin_step() { processor_.begin_step(settings_.step_work); }
+  /// Calls `handle` now, or after the change of role that waits.
+  template <class F>
+  void unless_role_changes(std::size_t bytes, F handle);
+  /// Calls `handle` after all inputs that wait.
+  template <class F>
+  void in_order(F handle);
+  void add_input(ordered_inputs::input);
+  void run_inputs();
+  void take_turn();
+  void on_requests(boxed<request_batch>);
+  void run_requests(const boxed<request_batch>&);
+  void on_local(const boxed<msg::local>&);
+  /// Both return false if the budget was spent before they finished.
+  bool run_local(std::vector<zab::local_op>&, std::size_t& next);
+  bool apply(zab::local_op&);
+  void on_replaced(std::unique_ptr<tree::database>);
+  void collect_dump();
+
+  void dispatch();
+  void tell_feed();
+  void announce_limits(commit::tenant_limits);
+  void announce_sessions();
+  void checkpoint_if_due();
+  void update_stats();
+  void on_release(const msg::peer_release&);
+  void on_members(const zab::membership&);
+  void raise_level();     ///< if we lead, and everybody allows it
+  void found_ensemble();  ///< if we lead, and it has no identity
+  void announce_level();  ///< if it is another one than was announced last
+  void report_missing_level();
+
+  const commit_settings settings_;
+  const environment& env_;
+  commit_stats& stats_;
+  commit::commit_processor processor_;
+  commit::effects effects_;
+  ordered_inputs inputs_;
+  std::size_t next_item_ = 0;         ///< of the local_op that is being applied
+  std::size_t requeued_batches_ = 0;  ///< see on_requests
+  bool inputs_go_first_ = false;
+  next_turn turn_;
+  std::deque<dump> dumps_;
+  io::rate_limit tenant_reports_;
+  commit::role role_ = commit::role::looking;
+  bool standalone_ = settings_.processor.alone;
+  epoch_t epoch_ = 0;  ///< of our role
+  commit::roll_call releases_;
+  std::uint64_t proposed_ensemble_id_ = 0;  ///< 0: the ensemble needs none from us
+  zab::history_identity inherited_;         ///< the parent of that ensemble
+  level_t announced_level_ = 0;
+  io::rate_limit level_warnings_{10'000};
+  persistence::checkpoint_schedule checkpoints_;
+  io::rate_limit client_warnings_;
+  memory_reporter tree_memory_{&health::memory_use::tree};
+  bool announced_data_ = false;
+  bool was_read_only_ = false;
+  std::optional<zxid_t> feed_waits_;  ///< for what is behind this
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,248 @@
+#include "actors/core/log_writer.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/members/members_record.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// Between two ticks a fast disk takes as much as is to stay free: it is looked at after so much was written, too.
+/// A small part of it, since the checkpoint grows beside the log, and several nodes may share a disk.
+std::int64_t check_space_every(const log_writer_settings& c) {
+  return static_cast<std::int64_t>(std::clamp<std::size_t>(c.min_free_bytes / 32, 1 << 20, 16 << 20));
+}
+
+/// For `troupe why`: everybody who writes waits for it.
+constexpr std::uint64_t slow_write_us = 200'000;
+
+using flush_when = persistence::flushes_in_background::when;
+using read_result = zab::zab_peer::log_read_result;
+
+msg::past_records committed_of(const watch::past_records_wanted& wanted, read_result found, zxid_t base) {
+  if (found.position < 0) return {wanted, {}, true, base};
+  while (!found.records.empty() && found.records.back().zxid > wanted.upto) found.records.pop_back();
+  return {wanted, std::move(found.records), false, 0};
+}
+}  // namespace
+
+log_writer::log_writer(caf::actor_config& cfg, log_writer_settings settings, const environment& env,
+                       log_writer_stats& stats, event_log events, std::unique_ptr<persistence::log_store> log,
+                       zxid_t checkpoint)
+    : isolated_actor(cfg, nullptr, "log"),
+      settings_(std::move(settings)),
+      env_(env),
+      stats_(stats),
+      events_(events),
+      log_(std::move(log)),
+      checkpoint_(checkpoint),
+      marks_(settings_.retention, *log_) {}
+
+caf::behavior log_writer::make_behavior() {
+  if (to_.log_flusher) background_ = dynamic_cast<persistence::flushes_in_background*>(log_.get());
+  return inbox::receive(
+      [this](boxed<msg::persist>& m) {
+        for (auto& op : m->ops) waiting_.push_back(std::move(op));
+        token_ = m->token;
+        if (flush_sent_) return;
+        // Behind everything that waits already: whatever comes before it goes into the same transaction.
+        flush_sent_ = true;
+        own_inbox().send(msg::turn{});
+      },
+      [this](boxed<msg::turn>&) {
+        flush_sent_ = false;
+        flush();
+      },
+      [this](boxed<msg::log_read>& m) {
+        const auto answer = [what = m->what, to = to_.broadcast](read_result found, zxid_t) {
+          to.send(msg::log_read_done{what, std::move(found)});
+        };
+        read({m->what.after, m->what.max_bytes, answer});
+      },
+      [this](boxed<msg::find_records>& m) {
+        flush();
+        msg::records_read found{m->what, log_->find(m->what.zxids, settings_.chunk_bytes)};
+        to_.broadcast.send(std::move(found));
+      },
+      [this](boxed<msg::read_past_records>& m) {
+        const auto answer = [what = m->what, to = m->reply_to](read_result found, zxid_t base) {
+          to.send(committed_of(what, std::move(found), base));
+        };
+        read({m->what.after, m->max_bytes, answer});
+      },
+      [this](boxed<msg::read_over>&) {
+        reader_busy_ = false;
+        begin_reads();
+      },
+      [this](boxed<msg::ensemble_level>& m) {
+        if (background_) background_->set_level(m->level);
+      },
+      [this](boxed<msg::flush_over>&) {
+        flusher_busy_ = false;
+        background_->end_flush();
+        stats_.log_base = std::min(flushed_base_, log_->state().base);
+        keep_flusher_busy(flush_when::due);
+      },
+      [this](boxed<msg::log_scrubbed>& m) {
+        scrubbing_ = false;
+        scrubbed_ = m->last;
+        stats_.scrubbed_log += m->bytes;
+      },
+      [this](boxed<msg::reached>& m) {
+        held_reached_ = std::move(*m);  // our own log reaches as far as what we say of others
+        release_held();
+      },
+      [this](boxed<msg::checkpoint>& m) {
+        held_checkpoint_ = std::move(*m);  // one that is still held is of a tree that was replaced
+        release_held();
+      },
+      [this](boxed<msg::commit_point>& m) { env_.note_commit_point(m->zxid); },
+      [this](boxed<msg::checkpointed>& m) {
+        checkpoint_ = m->zxid, keep_after_ = m->keep_after;
+        trim();
+      },
+      [this](boxed<msg::backed_up>& m) { backed_up_ = m->last; },
+      [this](boxed<msg::tick>&) {
+        if (waiting_.empty() && log_->trim_pending() && !keep_flusher_busy(flush_when::pending)) log_->write({});
+        if (!log_->trim_pending()) stats_.log_base = log_->state().base;
+        check_space();
+        scrub();
+      });
+}
+
+bool log_writer::cleanup(caf::error&& reason, caf::execution_unit* host) {
+  reads_.clear();  // They hold inboxes, perhaps our own.
+  return isolated_actor::cleanup(std::move(reason), host);
+}
+
+void log_writer::flush() {
+  if (waiting_.empty()) return;
+  auto before = env_.monotonic_us();
+  log_->write(waiting_);
+  auto us = static_cast<std::uint64_t>(env_.monotonic_us() - before);
+  stats_.log_writes.add(us);
+  if (us >= slow_write_us) events_.add(fmt::format("took {} ms to write its transaction log", us / 1000));
+  std::uint64_t appended = 0;
+  for (auto& op : waiting_) {
+    if (auto* a = std::get_if<zab::append_records>(&op)) {
+      appended += a->records.size();
+      marks_.appended(a->records);
+      if (!a->records.empty())
+        stats_.written.add({a->records.back().zxid, before, before + static_cast<std::int64_t>(us)});
+    } else if (auto* t = std::get_if<zab::truncate_after>(&op)) {
+      marks_.truncated(t->last);
+    } else if (std::holds_alternative<zab::reset_log>(op)) {
+      marks_.cleared();
+    } else if (std::holds_alternative<zab::set_current_epoch>(op)) {
+      if (!std::exchange(takes_part_, true)) env_.note_epoch(settings_.instance);
+    } else if (auto* k = std::get_if<zab::keep_members>(&op)) {
+      const auto said = k->list.empty() ? std::nullopt : members::read_members(k->list.back().record);
+      if (said) env_.note_members(said->members);
+    }
+  }
+  if (appended != 0) stats_.log_batches.add(appended);
+  waiting_.clear();
+  stats_.log_records = static_cast<std::uint64_t>(marks_.records());
+  to_.broadcast.send(msg::durable{token_});
+  release_held();
+  keep_flusher_busy(flush_when::due);
+  if (marks_.bytes() - checked_at_ >= check_space_every(settings_)) check_space();
+}
+
+bool log_writer::keep_flusher_busy(flush_when wanted) {
+  if (!background_ || flusher_busy_) return flusher_busy_;
+  auto begun = background_->begin_flush(wanted);
+  if (!begun) return false;
+  flusher_busy_ = true;
+  flushed_base_ = log_->state().base;
+  to_.log_flusher.send(msg::run_flush{std::move(begun)});
+  return true;
+}
+
+void log_writer::release_held() {
+  if (!waiting_.empty()) return;
+  if (held_checkpoint_) to_.checkpointer.send(std::move(*held_checkpoint_));
+  held_checkpoint_.reset();
+  if (held_reached_) env_.note_reached(held_reached_->list);
+  held_reached_.reset();
+}
+
+void log_writer::read(wanted_read wanted) {
+  reads_.push_back(std::move(wanted));
+  begin_reads();
+}
+
+void log_writer::begin_reads() {
+  while (!reader_busy_ && !reads_.empty()) {
+    flush();  // who asks must see what was appended before
+    auto next = std::move(reads_.front());
+    reads_.pop_front();
+    const auto base = log_->state().base;
+    auto reading = to_.log_reader ? log_->begin_read(next.after, next.max_bytes) : nullptr;
+    reader_busy_ = reading != nullptr;
+    if (reader_busy_)
+      to_.log_reader.send(msg::finish_read{std::move(reading), base, std::move(next.answer)});
+    else
+      next.answer(log_->read(next.after, next.max_bytes), base);
+  }
+}
+
+void log_writer::check_space() {
+  auto& c = settings_;
+  stats_.log_size = log_->size_bytes();
+  checked_at_ = marks_.bytes();
+  auto free = env_.free_bytes();
+  stats_.disk_free = free;
+  stats_.disk_reserve = c.min_free_bytes;
+  // What was trimmed takes records again without the disk: the log's file does not shrink. The checkpoint does not get
+  // any of that, so that a quarter has to be free on the disk all the same.
+  std::uint64_t reusable = free < 2 * c.min_free_bytes ? log_->reusable_bytes() : 0;
+  bool low = free + reusable < c.min_free_bytes || free < c.min_free_bytes / 4;
+  trim_all_ = low || free + reusable < 2 * c.min_free_bytes;
+  const auto scarce = trim_all_ ? health::state::warning : health::state::ok;
+  to_.resources.send(msg::disk_space{low ? health::state::critical : scarce, free});
+  if (low != space_low_) {
+    auto what = fmt::format("{} MiB are free for {}, and {} MiB can be reused in the transaction log", free >> 20,
+                            c.data_dir, reusable >> 20);
+    if (low)
+      spdlog::error(
+          fmt::format("{}, below min-free-space ({} MiB): the disk is nearly full; free space, or this node stops when "
+                      "a write fails",
+                      what, c.min_free_bytes >> 20));
+    else
+      spdlog::info(fmt::format("{}: the disk has space again", what));
+    events_.add(fmt::format("reports that {}: {}", what, low ? "the disk is nearly full" : "the disk has space again"));
+  }
+  if (low || space_low_) to_.commit.send(msg::space{low, free});
+  space_low_ = low;
+  if (trim_all_) trim();
+}
+
+/// Damage is found while the others still have what it hit, not when a node that lags needs it.
+void log_writer::scrub() {
+  const auto now = env_.monotonic_us();
+  const auto rate = settings_.scrub_bytes;
+  if (!takes_part_ || scrubbing_ || rate == 0 || now - scrubbed_us_ < 1'000'000) return;
+  scrubbed_us_ = now;
+  scrubbing_ = true;
+  const auto after = std::max(scrubbed_, log_->state().base);
+  const auto answer = [after, to = own_inbox()](const read_result& found, zxid_t) {
+    // The record where we left off is gone, with the end of the log, or there was no more.
+    if (found.position != after || found.records.empty()) return to.send(msg::log_scrubbed{0});
+    msg::log_scrubbed done{found.records.back().zxid};
+    for (const auto& r : found.records) done.bytes += r.payload.size();
+    to.send(done);
+  };
+  read({after, rate, answer});
+}
+
+void log_writer::trim() {
+  auto bound = space_low_ ? checkpoint_ : std::min(checkpoint_, keep_after_);
+  if (auto upto = marks_.trim(bound, trim_all_, backed_up_)) log_->trim(upto);
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,97 @@
+#pragma once
+/// The log writer: owns the transaction log, on a thread of its own.
+///
+/// It exits at the first failed write or sync, and the node with it: after a failed sync neither LMDB nor the kernel can
+///         be trusted.
+/// Group commit: everything that waits in the mailbox goes into one transaction; while the disk syncs, the next
+/// gathers.
+/// Reads are answered in their order. One that needs the disk is only begun here: the log reader finishes and answers it.
+/// A disk with less than twice min-free-space: all that the checkpoint has is trimmed, without regard to nodes that lag. They
+/// take a checkpoint. So a disk that only the log fills is not low.
+
+#include <deque>
+#include <limits>
+#include <optional>
+
+#include "actors/admin/core_stats.hpp"
+#include "actors/admin/recent_events.hpp"
+#include "actors/environment.hpp"
+#include "actors/isolated_actor.hpp"
+#include "persistence/log/log_marks.hpp"
+#include "persistence/store/background_flush.hpp"
+
+namespace troupe::actors {
+
+struct log_writer_settings {
+  std::string data_dir;  ///< for the server log
+  zab::instance_id instance;
+  persistence::log_retention retention;
+  std::size_t min_free_bytes;
+  std::size_t chunk_bytes;
+  std::size_t scrub_bytes;  ///< per second
+};
+
+struct log_writer_recipients {
+  supervisor_inbox supervisor;
+  commit_inbox commit;
+  broadcast_inbox broadcast;
+  checkpointer_inbox checkpointer;
+  resources_inbox resources;
+  log_reader_inbox log_reader;    ///< null: the log writer reads by itself
+  log_flusher_inbox log_flusher;  ///< null: the log writer commits to LMDB by itself
+};
+
+class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients> {
+ public:
+  /// `checkpoint`: what there is one of already.
+  log_writer(caf::actor_config&, log_writer_settings, const environment&, log_writer_stats&, event_log,
+             std::unique_ptr<persistence::log_store>, zxid_t checkpoint = 0);
+  caf::behavior make_behavior() override;
+  bool cleanup(caf::error&&, caf::execution_unit*) override;
+
+ private:
+  struct wanted_read {
+    zxid_t after;
+    std::size_t max_bytes;
+    msg::finish_read::answering answer;
+  };
+
+  void flush();
+  /// Hands work to the flusher if it is free. False: it has none.
+  bool keep_flusher_busy(persistence::flushes_in_background::when);
+  void release_held();
+  void read(wanted_read);
+  void begin_reads();
+  void trim();
+  void check_space();
+  void scrub();
+
+  const log_writer_settings settings_;
+  const environment& env_;
+  log_writer_stats& stats_;
+  event_log events_;
+  std::unique_ptr<persistence::log_store> log_;
+  persistence::flushes_in_background* background_ = nullptr;  ///< `log_`; null without a flusher
+  bool flusher_busy_ = false;
+  zxid_t flushed_base_ = 0;  ///< the base that the current flush stores
+  std::vector<zab::persist_op> waiting_;
+  // These must not get ahead of `waiting_`. A sync of their own would multiply the delay of a slow disk.
+  std::optional<msg::checkpoint> held_checkpoint_;
+  std::optional<msg::reached> held_reached_;
+  std::deque<wanted_read> reads_;  ///< not begun; each asker has one at a time
+  bool reader_busy_ = false;
+  bool scrubbing_ = false;
+  std::uint64_t token_ = 0;
+  bool flush_sent_ = false;  ///< at most one such message is in the mailbox: each would cost a sync
+  bool space_low_ = false, trim_all_ = false;
+  bool takes_part_ = false;  ///< in an epoch: before that, known damage may be waiting for others to mend it
+  std::int64_t scrubbed_us_ = 0;
+  zxid_t scrubbed_ = 0;                                     ///< up to here the log was read again
+  std::int64_t checked_at_ = 0;                             ///< bytes that were appended when the space was looked at
+  zxid_t checkpoint_;                                       ///< what is older is not needed
+  zxid_t keep_after_ = std::numeric_limits<zxid_t>::max();  ///< but by a learner that has a former checkpoint
+  zxid_t backed_up_ = std::numeric_limits<zxid_t>::max();   ///< or by the backups
+  persistence::log_marks marks_;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,67 @@
+#include "actors/core/resource_actor.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::actors {
+
+resource_actor::resource_actor(caf::actor_config& cfg, caf::execution_unit* host, std::uint64_t memory_bytes,
+                               const environment& env, resource_stats& stats, event_log events)
+    : isolated_actor(cfg, host, "resources"), env_(env), stats_(stats), events_(events), budget_(memory_bytes) {
+  health_.memory_limit_bytes = memory_bytes;
+}
+
+caf::behavior resource_actor::make_behavior() {
+  return inbox::receive(
+      [this](boxed<msg::memory_used>& m) {
+        use_.*(m->what) += static_cast<std::uint64_t>(m->change_bytes);
+        divide_memory();
+      },
+      [this](boxed<msg::disk_space>& m) {
+        health_.disk_space = m->level;
+        health_.disk_free_bytes = m->free_bytes;
+        divide_memory();
+      },
+      [this](boxed<msg::tick>&) {
+        divide_memory();
+        // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
+        const auto limit = sent_watch_limits_.restored_bytes;
+        const auto free_bytes = limit - std::min(limit, use_.watches);
+        if (std::exchange(sent_free_bytes_, free_bytes) != free_bytes)
+          send_to_all(to_.gateways, msg::free_memory{free_bytes});
+      });
+}
+
+void resource_actor::divide_memory() {
+  if (resident_reads_.is_due(env_.monotonic_ms())) use_.resident = env_.resident_bytes();
+  const auto allowed = budget_.update(use_);
+  stats_.overhead_bytes = allowed.overhead_bytes;
+  stats_.buffer_bytes = use_.buffers;
+  if (allowed.level != health_.memory) log_memory(allowed);
+  health_.memory = allowed.level;
+  health_.memory_used_bytes = allowed.used_bytes;
+  health_.tree_limit_bytes = allowed.tree_bytes;
+  if (std::exchange(sent_health_, health_) != health_) to_.broadcast.send(health_);
+  const msg::watch_limits watches{allowed.watch_bytes, allowed.restored_watch_bytes};
+  if (std::exchange(sent_watch_limits_, watches) != watches) to_.notifier.send(watches);
+}
+
+void resource_actor::log_memory(const health::memory_allowance& allowed) const {
+  const auto use = fmt::format("{} of {} MiB are in use (tree {}, watches {}, events {}, buffers {}, overhead {})",
+                               allowed.used_bytes >> 20, health_.memory_limit_bytes >> 20, use_.tree >> 20,
+                               use_.watches >> 20, use_.events >> 20, use_.buffers >> 20, allowed.overhead_bytes >> 20);
+  auto level = spdlog::level::info;
+  auto text = "memory is sufficient again: " + use;
+  if (allowed.level != health::state::ok) {
+    const bool is_full = allowed.level == health::state::critical;
+    level = is_full ? spdlog::level::err : spdlog::level::warn;
+    text = fmt::format("memory is {}: {}. New znodes and watches are refused at {}%; delete znodes, or raise `memory`",
+                       is_full ? "full" : "nearly full", use, health::memory_budget::limit_percent);
+  }
+  spdlog::log(level, text);
+  events_.add("reports: " + text);
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,48 @@
+#pragma once
+/// The resource actor: owns the node's memory budget. The other actors report what they use, and receive their limits.
+/// It exits with the node.
+
+#include <cstdint>
+#include <vector>
+
+#include "actors/admin/core_stats.hpp"
+#include "actors/admin/recent_events.hpp"
+#include "actors/environment.hpp"
+#include "actors/io/rate_limit.hpp"
+#include "actors/isolated_actor.hpp"
+#include "cluster/health/memory_budget.hpp"
+
+namespace troupe::actors {
+
+struct resource_recipients {
+  supervisor_inbox supervisor;
+  broadcast_inbox broadcast;
+  notifier_inbox notifier;
+  std::vector<gateway_inbox> gateways;
+};
+
+class resource_actor : public isolated_actor<resources_inbox, resource_recipients> {
+ public:
+  /// `memory_bytes`: the key `memory`; 0: there is no limit.
+  resource_actor(caf::actor_config&, caf::execution_unit* host, std::uint64_t memory_bytes, const environment&,
+                 resource_stats&, event_log);
+  caf::behavior make_behavior() override;
+
+ private:
+  void divide_memory();
+  void log_memory(const health::memory_allowance&) const;
+
+  const environment& env_;
+  resource_stats& stats_;
+  event_log events_;
+  health::memory_budget budget_;
+  health::memory_use use_;
+  io::rate_limit resident_reads_{20};
+  health::node_health health_;  ///< without the speed of the disk, which the broadcast actor measures
+  // What the recipients know.
+  health::node_health sent_health_;
+  msg::watch_limits sent_watch_limits_;
+  std::uint64_t sent_free_bytes_ = health::unlimited;
+};
+
+}  // namespace troupe::actors

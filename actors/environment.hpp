@@ -1,0 +1,48 @@
+#pragma once
+/// What the actors of a node take from the machine: the clocks, free disk space, and the small files of the data directory. The
+/// simulator and tests replace it, so that the same actors run on virtual time.
+
+#include <cstdint>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "cluster/members/history_identity.hpp"
+#include "cluster/zab/effects.hpp"
+#include "persistence/store/log_store.hpp"
+#include "schema/levels.hpp"
+
+namespace troupe::actors {
+
+/// Several threads call it at once.
+class environment {
+ public:
+  virtual ~environment() = default;
+  virtual std::int64_t monotonic_us() const = 0;  ///< timeouts
+  std::int64_t monotonic_ms() const { return monotonic_us() / 1000; }
+  virtual std::int64_t wall_ms() const = 0;      ///< since 1970: ctime and mtime
+  virtual std::uint64_t free_bytes() const = 0;  ///< on the disk of the data directory
+  virtual std::uint64_t random_number() const {
+    std::random_device source;
+    return std::uniform_int_distribution<std::uint64_t>{}(source);
+  }
+  /// From now on the data directory may hold what needs this level: releases that know less must not open it.
+  virtual void mark_level(level_t) const {}
+  /// This node ends because of its data: for its next start.
+  virtual void note_damage(persistence::damage) const {}
+  /// Who belongs to the ensemble from now on: for the next start.
+  virtual void note_members(const zab::membership&) const {}
+  /// This node has entered its first epoch since its start: it is not new any more, nor are its files an older copy.
+  virtual void note_epoch(zab::instance_id) const {}
+  /// The ensemble has replaced this node's data directory: for the next start.
+  virtual void note_retired(const std::string& /*reason*/) const {}
+  /// How far the voters have come: for the next start.
+  virtual void note_reached(const std::vector<zab::reach>&) const {}
+  /// The commit point, for the next start. In one node, always the same actor calls this.
+  virtual void note_commit_point(zxid_t) const {}
+  virtual std::uint64_t resident_bytes() const { return 0; }  ///< of the process; 0: unknown
+  /// The identity of the restored, imported or standalone data that this node started with.
+  virtual zab::history_identity inherited_history() const { return {}; }
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,169 @@
+#include "actors/node/core_settings.hpp"
+
+#include <openssl/rand.h>
+
+#include <algorithm>
+#include <array>
+#include <stdexcept>
+
+#include "actors/config/credentials.hpp"
+#include "actors/config/memory_limit.hpp"
+#include "actors/peer/secret.hpp"
+#include "cluster/extension/types/shipped.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+zab::zab_settings zab_settings_of(const node_config& c, zab::instance_id instance) {
+  zab::zab_settings s;
+  s.self = c.id;
+  s.instance = instance;
+  s.ensemble = c.membership();
+  s.ping_ms = c.ping_interval_ms;
+  s.init_timeout_ms = c.init_timeout_ms;
+  s.sync_timeout_ms = c.sync_timeout_ms;
+  s.window_bytes = c.window_bytes;
+  s.chunk_bytes = c.chunk_bytes;
+  s.max_counter = c.max_counter;
+  s.answer_timeout_ms = c.answer_timeout_ms;
+  s.gather_timeout_ms = c.gather_timeout_ms;
+  s.auto_bootstrap = c.auto_bootstrap;
+  // Without a quorum, a node in read-only mode must find on its own disk all that it has served before a restart.
+  s.delivers_before_sync = !c.read_only_mode;
+  s.max_unsynced_bytes = c.max_unsynced_bytes != 0 ? c.max_unsynced_bytes : max_unsynced_bytes(c.memory_bytes);
+  s.slow_disk_ms = c.slow_disk_ms;
+  return s;
+}
+
+/// A checkpoint is also due when so many entries changed: collecting them is done in one turn of the I/O thread.
+constexpr std::size_t max_delta_entries = 20'000;
+/// A disk takes so much in some milliseconds.
+constexpr std::uint64_t max_growth_bytes = std::uint64_t{2} << 20;
+
+persistence::checkpoint_limits limits_of(const node_config& c) {
+  return {.transactions = c.snapshot_distance,
+          .bytes = c.snapshot_distance_bytes,
+          .entries = max_delta_entries,
+          .growth = max_growth_bytes};
+}
+
+/// As ZooKeeper: so long a search for a leader is no election any more.
+constexpr std::int64_t shortest_search_ms = 2'000;
+
+/// ZooKeeper's clients leave a server that is silent for two thirds of their timeout, of which 4 s is the shortest.
+constexpr std::int64_t patience_without_leader_ms = 2'500;
+
+std::string random_bytes() {
+  std::array<unsigned char, 32> bytes{};
+  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
+    throw std::runtime_error("OpenSSL has no random bytes for SASL");
+  return {bytes.begin(), bytes.end()};
+}
+
+void read_accounts(const node_config& c, commit::settings& to) {
+  auto server = sasl_credentials_of(c);
+  to.users = std::move(server.users);
+  to.accepts_kerberos = !server.keytab.empty();
+  to.super_digest = c.super_digest;
+  to.x509_super_user = c.x509_super_user;
+  to.sasl_super_users = c.more_sasl_super_users;
+  if (!c.sasl_super_user.empty()) to.sasl_super_users.push_back(c.sasl_super_user);
+}
+
+commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
+  commit::settings s;
+  s.committed_at_start = committed;
+  s.self = c.id;
+  s.tick_ms = static_cast<std::int32_t>(c.tick_ms);
+  s.min_session_timeout_ms = static_cast<std::int32_t>(c.min_session_timeout_ms);
+  s.max_session_timeout_ms = static_cast<std::int32_t>(c.max_session_timeout_ms);
+  s.max_request = static_cast<std::int32_t>(c.max_request_bytes);
+  s.container_check_interval_ms = c.container_check_interval_ms;
+  s.max_ephemeral_bytes = c.max_ephemeral_bytes;
+  s.closing_bytes = c.closing_bytes;
+  s.enforces_quotas = c.enforces_quotas;
+  s.patience_without_leader_ms = patience_without_leader_ms;
+  s.enforced_schemes = c.enforced_schemes;
+  s.audits = !c.audit_file.empty();
+  s.digest_algorithm = c.digest_algorithm;
+  s.accepts_digest = c.digest_auth;
+  s.skips_acls = c.skips_acls;
+  s.ensemble_names = c.ensemble_auth_names;
+  s.allows_failed_sasl = c.allows_failed_sasl;
+  s.allows_reconfig = c.reconfig;
+  read_accounts(c, s);
+  s.nonce_secret = random_bytes();
+  if (c.read_only_mode) s.read_only_after_ms = std::max(c.tick_ms, shortest_search_ms);
+  s.linearizable_reads = c.linearizable_reads;
+  s.local_sessions = c.local_sessions;
+  s.upgrades_local_sessions = c.upgrades_local_sessions;
+  s.known = c.known_level;
+  s.max_identities = c.max_identities;
+  s.listed_members = c.listed_ports();
+  s.clickhouse_keeper = c.clickhouse_keeper;
+  s.limits = c.limits;
+  if (c.write_window_bytes != 0) s.write_window_bytes = c.write_window_bytes;
+  if (c.memory_bytes != 0) s.max_queued_write_bytes = std::min(s.max_queued_write_bytes, c.memory_bytes / 4);
+  fit_to_memory(s, c.memory_bytes);
+  s.alone = c.alone();
+  s.takes_mirror_orders = c.mirrors();
+  if (!c.link_secret.empty()) s.operator_token = peer::operator_token(link_secret_of(c), c.ensemble);
+  return s;
+}
+
+commit::roll_call roll_call_of(const node_config& c) {
+  std::vector<node_id> members;
+  for (auto& m : c.members) members.push_back(m.id);
+  return {c.id, {c.known_level, c.max_level}, members};
+}
+
+}  // namespace
+
+zab::election_settings election_settings_of(const node_config& c) {
+  zab::election_settings s;
+  s.self = c.id;
+  s.ensemble = c.membership();
+  s.finalize_ms = c.election_finalize_ms;
+  return s;
+}
+
+broadcast_settings broadcast_settings_of(const node_config& c, zab::instance_id instance, bool starts_as_mirror) {
+  // A running member dials again within a second, and then has peer-timeout for its Hello.
+  return {.zab = zab_settings_of(c, instance),
+          .callers_expected_ms = c.peer_address ? std::optional(c.link_timeout_ms) : std::nullopt,
+          .data_dir = c.data_dir.string(),
+          .read_only_mode = c.read_only_mode,
+          .starts_as_mirror = starts_as_mirror};
+}
+
+log_writer_settings log_writer_settings_of(const node_config& c, zab::instance_id instance) {
+  return {.data_dir = c.data_dir.string(),
+          .instance = instance,
+          .retention = {.records = c.log_retain, .bytes = c.log_retain_bytes, .step = c.trim_step},
+          .min_free_bytes = c.min_free_bytes,
+          .chunk_bytes = c.chunk_bytes,
+          .scrub_bytes = c.scrub_bytes};
+}
+
+commit_settings commit_settings_of(const node_config& c, const zab::log_state& log,
+                                   std::shared_ptr<const extension::request_types> types) {
+  if (!types) types = extension::shipped_types();
+  return {.processor = processor_settings_of(c, log.committed),
+          .types = std::move(types),
+          .releases = roll_call_of(c),
+          .checkpoints = limits_of(c),
+          .clients = c.clients(),
+          .has_peer_port = c.peer_address.has_value(),
+          .marked_new = log.is_new && log.current_epoch == 0,
+          .step_work = c.step_work,
+          .chunk_bytes = c.chunk_bytes};
+}
+
+commit::settings accounts_of(const node_config& c) {
+  commit::settings accounts;
+  read_accounts(c, accounts);
+  return accounts;
+}
+
+}  // namespace troupe::actors

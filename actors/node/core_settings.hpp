@@ -1,0 +1,21 @@
+#pragma once
+/// Derives the settings of the core actors from the node's configuration, which they do not see.
+
+#include "actors/config/configuration.hpp"
+#include "actors/core/broadcast_actor.hpp"
+#include "actors/core/commit_actor.hpp"
+#include "actors/core/log_writer.hpp"
+#include "cluster/zab/election.hpp"
+
+namespace troupe::actors {
+
+zab::election_settings election_settings_of(const node_config&);
+broadcast_settings broadcast_settings_of(const node_config&, zab::instance_id, bool starts_as_mirror);
+log_writer_settings log_writer_settings_of(const node_config&, zab::instance_id);
+/// Without `types`, the request types that ship with Troupe run in place.
+commit_settings commit_settings_of(const node_config&, const zab::log_state&,
+                                   std::shared_ptr<const extension::request_types> types = {});
+/// Only the users and superusers. Throws if their file is not valid.
+commit::settings accounts_of(const node_config&);
+
+}  // namespace troupe::actors

@@ -1,0 +1,84 @@
+#include "actors/node/core_wiring.hpp"
+
+#include "actors/core/checkpointer.hpp"
+#include "actors/core/election_actor.hpp"
+#include "actors/core/log_flusher.hpp"
+#include "actors/core/log_reader.hpp"
+#include "actors/core/resource_actor.hpp"
+#include "actors/core/session_tracker_actor.hpp"
+#include "actors/core/watch_notifier_actor.hpp"
+#include "actors/node/core_settings.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+template <class Actor, class... Arguments>
+typename Actor::inbox spawn_blocking(caf::actor_system& system, const core_options& how, Arguments&&... arguments) {
+  if (how.log_thread == nullptr) return spawn<Actor>(system, std::forward<Arguments>(arguments)...);
+  return spawn<Actor, caf::detached>(system, std::forward<Arguments>(arguments)...);
+}
+
+}  // namespace
+
+std::vector<gateway_inbox> node_inboxes::gateways_of_both_ports() const {
+  auto both = gateways;
+  both.insert(both.end(), actor_gateways.begin(), actor_gateways.end());
+  return both;
+}
+
+node_inboxes spawn_core(caf::actor_system& system, const node_config& config, persistence::storage storage,
+                        const core_options& how, const environment& env, node_stats& stats) {
+  const auto log = persistence::state_of(storage);
+  const auto applied = storage.database->zxid();
+  const event_log events(stats.events);
+  node_inboxes all;
+  const auto of_writer = log_writer_settings_of(config, storage.instance);
+  if (how.log_thread != nullptr)
+    all.log_writer = log_writer_inbox(
+        how.log_thread->spawn<log_writer>(of_writer, env, stats, events, std::move(storage.log), applied));
+  else
+    all.log_writer = spawn<log_writer>(system, of_writer, env, stats, events, std::move(storage.log), applied);
+  all.log_reader = spawn_blocking<log_reader>(system, how);
+  all.log_flusher = spawn_blocking<log_flusher>(system, how, env, stats);
+  const checkpointer_settings of_checkpointer{.chunk_bytes = config.chunk_bytes, .scrub_bytes = config.scrub_bytes};
+  all.checkpointer = spawn_blocking<checkpointer>(system, how, of_checkpointer, env, stats, std::move(storage.state));
+  const notifier_settings of_notifier{
+      .step_work = config.step_work, .chunk_bytes = config.chunk_bytes, .subscriptions = how.subscriptions};
+  all.notifier = spawn<watch_notifier_actor>(system, how.host, of_notifier, env, stats, events);
+  all.commit = spawn<commit_actor>(system, how.host, commit_settings_of(config, log, how.types), env, stats,
+                                   std::move(storage.database));
+  all.tracker = spawn<session_tracker_actor>(system, how.host, config.tick_ms, env, stats, events);
+  all.broadcast =
+      spawn<broadcast_actor>(system, how.host, broadcast_settings_of(config, storage.instance, how.starts_as_mirror),
+                             env, stats, events, log, applied);
+  all.election = spawn<election_actor>(system, how.host, election_settings_of(config), env);
+  all.resources = spawn<resource_actor>(system, how.host, config.memory_bytes, env, stats, events);
+  return all;
+}
+
+void connect_core(const node_inboxes& all, std::function<void(std::vector<audited>)> audit) {
+  auto role_listeners = all.role_listeners();
+  role_listeners.emplace_back(all.port_mover);
+  const std::vector<io::inbox<msg::members>> member_listeners{all.election, all.links, all.commit, all.supervisor,
+                                                              all.port_mover};
+  election_actor::connect(all.election, {all.supervisor, all.links, all.broadcast});
+  broadcast_actor::connect(all.broadcast,
+                           {all.supervisor, all.commit, all.election, all.tracker, all.log_writer, all.checkpointer,
+                            all.resources, all.links, all.status, all.mirror, role_listeners, member_listeners});
+  commit_actor::connect(all.commit,
+                        {all.supervisor, all.notifier, all.broadcast, all.tracker, all.log_writer, all.checkpointer,
+                         all.resources, all.links, all.gateways_of_both_ports(), all.backup, all.feed, all.node_actors,
+                         all.kerberos, all.mirror, std::move(audit)});
+  session_tracker_actor::connect(all.tracker, {all.supervisor, all.commit, all.broadcast, all.gateways.front()});
+  watch_notifier_actor::connect(all.notifier,
+                                {all.supervisor, all.commit, all.resources, all.gateways, all.actor_gateways});
+  resource_actor::connect(all.resources, {all.supervisor, all.broadcast, all.notifier, all.gateways_of_both_ports()});
+  log_writer::connect(all.log_writer, {all.supervisor, all.commit, all.broadcast, all.checkpointer, all.resources,
+                                       all.log_reader, all.log_flusher});
+  log_reader::connect(all.log_reader, {all.supervisor, all.log_writer});
+  log_flusher::connect(all.log_flusher, {all.supervisor, all.log_writer});
+  checkpointer::connect(all.checkpointer, {all.supervisor, all.commit, all.broadcast, all.log_writer});
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,60 @@
+#pragma once
+/// The environment of a real node.
+
+#include <chrono>
+#include <cstdint>
+
+#include "actors/environment.hpp"
+#include "base/resident_memory.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/history_file.hpp"
+#include "persistence/directory/instance_file.hpp"
+#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/older_copies.hpp"
+#include "persistence/log/commit_point.hpp"
+#include "persistence/repair/healing.hpp"
+#include "schema/levels.hpp"
+
+namespace troupe::actors {
+
+class system_environment final : public environment {
+ public:
+  explicit system_environment(std::filesystem::path data_dir, persistence::medium& on = persistence::system_medium())
+      : data_dir_(std::move(data_dir)), medium_(on), commit_point_(data_dir_, on) {}
+  std::int64_t monotonic_us() const override {
+    using namespace std::chrono;
+    return duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count();
+  }
+  std::int64_t wall_ms() const override {
+    using namespace std::chrono;
+    return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+  }
+  std::uint64_t free_bytes() const override { return persistence::free_bytes(data_dir_); }
+  std::uint64_t resident_bytes() const override { return resident_memory_bytes(); }
+  void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }
+  void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what, medium_); }
+  void note_members(const zab::membership& now) const override {
+    persistence::write_known_members(data_dir_, now, medium_);
+  }
+  void note_epoch(zab::instance_id instance) const override {
+    persistence::forget_new(data_dir_, medium_);
+    if (!persistence::is_copy(data_dir_, medium_)) return;
+    persistence::write_instance(data_dir_, instance, medium_);
+    persistence::mark_original(data_dir_, medium_);
+  }
+  void note_retired(const std::string& reason) const override { persistence::mark_retired(data_dir_, reason, medium_); }
+  void note_reached(const std::vector<zab::reach>& all) const override {
+    persistence::write_reached(data_dir_, all, medium_);
+  }
+  void note_commit_point(zxid_t zxid) const override { commit_point_.write(zxid); }
+  zab::history_identity inherited_history() const override {
+    return persistence::read_history_file(data_dir_, medium_);
+  }
+
+ private:
+  std::filesystem::path data_dir_;
+  persistence::medium& medium_;
+  mutable persistence::commit_point_writer commit_point_;
+};
+
+}  // namespace troupe::actors

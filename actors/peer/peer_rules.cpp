@@ -1,0 +1,145 @@
+#include "actors/peer/peer_rules.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+#include "actors/peer/secret.hpp"
+
+namespace troupe::peer {
+
+namespace {
+
+using outcome = handshake_step::outcome;
+
+std::string claimed_twice(node_id id, const std::string& one, const std::string& other) {
+  return fmt::format("{} and {} both claim to be node {}: give each node its own `id`", one, other, id);
+}
+
+std::string another_secret(node_id from) {
+  return fmt::format("node {} has a different secret than this node (peer-secret)", from);
+}
+
+}  // namespace
+
+void peer_rules::on_members(const zab::membership& now, std::int64_t now_ms) {
+  take_membership(options_, now);
+  for (const auto moved : dialer_.on_members(now_ms)) duplicates_[moved].on_moved();
+}
+
+shared_bytes peer_rules::first_hello(handshake& state) const {
+  if (!options_.secret.empty()) state.challenge = draw_challenge();
+  return make_hello(options_, state.dialed, options_.ensemble_level, {state.challenge, {}});
+}
+
+handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, std::int64_t now_ms) {
+  state.said = check_hello(options_, body, options_.ensemble_level);
+  const auto& said = state.said;
+  handshake_step step{.error = objection(state, now_ms)};
+  const bool has_secret = !options_.secret.empty() && !said.secret.challenge.empty();
+  if (state.dialed != 0) {
+    if (!step.error.empty()) return step;
+    if (said.we_are_retired)
+      return {.error = "the ensemble has retired the data directory of this node", .we_are_retired = true};
+    step.result = outcome::accepted;
+    if (!has_secret) return step;
+    const auto proof = prove(options_.secret, {true, options_.self, said.from, said.secret.challenge, state.challenge});
+    step.reply = {kind::proof, make_proof(proof)};
+    return step;
+  }
+  if (!step.error.empty() && !said.refusal_is_answered()) return step;
+  secret_words ours;
+  if (has_secret && !said.wrong_id) {
+    state.challenge = draw_challenge();
+    ours = {state.challenge,
+            prove(options_.secret, {false, options_.self, said.from, said.secret.challenge, state.challenge})};
+  }
+  step.reply = {kind::hello, answer_hello(options_, said, options_.ensemble_level, ours)};
+  if (step.error.empty()) step.result = has_secret ? outcome::awaits_proof : outcome::accepted;
+  return step;
+}
+
+handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& body, std::int64_t now_ms) {
+  const auto& said = state.said;
+  const auto expected =
+      prove(options_.secret, {true, said.from, options_.self, state.challenge, said.secret.challenge});
+  if (!is_equal(read_proof(options_, body), expected)) return {.error = another_secret(said.from)};
+  // Another instance may have connected since the Hello.
+  const auto present = connected_.find(said.from);
+  const bool is_contested = present != connected_.end() && present->second.instance != said.instance;
+  const auto error = is_contested ? instance_objection(state, now_ms) : "";
+  return {error.empty() ? outcome::accepted : outcome::refused, error};
+}
+
+void peer_rules::on_connected(const handshake& done) {
+  connected_[done.said.from] = {done.said.instance, done.peer_address};
+  duplicates_[done.said.from].on_connected();
+  dialer_.on_connected(done.said.from);
+}
+
+void peer_rules::on_connection_lost(node_id peer, std::int64_t lasted_ms, std::int64_t now_ms) {
+  connected_.erase(peer);
+  dialer_.on_connection_lost(peer, lasted_ms, now_ms);
+}
+
+std::string peer_rules::objection(const handshake& state, std::int64_t now_ms) {
+  const auto& said = state.said;
+  if (said.wrong_id && said.from == options_.self)
+    return claimed_twice(said.from, state.peer_address, state.own_address);
+  if (!said.error.empty()) return said.error;
+  if (auto error = instance_objection(state, now_ms); !error.empty()) return error;
+  if (state.dialed != 0 && said.from != state.dialed)
+    return fmt::format("expected node {}, but node {} answered: correct `members` on this node or `id` on that node",
+                       state.dialed, said.from);
+  if (auto error = certificate_objection(state, now_ms); !error.empty()) return error;
+  return secret_objection(state);
+}
+
+std::string peer_rules::instance_objection(const handshake& state, std::int64_t now_ms) {
+  const auto& said = state.said;
+  auto& duplicates = duplicates_[said.from];
+  if (duplicates.bars(options_, said))
+    return fmt::format(
+        "a second node with the id {} has run beside the member: give it its own `id`. If it is meant to replace the "
+        "member, stop the member and restart that node",
+        said.from);
+  if (!connected_.contains(said.from)) return {};
+  const auto& present = connected_.at(said.from);
+  if (replaces_connection(options_, said, present.instance, state.dialed == 0)) return {};
+  if (said.instance != present.instance) duplicates.on_refused(options_, said, now_ms);
+  return fmt::format("node {} is already connected; if this recurs, {}", said.from,
+                     claimed_twice(said.from, present.address, state.peer_address));
+}
+
+/// The CA may have signed other certificates too, such as those of clients.
+std::string peer_rules::certificate_objection(const handshake& state, std::int64_t now_ms) const {
+  if (!state.is_certificate_for || !options_.verifies_names) return {};
+  const auto from = state.said.from;
+  const auto* listed = find_member(options_.members, from);
+  if (listed == nullptr) {  // No list says which name its certificate must have.
+    if (!options_.secret.empty() && options_.secret_required) return {};
+    return fmt::format(
+        "node {} is not a member; add it as an observer first, with `troupe member add {} HOST:PORT --observer`", from,
+        from);
+  }
+  if (state.is_certificate_for(listed->host)) return {};
+  // The member may have moved while this node was down, and only the file knows its new host.
+  const auto* fallback = dialer_.fallback_address(from, now_ms);
+  if (fallback != nullptr && state.is_certificate_for(fallback->host)) return {};
+  return fmt::format("node {} is {} in members, and its certificate is for {} (peer-tls-certificate)", from,
+                     listed->host, state.certificate_names);
+}
+
+std::string peer_rules::secret_objection(const handshake& state) const {
+  const auto from = state.said.from;
+  const auto& [challenge, proof] = state.said.secret;
+  if (options_.secret.empty()) return {};
+  if (challenge.empty())
+    return options_.secret_required
+               ? fmt::format("node {} has no secret, but this node requires one (peer-secret)", from)
+               : "";
+  if (challenge.size() != challenge_bytes) return "sent a challenge of the wrong length";
+  if (state.dialed == 0) return {};  // The dialer's proof comes in its second frame.
+  const auto expected = prove(options_.secret, {false, from, options_.self, state.challenge, challenge});
+  return is_equal(proof, expected) ? "" : another_secret(from);
+}
+
+}  // namespace troupe::peer

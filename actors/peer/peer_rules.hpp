@@ -1,0 +1,79 @@
+#pragma once
+/// Everything that the peer connections decide: whom to dial (by the dialer), and whom to accept in a handshake. It has no sockets
+/// and no clock, so the simulator runs it too.
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "actors/peer/admission.hpp"
+#include "actors/peer/dialer.hpp"
+#include "actors/peer/frames.hpp"
+
+namespace troupe::peer {
+
+/// One connection, until both nodes have accepted each other.
+struct handshake {
+  node_id dialed = 0;  ///< 0: the peer has dialed
+  std::string own_address{};
+  std::string peer_address{};
+  std::function<bool(const std::string& host)> is_certificate_for{};  ///< empty without TLS
+  std::string certificate_names{};
+  std::string challenge{};  ///< ours
+  hello_result said{};      ///< by the peer
+};
+
+struct handshake_step {
+  enum class outcome : std::uint8_t { refused, awaits_proof, accepted };
+  struct frame {
+    kind what;
+    shared_bytes body;
+  };
+  outcome result = outcome::refused;
+  std::string error{};
+  std::optional<frame> reply{};  ///< A refused peer may get one too, so that it can log the reason.
+  bool we_are_retired = false;
+};
+
+class peer_rules {
+ public:
+  peer_rules(options own, std::int64_t now_ms) : options_(std::move(own)), dialer_(options_, now_ms) {}
+  peer_rules(const peer_rules&) = delete;
+
+  const options& settings() const { return options_; }
+  dialer& dials() { return dialer_; }
+
+  void on_members(const zab::membership&, std::int64_t now_ms);
+  void on_level(level_t level) { options_.ensemble_level = level; }
+  void on_data() { options_.fresh = false; }
+  void on_client_address(endpoint now) { options_.clients = std::move(now); }
+
+  /// The first frame of a connection that this node has dialed.
+  shared_bytes first_hello(handshake&) const;
+  handshake_step on_hello(handshake&, const shared_bytes& body, std::int64_t now_ms);
+  handshake_step on_proof(const handshake&, const shared_bytes& body, std::int64_t now_ms);
+  /// Call it for each accepted peer. True: this node has joined the peer's restored ensemble, and must close all other connections.
+  bool joins(const handshake& accepted) { return join_history(options_, accepted.said); }
+  void on_connected(const handshake&);
+  void on_connection_lost(node_id, std::int64_t lasted_ms, std::int64_t now_ms);
+
+ private:
+  struct connection {
+    zab::instance_id instance;
+    std::string address;
+  };
+
+  // These return an empty text if they have no objection.
+  std::string objection(const handshake&, std::int64_t now_ms);
+  std::string instance_objection(const handshake&, std::int64_t now_ms);
+  std::string certificate_objection(const handshake&, std::int64_t now_ms) const;
+  std::string secret_objection(const handshake&) const;
+
+  options options_;
+  dialer dialer_;
+  std::map<node_id, connection> connected_;
+  std::map<node_id, duplicate_guard> duplicates_;
+};
+
+}  // namespace troupe::peer

@@ -1,0 +1,102 @@
+"""No core actor can read another actor's state. Run as: isolation.py ROOT
+
+An actor can reach only what its constructor is given, what its inbox receives, and global variables. The rules cover the ways in which
+those could lead to another actor. The last step plants a breach of each rule in memory, and expects it to be found."""
+import pathlib
+import re
+import sys
+
+# Each isolated actor: a pattern for its files, and its struct in actors/admin/core_stats.hpp.
+ACTORS = {
+    "actors/core/election_actor": None,
+    "actors/core/broadcast_": "broadcast_stats",
+    "actors/core/commit_actor": "commit_stats",
+    "actors/core/session_tracker_actor": "tracker_stats",
+    "actors/core/watch_notifier_actor": "notifier_stats",
+    "actors/core/resource_actor": "resource_stats",
+    "actors/core/log_writer": "log_writer_stats",
+    "actors/core/log_reader": None,
+    "actors/core/log_flusher": "log_flusher_stats",
+    "actors/core/checkpointer": "checkpointer_stats",
+    "actors/peer/": "link_stats",
+}
+SHARED = ("actors/admin/node_stats.hpp", "actors/config/", "actors/node/")
+# What a constructor may take by reference or pointer, beside its statistics. The constant ones are copied, or have no actor's state.
+REFERENCES = {"caf::actor_config&", "caf::execution_unit*", "io::io_thread*", "const environment&", "const zab::election_settings&",
+              "const zab::log_state&"}
+WRITE = re.compile(r"(\+\+|--)stats_\.\w+;|^\s*(?:(?:if|for) \(.*?\) |else )?stats_\.\w+(?: [+-]?=\s|\.(?:add|set\w*)\()", re.M)
+# The meter turns messages into statistics. Its functions return nothing.
+METER = "actors/core/broadcast_meter.cpp"
+FORBIDDEN = {
+    r"\brecent_events\b": "reads the events of other actors; use event_log",
+    r"\b(abstract_actor|registry|current_sender)\b": "reaches another actor; use the inbox of a recipient",
+    r"\b(anon_send|box)\(": "sends an unchecked message; use the inbox of a recipient",
+    r"\b(std::atomic|std::mutex|relaxed|extern|thread_local)\b|^\s*(inline|static) (?!const)[^(\n]*[=;{]": "has a variable for sharing; send a message",
+}
+
+
+def code_of(text):
+    return re.sub(r'"(?:\\.|[^"\\\n])*"|//.*', "", text)
+
+
+def owner_of(name):
+    return next((actor for actor in ACTORS if name.startswith(actor)), None)
+
+
+def reachable(sources, name):
+    found, todo = set(), [name]
+    while todo:
+        for header in re.findall(r'#include "(actors/.*)"', sources[todo.pop()]):
+            if header not in found:
+                found.add(header)
+                todo.append(header)
+    return found
+
+
+def errors_in(sources, name):
+    actor, code = owner_of(name), code_of(sources[name])
+    stats = ACTORS.get(actor)
+    if actor is None and re.search(r"public [\w:]*actor\b", code):
+        yield "is an actor that ACTORS does not list"
+    for header in sorted(reachable(sources, name)):
+        if header.startswith(SHARED) or owner_of(header) not in (None, actor):
+            yield f"includes {header}, directly or indirectly"
+    for other in sorted(set(re.findall(r"\b\w+_stats\b(?!\()", code)) - {stats}):
+        yield f"uses {other}, which belongs to another actor"
+    if name != METER and code.count("stats_.") != len(WRITE.findall(code)):
+        yield "reads statistics; keep the value in the actor, and only write it to stats_"
+    for parameters in re.findall(r"\((caf::actor_config&[^)]*)\)", code):
+        for one in re.findall(r"\w[^,]*[&*]|std::shared_ptr<(?!const)", parameters):
+            if one not in REFERENCES | {f"{stats}&"}:
+                yield f"takes {one} in its constructor; pass a value"
+    for fields in re.findall(r"^struct \w+_(?:settings|recipients) \{(.*?)^\};", code, re.M | re.S):
+        if re.search(r"[&*]|shared_ptr<(?!const)|function<(?!void)|caf::actor\b", fields):
+            yield "has settings or recipients that refer to mutable state"
+    for pattern, complaint in FORBIDDEN.items():
+        if re.search(pattern, code, re.M):
+            yield complaint
+
+
+BREACHES = [
+    '#include "actors/gateway/gateway.hpp"', '#include "actors/core/commit_actor.hpp"', "commit_stats& theirs;",
+    "if (stats_.learners > 1) return;", "stats_.learners = stats_.logged;", "actor(caf::actor_config&, const tree::database&);",
+    "struct more_settings {\n  std::shared_ptr<int> level;\n};", "recent_events& all;", "caf::actor_cast<caf::abstract_actor*>(other);",
+    "caf::anon_send(other, 1);", "inline int level = 0;",
+]
+
+
+def main():
+    root = pathlib.Path(sys.argv[1])
+    sources = {str(path.relative_to(root)): path.read_text() for path in (root / "actors").rglob("*.?pp")}
+    checked = sorted(name for name in sources if name.startswith(("actors/core/", "actors/peer/")))
+    wrong = [f"{name}: {error}" for name in checked for error in errors_in(sources, name)]
+    wrong += [f"{actor}: no such actor" for actor in ACTORS if actor not in map(owner_of, checked)]
+    sample = "actors/core/broadcast_actor.cpp"
+    for breach in BREACHES:
+        if not any(errors_in(sources | {sample: f"{sources[sample]}\n{breach}\n"}, sample)):
+            wrong.append(f"this test overlooks: {breach}")
+    print("\n".join(wrong) or f"{len(ACTORS)} actors in {len(checked)} files are isolated")
+    sys.exit(1 if wrong else 0)
+
+
+main()
