@@ -3,8 +3,8 @@ if(TARGET troupe AND NOT TROUPE_SANITIZE)
   foreach(test package embedded debian)
     troupe_python_test(package ${test}.py ${CMAKE_BINARY_DIR})
   endforeach()
-  # They compile, while most other tests wait.
-  set_tests_properties(package/package package/embedded PROPERTIES PROCESSORS 2 COST 80)
+  set_tests_properties(package/package PROPERTIES PROCESSORS 2 COST 80)  # It compiles, while most other tests wait.
+  set_property(TEST package/embedded package/debian APPEND PROPERTY LABELS release)  # They build or pack Troupe again.
   troupe_python_test(package containers.py)
   set_tests_properties(package/package package/debian PROPERTIES RESOURCE_LOCK build_directory)  # both install from it, and build what it lacks
 endif()
