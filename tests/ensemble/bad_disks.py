@@ -114,7 +114,7 @@ class Disks(unittest.TestCase):
         wait_until(lambda: self.create(client) and self.ensemble.mode(self.leader) == "follower", "the slow node follows")
         self.assertEqual(self.metric(self.leader, "disk_speed_state"), 2)
         self.assertEqual(self.ensemble.leader(), successor)
-        self.assertEqual(self.times_logged("warning transferring leadership"), 1)
+        self.assertEqual(wait_until(lambda: self.times_logged("warning transferring leadership"), "it is logged"), 1)
 
     def test_a_leader_whose_disk_is_nearly_full_refuses_nothing_and_transfers_leadership(self):
         self.start({})
@@ -124,7 +124,7 @@ class Disks(unittest.TestCase):
         wait_until(lambda: self.create(client) >> 32 > epoch, "another epoch")  # a refusal would raise
         self.assertEqual(self.ensemble.wait_for_all(), self.wait_for_other_leader())
         self.assertEqual(self.metric(self.leader, "disk_space_state"), 2)
-        self.assertEqual(self.times_logged("warning transferring leadership"), 1)
+        self.assertEqual(wait_until(lambda: self.times_logged("warning transferring leadership"), "it is logged"), 1)
 
     def test_writes_are_refused_while_the_voters_with_space_are_no_quorum(self):
         self.start({})
@@ -139,7 +139,7 @@ class Disks(unittest.TestCase):
         for node in self.followers:
             self.disks[node].arm(disk.LOW_SPACE, 0)
         wait_until(is_refused, "writes are refused")
-        self.assertEqual(self.times_logged("nearly full disks of nodes %d %d;" % tuple(self.followers)), 1)
+        self.assertEqual(wait_until(lambda: self.times_logged("nearly full disks of nodes %d %d;" % tuple(self.followers)), "it is logged"), 1)
         said = self.ensemble.tool("limit", "set", "/n", "--requests=1", "--dir=" + self.ensemble.directory, check=False)
         self.assertIn("the disks of a quorum are nearly full", said)
         self.disks[self.followers[0]].disarm()

@@ -1,5 +1,7 @@
 """One node becomes three and one again. All nodes restart at each stage, with the configuration files that they were first given."""
 
+import re
+
 import harness
 from changing import ChangingTest
 
@@ -91,7 +93,7 @@ class WithTls(ChangingTest):
         self.create(1, "/before")
         e.add(2)
         self.check_one_tree((1, 2), "/before")
-        self.assertRegex(e.log(1), r"connection with node 2 .* is up, with TLS")
+        harness.wait_for_log(lambda: e.log(1), re.compile(r"connection with node 2 .* is up, with TLS"))
 
 
 if __name__ == "__main__":

@@ -81,7 +81,7 @@ class Healing(harness.EnsembleTest):
         self.ensemble.restart(node)
         self.ensemble.wait_for_all()
         self.check_values(node)
-        self.assertIn("has set its log and checkpoint aside", self.log_of(node))
+        harness.wait_for_log(lambda: self.log_of(node), "has set its log and checkpoint aside")
         self.assertTrue(os.path.isfile(os.path.join(self.ensemble.path(node, "data"), "damaged", "log", "data.mdb")))
 
     def test_a_node_with_the_log_of_another_takes_everything_anew(self):
@@ -98,7 +98,7 @@ class Healing(harness.EnsembleTest):
         self.ensemble.wait_for_all()
         self.check_values(node)
         self.assertIn("log: belongs to node %d" % other, checked.stdout)
-        self.assertRegex(self.log_of(node), "log: belongs to node %d .* has set its log and checkpoint aside" % other)
+        harness.wait_for_log(lambda: self.log_of(node), re.compile("log: belongs to node %d .* has set its log and checkpoint aside" % other))
 
     def leave_older_copy_with_one_that_lags(self, before_start):
         """A write is on the leader and on one follower, which is then started on a copy from before it, without the leader."""
@@ -161,11 +161,11 @@ class Healing(harness.EnsembleTest):
             self.assertIn("These files are a copy", self.ensemble.tool("check", "--data=" + data))
 
         node, _ = self.leave_older_copy_with_one_that_lags(nobody_has_heard)
-        self.assertIn("these files are a copy", self.log_of(node))
+        harness.wait_for_log(lambda: self.log_of(node), "these files are a copy")
 
     def test_an_older_snapshot_of_the_disk_costs_no_acknowledged_write(self):
         node, other = self.leave_older_copy_with_one_that_lags(lambda data, _: os.remove(os.path.join(data, "log", "original")))
-        self.assertIn("node %d runs on older data" % node, self.log_of(other))
+        harness.wait_for_log(lambda: self.log_of(other), "node %d runs on older data" % node)
 
     def test_a_node_that_its_database_has_killed_heals_at_its_next_start(self):
         self.write("before")

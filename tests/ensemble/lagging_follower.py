@@ -65,14 +65,14 @@ class LaggingFollower(harness.EnsembleTest):
         self.assertEqual(self.metric("learners"), 2)
         wait_until(lambda: self.state_in_console() == "lagging", "the console shows the lag")
         self.ensemble.tool("transfer-leader", "--node=%d" % SLOW, "--dir=" + self.ensemble.directory, check=False)
-        self.assertEqual(self.times_logged("refused a membership change or leadership transfer: node %d " % SLOW), 1)
+        self.assertEqual(wait_until(lambda: self.times_logged("refused a membership change or leadership transfer: node %d " % SLOW), "it is logged"), 1)
         self.assertEqual(self.ensemble.leader(), self.leader)
 
         self.limit_bandwidth(None)
         wait_until(lambda: self.metric("synced_followers") == 2, "the slow node is in sync")
         self.assertEqual(self.metric("lagging_learners"), 0)
         wait_until(lambda: self.times_logged("node %d is in sync again" % SLOW) == 1, "the recovery is logged")
-        self.assertEqual(self.times_logged("node %d is lagging:" % SLOW), 1)
+        self.assertEqual(wait_until(lambda: self.times_logged("node %d is lagging:" % SLOW), "it is logged"), 1)
 
 
 if __name__ == "__main__":

@@ -78,8 +78,8 @@ class MemoryLimit(harness.EnsembleTest):
         self.assertGreater(len(paths) * len(value), LIMIT // 4)
         self.assert_within_limit()
         wait_until(lambda: self.metric("memory_state") == 2, "the metric shows the limit")
-        self.assertIn("memory is full", self.ensemble.log(self.small))
-        self.assertIn("node %d has room for" % self.small, self.ensemble.log(self.leader))
+        harness.wait_for_log(lambda: self.ensemble.log(self.small), "memory is full")
+        harness.wait_for_log(lambda: self.ensemble.log(self.leader), "node %d has room for" % self.small)
 
         with self.assertRaises(SystemZookeeperError):
             while True:

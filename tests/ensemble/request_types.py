@@ -209,7 +209,7 @@ class Plugins(harness.EnsembleTest):
         wait_until(said, wanted, pause_s=0.2)
 
     def test_types_are_logged_and_listed_with_the_plugins_they_came_from(self):
-        self.assertIn("libbank.so: request type bank.transfer@1\n", self.logs())
+        harness.wait_for_log(self.logs, "libbank.so: request type bank.transfer@1\n")
         types = {t["name"]: t for t in call(self.client(), "troupe.types")["types"]}
         self.assertTrue(types["bank.transfer"]["plugin"])
         self.assertFalse(types["troupe.counter"]["plugin"])

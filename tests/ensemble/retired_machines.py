@@ -84,7 +84,7 @@ class RetiredMachines(ChangingTest):
         file.write_text("0123456789abcdef" + file.read_text()[16:])
         e.start(3)
         e.wait_for_service(3)
-        self.assertIn("log/instance: is corrupt", e.log(3))
+        harness.wait_for_log(lambda: e.log(3), "log/instance: is corrupt")
 
     def test_a_second_node_with_the_id_of_a_running_member_does_not_replace_it(self):
         e = self.ensemble

@@ -263,7 +263,7 @@ class SessionsOfANodeThatIsAlone(harness.EnsembleTest):
         self.ensemble.restart(1)
         harness.wait_until(lambda: "LOST" in states and states[-1] == "CONNECTED", "the client has a new session")
         self.assertIsNone(client.exists("/before"))
-        self.assertRegex(self.log(), r"a client has seen transaction 0x\w+, but the data of this standalone node ends at")
+        harness.wait_for_log(self.log, re.compile(r"a client has seen transaction 0x\w+, but the data of this standalone node ends at"))
 
     def test_the_log_names_a_frame_that_is_too_large(self):
         with socket.create_connection(self.ensemble.address(1), timeout=20) as s:

@@ -154,7 +154,7 @@ class TenantLimits(harness.EnsembleTest):
             client.request(PING, xid=PING_XID)
         self.assertRaises(Closed, third.request, EXISTS, path_and_watch("/"))
         self.assertEqual(first.request(EXISTS, path_and_watch("/"))[0], 0)
-        self.assertIn("tenant digest:few is at its limit of 2 connections", self.ensemble.log(3))
+        harness.wait_for_log(lambda: self.ensemble.log(3), "tenant digest:few is at its limit of 2 connections")
         second.socket.close()
         self.ensemble.wait_for(lambda: self.tenants(3)["digest:few"]["connections"] == 1, "one has left")
         self.assertEqual(self.connect("few:x", node=3).request(EXISTS, path_and_watch("/"))[0], 0)
@@ -171,7 +171,7 @@ class TenantLimits(harness.EnsembleTest):
         second.request(EXISTS, path_and_watch("/watched-not", True))
         self.assertRaises(Closed, second.request, EXISTS, path_and_watch("/watched/3", True))
         first.request(EXISTS, path_and_watch("/watched/3", True))
-        self.assertIn("tenant /watched is at its limit of 2 watches", self.ensemble.log(1))
+        harness.wait_for_log(lambda: self.ensemble.log(1), "tenant /watched is at its limit of 2 watches")
 
     def test_sighup_reloads_the_limits_of_the_file_and_those_set_at_run_time_replace_them(self):
         def reload(limits):

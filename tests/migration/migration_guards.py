@@ -125,7 +125,7 @@ class Guards(MigrationCase):
             pathlib.Path(self.troupe.data(node), "recopy").touch()
         self.troupe.start()
         self.troupe.wait_for_status("searching  ", count=3)
-        self.assertIn("recopy: ignored and removed, because no address in `mirror` accepts", self.troupe.log(1))
+        harness.wait_for_log(lambda: self.troupe.log(1), "recopy: ignored and removed, because no address in `mirror` accepts")
         finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
         harness.wait_until(lambda: self.troupe.status()[0] == 1, "troupe status fails")
         harness.wait_until(lambda: '"serving":false' in self.troupe.status("--json")[1], "the JSON agrees with the exit code")
@@ -138,7 +138,7 @@ class Guards(MigrationCase):
         self.assertNotIn("taken over", self.troupe.attempt("status")[1])
 
         self.troupe.run_remedy(finding, "finish the cut-over", COPY_1=data(lagging), COPY_2=data(follower))
-        self.assertIn("Troupe has taken over", self.troupe.log(1))
+        harness.wait_for_log(lambda: self.troupe.log(1), "Troupe has taken over")
         self.troupe.wait_until_gone("mirror-not-in-sync")
         self.assert_fails(self.guided(data(lagging), data(follower)), 0, "Troupe has taken over")
         self.assert_fails(self.troupe.attempt("cutover", "--guided", "--cancel"), 2, "cannot be cancelled")
@@ -150,7 +150,7 @@ class Guards(MigrationCase):
         late_request = pathlib.Path(self.troupe.data(2), "recopy")
         late_request.touch()
         self.stop_zookeeper_that_is_back()
-        self.assertIn("recopy: ignored and removed, because the cut-over has begun", self.troupe.log(2))
+        harness.wait_for_log(lambda: self.troupe.log(2), "recopy: ignored and removed, because the cut-over has begun")
         self.assertFalse(late_request.exists() or any(late_request.parent.glob("before-*")))
         self.passed = True
 

@@ -131,6 +131,15 @@ class External(Servers):
         pass
 
 
+def wait_for_log(read_log, expected):
+    """Waits for a text or a compiled pattern. A thread of its own writes the server log, so a line may come after its effect."""
+    pattern = expected if isinstance(expected, re.Pattern) else re.compile(re.escape(expected))
+    try:
+        wait_until(lambda: pattern.search(read_log()), f"the server log has {expected!r}")
+    except AssertionError as error:
+        raise AssertionError(f"{error}\n{read_log()[-4000:]}") from None
+
+
 class Nodes(Servers):
     """Our own nodes, each with its files in `self.directory`/node-N, as `troupe up` lays them out."""
 

@@ -127,7 +127,7 @@ class DamagedRepository(ScheduledBackups):
         after, until = (int(zxid, 16) for zxid in lost.stem.split("-"))
         self.wait_until("a warning", lambda: f"after {after:#x} up to {until:#x} are missing" in self.logs())
         self.wait_until("health", lambda: self.logs().count("has passed its restore test") == 2 and self.metric(1, "healthy"))
-        self.assertIn("has failed its restore test", self.logs())
+        harness.wait_for_log(self.logs, "has failed its restore test")
         self.assertGreaterEqual(self.metric(1, "failures_total"), 1)
         self.assertGreaterEqual(int(self.files("*.backup")[-1].stem.split("-")[1], 16), last)
 

@@ -249,7 +249,7 @@ class Trust(CertificateTest):
         for settings in self.with_tls("chain.pem"), self.with_tls("node.pem", 'tls-ca = "brief.crt"'):
             self.start(f"{settings}\nhttp-port = {self.http}")
             self.assertIn(harness.wait_until(lambda: self.metric("troupe_certificate_days_left"), "the metric appears"), (2, 3))
-            self.assertIn("the CA certificate 'CN=brief' in ", self.log())
+            harness.wait_for_log(self.log, "the CA certificate 'CN=brief' in ")
             self.stop()
 
     def test_a_tcp_health_check_is_not_a_refused_handshake(self):
@@ -262,7 +262,7 @@ class Trust(CertificateTest):
         self.connect(self.secure).sendall(b"this is no handshake")
         self.wait_for_line("secure client port: refused")
         self.assertEqual(self.metric("troupe_handshakes_refused_total"), 1)
-        self.assertIn("the remote side does not use TLS", self.log())
+        harness.wait_for_log(self.log, "the remote side does not use TLS")
 
 
 class TroupeCerts(CertificateTest):
