@@ -49,13 +49,14 @@ target_link_libraries(troupe_zkclient PUBLIC troupe_io troupe_schema troupe_kerb
 find_package(ZLIB REQUIRED)
 troupe_add_folder(troupe_mirror STATIC actors/mirror/protocol HEADERS pure)
 target_link_libraries(troupe_mirror PUBLIC troupe_zookeeper troupe_zab PRIVATE ZLIB::ZLIB)
+add_subdirectory(operations/migration)
 
 # A node. Each other folder is a target, troupe_actors_<folder>. Some of them depend on each other
 # (tests/structure/include_direction.py), so programs link to their archive, troupe_actors.
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
 set(libraries troupe_io troupe_zkclient troupe_commit troupe_watch troupe_zab troupe_status troupe_persistence troupe_backup
-    troupe_mirror spdlog::spdlog PkgConfig::microhttpd PkgConfig::systemd OpenSSL::SSL ${CMAKE_DL_LIBS})
+    troupe_operations_migration spdlog::spdlog PkgConfig::microhttpd PkgConfig::systemd OpenSSL::SSL ${CMAKE_DL_LIBS})
 set(cold_folders admin backup config http mirror node)
 add_library(troupe_actors STATIC)
 target_link_libraries(troupe_actors PUBLIC ${libraries})

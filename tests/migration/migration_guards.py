@@ -59,6 +59,12 @@ class Guards(MigrationCase):
         writer.set("/mirrored", data)
         finding = self.troupe.wait_for_finding("mirror-differs", node=1)
         self.assert_fails(self.troupe.attempt("cutover", "--guided"), 2, "differs from ZooKeeper's digest")
+        recopy = ("migrate", "recopy", "--config-file=" + self.troupe.path(1, "node.conf"))
+        request = pathlib.Path(self.troupe.data(1), "recopy")
+        self.assertIn("would move", harness.run(*recopy, "--dry-run")[1])
+        self.assertFalse(request.exists())
+        self.assertIn("will move", harness.run(*recopy)[1])
+        request.unlink()
         self.troupe.run_remedy(finding, "copy ZooKeeper's data again")
         self.troupe.wait_until_ready()
         reader = self.client(self.troupe.host(1))
@@ -129,7 +135,6 @@ class Guards(MigrationCase):
         finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
         harness.wait_until(lambda: self.troupe.status()[0] == 1, "troupe status fails")
         harness.wait_until(lambda: '"serving":false' in self.troupe.status("--json")[1], "the JSON agrees with the exit code")
-        self.assert_fails(self.troupe.attempt("cutover", "--guided", "--wait=0"), 1, "stopped already, add --zookeeper-data")
         self.assert_fails(self.guided(data(leader)), 2, "1 of ZooKeeper's 3 voters")
         no_voter = shutil.copytree(data(lagging), self.dir / "no-voter")
         (no_voter / "myid").write_text("4\n")
@@ -137,6 +142,8 @@ class Guards(MigrationCase):
         self.assert_fails(self.guided(*early), 1, "does not contain", "Troupe has not taken over")
         self.assertNotIn("taken over", self.troupe.attempt("status")[1])
 
+        self.assertIn("would take over", self.troupe.migrate("cutover", "--guided", "--dry-run",
+                                                             *("--zookeeper-data=%s" % data(one) for one in (lagging, follower))))
         self.troupe.run_remedy(finding, "finish the cut-over", COPY_1=data(lagging), COPY_2=data(follower))
         harness.wait_for_log(lambda: self.troupe.log(1), "Troupe has taken over")
         self.troupe.wait_until_gone("mirror-not-in-sync")
@@ -187,6 +194,8 @@ class Guards(MigrationCase):
         self.assertIn("which this identity may send", self.check("--auth=" + SUPERUSER)[1])
         seal = ("cutover", "--zookeeper=" + self.zookeeper.connect)
         self.assert_fails(self.troupe.attempt(*seal, "--zookeeper-auth=some:one"), 2, "does not let this identity")
+        self.assertIn("The seal would end", self.troupe.migrate(*seal, "--dry-run"))
+        self.assertEqual(self.troupe.migrate("status").count("mirroring"), 3)
         for _ in range(2):
             self.assertIn("Troupe has taken over", self.troupe.migrate(*seal))
         self.assertEqual(client.set("/through-the-mirror", b"x").ephemeralOwner, client.client_id[0])

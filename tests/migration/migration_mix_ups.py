@@ -83,12 +83,6 @@ class MixUps(MigrationCase):
         harness.close_client(writer)
         return production
 
-    def test_a_guided_cut_over_after_a_rehearsal_does_not_ignore_the_files(self):
-        production = self.rehearse()
-        production.kill()
-        self.assert_fails(self.troupe.attempt("cutover", "--guided", *files_of(production)), "no node confirms")
-        self.passed = True
-
     def test_an_emptied_node_joins_its_peers_only_if_its_zookeeper_has_ended(self):
         production = self.rehearse()
         self.troupe.kill(3)

@@ -58,7 +58,8 @@ ALLOWED = {
     "actors/backup": "cluster/* persistence/* actors actors/io actors/admin actors/config",
     "actors/mirror/protocol": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/directory "
                               "persistence/zookeeper",
-    "actors/mirror": "cluster/* persistence/* actors/mirror/protocol actors actors/io actors/tls actors/zkclient actors/admin actors/config",
+    "actors/operations/migration": "cluster/members persistence/directory persistence/store persistence/zookeeper actors/mirror/protocol",
+    "actors/mirror": "actors/operations/migration cluster/* persistence/* actors/mirror/protocol actors actors/io actors/tls actors/zkclient actors/admin actors/config",
     "actors/node": "cluster/* persistence/* actors actors/core actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
                    "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror actors/mirror/protocol",
 
@@ -67,7 +68,7 @@ ALLOWED = {
     "simulator": "cluster/* persistence/* actors/* simulator/disk simulator/history",
 
     "tools/shell": "actors/zkclient",
-    "tools/migration": "cluster/* persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config",
+    "tools/migration": "actors/operations/migration cluster/* persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config",
     "tools/simulate": "simulator/*",
     "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration",
     "tools": "tools/commands",

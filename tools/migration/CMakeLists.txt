@@ -1,3 +1,3 @@
-# The steps of `troupe migrate` and `troupe import`, apart from their command lines.
+# The I/O of `troupe migrate` and `troupe import`, apart from their command lines.
 troupe_add_folder(troupe_migration STATIC tools/migration HEADERS pure COLD)
-target_link_libraries(troupe_migration PUBLIC troupe_actors troupe_zookeeper)
+target_link_libraries(troupe_migration PUBLIC troupe_actors troupe_operations_migration)

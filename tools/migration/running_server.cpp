@@ -97,13 +97,6 @@ std::string sign_of_listener(const std::vector<endpoint>& addresses) {
   return {};
 }
 
-std::vector<endpoint> election_ports(const member_list& members) {
-  std::vector<endpoint> out;
-  for (const auto& [id, server] : members.servers)
-    if (server.election_port != 0) out.push_back({server.address.host, server.election_port});
-  return out;
-}
-
 std::string fingerprint_of_log(const zookeeper::server_files& files) {
   const auto listed = zookeeper::list_files(files);
   if (listed.logs.empty()) return {};

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "actors/operations/migration/member_list.hpp"
 #include "persistence/zookeeper/layout.hpp"
 #include "schema/endpoint.hpp"
-#include "tools/migration/member_list.hpp"
 
 namespace troupe::migration {
 
@@ -16,9 +16,6 @@ std::string sign_of_local_server(const zookeeper::server_files&);
 
 /// Something listens at one of the addresses. They are tried at the same time.
 std::string sign_of_listener(const std::vector<endpoint>&);
-
-/// Every running member listens at its election port, and a Troupe node that has taken over its zoo.cfg does not.
-std::vector<endpoint> election_ports(const member_list&);
 
 /// Differs after the server has logged a transaction. This also shows a server on another machine of a shared file system.
 std::string fingerprint_of_log(const zookeeper::server_files&);

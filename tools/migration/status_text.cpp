@@ -58,23 +58,6 @@ std::string describe_sessions(const ensemble_view& view) {
 
 }  // namespace
 
-std::string problem_of(const ensemble_view& view) {
-  if (!view.has_left_zookeeper()) {
-    const auto contradiction = view.contradiction(false);
-    return contradiction.empty() ? view.why_not_in_sync() : contradiction;
-  }
-  for (const auto& node : view.nodes)
-    if (node.status && node.status->zookeeper_is_back)
-      return "ZooKeeper has had a leader since the cut-over, and its clients' writes do not reach Troupe: stop its "
-             "servers "
-             "at once. But if the cut-over was a rehearsal with another ZooKeeper, stop the nodes and empty their data "
-             "directories";
-  for (const auto& node : view.nodes)
-    if (!node.is_in(mirror::phase::taken_over))
-      return node.name() + " has not taken over yet: start it, or run `troupe migrate cutover` again";
-  return {};
-}
-
 std::string describe_nodes(const ensemble_view& view) {
   std::vector<status_row> rows{{"node", "address", "phase", "zxid", "lag", "digest", "znodes", "sessions"}};
   rows.reserve(view.nodes.size() + 1);

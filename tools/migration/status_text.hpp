@@ -3,12 +3,10 @@
 
 #include <string>
 
-#include "tools/migration/mirror_nodes.hpp"
+#include "actors/operations/migration/mirror_nodes.hpp"
+#include "actors/zkclient/client.hpp"
 
 namespace troupe::migration {
-
-/// Why the operator cannot cut over now, or what is wrong after the cut-over. Empty: all is well.
-std::string problem_of(const ensemble_view&);
 
 /// A table of the nodes, their problems, and where the sessions are.
 std::string describe_nodes(const ensemble_view&);

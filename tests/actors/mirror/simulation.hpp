@@ -13,6 +13,7 @@
 #include "base/hex.hpp"
 #include "cluster/commit/preparation.hpp"
 #include "cluster/tree/walk.hpp"
+#include "tests/actors/mirror/simulated_command.hpp"
 #include "tests/actors/mirror/simulated_node.hpp"
 
 namespace troupe::mirror::model {
@@ -60,6 +61,19 @@ class simulation {
     return decode_answer(encode(result)).value();
   }
 
+  simulated_command command(unsigned loses_one_order_in = 0) {
+    const auto to_nodes = [this, loses_one_order_in](node_id id, order given) -> std::optional<answer> {
+      if (!nodes[id].running || (loses_one_order_in != 0 && random() % loses_one_order_in == 0)) return {};
+      if (!uses_random_seal_ids) given.wants_random_seal_id = false;
+      try {
+        return give(id, given);
+      } catch (const std::runtime_error& e) {
+        throw std::logic_error(e.what());  // The failure of a node must not pass for a refusal.
+      }
+    };
+    return {zookeeper, to_nodes};
+  }
+
   void prepare_all() {
     for (const auto id : ids)
       give(id, {.what = order::kind::prepare, .lease_ms = 60'000, .wants_random_seal_id = uses_random_seal_ids});
@@ -105,8 +119,8 @@ class simulation {
   void run_until(const std::function<bool()>& is_done) {
     for (int steps = 0; !is_done(); ++steps) {
       if (steps == 100'000)
-        require(false,
-                "no progress; node 1 is " + std::string(name_of(status_of(1).phase)) + ": " + status_of(1).problem);
+        require(false, "no progress; node 1 is " + std::string(name_of(status_of(1).phase)) + ": " +
+                           status_of(1).problem + "; the command: " + command_error_);
       step();
     }
   }
@@ -319,32 +333,15 @@ class simulation {
     const auto id = ids.at(random() % ids.size());
     const bool is_in_doubt = status_of(id).phase == phase::in_doubt || zookeeper.now == state::stuck;
     if (operator_plan == plan::seal && is_in_doubt && random() % 8 == 0) operator_plan = plan::guided;
-    if (operator_plan == plan::seal) {
-      prepare_all();
-      if (all_are(phase::prepared))
-        zookeeper.reconfig({status_of(1).seal_id, status_of(2).seal_id, status_of(3).seal_id});
-    } else if (zookeeper.now != state::stopped && zookeeper.now != state::sealed) {
-      for (const auto each : ids) give(each, {.what = order::kind::hold, .lease_ms = 60'000});
-      zookeeper.stop();
-    } else {
-      hand_tail_to(id);
+    // Lost orders leave the nodes as an interrupted command does.
+    auto run = command(16);
+    try {
+      if (operator_plan == plan::seal) return run.seal();
+      if (zookeeper.now == state::stopped || zookeeper.now == state::sealed) return run.finish_guided();
+      if (zookeeper.now == state::stuck || migration::begin_guided(run, run.options())) zookeeper.stop();
+    } catch (const std::runtime_error& e) {
+      command_error_ = e.what();
     }
-  }
-
-  void hand_tail_to(node_id id) {
-    const auto after = status_of(id).last_zxid;
-    const auto log = zookeeper.newest_log();
-    std::string tail;
-    for (const auto& one : log)
-      if (one.zxid > after) jute::writer(tail).buffer(one.bytes);
-    constexpr std::size_t piece_bytes = 500;
-    for (std::size_t offset = 0; offset < tail.size(); offset += piece_bytes)
-      give(id, {.what = order::kind::tail, .offset = offset, .piece = tail.substr(offset, piece_bytes)});
-    give(id, {.what = order::kind::finish,
-              .offset = tail.size(),
-              .after = after,
-              .end = log.back().zxid,
-              .epoch = zookeeper.epoch});
   }
 
   void check_take_over() {
@@ -412,6 +409,7 @@ class simulation {
     for (const auto& path : acknowledged) require(tree->find(path) != nullptr, path + " was acknowledged, and is lost");
   }
 
+  std::string command_error_;
   std::uint64_t requests_ = 0;
   std::map<zxid_t, std::uint64_t> sums_;
   zxid_t announced_seal_ = 0;

@@ -21,8 +21,9 @@
 
 namespace troupe::mirror::model {
 
+/// Not a std::runtime_error, which is how the cut-over reports a refusal.
 inline void require(bool holds, const std::string& what) {
-  if (!holds) throw std::runtime_error(what);
+  if (!holds) throw std::logic_error(what);
 }
 
 struct entry {

@@ -1,29 +1,35 @@
-/// `troupe migrate`: the move from a running ZooKeeper. The steps are in tools/migration.
+/// `troupe migrate`: the move from a running ZooKeeper. The steps are in actors/operations/migration.
 
 #include <algorithm>
+#include <fstream>
 #include <iostream>
 #include <memory>
-#include <thread>
 
+#include "actors/config/mirror_config.hpp"
+#include "actors/operations/migration/advice.hpp"
+#include "actors/operations/migration/cut_over.hpp"
+#include "actors/operations/migration/recopy.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
-#include "tools/commands/common/ensemble_place.hpp"
+#include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
-#include "tools/migration/advice.hpp"
-#include "tools/migration/cut_over.hpp"
+#include "tools/migration/running_server.hpp"
 #include "tools/migration/status_text.hpp"
+#include "tools/migration/survey.hpp"
+#include "tools/migration/system_environment.hpp"
 
 namespace troupe::tools {
 
 namespace {
 
 struct migrate_options {
-  ensemble_place nodes;
+  ensemble_options nodes;
   server_options zookeeper;
   zookeeper_directories stopped;
   bool skips_znodes = false;
   bool guided = false;
+  bool is_dry_run = false;
   bool cancels = false;
   bool ignores_digest = false;
   int status_wait_s = 0;
@@ -33,15 +39,15 @@ struct migrate_options {
 
 client_options zookeeper_of(const migrate_options& o) {
   auto server = o.zookeeper;
-  if (server.identities.empty()) server.identities = o.nodes.server.identities;
-  server.jaas = o.nodes.server.jaas;
+  if (server.identities.empty()) server.identities = o.nodes.digests;
+  server.jaas = o.nodes.jaas;
   return connection_options(server);
 }
 
 /// A configuration file names the peers' hosts. Unless it names their client ports too, they are taken to be like its own.
-migration::mirror_nodes mirror_nodes_of(const migrate_options& o) {
-  auto options = connection_to(o.nodes);
-  if (!o.nodes.server.servers.empty() || !o.nodes.directory.empty()) return migration::mirror_nodes(std::move(options));
+migration::remote_nodes mirror_nodes_of(const migrate_options& o) {
+  auto options = o.nodes.connection();
+  if (!o.nodes.servers.empty() || !o.nodes.directory.empty()) return migration::remote_nodes(std::move(options));
   const auto config = config_of(o.nodes.node);
   if (config.members.size() > 1) {
     options.servers.clear();
@@ -51,7 +57,7 @@ migration::mirror_nodes mirror_nodes_of(const migrate_options& o) {
       options.servers += endpoint{has_host ? member.clients.host : member.address.host, port}.text() + ",";
     }
   }
-  return migration::mirror_nodes(std::move(options));
+  return migration::remote_nodes(std::move(options));
 }
 
 void print_section(const char* heading, const std::vector<std::string>& lines) {
@@ -86,12 +92,8 @@ int check_zookeeper(const migrate_options& o) {
 
 int show_migration(const migrate_options& o) {
   const auto nodes = mirror_nodes_of(o);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(o.status_wait_s);
-  auto view = nodes.ask_all();
-  while (!migration::problem_of(view).empty() && std::chrono::steady_clock::now() < deadline) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    view = nodes.ask_all();
-  }
+  migration::system_timer clock;
+  const auto view = migration::await_readiness(nodes, clock, std::chrono::seconds(o.status_wait_s));
   std::cout << migration::describe_nodes(view);
   if (!o.zookeeper.servers.empty()) std::cout << migration::describe_zookeeper(zookeeper_of(o));
   const auto problem = migration::problem_of(view);
@@ -102,22 +104,41 @@ int show_migration(const migrate_options& o) {
   return problem.empty() ? 0 : 1;
 }
 
+void print_cut_over_plan(const migrate_options& o, const migration::mirror_nodes& nodes,
+                         migration::zookeeper_access& zookeeper, const migration::cut_over_options& options) {
+  if (!o.guided) {
+    print_section("The seal would end ZooKeeper's history for good, and make these nodes its only voters:",
+                  migration::plan_seal(nodes, zookeeper, o.unused_port, options).voters);
+  } else if (o.stopped.data.empty()) {
+    migration::check_begin_guided(nodes, options);
+    std::cout << "For 10 minutes the nodes would keep their clients when ZooKeeper stops.\n";
+  } else {
+    migration::local_files files(o.stopped.servers());
+    for (const auto& one : migration::plan_finish_guided(nodes, files, options))
+      std::cout << one.address << " would take over, with " << one.transactions << " more transactions from the log\n";
+  }
+  std::cout << "Dry run: nothing was changed.\n";
+}
+
 int cut_over(const migrate_options& o) try {
   if (!o.guided && o.zookeeper.servers.empty())
     throw usage_error(
         "migrate cutover: give --zookeeper=HOST:PORT,... for the seal by reconfig, or --guided for a stop");
   const auto nodes = mirror_nodes_of(o);
-  migration::cut_over_options options;
-  options.timeout = std::chrono::seconds(o.cut_over_wait_s);
-  options.ignores_digest = o.ignores_digest;
-  options.report = [](const std::string& line) { std::cout << line << std::endl; };
-  if (!o.guided) {
-    migration::seal(nodes, zookeeper_of(o), o.unused_port, options);
+  migration::system_timer clock;
+  const auto print = [](const std::string& line) { std::cout << line << std::endl; };
+  const migration::cut_over_options options{clock, std::chrono::seconds(o.cut_over_wait_s), o.ignores_digest, print};
+  migration::remote_zookeeper zookeeper(o.zookeeper.servers.empty() ? client_options{} : zookeeper_of(o));
+  if (o.is_dry_run) {
+    print_cut_over_plan(o, nodes, zookeeper, options);
+  } else if (!o.guided) {
+    migration::seal(nodes, zookeeper, o.unused_port, options);
   } else if (o.cancels) {
     migration::cancel_guided(nodes);
     std::cout << "The guided cut-over is cancelled. The nodes go on mirroring ZooKeeper.\n";
   } else if (!o.stopped.data.empty()) {
-    migration::finish_guided(nodes, o.stopped.servers(), options);
+    migration::local_files files(o.stopped.servers());
+    migration::finish_guided(nodes, zookeeper, files, options);
   } else if (migration::begin_guided(nodes, options)) {
     std::cout
         << "For 10 minutes the nodes keep their clients when ZooKeeper stops. Troupe has not taken over yet. Next:\n"
@@ -126,13 +147,30 @@ int cut_over(const migrate_options& o) try {
            "  3. Run this command again, with --zookeeper-data=DIR for each copy.\n"
            "If you leave ZooKeeper running instead, run this command with --cancel.\n";
   } else {
-    client_options zookeeper;
-    if (!o.zookeeper.servers.empty()) zookeeper = zookeeper_of(o);
     migration::confirm_earlier_take_over(nodes, zookeeper, options);
   }
   return 0;
 } catch (const migration::refused& e) {
   throw usage_error(e.what());
+}
+
+int request_recopy(const migrate_options& o) {
+  if (o.nodes.node.empty()) throw usage_error("migrate recopy: give the node's --config-file");
+  const auto config = config_of(o.nodes.node);
+  if (!config.mirrors()) throw usage_error("migrate recopy: this node does not have the key `mirror`");
+  const std::filesystem::path directory = config.data_dir;
+  const auto is_leader_reachable = [&] {
+    return !migration::sign_of_listener(parse_mirror_servers(config.mirror_servers)).empty();
+  };
+  const auto obstacle =
+      migration::obstacle_to_recopy(mirror::read_note(directory, persistence::system_medium()), is_leader_reachable);
+  if (!obstacle.empty()) throw usage_error("migrate recopy: " + obstacle);
+  const auto request = directory / "recopy";
+  if (!o.is_dry_run && !std::ofstream(request))
+    throw std::runtime_error(request.string() + " cannot be created: run this command as the node's user");
+  std::cout << "At its next start the node " << (o.is_dry_run ? "would" : "will") << " move its files to "
+            << (directory / "before-TIME").string() << ", and copy ZooKeeper's data again.\n";
+  return 0;
 }
 
 CLI::Option* add_zookeeper_options(CLI::App& command, server_options& to) {
@@ -157,7 +195,7 @@ CLI::App* add_migrate_check(CLI::App& parent, migrate_options& o) {
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")
       ->allow_extra_args(false);
-  command->add_option("--jaas", o.nodes.server.jaas, "logs in by SASL with the Client section of this JAAS file")
+  command->add_option("--jaas", o.nodes.jaas, "logs in by SASL with the Client section of this JAAS file")
       ->type_name("FILE");
   command->add_flag("--skip-znodes", o.skips_znodes, "does not read every znode's ACL and children");
   return command;
@@ -168,7 +206,7 @@ CLI::App* add_migrate_status(CLI::App& parent, migrate_options& o) {
       parent.add_subcommand("status",
                             "Shows each node's lag, whether the trees agree, and which clients are still at\n"
                             "ZooKeeper. The exit code is 0 if the nodes are ready, or have taken over.");
-  add_place(*command, o.nodes);
+  o.nodes.add_to(*command);
   add_zookeeper_options(*command, o.zookeeper);
   command->add_option("--wait", o.status_wait_s, "maximum time to wait until the nodes are ready")
       ->type_name("SECONDS");
@@ -180,7 +218,7 @@ void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
       parent.add_subcommand("cutover",
                             "Ends ZooKeeper's history, and lets Troupe take over. It can be interrupted and\n"
                             "run again. --server names every node, as clients reach it.");
-  add_place(*command, o.nodes);
+  o.nodes.add_to(*command);
   add_zookeeper_options(*command, o.zookeeper);
   command->add_option("--zookeeper-auth", o.zookeeper.identities, "ZooKeeper's superuser, if it differs from --auth")
       ->type_name("USER:PASSWORD")
@@ -193,6 +231,8 @@ void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
   command->add_flag("--cancel", o.cancels, "cancels a guided cut-over in which no node has taken over yet")
       ->needs(guided)
       ->excludes("--zookeeper-data");
+  command->add_flag("--dry-run", o.is_dry_run, "makes the checks once, prints the plan, and changes nothing")
+      ->excludes("--cancel");
   command->add_flag("--ignore-digest", o.ignores_digest,
                     "continues although a node's tree differs from ZooKeeper's digest");
   command->add_option("--wait", o.cut_over_wait_s, "timeout of each step (default: 60)")->type_name("SECONDS");
@@ -215,7 +255,11 @@ run_command add_migrate(CLI::App& app) {
   auto* checking = add_migrate_check(*command, *options);
   auto* showing = add_migrate_status(*command, *options);
   add_migrate_cutover(*command, *options);
+  auto* recopying = command->add_subcommand("recopy", "Makes a node copy ZooKeeper's data again at its next start.");
+  add_node_source_options(*recopying, options->nodes.node, "the configuration of the node");
+  recopying->add_flag("--dry-run", options->is_dry_run, "makes the checks, and changes nothing");
   return [=] {
+    if (*recopying) return request_recopy(*options);
     if (*checking) return check_zookeeper(*options);
     return *showing ? show_migration(*options) : cut_over(*options);
   };

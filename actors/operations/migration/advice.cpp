@@ -1,4 +1,4 @@
-#include "tools/migration/advice.hpp"
+#include "actors/operations/migration/advice.hpp"
 
 #include <algorithm>
 #include <array>

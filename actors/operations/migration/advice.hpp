@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/migration/survey.hpp"
+#include "actors/operations/migration/survey.hpp"
 
 namespace troupe::migration {
 

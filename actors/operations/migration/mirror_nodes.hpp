@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "actors/mirror/protocol/control.hpp"
-#include "actors/zkclient/client.hpp"
 
 namespace troupe::migration {
 
@@ -38,22 +37,6 @@ struct ensemble_view {
   std::string why_not_in_sync() const;
   /// For a voter that `find` does not find.
   std::string why_missing(node_id) const;
-};
-
-class mirror_nodes {
- public:
-  /// `options.servers` are the client ports of the nodes. The orders carry the identity of the scheme operator if there is
-  /// one, and else the first.
-  explicit mirror_nodes(zkclient::client_options options);
-
-  node_answer ask(const std::string& address, mirror::order) const;
-  /// Asks the nodes at the same time.
-  ensemble_view ask_all(const mirror::order& = {}) const;
-  /// Opens and closes a session, which takes a leader and a quorum.
-  bool accepts_writes(const std::string& address) const;
-
- private:
-  zkclient::client_options options_;
 };
 
 }  // namespace troupe::migration

@@ -1,13 +1,10 @@
 /// What both kinds of cut-over share.
 
-#include "tools/migration/cut_over.hpp"
+#include "actors/operations/migration/cut_over.hpp"
 
 #include <algorithm>
-#include <thread>
 
 #include "actors/mirror/protocol/seal.hpp"
-#include "tools/migration/status_text.hpp"
-#include "tools/migration/survey.hpp"
 
 namespace troupe::migration {
 
@@ -18,23 +15,21 @@ constexpr auto earlier_take_over_advice =
     "running: stop all nodes, empty their data directories, and mirror it. Otherwise stop its servers at once: their "
     "clients' writes do not reach Troupe.";
 
-std::string why_server_serves(zkclient::client_options zookeeper) {
-  zookeeper.reply_timeout_s = 5;
-  for (const auto& address : addresses_of(zookeeper)) {
-    const auto server = ask_server(zookeeper, address);
+std::string why_server_serves(zookeeper_access& zookeeper) {
+  for (const auto& server : zookeeper.servers()) {
     if (!server.mode.empty() && server.mode != "read-only" && !server.is_troupe)
-      return "ZooKeeper still serves at " + address;
+      return "ZooKeeper still serves at " + server.address;
   }
   return {};
 }
 
 }  // namespace
 
-waiting::waiting(const cut_over_options& options) : options_(options), begun_(std::chrono::steady_clock::now()) {}
+waiting::waiting(const cut_over_options& options) : options_(options), begun_(options_.clock.now()) {}
 
 void waiting::because(const std::string& reason, const std::string& consequence) {
   using namespace std::chrono_literals;
-  const auto waited = std::chrono::steady_clock::now() - begun_;
+  const auto waited = options_.clock.now() - begun_;
   if (waited >= options_.timeout)
     throw std::runtime_error("after " + std::to_string(options_.timeout.count()) + " s: " + reason + "\n" +
                              consequence);
@@ -42,7 +37,7 @@ void waiting::because(const std::string& reason, const std::string& consequence)
     reported_ = reason;
     options_.report("waiting: " + reason);
   }
-  std::this_thread::sleep_for(waited > 2s ? 250ms : 50ms);
+  options_.clock.pause(waited > 2s ? 250ms : 50ms);
 }
 
 ensemble_view hold_clients(const mirror_nodes& nodes) {
@@ -75,7 +70,7 @@ void await_take_over(const mirror_nodes& nodes, const cut_over_options& options)
   }
 }
 
-void confirm_earlier_take_over(const mirror_nodes& nodes, const zkclient::client_options& zookeeper,
+void confirm_earlier_take_over(const mirror_nodes& nodes, zookeeper_access& zookeeper,
                                const cut_over_options& options) {
   for (waiting wait(options);;) {
     std::vector<mirror::status> answers;
@@ -90,6 +85,16 @@ void confirm_earlier_take_over(const mirror_nodes& nodes, const zkclient::client
     wait.because(reason, earlier_take_over_advice);
   }
   await_take_over(nodes, options);
+}
+
+std::string delay_or_refuse(const ensemble_view& view, const cut_over_options& options) {
+  const auto found = check_readiness(view, options.ignores_digest);
+  if (!found.refusal.empty()) throw refused(found.refusal);
+  return found.delay;
+}
+
+void require_no_delay(const std::string& reason) {
+  if (!reason.empty()) throw std::runtime_error("not ready for the cut-over: " + reason);
 }
 
 }  // namespace troupe::migration

@@ -1,16 +1,13 @@
-#include "tools/migration/mirror_nodes.hpp"
+#include "actors/operations/migration/mirror_nodes.hpp"
 
 #include <algorithm>
-#include <future>
 
+#include "actors/operations/migration/environment.hpp"
 #include "base/hex.hpp"
-#include "tools/migration/survey.hpp"
 
 namespace troupe::migration {
 
 namespace {
-
-constexpr int status_timeout_s = 5;
 
 bool have_same_voters(const std::vector<mirror::voter>& one, const std::vector<mirror::voter>& other) {
   return std::ranges::is_permutation(
@@ -85,59 +82,10 @@ std::string ensemble_view::why_not_in_sync() const {
   return {};
 }
 
-mirror_nodes::mirror_nodes(zkclient::client_options options) : options_(std::move(options)) {
-  auto& identities = options_.identities;
-  std::stable_partition(identities.begin(), identities.end(), [](const auto& one) { return one.scheme == "operator"; });
-}
-
-node_answer mirror_nodes::ask(const std::string& address, mirror::order order) const {
-  auto options = options_;
-  options.servers = address;
-  if (order.what == mirror::order::kind::status) {
-    options.reply_timeout_s = status_timeout_s;
-  } else if (!options.identities.empty()) {
-    order.scheme = options.identities.front().scheme;
-    order.secret = options.identities.front().credentials;
-  }
-  std::string frame;
-  jute::writer(frame).buffer(mirror::encode(order));
-  node_answer out;
-  out.address = address;
-  try {
-    const auto reply = zkclient::client::ask_once(std::move(options), frame);
-    if (auto answer = mirror::decode_answer(jute::reader(reply).buffer())) {
-      out.status = std::move(answer->status);
-      out.problem = std::move(answer->refusal);
-    } else {
-      out.problem = address + ": is not a Troupe node that mirrors ZooKeeper";
-    }
-  } catch (const zkclient::connection_lost& e) {
-    out.problem = e.what();
-  }
-  return out;
-}
-
 ensemble_view mirror_nodes::ask_all(const mirror::order& order) const {
-  const auto addresses = addresses_of(options_);
-  std::vector<std::future<node_answer>> asked;
-  asked.reserve(addresses.size());
-  for (const auto& address : addresses)
-    asked.push_back(std::async(std::launch::async, &mirror_nodes::ask, this, address, order));
-  ensemble_view view;
-  view.nodes.reserve(asked.size());
-  for (auto& answer : asked) view.nodes.push_back(answer.get());
-  return view;
-}
-
-bool mirror_nodes::accepts_writes(const std::string& address) const try {
-  zkclient::client_options options;
-  options.servers = address;
-  options.tls = options_.tls;
-  options.reply_timeout_s = status_timeout_s;
-  const zkclient::client session(std::move(options));
-  return true;
-} catch (const zkclient::connection_lost&) {
-  return false;
+  std::vector<addressed_order> orders;
+  for (const auto& address : addresses()) orders.push_back({address, order});
+  return {ask_each(orders)};
 }
 
 }  // namespace troupe::migration

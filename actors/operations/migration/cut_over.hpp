@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "persistence/zookeeper/layout.hpp"
-#include "tools/migration/mirror_nodes.hpp"
+#include "actors/operations/migration/checks.hpp"
+#include "actors/operations/migration/environment.hpp"
 
 namespace troupe::migration {
 
@@ -20,6 +20,7 @@ struct refused : std::runtime_error {
 };
 
 struct cut_over_options {
+  timer& clock;
   std::chrono::seconds timeout{60};
   bool ignores_digest = false;
   std::function<void(const std::string&)> report;  ///< gets one line for each step
@@ -34,7 +35,7 @@ class waiting {
 
  private:
   const cut_over_options& options_;
-  std::chrono::steady_clock::time_point begun_;
+  std::chrono::milliseconds begun_;
   std::string reported_;
 };
 
@@ -45,13 +46,12 @@ ensemble_view hold_clients(const mirror_nodes&);
 void await_take_over(const mirror_nodes&, const cut_over_options&);
 
 /// The same for a take-over that this run has not caused, and that may have been from another ZooKeeper. It first waits until
-/// neither the nodes nor this command find a ZooKeeper that serves. `zookeeper.servers` may be empty.
-void confirm_earlier_take_over(const mirror_nodes&, const zkclient::client_options& zookeeper, const cut_over_options&);
+/// neither the nodes nor this command find a ZooKeeper that serves.
+void confirm_earlier_take_over(const mirror_nodes&, zookeeper_access& zookeeper, const cut_over_options&);
 
 /// By a reconfig that makes the nodes ZooKeeper's only voters. A member of ZooKeeper needs two more ports, at which nothing has
 /// to listen: they count up from `unused_port`.
-void seal(const mirror_nodes&, const zkclient::client_options& zookeeper, std::uint16_t unused_port,
-          const cut_over_options&);
+void seal(const mirror_nodes&, zookeeper_access& zookeeper, std::uint16_t unused_port, const cut_over_options&);
 
 /// The guided cut-over, before the operator stops ZooKeeper. Returns false if Troupe has already taken over.
 bool begin_guided(const mirror_nodes&, const cut_over_options&);
@@ -60,6 +60,29 @@ bool begin_guided(const mirror_nodes&, const cut_over_options&);
 void cancel_guided(const mirror_nodes&);
 
 /// The guided cut-over, with the files of the stopped servers.
-void finish_guided(const mirror_nodes&, const std::vector<zookeeper::server_files>&, const cut_over_options&);
+void finish_guided(const mirror_nodes&, zookeeper_access&, zookeeper_files&, const cut_over_options&);
+
+/// The end of ZooKeeper's history for one node.
+struct delivery {
+  std::string address;
+  zxid_t after = 0;
+  std::string tail;
+  std::size_t transactions = 0;
+};
+
+struct seal_plan {
+  std::vector<std::string> voters;  ///< the client addresses that replace ZooKeeper's members
+};
+
+// The dry runs make the checks of one round, and send no order but `status`. They throw where the cut-over would refuse or wait.
+seal_plan plan_seal(const mirror_nodes&, zookeeper_access&, std::uint16_t unused_port, const cut_over_options&);
+void check_begin_guided(const mirror_nodes&, const cut_over_options&);
+std::vector<delivery> plan_finish_guided(const mirror_nodes&, zookeeper_files&, const cut_over_options&);
+
+/// Runs check_readiness, throws its refusal, and returns its delay.
+std::string delay_or_refuse(const ensemble_view&, const cut_over_options&);
+
+/// Ends a dry run if there is a reason to wait.
+void require_no_delay(const std::string& reason);
 
 }  // namespace troupe::migration

@@ -1,14 +1,11 @@
-#include "actors/mirror/protocol/recopy.hpp"
+#include "actors/operations/migration/recopy.hpp"
 
-#include "actors/mirror/protocol/note.hpp"
 #include "persistence/directory/set_aside.hpp"
 
-namespace troupe::mirror {
+namespace troupe::migration {
 
-namespace {
-
-/// Empty if the node may give up its data.
-std::string obstacle_to_recopy(const std::optional<note>& found, const std::function<bool()>& is_leader_reachable) {
+std::string obstacle_to_recopy(const std::optional<mirror::note>& found,
+                               const std::function<bool()>& is_leader_reachable) {
   if (!found) return "the node has no copy of ZooKeeper's data";
   // From the proposal of the seal on, a quorum may depend on this node's data.
   if (found->has_cut_over_begun()) return "the cut-over has begun; the node keeps its data";
@@ -19,14 +16,13 @@ std::string obstacle_to_recopy(const std::optional<note>& found, const std::func
   return {};
 }
 
-}  // namespace
-
 std::string handle_recopy_request(const std::filesystem::path& directory,
                                   const std::function<bool()>& is_leader_reachable) {
   const auto request = directory / "recopy";
   std::error_code unreadable;  // Opening the storage reports that, with the remedy.
   if (!std::filesystem::exists(request, unreadable)) return {};
-  const auto obstacle = obstacle_to_recopy(read_note(directory, persistence::system_medium()), is_leader_reachable);
+  const auto obstacle =
+      obstacle_to_recopy(mirror::read_note(directory, persistence::system_medium()), is_leader_reachable);
   if (!obstacle.empty()) {
     std::filesystem::remove(request);
     return request.string() + ": ignored and removed, because " + obstacle;
@@ -41,4 +37,4 @@ std::string handle_recopy_request(const std::filesystem::path& directory,
          ", which you can delete once the node is in sync";
 }
 
-}  // namespace troupe::mirror
+}  // namespace troupe::migration

@@ -1,21 +1,16 @@
 /// The guided cut-over: the operator stops ZooKeeper, and the nodes get the end of its newest history.
 
 #include <algorithm>
-#include <future>
 
 #include "actors/mirror/protocol/seal.hpp"
+#include "actors/operations/migration/cut_over.hpp"
 #include "base/hex.hpp"
 #include "persistence/store/log_store.hpp"
 #include "persistence/zookeeper/txn_log.hpp"
-#include "tools/migration/cut_over.hpp"
-#include "tools/migration/running_server.hpp"
-#include "tools/migration/stopped_servers.hpp"
 
 namespace troupe::migration {
 
 namespace {
-
-constexpr std::size_t most_tail_bytes = std::size_t{256} << 20;
 
 constexpr auto guided_not_done =
     "Troupe has not taken over. Remove the cause and run this command again, or start ZooKeeper again: the mirror then "
@@ -65,11 +60,12 @@ struct zookeeper_voters {
   }
 
   /// Nodes that were restarted after ZooKeeper's stop know no members, and `mirror` tells neither observers nor omitted voters.
-  void complete_from(std::vector<zookeeper::server_history>& ranked, const ensemble_view& view) {
+  void complete_from(zookeeper_files& files, std::vector<zookeeper::server_history>& ranked,
+                     const ensemble_view& view) {
     if (!members.servers.empty()) return;
     // Only the member list is used here. The log tail has its own check for gaps.
     for (auto& server : ranked) server.files.accepts_gaps = true;
-    auto stored = members_in(zookeeper::read_newest(ranked).tree);
+    auto stored = files.members(ranked);
     const auto is_listed = [&](const mirror::voter& voter) { return stored.servers.contains(voter.server_id); };
     const auto has_seal_id = [](const auto& server) { return mirror::is_random_seal_id(server.first); };
     const bool is_seal =
@@ -91,16 +87,9 @@ struct zookeeper_voters {
   }
 };
 
-struct delivery {
-  std::string address;
-  zxid_t after = 0;
-  std::string tail;
-  std::size_t transactions = 0;
-};
-
-delivery delivery_after(zxid_t after, const zookeeper::server_history& newest) {
+delivery delivery_after(zookeeper_files& files, zxid_t after, const zookeeper::server_history& newest) {
   delivery out{{}, after, {}, 0};
-  for (const auto& transaction : zookeeper::read_tail(newest, after, most_tail_bytes)) {
+  for (const auto& transaction : files.tail(newest, after)) {
     jute::writer(out.tail).buffer(transaction);
     ++out.transactions;
   }
@@ -108,25 +97,25 @@ delivery delivery_after(zxid_t after, const zookeeper::server_history& newest) {
 }
 
 /// After a guided cut-over, only a node that has not restarted still reports where ZooKeeper's history ended.
-bool has_taken_over_from(const mirror::status& node, const zookeeper::server_history& newest) {
+bool has_taken_over_from(zookeeper_files& files, const mirror::status& node, const zookeeper::server_history& newest) {
   const bool is_sealed = node.how == mirror::cut_over::sealed;
   if (!is_sealed && node.how != mirror::cut_over::guided) return false;
   const auto end = is_sealed ? node.seal_zxid - 1 : node.last_zxid;
   if (end == newest.last_zxid) return !is_sealed;
   if (end > newest.last_zxid || epoch_of(end) != epoch_of(newest.last_zxid)) return false;
-  const auto tail = zookeeper::read_tail(newest, end, most_tail_bytes);
+  const auto tail = files.tail(newest, end);
   if (tail.empty()) return false;
   const auto named = mirror::members_set_by(zookeeper::read_transaction(tail.front())).participants;
   return node.seal_id == 0 ? !named.empty() : std::ranges::binary_search(named, node.seal_id);
 }
 
 /// A stopped ZooKeeper looks like one that has ended, so only its files can show that the take-over was from another one.
-void require_take_over_from(const std::vector<zookeeper::server_files>& files, const ensemble_view& view) {
-  const auto newest = zookeeper::rank_histories(files).front();
+void require_take_over_from(zookeeper_files& files, const ensemble_view& view) {
+  const auto newest = files.histories().front();
   std::string unreadable;
   for (const auto& node : view.nodes) try {
       // The return of ZooKeeper has an error of its own.
-      if (node.status && (node.status->zookeeper_is_back || has_taken_over_from(*node.status, newest))) return;
+      if (node.status && (node.status->zookeeper_is_back || has_taken_over_from(files, *node.status, newest))) return;
     } catch (const persistence::storage_error& e) {
       unreadable = std::string(" (") + e.what() + ")";
     }
@@ -139,24 +128,35 @@ void require_take_over_from(const std::vector<zookeeper::server_files>& files, c
 
 class guide {
  public:
-  guide(const mirror_nodes& nodes, const std::vector<zookeeper::server_files>& files, const cut_over_options& options)
+  guide(const mirror_nodes& nodes, zookeeper_files& files, const cut_over_options& options)
       : nodes_(nodes), files_(files), options_(options) {}
 
   /// False if a majority had taken over without this run.
   bool run() {
     const auto before = nodes_.ask_all();
-    was_holding_ = std::ranges::any_of(before.nodes, is_holding);
+    has_begun_hold_ = std::ranges::none_of(before.nodes, is_holding);
     has_clients_ = std::ranges::any_of(before.nodes, has_sessions);
     for (waiting wait(options_);;) {
       const auto view = hold_clients(nodes_);
       if (!may_have_finished_) consequence_ = consequence_of(view);
       if (is_majority(view, &node_answer::has_left_zookeeper)) return may_have_finished_;
-      if (const auto contradiction = view.contradiction(options_.ignores_digest); !contradiction.empty())
-        throw refused(contradiction);
+      delay_or_refuse(view, options_);  // No node is in sync with a stopped ZooKeeper.
       const auto reason = try_to_finish(view);
       if (reason.empty()) return true;
       wait.because(reason, consequence_);
     }
+  }
+
+  std::vector<delivery> dry_run() {
+    const auto view = nodes_.ask_all();
+    if (is_majority(view, &node_answer::has_left_zookeeper))
+      throw std::runtime_error("the nodes have taken over already: see `troupe migrate status`");
+    has_clients_ = std::ranges::any_of(view.nodes, has_sessions);
+    consequence_ = consequence_of(view);
+    delay_or_refuse(view, options_);
+    std::vector<delivery> deliveries;
+    require_no_delay(try_to_plan(view, deliveries));
+    return deliveries;
   }
 
  private:
@@ -174,8 +174,8 @@ class guide {
     return node.status && node.status->last_zxid != 0 && !node.is_in(mirror::phase::starting);
   }
 
-  /// Returns what is to be waited for; nothing once a majority has taken over.
-  std::string try_to_finish(const ensemble_view& view) {
+  /// Fills `deliveries`, or returns what is to be waited for.
+  std::string try_to_plan(const ensemble_view& view, std::vector<delivery>& deliveries) {
     for (const auto& node : view.nodes)
       if (has_copy(node) && !node.problem.empty() && !node.is_in(mirror::phase::copying))
         throw refused(node.name() + ": " + node.problem);
@@ -185,7 +185,7 @@ class guide {
     for (const auto& node : view.nodes)
       if (node.status && !node.status->leader.empty() && !node.has_left_zookeeper())
         return node.name() + " is still connected to ZooKeeper's leader " + node.status->leader;
-    const auto deliveries = plan(view);
+    deliveries = plan(view);
     const auto is_served = [&](const node_answer& node) {
       return node.has_left_zookeeper() ||
              std::ranges::find(deliveries, node.address, &delivery::address) != deliveries.end();
@@ -193,6 +193,13 @@ class guide {
     if (!is_majority(view, is_served))
       throw std::runtime_error(std::string("the transaction log does not reach a majority of the nodes\n") +
                                consequence_);
+    return {};
+  }
+
+  /// Returns what is to be waited for; nothing once a majority has taken over.
+  std::string try_to_finish(const ensemble_view& view) {
+    std::vector<delivery> deliveries;
+    if (auto reason = try_to_plan(view, deliveries); !reason.empty()) return reason;
     // No node takes over before all have their tails.
     for (const auto& one : deliveries)
       if (auto problem = send_tail(one); !problem.empty()) return problem;
@@ -201,19 +208,19 @@ class guide {
 
   void read_histories(const ensemble_view& view) try {
     zookeeper_voters voters(view);
-    const stopped_servers stopped(files_);
-    auto ranked = zookeeper::rank_histories(files_);
+    files_.begin_reading();
+    auto ranked = files_.histories();
     // A node with clients has been in sync since its start. It lacks the members only of 3.4, whose files have none either, and
     // reading them would prolong the pause.
-    if (!has_clients_) voters.complete_from(ranked, view);
-    stopped.confirm(voters.addresses());
+    if (!has_clients_) voters.complete_from(files_, ranked, view);
+    files_.confirm_stopped(voters.addresses());
     voters.require_majority(ranked);
     histories_ = std::move(ranked);
     auto lines = describe_histories(histories_);
     lines.pop_back();
     options_.report(lines);
   } catch (const still_running& e) {
-    if (!was_holding_) end_hold(nodes_);
+    if (has_begun_hold_) end_hold(nodes_);
     throw refused(
         std::string("ZooKeeper still runs: ") + e.what() +
         ". Stop all its servers so that they stay stopped, and copy their files only then. Nothing was changed");
@@ -229,7 +236,7 @@ class guide {
     std::vector<delivery> out;
     for (const auto& [last_zxid, node] : copies) try {
         const bool is_known = !out.empty() && out.back().after == last_zxid;
-        auto next = is_known ? out.back() : delivery_after(last_zxid, histories_.front());
+        auto next = is_known ? out.back() : delivery_after(files_, last_zxid, histories_.front());
         next.address = node->address;
         out.push_back(std::move(next));
       } catch (const persistence::storage_error& e) {
@@ -254,7 +261,7 @@ class guide {
   }
 
   std::string finish(ensemble_view view, const std::vector<delivery>& deliveries) {
-    std::vector<std::future<node_answer>> asked;
+    std::vector<addressed_order> asked;
     asked.reserve(deliveries.size());
     for (const auto& one : deliveries) {
       mirror::order order;
@@ -264,11 +271,12 @@ class guide {
       order.after = one.after;
       order.end = histories_.front().last_zxid;
       order.epoch = zookeeper::highest_epoch(histories_);
-      asked.push_back(std::async(std::launch::async, &mirror_nodes::ask, &nodes_, one.address, std::move(order)));
+      asked.push_back({one.address, std::move(order)});
     }
+    const auto answers = nodes_.ask_each(asked);
     std::string problem = "no majority of the nodes has taken over yet";
     for (std::size_t i = 0; i < asked.size(); ++i) {
-      const auto answer = asked[i].get();
+      const auto& answer = answers[i];
       if (!answer.status || answer.has_left_zookeeper()) {
         may_have_finished_ = true;
         consequence_ = guided_half_done;
@@ -284,28 +292,40 @@ class guide {
   }
 
   const mirror_nodes& nodes_;
-  const std::vector<zookeeper::server_files>& files_;
+  zookeeper_files& files_;
   const cut_over_options& options_;
   std::vector<zookeeper::server_history> histories_;  ///< the newest first; empty until they are checked
   const char* consequence_ = guided_unknown;
   bool may_have_finished_ = false;  ///< a node may have carried out an order `finish` of this run
-  bool was_holding_ = false;        ///< before this run
+  bool has_begun_hold_ = false;     ///< no node was holding before this run
   bool has_clients_ = false;
 };
 
-}  // namespace
-
-bool begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
+std::string delay_of_hold(const ensemble_view& view, const cut_over_options& options) {
   // After an earlier run, or after a seal in doubt, ZooKeeper may be gone already.
   const auto has_begun = [](const node_answer& node) {
     return is_holding(node) || node.is_in(mirror::phase::in_doubt);
   };
+  const auto delay = delay_or_refuse(view, options);
+  return std::ranges::any_of(view.nodes, has_begun) && !view.has_left_zookeeper() ? "" : delay;
+}
+
+}  // namespace
+
+void check_begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
+  require_no_delay(delay_of_hold(nodes.ask_all(), options));
+}
+
+std::vector<delivery> plan_finish_guided(const mirror_nodes& nodes, zookeeper_files& files,
+                                         const cut_over_options& options) {
+  return guide(nodes, files, options).dry_run();
+}
+
+bool begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
   for (waiting wait(options);;) {
     const auto view = nodes.ask_all();
     if (view.has_left_zookeeper()) return false;
-    if (const auto contradiction = view.contradiction(options.ignores_digest); !contradiction.empty())
-      throw refused(contradiction);
-    auto reason = std::ranges::any_of(view.nodes, has_begun) ? "" : view.why_not_in_sync();
+    auto reason = delay_of_hold(view, options);
     if (reason.empty()) {
       const auto held = hold_clients(nodes);
       for (const auto& node : held.nodes)
@@ -333,11 +353,11 @@ void cancel_guided(const mirror_nodes& nodes) {
     if (view.find(voter.id) == nullptr) throw std::runtime_error(view.why_missing(voter.id) + "\n" + guided_unknown);
 }
 
-void finish_guided(const mirror_nodes& nodes, const std::vector<zookeeper::server_files>& files,
+void finish_guided(const mirror_nodes& nodes, zookeeper_access& zookeeper, zookeeper_files& files,
                    const cut_over_options& options) {
   if (guide(nodes, files, options).run()) return await_take_over(nodes, options);
   require_take_over_from(files, nodes.ask_all());
-  confirm_earlier_take_over(nodes, {}, options);
+  confirm_earlier_take_over(nodes, zookeeper, options);
 }
 
 }  // namespace troupe::migration

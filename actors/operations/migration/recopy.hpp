@@ -8,11 +8,16 @@
 #include <functional>
 #include <string>
 
-namespace troupe::mirror {
+#include "actors/mirror/protocol/note.hpp"
+
+namespace troupe::migration {
+
+/// Empty if the node may give up its data.
+std::string obstacle_to_recopy(const std::optional<mirror::note>&, const std::function<bool()>& is_leader_reachable);
 
 /// Call it before the storage is opened. Returns a warning for the server log, which is empty without a request. Throws if the files
 /// cannot be moved.
 std::string handle_recopy_request(const std::filesystem::path& directory,
                                   const std::function<bool()>& is_leader_reachable);
 
-}  // namespace troupe::mirror
+}  // namespace troupe::migration

@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "actors/operations/migration/cut_over.hpp"
 #include "schema/endpoint.hpp"
-#include "tools/migration/cut_over.hpp"
-#include "tools/migration/survey.hpp"
 
 namespace troupe::migration {
 
@@ -56,8 +55,8 @@ std::string sealing_list(const ensemble_view& view, std::uint16_t unused_port) {
   return list;
 }
 
-void require_reconfig(zkclient::client& zookeeper, const member_list& members) {
-  switch (probe_reconfig(zookeeper, members)) {
+void require_reconfig(zookeeper_access& zookeeper) {
+  switch (zookeeper.probe()) {
     case reconfig_state::allowed:
       return;
     case reconfig_state::needs_identity:
@@ -69,25 +68,22 @@ void require_reconfig(zkclient::client& zookeeper, const member_list& members) {
           "ZooKeeper has reconfig disabled: use --guided, or set reconfigEnabled=true with a rolling restart. "
           "Nothing was changed");
     case reconfig_state::unsupported:
-      throw refused(zookeeper.server() + " has no reconfig: use --guided. Nothing was changed");
+      throw refused("ZooKeeper has no reconfig: use --guided. Nothing was changed");
   }
 }
 
 class sealer {
  public:
-  sealer(const mirror_nodes& nodes, zkclient::client_options zookeeper, std::uint16_t unused_port,
+  sealer(const mirror_nodes& nodes, zookeeper_access& zookeeper, std::uint16_t unused_port,
          const cut_over_options& options)
-      : nodes_(nodes), zookeeper_(std::move(zookeeper)), unused_port_(unused_port), options_(options) {
-    zookeeper_.wait_for_close = false;
-  }
+      : nodes_(nodes), zookeeper_(zookeeper), unused_port_(unused_port), options_(options) {}
 
   /// True if this run has sent the seal.
   bool run() {
     for (waiting wait(options_);;) {
       const auto view = nodes_.ask_all();
       if (view.has_left_zookeeper()) return was_sent_;
-      if (const auto contradiction = view.contradiction(options_.ignores_digest); !contradiction.empty())
-        throw refused(contradiction);
+      const auto delay = delay_or_refuse(view, options_);
       const auto* in_doubt = view.first_in(mirror::phase::in_doubt);
       if (in_doubt == nullptr) doubt_since_.reset();
       if (in_doubt != nullptr)
@@ -95,14 +91,33 @@ class sealer {
       else if (is_sealed_ || view.first_in(mirror::phase::sealing) != nullptr)
         wait.because("the seal is proposed, and no node has seen its outcome yet", seal_in_doubt);
       else
-        wait.because(try_to_seal(view), was_sent_ ? seal_in_doubt : seal_not_sent);
+        wait_after(delay.empty() ? try_to_seal(view) : delay, wait);
     }
   }
 
+  seal_plan plan() {
+    const auto view = nodes_.ask_all();
+    require_no_delay(delay_or_refuse(view, options_));
+    check_seal(view);
+    seal_plan out;
+    for (const auto& voter : view.voters()) out.voters.push_back(view.find(voter.id)->address);
+    return out;
+  }
+
  private:
+  void wait_after(const std::string& reason, waiting& wait) const {
+    wait.because(reason, was_sent_ ? seal_in_doubt : seal_not_sent);
+  }
+
+  void check_seal(const ensemble_view& view) {
+    sealing_list(view, unused_port_);  // Refuses unusable addresses before any node is prepared.
+    if (!is_probed_) require_reconfig(zookeeper_);
+    is_probed_ = true;
+  }
+
   std::string endure_doubt(const node_answer& node) {
     auto reason = node.name() + " is in doubt: it lost ZooKeeper's leader before it learned the outcome of the seal";
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = options_.clock.now();
     if (!doubt_since_) {
       doubt_since_ = now;
       hold_clients(nodes_);
@@ -113,21 +128,16 @@ class sealer {
 
   /// Returns what is to be waited for.
   std::string try_to_seal(ensemble_view view) try {
-    if (auto why = view.why_not_in_sync(); !why.empty()) return why;
-    was_sent_ = false;                 // With every voter in sync, ZooKeeper has a leader that has no seal in progress.
-    sealing_list(view, unused_port_);  // Refuses unusable addresses before any node is prepared.
-    if (!session_) {
-      session_.emplace(zookeeper_);
-      require_reconfig(*session_, read_members(*session_));
-    }
+    was_sent_ = false;  // With every voter in sync, ZooKeeper has a leader that has no seal in progress.
+    check_seal(view);
     if (auto why = prepare(view); !why.empty()) return why;
     if (!has_reported_ && std::ranges::any_of(view.nodes, is_of_earlier_release))
       options_.report(
           "warning: a node runs an earlier release, so the seal has the fixed server ids. Any other mirror of that "
           "release with the same ids takes over too: stop it.");
     return send_reconfig(sealing_list(view, unused_port_));
-  } catch (const zkclient::connection_lost& e) {
-    session_.reset();
+  } catch (const unreachable& e) {
+    is_probed_ = false;
     return std::string("ZooKeeper: ") + e.what();
   }
 
@@ -153,20 +163,12 @@ class sealer {
   }
 
   std::string send_reconfig(const std::string& list) {
-    auto& zookeeper = session_.value();
-    std::string body;
-    jute::writer out(body);
-    out.null_buffer();  // joining
-    out.null_buffer();  // leaving
-    out.ustring(list);
-    out.i64(read_members(zookeeper).version);
     if (!std::exchange(has_reported_, true)) options_.report("All voters are prepared. Sealing ZooKeeper.");
     was_sent_ = true;
-    const auto error = zookeeper.request(zk::op::reconfig, body).error;
+    const auto [error, error_text] = zookeeper_.reconfig(list);
     is_sealed_ = was_sent_ = error == zk::err::ok;
     switch (error) {
       case zk::err::ok:
-        zookeeper.leave();
         return "ZooKeeper is sealed, and no node has taken over yet";
       case zk::err::new_config_no_quorum:
         return "ZooKeeper's leader does not count the nodes as its followers; is --zookeeper the ensemble that they "
@@ -177,17 +179,17 @@ class sealer {
       case zk::err::bad_arguments:
         throw refused("ZooKeeper refuses the member list " + list + "; its leader's log says why. Nothing was changed");
       default:
-        session_.reset();
-        return "ZooKeeper answers the seal with " + zkclient::text_of(error);
+        is_probed_ = false;
+        return "ZooKeeper answers the seal with " + error_text;
     }
   }
 
   const mirror_nodes& nodes_;
-  zkclient::client_options zookeeper_;
+  zookeeper_access& zookeeper_;
   std::uint16_t unused_port_;
   const cut_over_options& options_;
-  std::optional<zkclient::client> session_;
-  std::optional<std::chrono::steady_clock::time_point> doubt_since_;
+  bool is_probed_ = false;
+  std::optional<std::chrono::milliseconds> doubt_since_;
   bool was_sent_ = false;   ///< ZooKeeper may have the reconfig
   bool is_sealed_ = false;  ///< ZooKeeper has confirmed it
   bool has_reported_ = false;
@@ -195,13 +197,18 @@ class sealer {
 
 }  // namespace
 
-void seal(const mirror_nodes& nodes, const zkclient::client_options& zookeeper, std::uint16_t unused_port,
+void seal(const mirror_nodes& nodes, zookeeper_access& zookeeper, std::uint16_t unused_port,
           const cut_over_options& options) {
   const bool has_sent_seal = sealer(nodes, zookeeper, unused_port, options).run();
   if (has_sent_seal)
     await_take_over(nodes, options);
   else
     confirm_earlier_take_over(nodes, zookeeper, options);
+}
+
+seal_plan plan_seal(const mirror_nodes& nodes, zookeeper_access& zookeeper, std::uint16_t unused_port,
+                    const cut_over_options& options) {
+  return sealer(nodes, zookeeper, unused_port, options).plan();
 }
 
 }  // namespace troupe::migration

@@ -1,0 +1,23 @@
+#pragma once
+/// The one list of checks of `migrate status`, the dry run and the cut-over.
+
+#include "actors/operations/migration/environment.hpp"
+
+namespace troupe::migration {
+
+struct readiness {
+  std::string refusal;  ///< what no waiting will cure
+  std::string delay;    ///< what must pass before a cut-over begins; it does not stop one that has begun
+
+  const std::string& problem() const { return refusal.empty() ? delay : refusal; }
+};
+
+readiness check_readiness(const ensemble_view&, bool ignores_digest);
+
+/// Why the operator cannot cut over now, or what is wrong after the cut-over. Empty: all is well.
+std::string problem_of(const ensemble_view&);
+
+/// The first view without a problem, or the last one.
+ensemble_view await_readiness(const mirror_nodes& nodes, timer& clock, std::chrono::seconds timeout);
+
+}  // namespace troupe::migration

@@ -1,0 +1,147 @@
+#include <doctest/doctest.h>
+
+#include "tests/actors/mirror/simulation.hpp"
+
+namespace troupe::migration {
+
+namespace {
+
+using mirror::order;
+using mirror::phase;
+
+struct mirrored {
+  mirror::model::simulation world{1};
+  mirror::model::simulated_command run = world.command();
+  cut_over_options once = run.options();
+
+  mirrored() {
+    world.run_until([&] { return world.all_are(phase::mirroring) && !world.acknowledged.empty(); });
+  }
+
+  void stop_zookeeper() {
+    world.zookeeper.stop();
+    world.run_for(2'000);
+  }
+
+  void check_seal_fails(const char* text) {
+    CHECK_THROWS_WITH(plan_seal(run, run, 225, once), doctest::Contains(text));
+    CHECK_THROWS_WITH(run.seal(), doctest::Contains(text));
+    CHECK(!world.zookeeper.has_proposed_seal());
+  }
+
+  void check_nodes_are_unready(const char* text) {
+    CHECK(problem_of(run.ask_all()).find(text) != std::string::npos);
+    CHECK_THROWS_WITH(check_begin_guided(run, once), doctest::Contains(text));
+    CHECK_THROWS_WITH(begin_guided(run, once), doctest::Contains(text));
+    check_seal_fails(text);
+  }
+
+  void check_finish_fails(const char* text) {
+    CHECK_THROWS_WITH(plan_finish_guided(run, run, once), doctest::Contains(text));
+    CHECK_THROWS_WITH(run.finish_guided(), doctest::Contains(text));
+    CHECK(!run.ask_all().has_left_zookeeper());
+  }
+
+  /// False if the command needs fewer orders.
+  bool survives_interruption(bool is_guided, int orders) {
+    struct interrupted {};
+    if (is_guided) stop_zookeeper();
+    run.run_world_for = [&](std::int64_t ms) { world.run_for(ms); };
+    run.deliver = [&, deliver = run.deliver](node_id id, const order& given) {
+      if (orders-- == 0) throw interrupted{};
+      return deliver(id, given);
+    };
+    const auto cut_over = [&] { is_guided ? run.finish_guided() : run.seal(); };
+    if (is_guided) world.zookeeper.proposals.clear();  // Each run reads the same files.
+    try {
+      cut_over();
+    } catch (const interrupted&) {
+      cut_over();
+    }
+    const bool was_interrupted = std::exchange(orders, -1) < 0;
+    world.run_until([&] { return world.all_are(phase::taken_over); });
+    CHECK_NOTHROW(cut_over());
+    return was_interrupted;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("A cut-over can be interrupted before each order, and repeated after its end") {
+  for (const bool is_guided : {false, true})
+    for (int orders = 0;; ++orders) {
+      CAPTURE(is_guided);
+      CAPTURE(orders);
+      if (!mirrored().survives_interruption(is_guided, orders)) break;
+    }
+}
+
+TEST_CASE_FIXTURE(mirrored, "Status, dry run and cut-over find the same faults of the nodes") {
+  run.node_addresses = {"t:1", "t:2"};
+  check_nodes_are_unready("node 3 has not answered");
+  run.node_addresses = {"t:1", "u:1"};
+  check_nodes_are_unready("are both node 1");
+  run.node_addresses = {"t:1", "t:2", "t:3"};
+  world.zookeeper.digest_error = 1;
+  world.run_until([&] { return world.status_of(1).digest == mirror::digest_check::differs; });
+  check_nodes_are_unready("differs from ZooKeeper's digest");
+}
+
+TEST_CASE_FIXTURE(mirrored, "The seal needs reconfig and addresses that clients can reach") {
+  run.permission = reconfig_state::disabled;
+  check_seal_fails("reconfig disabled");
+  run.permission = reconfig_state::needs_identity;
+  check_seal_fails("does not let this identity");
+  run.permission = reconfig_state::unsupported;
+  check_seal_fails("has no reconfig");
+  run.node_addresses[0] = "localhost:1";
+  check_seal_fails("loopback");
+}
+
+TEST_CASE_FIXTURE(mirrored, "A dry run only asks for the status") {
+  run.deliver = [deliver = run.deliver](node_id id, const order& given) {
+    CHECK(given.what == order::kind::status);
+    return deliver(id, given);
+  };
+  CHECK(plan_seal(run, run, 225, once).voters == run.node_addresses);
+  check_begin_guided(run, once);
+  CHECK_THROWS_AS(plan_finish_guided(run, run, once), refused);
+  stop_zookeeper();
+  CHECK(plan_finish_guided(run, run, once).size() == 3);
+}
+
+TEST_CASE_FIXTURE(mirrored, "A running ZooKeeper is refused, and only an earlier hold stays") {
+  check_finish_fails("still runs");
+  CHECK(!world.status_of(1).holding);
+  begin_guided(run, once);
+  check_finish_fails("still runs");
+  CHECK(world.status_of(1).holding);
+  cancel_guided(run);
+  CHECK(!world.status_of(1).holding);
+}
+
+TEST_CASE_FIXTURE(mirrored, "The guided cut-over needs the complete files of a majority, and a majority of the nodes") {
+  stop_zookeeper();
+  CHECK_THROWS_WITH(begin_guided(run, once), doctest::Contains("stopped already"));
+  run.copied_servers = {1, 4};
+  check_finish_fails("1 of ZooKeeper's 2 voters");
+  run.copied_servers = {1, 2};
+  world.zookeeper.committed.resize(1);
+  check_finish_fails("does not contain");
+  world.crash(2);
+  world.crash(3);
+  check_finish_fails("no majority of the nodes has a copy");
+  CHECK_THROWS_WITH(cancel_guided(run), doctest::Contains("Do not start ZooKeeper again"));
+}
+
+TEST_CASE_FIXTURE(mirrored, "An earlier take-over cannot be cancelled, and does not count for another ZooKeeper") {
+  world.operator_plan = mirror::model::simulation::plan::seal;
+  world.run_until([&] { return world.all_are(phase::taken_over); });
+  CHECK_THROWS_WITH(cancel_guided(run), doctest::Contains("cannot be cancelled"));
+  world.zookeeper.committed.resize(1);
+  CHECK_THROWS_WITH(run.finish_guided(), doctest::Contains("no node confirms"));
+  world.zookeeper.now = mirror::model::zookeeper_ensemble::state::leading;
+  CHECK_THROWS_WITH(run.seal(), doctest::Contains("rehearsal"));
+}
+
+}  // namespace troupe::migration

@@ -1,0 +1,57 @@
+#pragma once
+/// The real network, disk and clock of a cut-over.
+
+#include "actors/operations/migration/environment.hpp"
+#include "actors/zkclient/client.hpp"
+#include "tools/migration/stopped_servers.hpp"
+
+namespace troupe::migration {
+
+class remote_nodes final : public mirror_nodes {
+ public:
+  /// The orders carry the identity of the scheme operator if there is one, and else the first.
+  explicit remote_nodes(zkclient::client_options);
+  node_answer ask(const std::string& address, mirror::order) const override;
+  std::vector<node_answer> ask_each(const std::vector<addressed_order>&) const override;
+  std::vector<std::string> addresses() const override;
+  bool accepts_writes(const std::string& address) const override;
+
+ private:
+  zkclient::client_options options_;
+};
+
+class remote_zookeeper final : public zookeeper_access {
+ public:
+  explicit remote_zookeeper(zkclient::client_options options) : options_(std::move(options)) {
+    options_.wait_for_close = false;
+  }
+  std::vector<server_report> servers() override;
+  reconfig_state probe() override;
+  reconfig_reply reconfig(const std::string& members) override;
+
+ private:
+  zkclient::client_options options_;
+  std::optional<zkclient::client> session_;
+};
+
+class local_files final : public zookeeper_files {
+ public:
+  explicit local_files(std::vector<zookeeper::server_files> files) : files_(std::move(files)) {}
+  void begin_reading() override;
+  std::vector<zookeeper::server_history> histories() override;
+  member_list members(std::vector<zookeeper::server_history>& ranked) override;
+  void confirm_stopped(const std::vector<endpoint>&) override;
+  std::vector<std::string> tail(const zookeeper::server_history&, zxid_t after) override;
+
+ private:
+  std::vector<zookeeper::server_files> files_;
+  std::optional<stopped_servers> stopped_;
+};
+
+class system_timer final : public timer {
+ public:
+  std::chrono::milliseconds now() const override;
+  void pause(std::chrono::milliseconds) override;
+};
+
+}  // namespace troupe::migration
