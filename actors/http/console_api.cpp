@@ -16,17 +16,20 @@
 #include "actors/http/recent_changes.hpp"
 #include "actors/http/subtree_reads.hpp"
 #include "actors/http/top_json.hpp"
+#include "actors/zkclient/requests.hpp"
 #include "base/base64.hpp"
 #include "base/hex.hpp"
 #include "base/printable.hpp"
 #include "cluster/commit/connection.hpp"
-#include "schema/jute.hpp"
+#include "cluster/tree/path.hpp"
 #include "schema/zookeeper_records.hpp"
 
 namespace troupe::http {
 
 namespace {
 
+namespace requests = zkclient::requests;
+using zkclient::typed_reply;
 using json = nlohmann::ordered_json;
 
 constexpr std::int64_t most_children = 1'000;  ///< of one page
@@ -86,8 +89,7 @@ std::int64_t number_of(const std::string& text, std::int64_t otherwise) {
 }
 
 /// 64-bit numbers are text: a browser would round them.
-json stat_of(jute::reader& in) {
-  const auto stat = zk::read_stat(in);
+json stat_of(const zk::stat& stat) {
   return {{"czxid", to_hex(stat.czxid)},
           {"mzxid", to_hex(stat.mzxid)},
           {"ctime_ms", stat.ctime},
@@ -101,10 +103,9 @@ json stat_of(jute::reader& in) {
           {"pzxid", to_hex(stat.pzxid)}};
 }
 
-json acl_of(std::string_view body) {
-  jute::reader r(body);
+json acl_of(const zk::acl_list& acl) {
   json list = json::array();
-  for (const auto& one : zk::read_acl(r))
+  for (const auto& one : acl)
     list.push_back(
         {{"scheme", one.who.scheme}, {"id", one.who.name}, {"permissions", zk::permissions_text(one.perms)}});
   return list;
@@ -147,25 +148,6 @@ const char* words_for(feed::change::kind what) {
   return "";
 }
 
-/// ZooKeeper's CreateRequest without its flags, for anybody.
-std::string create_body(const std::string& path, const std::string& data, std::int32_t flags) {
-  std::string body;
-  jute::writer w(body);
-  w.ustring(path), w.buffer(data);
-  zk::write(w, {{zk::perm::all, {"world", "anyone"}}});
-  w.i32(flags);
-  return body;
-}
-
-std::string path_body(const std::string& path) {
-  std::string body;
-  jute::writer w(body);
-  w.ustring(path), w.boolean(false);
-  return body;
-}
-
-std::string parent_path(const std::string& path) { return path.substr(0, std::max<std::size_t>(path.rfind('/'), 1)); }
-
 /// By the request type troupe.list, which costs what is taken, not what is there.
 console_answer listed(own_client& client, const std::string& path, const std::string& prefix, const std::string& after,
                       std::int64_t limit) {
@@ -178,23 +160,18 @@ console_answer listed(own_client& client, const std::string& path, const std::st
 /// The same answer, of names with this text anywhere in them.
 console_answer searched(own_client& client, const std::string& path, const std::string& containing,
                         const std::string& after, std::int64_t limit) {
-  const auto all = client.request(zk::op::get_children, path_body(path));
+  const auto all = call(client, requests::get_children(path));
   if (all.error != zk::err::ok) return refusal(all.error, path);
-  jute::reader r(all.body);
   std::vector<std::string_view> found;
-  for (auto left = r.i32(); left > 0; --left) {
-    const auto name = r.ustring();
+  for (const auto& name : all.value.names)
     if (name.find(containing) != name.npos) found.push_back(name);
-  }
   std::sort(found.begin(), found.end());
   json items = json::array();
   auto next = after.empty() ? found.begin() : std::upper_bound(found.begin(), found.end(), std::string_view(after));
   for (; next != found.end() && static_cast<std::int64_t>(items.size()) < limit; ++next) {
-    const auto child =
-        client.request(zk::op::exists, path_body((path == "/" ? path : path + "/") + std::string(*next)));
+    const auto child = call(client, requests::exists((path == "/" ? path : path + "/") + std::string(*next)));
     if (child.error != zk::err::ok) continue;  // it has gone meanwhile
-    jute::reader fields(child.body);
-    const auto stat = zk::read_stat(fields);
+    const auto& stat = child.value;
     items.push_back({{"name", *next},
                      {"ephemeralOwner", stat.ephemeral_owner == 0 ? "0" : to_hex(stat.ephemeral_owner)},
                      {"children", std::to_string(stat.num_children)}});
@@ -237,13 +214,12 @@ console_answer console_api::children(const console_request& request) {
       answer = listed(client, path, request.parameter("prefix"), after, limit);
       return;
     }
-    const auto parent = client.request(zk::op::exists, path_body(path));
+    const auto parent = call(client, requests::exists(path));
     if (parent.error != zk::err::ok) {
       answer = refusal(parent.error, path);
       return;
     }
-    jute::reader r(parent.body);
-    if (zk::read_stat(r).num_children <= most_searched) {
+    if (parent.value.num_children <= most_searched) {
       answer = searched(client, path, containing, after, limit);
       return;
     }
@@ -258,30 +234,27 @@ console_answer console_api::children(const console_request& request) {
 
 console_answer console_api::znode(const console_request& request) {
   const auto path = request.parameter("path");
-  const auto with_watch = path_body(path);
-  std::string alone;
-  jute::writer(alone).ustring(path);
-  own_client::reply stat{}, data{}, acl{};
+  typed_reply<zk::stat> stat;
+  typed_reply<zkclient::znode_data> data;
+  typed_reply<zkclient::znode_acl> acl;
   sessions_->with(request.who, [&](own_client& client) {
-    stat = client.request(zk::op::exists, with_watch);
+    stat = call(client, requests::exists(path));
     if (stat.error == commit::not_authenticated) return;  // which also ends the connection
-    data = client.request(zk::op::get_data, with_watch);
-    acl = client.request(zk::op::get_acl, alone);
+    data = call(client, requests::get_data(path));
+    acl = call(client, requests::get_acl(path));
   });
   if (stat.error == commit::not_authenticated) return refusal(stat.error, path);
   // Whoever may not read it may still see who may.
   if (data.error != zk::err::ok && data.error != zk::err::no_auth) return refusal(data.error, path);
   json answer = {{"path", path}};
   if (data.error == zk::err::ok) {
-    jute::reader r(data.body);
-    answer["data"] = to_base64(r.buffer());
-    answer["stat"] = stat_of(r);
+    answer["data"] = to_base64(data.value.data.value_or(""));
+    answer["stat"] = stat_of(data.value.stat);
   } else {
     answer["hidden"] = true;
-    jute::reader r(stat.body);
-    if (stat.error == zk::err::ok) answer["stat"] = stat_of(r);
+    if (stat.error == zk::err::ok) answer["stat"] = stat_of(stat.value);
   }
-  if (acl.error == zk::err::ok) answer["acl"] = acl_of(acl.body);
+  if (acl.error == zk::err::ok) answer["acl"] = acl_of(acl.value.acl);
   return answer_with(answer);
 }
 
@@ -290,19 +263,17 @@ console_answer console_api::znode(const console_request& request) {
 /// the caller. That ACL says nothing about an earlier or later znode at the same path.
 console_answer console_api::changes(const console_request& request, const console_context& context) {
   const auto path = request.parameter("path");
-  own_client::reply reply{};
+  typed_reply<zkclient::znode_data> reply;
   bool gone = false;
   zxid_t read_at = 0;
   sessions_->with(request.who, [&](own_client& client) {
-    reply = client.request(zk::op::get_data, path_body(path));
+    reply = call(client, requests::get_data(path));
     gone = reply.error == zk::err::no_node && path.starts_with('/');
-    if (gone) reply = client.request(zk::op::get_data, path_body(parent_path(path)));
+    if (gone) reply = call(client, requests::get_data(std::string(tree::parent_of(path))));
     read_at = client.session().last_zxid;
   });
   if (reply.error != zk::err::ok) return refusal(reply.error, path);
-  jute::reader fields(reply.body);
-  fields.buffer();
-  const auto stat = zk::read_stat(fields);
+  const auto& stat = reply.value.stat;
   const auto found = changes_of(path, read_at, context.log_writer, context.node.stats);
   // An incomplete scan may have missed a change of the ACL.
   bool same_acl = !gone && (stat.aversion == 0 || found.until >= read_at);
@@ -370,16 +341,9 @@ console_answer console_api::top(const identity& who, const console_context& cont
 
 bool console_api::is_superuser(const identity& who) {
   if (who.digest.empty() && who.certificate.empty()) return false;  // so an anonymous caller costs no session
-  own_client::reply reply{};
-  sessions_->with(who, [&](own_client& client) { reply = client.request(zk::op::who_am_i, {}); });
-  if (reply.error != zk::err::ok) return false;
-  jute::reader in(reply.body);
-  for (auto left = in.i32(); left > 0 && in.ok(); --left) {
-    const auto scheme = in.ustring();
-    const auto name = in.ustring();
-    if (scheme == "super" && name.empty()) return true;
-  }
-  return false;
+  std::vector<zk::id> identities;
+  sessions_->with(who, [&](own_client& client) { identities = call(client, requests::who_am_i()).value; });
+  return std::ranges::any_of(identities, [](const zk::id& one) { return one.scheme == "super" && one.name.empty(); });
 }
 
 /// Under enforce-auth-schemes only a caller who may read the znode learns who watches it.
@@ -387,8 +351,7 @@ console_answer console_api::watchers(const console_request& request, const conso
   const auto path = request.parameter("path");
   if (context.node.config.hides_paths) {
     auto error = zk::err::ok;
-    sessions_->with(request.who,
-                    [&](own_client& client) { error = client.request(zk::op::exists, path_body(path)).error; });
+    sessions_->with(request.who, [&](own_client& client) { error = call(client, requests::exists(path)).error; });
     if (error != zk::err::ok) return refusal(error, path);
   }
   const auto found = query_node(context.commit, admin::query::watchers, path).watchers;
@@ -405,40 +368,26 @@ std::optional<console_answer> console_api::change(const console_request& request
   const auto number = seen.empty() ? any_version : number_of(seen, std::numeric_limits<std::int64_t>::max());
   if (!std::in_range<std::int32_t>(number)) return failure(400, "the version must be a number, not '" + seen + "'");
   const auto version = static_cast<std::int32_t>(number);
-  std::string body;
-  jute::writer w(body);
-  if (request.what == "create") {
-    constexpr std::int32_t persistent = 0, persistent_sequential = 2;
-    const auto flags = request.parameter("sequential") == "true" ? persistent_sequential : persistent;
-    return write(request, zk::op::create, create_body(path, request.body, flags));
-  }
-  if (request.what == "set") {
-    w.ustring(path), w.buffer(request.body), w.i32(version);
-    return write(request, zk::op::set_data, body);
-  }
+  const auto write = [&]<class Value>(const zkclient::typed_request<Value>& wanted) {
+    typed_reply<Value> reply;
+    sessions_->with(request.who, [&](own_client& client) { reply = call(client, wanted); });
+    if (reply.error != zk::err::ok) return refusal(reply.error, path);
+    json answer = {{"done", true}};
+    if constexpr (std::is_same_v<Value, std::string>) answer["path"] = reply.value;
+    return answer_with(answer);
+  };
+  if (request.what == "create")
+    return write(requests::create(
+        {.path = path, .data = request.body, .sequential = request.parameter("sequential") == "true"}));
+  if (request.what == "set") return write(requests::set_data(path, request.body, version));
   if (request.what == "set-acl") {
     const auto acl = parse_acl(request.body);
     if (!acl)
       return failure(400, R"(the body must be a list such as [{"scheme":"world","id":"anyone","permissions":"r"}])");
-    w.ustring(path);
-    zk::write(w, *acl);
-    w.i32(version);
-    return write(request, zk::op::set_acl, body);
+    return write(requests::set_acl(path, *acl, version));
   }
-  if (request.what == "delete") {
-    w.ustring(path), w.i32(version);
-    return write(request, zk::op::del, body);
-  }
+  if (request.what == "delete") return write(requests::remove(path, version));
   return std::nullopt;
-}
-
-console_answer console_api::write(const console_request& request, zk::op op, const std::string& body) {
-  own_client::reply reply{};
-  sessions_->with(request.who, [&](own_client& client) { reply = client.request(op, body); });
-  if (reply.error != zk::err::ok) return refusal(reply.error, request.parameter("path"));
-  json answer = {{"done", true}};
-  if (op == zk::op::create) answer["path"] = std::string(jute::reader(reply.body).ustring());
-  return answer_with(answer);
 }
 
 }  // namespace troupe::http

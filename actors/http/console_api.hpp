@@ -44,7 +44,6 @@ class console_api {
   console_answer watchers(const console_request&, const console_context&);
   console_answer export_lines(const console_request&);
   console_answer subtrees(const console_request&);
-  console_answer write(const console_request&, zk::op, const std::string& body);
 
   const std::unique_ptr<signed_in>& sessions_;
 };

@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "actors/gateway/gateway.hpp"
+#include "actors/zkclient/requests.hpp"
 
 namespace troupe::http {
 
@@ -45,16 +46,9 @@ std::unique_ptr<own_client> open_own_client(const gateway_inbox& gateway, const 
 
 own_client::reply call_request_type(own_client& client, const std::string& type, const std::string& question) {
   const auto call = "/zookeeper/call/" + type;
-  std::string body;
-  jute::writer out(body);
-  out.ustring(call);
-  out.buffer(question);
-  zk::write(out, {{zk::perm::all, {"world", "anyone"}}});
-  out.i32(0);  // flags
-  const auto reply = client.request(zk::op::create, body);
+  const auto reply = zkclient::call(client, zkclient::requests::create({call, question}));
   if (reply.error != zk::err::ok) return {reply.error, {}};
-  const auto made = jute::reader(reply.body).ustring();
-  return {zk::err::ok, std::string(made.substr(std::min(made.size(), call.size() + 1)))};
+  return {zk::err::ok, reply.value.substr(std::min(reply.value.size(), call.size() + 1))};
 }
 
 }  // namespace troupe::http

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/zkclient/permissions.hpp"
 #include "actors/zkclient/subtree_walk.hpp"
 #include "actors/zkclient/znode_line.hpp"
 #include "cluster/tree/path.hpp"
@@ -70,7 +69,7 @@ class subtree_export {
     if (!succeeded(path, znode.error)) return;
     if (znode.stat.ephemeral_owner != 0) {
       ++result_.ephemerals;
-    } else if (zkclient::has_masked_digest(znode.line.acl)) {
+    } else if (znode.is_acl_masked) {
       result_.error = zk::err::no_auth;
       result_.failed_path = path;
       result_.masked_acl = true;

@@ -6,8 +6,8 @@
 #include <array>
 #include <utility>
 
+#include "actors/zkclient/requests.hpp"
 #include "cluster/tree/acl.hpp"
-#include "schema/zookeeper_records.hpp"
 
 namespace troupe::zkclient {
 
@@ -98,25 +98,18 @@ std::int32_t session_permissions::granted(zk::acl_list acl) const {
 }
 
 std::optional<zk::acl_list> session_permissions::read_acl(const std::string& path) {
-  std::string body;
-  jute::writer(body).ustring(path);
-  const auto reply = client_.request(zk::op::get_acl, body);
+  const auto reply = call(client_, requests::get_acl(path));
   if (reply.error == zk::err::no_auth || reply.error == zk::err::no_node) return std::nullopt;
   if (reply.error != zk::err::ok) throw std::runtime_error(path + ": its ACL cannot be read: " + text_of(reply.error));
-  jute::reader in(reply.body);
-  return zk::read_acl(in);
+  return reply.value.acl;
 }
 
 void session_permissions::fetch_identities() {
-  const auto reply = client_.request(zk::op::who_am_i, {});
+  const auto reply = call(client_, requests::who_am_i());
   if (reply.error != zk::err::ok)
     throw std::runtime_error("cannot check permissions, because the server refuses whoAmI: " + text_of(reply.error));
-  jute::reader in(reply.body);
-  for (auto left = in.count(8); left > 0 && in.ok(); --left) {
-    std::string scheme(in.ustring());
-    std::string name(in.ustring());
-    if (scheme != "digest") identities_.push_back({std::move(scheme), std::move(name)});
-  }
+  for (const auto& identity : reply.value)
+    if (identity.scheme != "digest") identities_.push_back(identity);
 }
 
 /// No request reports skipACL. A server checks the permission before the version, so a setACL with an impossible version
@@ -126,12 +119,7 @@ bool session_permissions::server_skips_acls() {
   constexpr std::int32_t impossible_version = -2;
   const auto acl = read_acl(read_only_path);
   if (!acl || (granted(*acl) & zk::perm::admin) != 0) return false;
-  std::string body;
-  jute::writer out(body);
-  out.ustring(read_only_path);
-  zk::write(out, *acl);
-  out.i32(impossible_version);
-  return client_.request(zk::op::set_acl, body).error == zk::err::bad_version;
+  return call(client_, requests::set_acl(read_only_path, *acl, impossible_version)).error == zk::err::bad_version;
 }
 
 }  // namespace troupe::zkclient

@@ -2,27 +2,71 @@
 
 #include <algorithm>
 
+#include "actors/zkclient/permissions.hpp"
+
 namespace troupe::zkclient {
 
 std::vector<walked_znode> subtree_walk::next_batch(znode_source& from) {
-  constexpr std::size_t batch_size = 64;
-  std::vector<walked_znode> batch(std::min(batch_size, unread_.size()));
+  auto fetched = fetch(from);
+  if (is_too_large()) return {};
+  std::vector<walked_znode> batch;
+  if (!options_.is_ordered) pending_.resize(pending_.size() - fetched.size());
+  for (auto& znode : fetched) {
+    const auto path = znode.line.path;
+    if (options_.is_ordered)
+      read_ahead_.emplace(path, std::move(znode));
+    else
+      deliver(std::move(znode), batch);
+  }
+  while (!pending_.empty() && read_ahead_.contains(pending_.back().path)) {
+    auto next = read_ahead_.extract(pending_.back().path);
+    pending_.pop_back();
+    deliver(std::move(next.mapped()), batch);
+  }
+  return batch;
+}
+
+std::vector<walked_znode> subtree_walk::fetch(znode_source& from) {
+  const std::size_t batch_size = options_.reads_data ? 64 : 1'000;
+  std::vector<walked_znode> batch;
+  for (auto next = pending_.rbegin();
+       next != pending_.rend() && batch.size() < batch_size && !read_ahead_.contains(next->path); ++next) {
+    auto& znode = batch.emplace_back();
+    znode.line.path = next->path;
+    znode.level = next->level;
+  }
   for (auto& znode : batch) {
-    znode.line.path = std::move(unread_.back());
-    unread_.pop_back();
-    read(from, znode);
+    if (options_.reads_data)
+      read_data(from, znode);
+    else
+      list(from, znode);
+    if (options_.reads_acl) read_acl(from, znode);
   }
   from.wait();
+  if (!options_.reads_data) return batch;
   // Children are counted before they are listed: a list of a million would hold up the server's I/O thread.
   for (auto& znode : batch)
     if (!is_too_large() && znode.error == zk::err::ok && znode.stat.num_children > 0) list(from, znode);
   from.wait();
-  if (is_too_large()) return {};
-  std::erase_if(batch, [&](const auto& znode) { return znode.error == zk::err::no_node && znode.line.path != top_; });
   return batch;
 }
 
-void subtree_walk::read(znode_source& from, walked_znode& znode) {
+void subtree_walk::deliver(walked_znode znode, std::vector<walked_znode>& to) {
+  if (znode.error == zk::err::no_node && znode.level != 0) return;
+  znode.is_acl_masked =
+      znode.stat.ephemeral_owner == 0 && has_masked_digest(znode.line.acl) &&
+      (options_.permissions == nullptr || options_.permissions->missing(znode.line.acl, zk::perm::admin) != 0);
+  if (znode.error == zk::err::ok && znode.level < options_.max_level) {
+    const auto prefix = znode.line.path == "/" ? znode.line.path : znode.line.path + "/";
+    for (auto name = znode.children.rbegin(); name != znode.children.rend(); ++name) {
+      auto child = prefix + *name;
+      if (options_.enters_zookeeper || child != "/zookeeper") pending_.push_back({std::move(child), znode.level + 1});
+    }
+  }
+  to.push_back(std::move(znode));
+}
+
+void subtree_walk::read_data(znode_source& from, walked_znode& znode) {
   from.get_data(znode.line.path, [this, &znode](zk::err error, znode_data found) {
     znode.error = error;
     if (error != zk::err::ok || is_too_large()) return;
@@ -32,6 +76,9 @@ void subtree_walk::read(znode_source& from, walked_znode& znode) {
     znode.line.data = std::move(found.data);
     znode.line.sequence = next_sequence_of(found.stat);
   });
+}
+
+void subtree_walk::read_acl(znode_source& from, walked_znode& znode) {
   from.get_acl(znode.line.path, [this, &znode](zk::err error, zk::acl_list acl) {
     if (znode.error == zk::err::ok) znode.error = error;
     if (is_too_large()) return;
@@ -42,15 +89,17 @@ void subtree_walk::read(znode_source& from, walked_znode& znode) {
 }
 
 void subtree_walk::list(znode_source& from, walked_znode& znode) {
-  from.get_children(znode.line.path, [this, &znode](zk::err error, const std::vector<std::string>& names) {
+  from.get_children(znode.line.path, [this, &znode](zk::err error, znode_children found) {
     znode.error = error;
-    const auto prefix = znode.line.path == "/" ? znode.line.path : znode.line.path + "/";
-    for (const auto& name : names) {
-      auto child = prefix + name;
-      bytes_ += child.size();
-      if (is_too_large()) return;
-      if (options_.enters_zookeeper || child != "/zookeeper") unread_.push_back(std::move(child));
+    if (!options_.reads_data) {
+      znode.stat = found.stat;
+      znodes_ += found.names.size();
     }
+    const auto prefix_size = znode.line.path == "/" ? 1 : znode.line.path.size() + 1;
+    for (const auto& name : found.names) bytes_ += prefix_size + name.size();
+    if (is_too_large()) return;
+    znode.children = std::move(found.names);
+    std::sort(znode.children.begin(), znode.children.end());
   });
 }
 

@@ -15,6 +15,11 @@ struct znode_data {
   zk::stat stat;
 };
 
+struct znode_children {
+  std::vector<std::string> names;
+  zk::stat stat;  ///< of their parent
+};
+
 /// After an error, the value is empty.
 template <class Value>
 using on_reply = std::function<void(zk::err, Value)>;
@@ -25,7 +30,7 @@ class znode_source {
   virtual ~znode_source() = default;
   virtual void get_data(const std::string& path, on_reply<znode_data> done) = 0;
   virtual void get_acl(const std::string& path, on_reply<zk::acl_list> done) = 0;
-  virtual void get_children(const std::string& path, on_reply<std::vector<std::string>> done) = 0;
+  virtual void get_children(const std::string& path, on_reply<znode_children> done) = 0;
   virtual void wait() = 0;
 };
 
@@ -53,7 +58,7 @@ class typed_client final : public znode_client {
   void get_data(const std::string& path, on_reply<znode_data> done) override;
   void exists(const std::string& path, on_reply<zk::stat> done) override;
   void get_acl(const std::string& path, on_reply<zk::acl_list> done) override;
-  void get_children(const std::string& path, on_reply<std::vector<std::string>> done) override;
+  void get_children(const std::string& path, on_reply<znode_children> done) override;
   void count_descendants(const std::string& path, on_reply<std::int32_t> done) override;
   void sync(const std::string& path, on_result done) override;
   void create(const znode_line& znode, on_result done) override;

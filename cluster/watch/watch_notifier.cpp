@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/commit/reply.hpp"
+#include "cluster/tree/path.hpp"
 #include "cluster/watch/notification.hpp"
 #include "cluster/watch/outboxes.hpp"
 #include "cluster/watch/ping_reply.hpp"
@@ -19,11 +20,6 @@ namespace troupe::watch {
 namespace {
 
 /// The znode above; "/" for a child of the root.
-std::string_view parent_of(std::string_view path) {
-  auto slash = path.rfind('/');
-  return slash == 0 || slash == std::string_view::npos ? std::string_view{"/"} : path.substr(0, slash);
-}
-
 /// Who may read a znode. Connections with the same credentials (most often those that share one object) are judged
 /// once.
 class read_filter {
@@ -162,7 +158,7 @@ struct watch_notifier::impl {
       fire(path, data, deleted, i.event, i.zxid, in.acls[i.index], commit::acls_of_change(in.change_acls, i.index),
            out);
     if (child && i.event != zk::event::node_data_changed)
-      fire(parent_of(path), false, true, zk::event::node_children_changed, i.zxid, in.acls[i.index + 1], {}, out);
+      fire(tree::parent_of(path), false, true, zk::event::node_children_changed, i.zxid, in.acls[i.index + 1], {}, out);
   }
 
   void on_watch(const stream_item& watch, std::string_view path, delivery_batch& out) {

@@ -70,6 +70,11 @@ void require_known_repository(environment& env, const std::filesystem::path& dat
     require_presence(in.list(), read_repository_id(in), recorded.repository_id, recorded.base_name);
 }
 
+void warn_of_gaps(environment& env, const contents& all, zxid_t first) {
+  for (const auto& gap : coverage_of(all).gaps)
+    if (!gap.new_timeline && (gap.resumes == 0 || gap.resumes >= first)) env.warn(gap.text());
+}
+
 manifest choose_base(const contents& all, const std::string& name, const moment& when) {
   auto some = all;
   if (!name.empty()) std::erase_if(some.bases, [&](const auto& m) { return m.name != name; });

@@ -20,6 +20,9 @@ contents list_known_repository(environment&, const std::filesystem::path& data, 
 /// 0 if unknown. Call it before listing the repository, which may grow in between.
 zxid_t known_archived_zxid(environment&, const std::filesystem::path& data);
 
+/// Warns of each gap that hides transactions from `first` on.
+void warn_of_gaps(environment&, const contents&, zxid_t first);
+
 /// The newest base backup that reaches the moment, or the named one. Throws invalid_request or archive_gap.
 manifest choose_base(const contents&, const std::string& name, const moment&);
 

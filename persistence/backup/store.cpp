@@ -10,6 +10,7 @@
 #include <set>
 #include <stdexcept>
 
+#include "persistence/backup/maintenance.hpp"
 #include "persistence/backup/sha256.hpp"
 #include "persistence/backup/taking.hpp"
 #include "persistence/store/new_file.hpp"
@@ -82,16 +83,6 @@ bool is_backup_name(std::string_view file, std::string_view suffix) {
     return text.find_first_not_of("0123456789abcdef") == text.npos;
   };
   return is_hexadecimal(file.substr(0, epoch_digits)) && is_hexadecimal(file.substr(epoch_digits + 1, 16));
-}
-
-/// The names of the first base backup in each of the last `count` periods that have one. `bases`: the oldest first.
-std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std::int64_t period_ms, std::size_t count) {
-  if (period_ms == 0) return {};
-  std::map<std::int64_t, std::string> firsts;
-  for (const auto& m : bases) firsts.try_emplace(m.taken_ms / period_ms, m.name);
-  std::set<std::string> names;
-  for (auto one = firsts.rbegin(); one != firsts.rend() && names.size() < count; ++one) names.insert(one->second);
-  return names;
 }
 
 }  // namespace
@@ -380,11 +371,7 @@ void store::keep_proof(const proof& p) { put_text(proof_name, to_json(p)); }
 std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,
                                    std::int64_t period_ms) {
   const auto all = list();
-  auto old = all.bases;
-  old.resize(old.size() - std::min(keep, old.size()));
-  std::erase_if(old, [&](const manifest& m) { return now_ms - m.taken_ms < younger_than_ms; });
-  const auto firsts = firsts_of_periods(all.bases, period_ms, keep);
-  std::erase_if(old, [&](const manifest& m) { return firsts.contains(m.name); });
+  auto old = expired_bases(all, {keep, younger_than_ms, period_ms}, now_ms);
   zxid_t needed = all.bases.empty() ? 0 : all.bases.back().last;
   for (const auto& m : all.bases)
     if (std::none_of(old.begin(), old.end(), [&](const auto& o) { return o.name == m.name; }))

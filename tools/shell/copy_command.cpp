@@ -4,7 +4,6 @@
 #include "tools/shell/command.hpp"
 #include "tools/shell/json_forms.hpp"
 #include "tools/shell/paths.hpp"
-#include "tools/shell/subtree.hpp"
 
 namespace troupe::tools::cli {
 
@@ -36,14 +35,13 @@ void copy(shell& in, const arguments& given) {
     throw command_error(from + " has " + std::to_string(here.names.size()) + " children", "cp -r copies them, too");
   std::vector<std::string> paths;
   std::size_t ephemerals = 0;
-  visit(in.nodes(), from, [&](const visited& at) {
-    if (at.here.error != zk::err::ok) throw refusal(at.here.error, at.path);
-    if (at.here.stat.ephemeral_owner != 0 && at.level > 0) {
+  in.nodes().visit(from, [&](const walked_znode& at) {
+    if (at.error != zk::err::ok) throw refusal(at.error, at.line.path);
+    if (at.stat.ephemeral_owner != 0 && at.level > 0) {
       ++ephemerals;
     } else {
-      paths.push_back(at.path);
+      paths.push_back(at.line.path);
     }
-    return true;
   });
   for (const auto& path : paths) copy_one(in, path, to + (from == "/" ? path : path.substr(from.size())));
   if (ephemerals > 0)

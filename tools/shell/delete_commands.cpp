@@ -3,7 +3,6 @@
 #include "tools/shell/command.hpp"
 #include "tools/shell/json_forms.hpp"
 #include "tools/shell/paths.hpp"
-#include "tools/shell/subtree.hpp"
 
 namespace troupe::tools::cli {
 
@@ -27,7 +26,7 @@ void delete_paths(znodes& nodes, const std::vector<std::string>& parents_first, 
 void delete_subtree(shell& in, const std::string& path, std::size_t at_once) {
   check_path(path);
   if (path == "/") throw command_error("the root cannot be deleted", "Delete its children instead; ls / lists them");
-  const auto paths = paths_of(in.nodes(), path);
+  const auto paths = in.nodes().subtree_paths(path);
   try {
     delete_paths(in.nodes(), paths, at_once);
   } catch (const refusal& e) {
@@ -56,7 +55,7 @@ void rm(shell& in, const arguments& given) {
       continue;
     }
     if (!given.has("f")) {
-      const auto below = paths_of(in.nodes(), path).size() - 1;
+      const auto below = in.nodes().subtree_paths(path).size() - 1;
       const auto what = path + (below == 0 ? "" : " and " + std::to_string(below) + " znodes below it");
       if (!in.options().terminal)
         throw command_error("rm -r needs confirmation, but the input is not a terminal: " + what,

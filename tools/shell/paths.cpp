@@ -1,5 +1,6 @@
 #include "tools/shell/paths.hpp"
 
+#include "cluster/tree/path.hpp"
 #include "tools/shell/arguments.hpp"
 
 namespace troupe::tools::cli {
@@ -28,8 +29,8 @@ void check_path(const std::string& path, bool sequential) {
 }
 
 std::string parent_of(const std::string& path) {
-  const auto slash = path.rfind('/');
-  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
+  const auto parent = tree::parent_of(path);
+  return parent.empty() ? "/" : std::string(parent);
 }
 
 std::string name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }

@@ -8,7 +8,7 @@ namespace troupe::tools::cli {
 /// Throws command_error, in zkCli's words. `sequential`: a number will stand behind it, so that it may end in '/'.
 void check_path(const std::string& path, bool sequential = false);
 
-/// "/a" of "/a/b", "/" of "/a".
+/// As tree::parent_of, but the root is its own parent.
 std::string parent_of(const std::string& path);
 std::string name_of(const std::string& path);
 std::string child_of(const std::string& path, const std::string& name);

@@ -4,7 +4,6 @@
 #include "tools/shell/json_forms.hpp"
 #include "tools/shell/paths.hpp"
 #include "tools/shell/quota.hpp"
-#include "tools/shell/subtree.hpp"
 
 namespace troupe::tools::cli {
 
@@ -34,10 +33,9 @@ void check_neighbours(znodes& nodes, const std::string& path) {
   for (auto above = parent_of(path); above != "/"; above = parent_of(above))
     if (nodes.exists(limits_of(above))) throw command_error(path + " has a parent " + above + " which has a quota");
   if (!nodes.exists(quota_root + path)) return;
-  visit(nodes, quota_root + path, [&](const visited& at) {
-    if (at.level > 0 && std::binary_search(at.here.names.begin(), at.here.names.end(), limits_name))
-      throw command_error(path + " has a child " + at.path.substr(quota_root.size()) + " which has a quota");
-    return true;
+  nodes.visit(quota_root + path, [&](const walked_znode& at) {
+    if (at.level > 0 && std::binary_search(at.children.begin(), at.children.end(), limits_name))
+      throw command_error(path + " has a child " + at.line.path.substr(quota_root.size()) + " which has a quota");
   });
 }
 

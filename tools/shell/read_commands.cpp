@@ -4,7 +4,6 @@
 #include "tools/shell/command.hpp"
 #include "tools/shell/files.hpp"
 #include "tools/shell/json_forms.hpp"
-#include "tools/shell/subtree.hpp"
 #include "tools/shell/terminal.hpp"
 
 namespace troupe::tools::cli {
@@ -44,13 +43,12 @@ void ls(shell& in, const arguments& given) {
   if (watch) in.nodes().list(given[0], true);
   in.report({{"path", given[0]}});
   if (!in.json()) in.say(given[0]);
-  visit(in.nodes(), given[0], [&](const visited& at) {
-    if (at.here.error != zk::err::ok) in.warn(refusal(at.here.error, at.path).what());
-    for (const auto& name : at.here.names) {
-      const auto path = (at.path == "/" ? "" : at.path) + "/" + name;
+  in.nodes().visit(given[0], [&](const walked_znode& at) {
+    if (at.error != zk::err::ok) in.warn(refusal(at.error, at.line.path).what());
+    for (const auto& name : at.children) {
+      const auto path = (at.line.path == "/" ? "" : at.line.path) + "/" + name;
       in.json() ? in.say_json({{"path", path}}) : in.say(path);
     }
-    return true;
   });
 }
 

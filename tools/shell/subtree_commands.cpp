@@ -6,7 +6,6 @@
 #include "tools/shell/command.hpp"
 #include "tools/shell/json_forms.hpp"
 #include "tools/shell/paths.hpp"
-#include "tools/shell/subtree.hpp"
 
 namespace troupe::tools::cli {
 
@@ -57,10 +56,12 @@ void tree(shell& in, const arguments& given) {
   const auto levels = static_cast<std::size_t>(given.number("L", 1'000'000, 0));
   const auto most = static_cast<std::size_t>(given.number("n", 100, 0));
   if (in.json()) {
-    visit(in.nodes(), top, [&](const visited& at) {
-      in.say_json({{"path", at.path}, {"stat", to_json(at.here.stat)}});
-      return at.level < levels;
-    });
+    in.nodes().visit(
+        top,
+        [&](const walked_znode& at) {
+          in.say_json({{"path", at.line.path}, {"stat", to_json(at.stat)}});
+        },
+        levels);
     return;
   }
   const auto here = in.nodes().list(top);
@@ -73,9 +74,10 @@ void find(shell& in, const arguments& given) {
   const auto depth = static_cast<std::size_t>(given.number("depth", 1'000'000, 0));
   const auto larger = given.number("larger", -1, 0);
   const auto owner = given.has("owner") ? to_session(given.value("owner")) : 0;
-  const auto fits = [&](const visited& at) {
-    const auto& stat = at.here.stat;
-    if (given.has("name") && ::fnmatch(given.value("name").c_str(), name_of(at.path).c_str(), 0) != 0) return false;
+  const auto fits = [&](const walked_znode& at) {
+    const auto& stat = at.stat;
+    if (given.has("name") && ::fnmatch(given.value("name").c_str(), name_of(at.line.path).c_str(), 0) != 0)
+      return false;
     if ((given.has("ephemeral") && stat.ephemeral_owner == 0) || (owner != 0 && stat.ephemeral_owner != owner))
       return false;
     return stat.data_length > larger;
@@ -90,16 +92,18 @@ void find(shell& in, const arguments& given) {
     unread.clear();
   };
   std::size_t hidden = 0;
-  visit(in.nodes(), top, [&](const visited& at) {
-    if (at.here.error != zk::err::ok) {
-      ++hidden;
-    } else if (fits(at) && !given.has("data")) {
-      tell(at.path);
-    } else if (fits(at)) {
-      unread.push_back(at.path);
-    }
-    return at.level < depth;
-  });
+  in.nodes().visit(
+      top,
+      [&](const walked_znode& at) {
+        if (at.error != zk::err::ok) {
+          ++hidden;
+        } else if (fits(at) && !given.has("data")) {
+          tell(at.line.path);
+        } else if (fits(at)) {
+          unread.push_back(at.line.path);
+        }
+      },
+      depth);
   for (auto left = std::move(unread); !left.empty();) {
     constexpr std::size_t at_once = 20;  // of up to a megabyte each
     const auto count = std::min(at_once, left.size());

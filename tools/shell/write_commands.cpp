@@ -5,7 +5,6 @@
 #include "tools/shell/files.hpp"
 #include "tools/shell/json_forms.hpp"
 #include "tools/shell/paths.hpp"
-#include "tools/shell/subtree.hpp"
 
 namespace troupe::tools::cli {
 
@@ -91,7 +90,7 @@ void set_acl(shell& in, const arguments& given) {
   const auto& path = given[0];
   const auto acl = read_acl_argument(in, path, given[1]);
   if (given.has("R")) {
-    const auto paths = paths_of(in.nodes(), path);
+    const auto paths = in.nodes().subtree_paths(path);
     for (const auto& one : paths) in.nodes().set_acl(one, acl, given.version());
     return in.report({{"path", path}, {"changed", paths.size()}});
   }

@@ -2,55 +2,83 @@
 
 #include <algorithm>
 
-#include "schema/zookeeper_records.hpp"
 #include "tools/shell/paths.hpp"
 
 namespace troupe::tools::cli {
 
 namespace {
 
-std::vector<std::string> read_names(jute::reader& in) {
-  std::vector<std::string> names;
-  const auto count = in.count(4);
-  names.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) names.emplace_back(in.ustring());
-  return names;
+namespace requests = zkclient::requests;
+
+template <class Value>
+Value value_or_refusal(session& to, const std::string& path, const zkclient::typed_request<Value>& request) {
+  const auto reply = to.ask(request.op, path, [&](jute::writer& out) { out.out().append(request.body); });
+  jute::reader in(reply);
+  return request.decode(in);
 }
 
-children read_children(jute::reader& in) {
-  children found;
-  found.names = read_names(in);
+children sorted_children(zkclient::znode_children found, zk::err error = zk::err::ok) {
   std::sort(found.names.begin(), found.names.end());
-  found.stat = zk::read_stat(in);
-  return found;
+  return {std::move(found.names), found.stat, error};
 }
 
-znode read_znode(jute::reader& in) {
-  znode found;
-  found.data = in.buffer(&found.null);
-  found.stat = zk::read_stat(in);
-  return found;
-}
+znode to_znode(const zkclient::znode_data& found) { return {found.data.value_or(""), !found.data, found.stat}; }
 
-void nothing(jute::writer&) {}
+/// The request for the top goes alone, because a single read is repeated after a lost connection.
+class session_source final : public zkclient::znode_source {
+ public:
+  session_source(session& from, std::string top) : session_(from), top_(std::move(top)) {}
 
-const zk::acl_list open_to_all{{zk::perm::all, {"world", "anyone"}}};
+  void get_children(const std::string& path, zkclient::on_reply<zkclient::znode_children> done) override {
+    const auto request = requests::get_children(session_.on_server(path));
+    if (path == top_) return done(zk::err::ok, value_or_refusal(session_, path, request));
+    send_request(session_, request, std::move(done));
+  }
+  void get_data(const std::string& path, zkclient::on_reply<zkclient::znode_data> done) override {
+    send_request(session_, requests::get_data(session_.on_server(path)), std::move(done));
+  }
+  void get_acl(const std::string& path, zkclient::on_reply<zk::acl_list> done) override {
+    send_request(session_, requests::get_acl(session_.on_server(path)),
+                 [done](zk::err error, const zkclient::znode_acl& found) { done(error, found.acl); });
+  }
+  void wait() override { session_.wait_for_all(); }
+
+ private:
+  session& session_;
+  std::string top_;
+};
 
 }  // namespace
 
-std::string znodes::ask(zk::op op, const std::string& path, const session::request& behind_the_path) {
+std::string znodes::checked(const std::string& path) const {
   check_path(path);
-  return session_.ask(op, path, [&](jute::writer& out) {
-    out.ustring(session_.on_server(path));
-    behind_the_path(out);
+  return session_.on_server(path);
+}
+
+void znodes::visit(const std::string& top, const std::function<void(const walked_znode&)>& visitor,
+                   std::size_t max_level) {
+  check_path(top);
+  session_source source(session_, top);
+  zkclient::subtree_walk walk(
+      top,
+      {.enters_zookeeper = true, .max_level = max_level, .reads_data = false, .reads_acl = false, .is_ordered = true});
+  while (!walk.is_done())
+    for (const auto& found : walk.next_batch(source)) visitor(found);
+}
+
+std::vector<std::string> znodes::subtree_paths(const std::string& top) {
+  std::vector<std::string> paths;
+  visit(top, [&](const walked_znode& at) {
+    if (at.error != zk::err::ok) throw refusal(at.error, at.line.path);
+    paths.push_back(at.line.path);
   });
+  return paths;
 }
 
 znode znodes::get(const std::string& path, bool watch) {
-  const auto reply = ask(zk::op::get_data, path, [&](jute::writer& out) { out.boolean(watch); });
+  const auto found = value_or_refusal(session_, path, requests::get_data(checked(path), watch));
   if (watch) session_.set_watches.add(watches::kind::data, session_.on_server(path));
-  jute::reader in(reply);
-  return read_znode(in);
+  return to_znode(found);
 }
 
 std::optional<zk::stat> znodes::exists(const std::string& path, bool watch) {
@@ -58,10 +86,9 @@ std::optional<zk::stat> znodes::exists(const std::string& path, bool watch) {
     if (watch) session_.set_watches.add(what, session_.on_server(path));
   };
   try {
-    const auto reply = ask(zk::op::exists, path, [&](jute::writer& out) { out.boolean(watch); });
+    const auto stat = value_or_refusal(session_, path, requests::exists(checked(path), watch));
     remember(watches::kind::data);
-    jute::reader in(reply);
-    return zk::read_stat(in);
+    return stat;
   } catch (const refusal& e) {
     if (e.code != zk::err::no_node) throw;
     remember(watches::kind::exists);
@@ -70,183 +97,97 @@ std::optional<zk::stat> znodes::exists(const std::string& path, bool watch) {
 }
 
 children znodes::list(const std::string& path, bool watch) {
-  const auto reply = ask(zk::op::get_children2, path, [&](jute::writer& out) { out.boolean(watch); });
+  auto found = value_or_refusal(session_, path, requests::get_children(checked(path), watch));
   if (watch) session_.set_watches.add(watches::kind::children, session_.on_server(path));
-  jute::reader in(reply);
-  return read_children(in);
+  return sorted_children(std::move(found));
 }
 
 std::vector<children> znodes::list_all(const std::vector<std::string>& paths) {
-  std::vector<children> found(paths.size());
-  for (std::size_t i = 0; i < paths.size(); ++i)
-    session_.send(
-        zk::op::get_children2,
-        [&](jute::writer& out) {
-          out.ustring(session_.on_server(paths[i]));
-          out.boolean(false);
-        },
-        [&found, i](zk::err error, jute::reader& in) {
-          if (error == zk::err::ok) found[i] = read_children(in);
-          found[i].error = error;
-        });
+  std::vector<children> found;
+  for (const auto& path : paths)
+    send_request(session_, requests::get_children(session_.on_server(path)),
+                 [&](zk::err error, zkclient::znode_children reply) {
+                   found.push_back(sorted_children(std::move(reply), error));
+                 });
   session_.wait_for_all();
   return found;
 }
 
 std::vector<std::pair<zk::err, znode>> znodes::get_all(const std::vector<std::string>& paths) {
-  std::vector<std::pair<zk::err, znode>> found(paths.size());
-  for (std::size_t i = 0; i < paths.size(); ++i)
-    session_.send(
-        zk::op::get_data,
-        [&](jute::writer& out) {
-          out.ustring(session_.on_server(paths[i]));
-          out.boolean(false);
-        },
-        [&found, i](zk::err error, jute::reader& in) {
-          found[i].first = error;
-          if (error == zk::err::ok) found[i].second = read_znode(in);
-        });
+  std::vector<std::pair<zk::err, znode>> found;
+  for (const auto& path : paths)
+    send_request(session_, requests::get_data(session_.on_server(path)),
+                 [&](zk::err error, const zkclient::znode_data& reply) { found.emplace_back(error, to_znode(reply)); });
   session_.wait_for_all();
   return found;
 }
 
 std::pair<zk::acl_list, zk::stat> znodes::acl(const std::string& path) {
-  const auto reply = ask(zk::op::get_acl, path, nothing);
-  jute::reader in(reply);
-  auto list = zk::read_acl(in);
-  return {std::move(list), zk::read_stat(in)};
+  auto found = value_or_refusal(session_, path, requests::get_acl(checked(path)));
+  return {std::move(found.acl), found.stat};
 }
 
 std::string znodes::create(const creation& wanted) {
   check_path(wanted.path, wanted.sequential);
-  const std::int32_t flags = wanted.container ? 4
-                             : wanted.ttl_ms  ? (wanted.sequential ? 6 : 5)
-                                              : (wanted.ephemeral ? 1 : 0) + (wanted.sequential ? 2 : 0);
-  const auto op = wanted.container ? zk::op::create_container : wanted.ttl_ms ? zk::op::create_ttl : zk::op::create;
-  const auto reply = session_.ask(op, wanted.path, [&](jute::writer& out) {
-    out.ustring(session_.on_server(wanted.path));
-    if (wanted.data) {
-      out.buffer(*wanted.data);
-    } else {
-      out.null_buffer();
-    }
-    zk::write(out, wanted.acl.empty() ? open_to_all : wanted.acl);
-    out.i32(flags);
-    if (wanted.ttl_ms) out.i64(*wanted.ttl_ms);
-  });
-  jute::reader in(reply);
-  return session_.here(std::string(in.ustring()));
+  auto on_server = wanted;
+  on_server.path = session_.on_server(wanted.path);
+  return session_.here(value_or_refusal(session_, wanted.path, requests::create(on_server)));
 }
 
 zk::stat znodes::set(const std::string& path, std::string_view data, std::int32_t version) {
-  const auto reply = ask(zk::op::set_data, path, [&](jute::writer& out) {
-    out.buffer(data);
-    out.i32(version);
-  });
-  jute::reader in(reply);
-  return zk::read_stat(in);
+  return value_or_refusal(session_, path, requests::set_data(checked(path), data, version));
 }
 
 zk::stat znodes::set_acl(const std::string& path, const zk::acl_list& acl, std::int32_t version) {
-  const auto reply = ask(zk::op::set_acl, path, [&](jute::writer& out) {
-    zk::write(out, acl);
-    out.i32(version);
-  });
-  jute::reader in(reply);
-  return zk::read_stat(in);
+  return value_or_refusal(session_, path, requests::set_acl(checked(path), acl, version));
 }
 
 void znodes::remove(const std::string& path, std::int32_t version) {
-  ask(zk::op::del, path, [&](jute::writer& out) { out.i32(version); });
+  value_or_refusal(session_, path, requests::remove(checked(path), version));
 }
 
 std::optional<refusal> znodes::remove_all(const std::vector<std::string>& paths) {
-  const auto header = [](jute::writer& out, zk::op op, bool done) {
-    out.i32(static_cast<std::int32_t>(op));
-    out.boolean(done);
-    out.i32(-1);
-  };
-  const auto reply = session_.ask(zk::op::multi, "", [&](jute::writer& out) {
-    for (const auto& path : paths) {
-      header(out, zk::op::del, false);
-      out.ustring(session_.on_server(path));
-      out.i32(-1);
-    }
-    header(out, zk::op::error, true);
-  });
-  // Of those that were not carried out, one has a reason of its own; the others were all right, or came behind it.
-  jute::reader in(reply);
-  for (const auto& path : paths) {
-    const auto type = static_cast<zk::op>(in.i32());
-    in.boolean();
-    in.i32();
-    if (type != zk::op::error) continue;
-    const auto error = static_cast<zk::err>(in.i32());
-    if (error != zk::err::ok && error != zk::err::runtime_inconsistency) return refusal(error, path);
-  }
-  return {};
+  std::vector<zkclient::multi_part> parts;
+  parts.reserve(paths.size());
+  for (const auto& path : paths) parts.push_back(requests::remove(session_.on_server(path), -1).as_part());
+  const auto outcome = value_or_refusal(session_, "", requests::multi(parts));
+  if (outcome.error == zk::err::ok) return {};
+  return refusal(outcome.error, paths.at(outcome.failed_part));
 }
 
 znode znodes::configuration(bool watch) {
   const std::string path = "/zookeeper/config";
-  const auto reply = session_.ask(zk::op::get_data, path, [&](jute::writer& out) {
-    out.ustring(path);
-    out.boolean(watch);
-  });
+  const auto found = value_or_refusal(session_, path, requests::get_data(path, watch));
   if (watch) session_.set_watches.add(watches::kind::data, path);
-  jute::reader in(reply);
-  return read_znode(in);
+  return to_znode(found);
 }
 
-void znodes::sync(const std::string& path) { ask(zk::op::sync, path, nothing); }
+void znodes::sync(const std::string& path) { value_or_refusal(session_, path, requests::sync(checked(path))); }
 
 std::int32_t znodes::count_below(const std::string& path) {
-  const auto reply = ask(zk::op::get_all_children_number, path, nothing);
-  return jute::reader(reply).i32();
+  return value_or_refusal(session_, path, requests::count_descendants(checked(path)));
 }
 
 std::vector<std::string> znodes::ephemerals(const std::string& prefix) {
-  const auto reply = ask(zk::op::get_ephemerals, prefix, nothing);
-  jute::reader in(reply);
-  auto found = read_names(in);
+  auto found = value_or_refusal(session_, prefix, requests::get_ephemerals(checked(prefix)));
   for (auto& path : found) path = session_.here(path);
   return found;
 }
 
-std::vector<std::pair<std::string, std::string>> znodes::who_am_i() {
-  const auto reply = session_.ask(zk::op::who_am_i, "", nothing);
-  jute::reader in(reply);
-  std::vector<std::pair<std::string, std::string>> found;
-  for (auto left = in.count(8); left > 0; --left) {
-    std::string scheme(in.ustring());
-    found.emplace_back(std::move(scheme), in.ustring());
-  }
-  return found;
-}
+std::vector<zk::id> znodes::who_am_i() { return value_or_refusal(session_, "", requests::who_am_i()); }
 
 void znodes::add_watch(const std::string& path, bool recursive) {
-  ask(zk::op::add_watch, path, [&](jute::writer& out) { out.i32(recursive ? 1 : 0); });
+  value_or_refusal(session_, path, requests::add_watch(checked(path), recursive));
   session_.set_watches.add(recursive ? watches::kind::recursive : watches::kind::persistent, session_.on_server(path));
 }
 
 void znodes::remove_watches(const std::string& path, std::int32_t type) {
-  ask(zk::op::remove_watches, path, [&](jute::writer& out) { out.i32(type); });
+  value_or_refusal(session_, path, requests::remove_watches(checked(path), type));
 }
 
 znode znodes::reconfigure(const std::string& joining, const std::string& leaving, const std::string& members,
                           std::int64_t version) {
-  const auto reply = session_.ask(zk::op::reconfig, "", [&](jute::writer& out) {
-    for (const auto* servers : {&joining, &leaving, &members}) {
-      if (servers->empty()) {
-        out.null_buffer();
-      } else {
-        out.ustring(*servers);
-      }
-    }
-    out.i64(version);
-  });
-  jute::reader in(reply);
-  return read_znode(in);
+  return to_znode(value_or_refusal(session_, "", requests::reconfig(joining, leaving, members, version)));
 }
 
 }  // namespace troupe::tools::cli

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/zkclient/requests.hpp"
+#include "actors/zkclient/subtree_walk.hpp"
 #include "tools/shell/session.hpp"
 
 namespace troupe::tools::cli {
@@ -23,13 +25,8 @@ struct children {
   zk::err error = zk::err::ok;     ///< only from `list_all`
 };
 
-struct creation {
-  std::string path;
-  std::optional<std::string> data;  ///< nothing: null
-  zk::acl_list acl;                 ///< empty: open to all
-  bool ephemeral = false, sequential = false, container = false;
-  std::optional<std::int64_t> ttl_ms{};
-};
+using zkclient::creation;
+using zkclient::walked_znode;
 
 class znodes {
  public:
@@ -42,6 +39,11 @@ class znodes {
   std::vector<children> list_all(const std::vector<std::string>& paths);
   std::vector<std::pair<zk::err, znode>> get_all(const std::vector<std::string>& paths);
   std::pair<zk::acl_list, zk::stat> acl(const std::string& path);
+  /// Visits `top` and all below it, depth first. Only an unreadable `top` is a refusal.
+  void visit(const std::string& top, const std::function<void(const walked_znode&)>&,
+             std::size_t max_level = std::numeric_limits<std::size_t>::max());
+  /// The paths of such a visit. Every unreadable znode is a refusal.
+  std::vector<std::string> subtree_paths(const std::string& top);
 
   std::string create(const creation&);  ///< its path
   zk::stat set(const std::string& path, std::string_view data, std::int32_t version = -1);
@@ -55,14 +57,14 @@ class znodes {
   void sync(const std::string& path);
   std::int32_t count_below(const std::string& path);
   std::vector<std::string> ephemerals(const std::string& prefix);
-  std::vector<std::pair<std::string, std::string>> who_am_i();
+  std::vector<zk::id> who_am_i();
   void add_watch(const std::string& path, bool recursive);
   void remove_watches(const std::string& path, std::int32_t type);
   znode reconfigure(const std::string& joining, const std::string& leaving, const std::string& members,
                     std::int64_t version);
 
  private:
-  std::string ask(zk::op, const std::string& path, const session::request& behind_the_path);
+  std::string checked(const std::string& path) const;  ///< its path on the server
   session& session_;
 };
 

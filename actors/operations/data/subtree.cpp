@@ -24,18 +24,27 @@ void add_znode(subtree& to, znode_line line, const zk::stat& stat) {
   to.znodes.emplace(path, std::move(line));
 }
 
-}  // namespace
-
-subtree read_what_is_there(zkclient::znode_client& from, const std::string& top) {
+/// With `permissions`, a masked ACL is an error.
+subtree collect_subtree(zkclient::znode_client& from, const std::string& top, zkclient::permission_check* permissions) {
   subtree out;
-  for (zkclient::subtree_walk walk(top); !walk.is_done();) {
+  for (zkclient::subtree_walk walk(top, {.permissions = permissions}); !walk.is_done();) {
     for (auto& znode : walk.next_batch(from)) {
       if (znode.error == zk::err::no_node) continue;
       if (znode.error != zk::err::ok) throw refused(znode.line.path, "read", znode.error);
+      if (permissions != nullptr && znode.is_acl_masked)
+        throw std::runtime_error(znode.line.path +
+                                 ": its complete ACL cannot be read without ADMIN permission. Log in as a user who "
+                                 "has that permission, or as a superuser (--auth, --jaas or --tls-certificate)");
       add_znode(out, std::move(znode.line), znode.stat);
     }
   }
   return out;
+}
+
+}  // namespace
+
+subtree read_what_is_there(zkclient::znode_client& from, const std::string& top) {
+  return collect_subtree(from, top, nullptr);
 }
 
 std::runtime_error refused(const std::string& path, const std::string& doing, zk::err e) {
@@ -61,14 +70,8 @@ void read_znode(zkclient::znode_client& from, const std::string& path, subtree& 
 }
 
 subtree read_subtree(zkclient::znode_client& from, zkclient::permission_check& permissions, const std::string& top) {
-  auto out = read_what_is_there(from, top);
+  auto out = collect_subtree(from, top, &permissions);
   if (!out.znodes.contains(top) && out.ephemerals == 0) throw std::runtime_error(top + ": there is no such znode");
-  for (const auto& [path, line] : out.znodes) {
-    if (!zkclient::has_masked_digest(line.acl) || permissions.missing(line.acl, zk::perm::admin) == 0) continue;
-    throw std::runtime_error(path +
-                             ": its complete ACL cannot be read without ADMIN permission. Log in as a user who "
-                             "has that permission, or as a superuser (--auth, --jaas or --tls-certificate)");
-  }
   return out;
 }
 

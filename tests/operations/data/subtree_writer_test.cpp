@@ -39,8 +39,8 @@ struct memory_ensemble : znode_client, permission_check {
     get_data(path, [&](zk::err error, const znode_data& found) { done(error, found.stat); });
   }
   void get_acl(const std::string&, on_reply<zk::acl_list> done) override { done(zk::err::ok, {}); }
-  void get_children(const std::string& path, on_reply<std::vector<std::string>> done) override {
-    done(zk::err::ok, children(path));
+  void get_children(const std::string& path, on_reply<znode_children> done) override {
+    done(zk::err::ok, {children(path), {}});
   }
   void create(const znode_line& line, on_result done) override {
     put(line.path, line.data);
@@ -106,6 +106,16 @@ TEST_CASE_FIXTURE(memory_ensemble, "a walk stops one past its limit") {
     while (!walk.is_done()) walk.next_batch(*this);
     CHECK(walk.is_too_large() == (limit == 2));
   }
+}
+
+TEST_CASE_FIXTURE(memory_ensemble, "an ordered walk of names goes depth first to its last level, and reads no data") {
+  for (const auto* path : {"/q/a/x", "/q/a/x/deep", "/q/a/y", "/q/b/z"}) put(path, "");
+  errors["/q/a"] = zk::err::no_auth;
+  subtree_walk walk("/q", {.max_level = 2, .reads_data = false, .is_ordered = true});
+  std::string paths;
+  while (!walk.is_done())
+    for (const auto& znode : walk.next_batch(*this)) paths += znode.line.path + " ";
+  CHECK(paths == "/q /q/a /q/a/x /q/a/y /q/b /q/b/z ");
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "actors/backup/backup_service.hpp"
 #include "base/clock.hpp"
+#include "persistence/backup/maintenance.hpp"
 #include "persistence/backup/manual_backup.hpp"
 #include "persistence/backup/manual_restore_test.hpp"
 #include "persistence/backup/plan.hpp"
@@ -161,25 +162,24 @@ int verify(const backup_options& o) {
 
 int prune(const backup_options& o) {
   const auto& c = o.place.config;
-  const auto keep = o.keep != 0 ? o.keep : o.place.source.empty() ? 0 : c.keep;
-  if (keep == 0) throw usage_error("backup prune: --keep=N is missing; give the number of base backups to retain");
-  const auto younger = o.keep_days != 0 ? o.keep_days * ms_per_day : c.keep_for_ms;
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
-  const auto period_ms = o.keep != 0 ? 0 : when.period_ms();
-  auto in = open_store(o.place);
-  for (const auto& m : in.prune(keep, younger, system_clock_ms(), period_ms)) std::cout << "removed " << m.name << "\n";
+  const backup::retention configured{o.place.source.empty() ? 0 : c.keep, c.keep_for_ms, when.period_ms()};
+  const auto rule = backup::override_retention(configured, o.keep, o.keep_days * ms_per_day);
+  auto repository = open_store(o.place, o.dry_run);
+  command_environment env(o.place, repository);
+  for (const auto& base : backup::prune_repository(env, rule, o.dry_run))
+    std::cout << (o.dry_run ? "would remove " : "removed ") << base.name << "\n";
   return 0;
 }
 
 int init_repository(const backup_options& o) {
-  auto repository = open_store(o.place);
-  auto id = backup::read_repository_id(repository);
-  const bool existed = id.has_value();
-  if (!existed) {
-    id = backup::new_repository_id();
-    backup::write_repository_id(repository, *id);
-  }
-  std::cout << "repository " << backup::repository_id_text(*id) << (existed ? " exists already\n" : " created\n");
+  auto repository = open_store(o.place, o.dry_run);
+  command_environment env(o.place, repository);
+  const auto [id, existed] = backup::initialize_repository(env, o.dry_run);
+  if (id == 0)
+    std::cout << "a repository would be created; nothing was changed\n";
+  else
+    std::cout << "repository " << backup::repository_id_text(id) << (existed ? " exists already\n" : " created\n");
   return std::cout.flush() ? 0 : 1;
 }
 
@@ -225,6 +225,8 @@ run_command add_backup(CLI::App& app) {
   pruning->add_option("--keep-days", options->keep_days, "also retains the base backups that are younger than this")
       ->type_name("DAYS");
   auto* initializing = add("init", "Starts a new repository in the place of one that is lost for good.");
+  for (auto* one : {pruning, initializing})
+    one->add_flag("--dry-run", options->dry_run, "only prints what would change");
   auto* serving = add_service(*command, *service);
   return [=] {
     if (*serving) backup_service::run(*service);

@@ -8,8 +8,6 @@
 #include "actors/backup/backup_repository.hpp"
 #include "base/clock.hpp"
 #include "base/hex.hpp"
-#include "persistence/backup/known_repository.hpp"
-#include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
 
@@ -115,15 +113,6 @@ backup::contents list_with_warnings(backup::store& from) {
   auto all = from.list();
   for (const auto& problem : all.problems) complain(problem);
   return all;
-}
-
-backup::contents list_known_repository(const backup_place& place, backup::store& from, bool older_will_do) {
-  command_environment env(place, from);
-  return backup::list_known_repository(env, place.configured_data(), older_will_do);
-}
-
-backup::manifest wanted(const backup::contents& all, const std::string& name, const backup::moment& when) {
-  return backup::choose_base(all, name, when);
 }
 
 std::string moment_text(zxid_t zxid, std::int64_t time_ms) {

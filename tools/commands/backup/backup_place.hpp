@@ -42,13 +42,6 @@ backup::store open_store(const backup_place&, bool read_only = false);
 /// Lists the repository, and prints the files that cannot be read. Throws backup::unreadable_file if the newest manifest is one.
 backup::contents list_with_warnings(backup::store&);
 
-/// With `older_will_do`, any readable base backup is enough.
-/// Also throws persistence::storage_error if the repository that the node of the configuration file knows is missing.
-backup::contents list_known_repository(const backup_place&, backup::store&, bool older_will_do = false);
-
-/// The newest that reaches to the moment, or the one that is named. Throws backup::invalid_request or backup::archive_gap.
-backup::manifest wanted(const backup::contents&, const std::string& name, const backup::moment&);
-
 /// "0x100000005 (2026-01-31T23:59:59.123Z)"; without the time if it is 0.
 std::string moment_text(zxid_t, std::int64_t time_ms);
 /// The same for a tree that was restored from this base backup.

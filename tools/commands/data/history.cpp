@@ -1,9 +1,9 @@
 #include "tools/commands/data/history.hpp"
 #include "persistence/store/log_store.hpp"
 
-#include "persistence/backup/restoring.hpp"
+#include "persistence/backup/known_repository.hpp"
 #include "persistence/directory/stopped_directory.hpp"
-#include "tools/commands/backup/backup_place.hpp"
+#include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 
@@ -68,7 +68,7 @@ std::unique_ptr<tree::database> kept_history::tree_at(std::optional<zxid_t> zxid
   const auto all = backups_in(path, from);
   const backup::moment when{zxid, {}};
   progress_bar bar("reading the backup");
-  return backup::restore(from, all, wanted(all, "", when), when, nullptr, std::ref(bar))->take_tree();
+  return backup::restore(from, all, backup::choose_base(all, "", when), when, nullptr, std::ref(bar))->take_tree();
 }
 
 void kept_history::for_each_record(zxid_t first, const std::function<bool(const log_record&)>& f) const {
@@ -76,8 +76,8 @@ void kept_history::for_each_record(zxid_t first, const std::function<bool(const 
   if (!holds_node(path)) {
     auto from = store_at(*this);
     const auto all = backups_in(path, from);
-    for (const auto& gap : backup::coverage_of(all).gaps)
-      if (!gap.new_timeline && (gap.resumes == 0 || gap.resumes >= first)) complain(gap.text());
+    command_environment env(repository, from);
+    backup::warn_of_gaps(env, all, first);
     return backup::for_each_record(from, all, first, f);
   }
   persistence::stopped_directory directory(path);

@@ -8,6 +8,7 @@
 #include <memory>
 #include <span>
 
+#include "actors/operations/migration/directory_import.hpp"
 #include "actors/zkclient/permissions.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/zookeeper/conversion.hpp"
@@ -19,7 +20,6 @@
 #include "tools/commands/data/subtree_restore.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
-#include "tools/migration/running_server.hpp"
 #include "tools/migration/stopped_servers.hpp"
 
 namespace troupe::tools {
@@ -46,61 +46,6 @@ void tell(const zookeeper::server_state& read, const zookeeper::conversion& made
               << " with a TTL keep expiring as in ZooKeeper\n";
 }
 
-/// The import goes on, because the other servers' disks may be lost.
-void warn_of_minority(const std::vector<zookeeper::server_history>& servers, zookeeper::server_state& read) {
-  const auto members = migration::members_in(read.tree);
-  const bool is_alone_of_several = servers.size() == 1 && servers.front().epochs.current != 0;
-  if (members.servers.empty() ? !is_alone_of_several : migration::covers_every_quorum(servers, members)) return;
-  read.warnings.emplace_back(
-      "these are not the files of a majority of ZooKeeper's voters, so acknowledged writes may be missing, even from "
-      "the leader's files. Repeat --zookeeper for a copy of each other server's dataDir");
-}
-
-/// Stopping an ensemble often causes a last election, and one server's files cannot tell that from a missing last log.
-void warn_of_empty_epoch(const zookeeper::server_history& server, zookeeper::server_state& read) {
-  if (server.files.without_log || server.epochs.current <= epoch_of(server.last_zxid)) return;
-  read.warnings.push_back(server.files.data.string() + ": has no transaction of its last epoch, " +
-                          std::to_string(server.epochs.current) + "; check that the newest transaction log was copied");
-}
-
-zookeeper::server_state read_newest_files(const std::vector<zookeeper::server_files>& servers) {
-  std::vector<zookeeper::server_history> ranked;
-  zookeeper::server_state read;
-  {
-    progress_bar bar("reading " + servers.front().data.string());
-    const auto show_file = [&](const std::filesystem::path& file) {
-      bar.turn_to("reading " + file.filename().string());
-      return std::ref(bar);
-    };
-    if (servers.size() == 1) {
-      read = zookeeper::read_server(servers.front(), show_file);
-      const auto folder = zookeeper::list_files(servers.front()).folder;
-      ranked.push_back(
-          {servers.front(), zookeeper::read_server_id(folder), zookeeper::read_epochs(folder), read.tree.zxid});
-    } else {
-      ranked = zookeeper::rank_histories(servers);
-      read = zookeeper::read_newest(ranked, show_file);
-    }
-  }
-  if (ranked.size() > 1) std::cout << migration::describe_histories(ranked);
-  if (ranked.size() == 1) warn_of_empty_epoch(ranked.front(), read);
-  warn_of_minority(ranked, read);
-  return read;
-}
-
-zookeeper::server_state read_files(const import_options& o) try {
-  const auto servers = o.from.servers();
-  if (o.rehearsal || o.dry_run) return read_newest_files(servers);
-  const migration::stopped_servers stopped(servers);
-  auto read = read_newest_files(servers);
-  stopped.confirm(migration::election_ports(migration::members_in(read.tree)));
-  return read;
-} catch (const migration::still_running& e) {
-  throw usage_error(std::string("ZooKeeper still runs: ") + e.what() +
-                    ". Its later writes would be lost. Stop all its servers, and take copies only then; or add "
-                    "--rehearsal if the nodes are only a test; or see `troupe migrate --help`");
-}
-
 /// A part at a time: one transaction of LMDB for all would keep each page in memory, and could not be interrupted.
 void write_checkpoint(const tree::state_delta& all, persistence::state_store& to, progress_bar& bar) {
   constexpr std::size_t rows_at_once = 50'000;
@@ -117,23 +62,62 @@ void write_checkpoint(const tree::state_delta& all, persistence::state_store& to
   bar(0, 0);  // the last moment at which it can be interrupted
 }
 
-int import_zookeeper(const import_options& o) {
-  if (o.into.empty() && !o.dry_run)
-    throw usage_error("import: --into=DATA-DIR is missing: name the empty data directory of a node");
-  for (const auto& directory : o.into) persistence::require_foundable(directory);
-  const auto read = read_files(o);
-  const auto made =
-      with_progress("converting", [&](const auto& told) { return zookeeper::to_checkpoint(read.tree, told); });
-  tell(read, made);
-  if (o.dry_run) return 0;
-  for (const auto& directory : o.into) {
+class local_import final : public migration::import_environment {
+ public:
+  explicit local_import(std::vector<zookeeper::server_files> servers) : servers_(std::move(servers)) {}
+
+  void begin_reading() override { stopped_.emplace(servers_); }
+  void confirm_stopped(const std::vector<endpoint>& addresses) override { stopped_.value().confirm(addresses); }
+  void require_empty(const std::filesystem::path& directory) override { persistence::require_foundable(directory); }
+
+  zookeeper::server_state read_newest(std::vector<zookeeper::server_history>& ranked) override {
+    const auto& first = servers_.front();
+    progress_bar bar("reading " + first.data.string());
+    const auto show_file = [&](const std::filesystem::path& file) {
+      bar.turn_to("reading " + file.filename().string());
+      return std::ref(bar);
+    };
+    if (servers_.size() > 1) {
+      ranked = zookeeper::rank_histories(servers_);
+      return zookeeper::read_newest(ranked, show_file);
+    }
+    auto read = zookeeper::read_server(first, show_file);
+    const auto folder = zookeeper::list_files(first).folder;
+    ranked.push_back({first, zookeeper::read_server_id(folder), zookeeper::read_epochs(folder), read.tree.zxid});
+    return read;
+  }
+
+  void with_conversion_progress(const std::function<void(const persistence::progress&)>& work) override {
+    with_progress("converting", work);
+  }
+
+  void create(const std::filesystem::path& directory, epoch_t epoch, const tree::state_delta& checkpoint) override {
     with_progress("writing", [&](progress_bar& bar) {
-      persistence::found_directory(directory, std::max<epoch_t>(read.epoch, 1),
-                                   [&](persistence::state_store& to) { write_checkpoint(made.checkpoint, to, bar); });
+      persistence::found_directory(directory, epoch,
+                                   [&](persistence::state_store& to) { write_checkpoint(checkpoint, to, bar); });
     });
     std::cout << directory.string() << ": imported; a node can now start with this data directory\n";
   }
+
+ private:
+  std::vector<zookeeper::server_files> servers_;
+  std::optional<migration::stopped_servers> stopped_;
+};
+
+int import_zookeeper(const import_options& o) try {
+  if (o.into.empty() && !o.dry_run)
+    throw usage_error("import: --into=DATA-DIR is missing: name the empty data directory of a node");
+  local_import env(o.from.servers());
+  const migration::directory_import operation(env, {o.into, o.rehearsal || o.dry_run});
+  const auto& plan = operation.plan();
+  if (plan.servers.size() > 1) std::cout << migration::describe_histories(plan.servers);
+  tell(plan.source, plan.converted);
+  if (!o.dry_run) operation.execute();
   return 0;
+} catch (const migration::still_running& e) {
+  throw usage_error(std::string("ZooKeeper still runs: ") + e.what() +
+                    ". Its later writes would be lost. Stop all its servers, and take copies only then; or add "
+                    "--rehearsal if the nodes are only a test; or see `troupe migrate --help`");
 }
 
 struct imported_lines {

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "actors/config/configuration_value.hpp"
+#include "actors/zkclient/requests.hpp"
 #include "base/printable.hpp"
 #include "cluster/commit/tenants/tenant_limit.hpp"
 #include "tools/commands/commands.hpp"
@@ -41,34 +42,22 @@ struct stored_limits {
 }
 
 stored_limits read_limits(client& ensemble) {
-  std::string body;
-  jute::writer out(body);
-  out.ustring(commit::limits_path);
-  ensemble.request(zk::op::sync, body);
-  out.boolean(false);  // no watch
-  const auto reply = ensemble.request(zk::op::get_data, body);
+  const std::string path(commit::limits_path);
+  call(ensemble, zkclient::requests::sync(path));
+  const auto reply = call(ensemble, zkclient::requests::get_data(path));
   if (reply.error == zk::err::no_node) return {};
   if (reply.error != zk::err::ok) fail_on_limits(reply.error);
-  jute::reader in(reply.body);
-  auto parsed = commit::parse_limits(in.buffer());
+  auto parsed = commit::parse_limits(reply.value.data.value_or(""));
   if (!parsed.problem.empty()) complain("ignoring an invalid limit, " + printable(parsed.problem));
-  for (int field = 0; field < 4; ++field) in.i64();  // the Stat's zxids and times
-  return {std::move(parsed.limits), in.i32()};
+  return {std::move(parsed.limits), reply.value.stat.version};
 }
 
 zk::err write_limits(client& ensemble, const stored_limits& next) {
-  std::string body;
-  jute::writer out(body);
-  out.ustring(commit::limits_path);
-  out.buffer(commit::limits_text(next.limits));
-  if (next.version) {
-    out.i32(*next.version);
-    return ensemble.request(zk::op::set_data, body).error;
-  }
+  const std::string path(commit::limits_path);
+  const auto text = commit::limits_text(next.limits);
+  if (next.version) return call(ensemble, zkclient::requests::set_data(path, text, *next.version)).error;
   const zk::acl_list superusers_only{{0, {"world", "anyone"}}};
-  zk::write(out, superusers_only);
-  out.i32(0);  // persistent
-  return ensemble.request(zk::op::create, body).error;
+  return call(ensemble, zkclient::requests::create({path, text, superusers_only})).error;
 }
 
 /// Starts again if another operator has changed the limits meanwhile.

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "actors/config/listen_addresses.hpp"
-#include "actors/zkclient/client.hpp"
+#include "actors/zkclient/requests.hpp"
 #include "cluster/commit/connection.hpp"
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
@@ -36,27 +36,11 @@ struct member_options {
   int patience_s = 60;
 };
 
-struct ensemble_answer {
-  zk::err error = zk::err::ok;
-  std::string text;
-};
-
-ensemble_answer ask_ensemble(client& to, zk::op op, const std::function<void(jute::writer&)>& body, bool has_text) {
-  ensemble_answer out;
-  to.send(op, body, [&](zk::err e, jute::reader& in) {
-    out.error = e;
-    if (e == zk::err::ok && has_text) out.text = in.buffer();
-  });
-  to.wait();
-  return out;
-}
-
 zab::membership members_of(client& of) {
-  ask_ensemble(
-      of, zk::op::sync, [](jute::writer& w) { w.ustring(members::config_path); }, false);
-  const auto found = ask_ensemble(
-      of, zk::op::get_data, [](jute::writer& w) { w.ustring(members::config_path), w.boolean(false); }, true);
-  auto list = members::parse_lines(found.text);
+  const std::string path(members::config_path);
+  call(of, zkclient::requests::sync(path));
+  const auto found = call(of, zkclient::requests::get_data(path));
+  auto list = members::parse_lines(found.value.data.value_or(""));
   if (found.error != zk::err::ok || !list.error.empty())
     throw std::runtime_error("cannot read the membership of the ensemble: " +
                              (list.error.empty() ? text_of(found.error) : list.error));
@@ -103,16 +87,6 @@ void print_members(const zab::membership& now) {
 
 using member_list = std::vector<zab::member>;
 
-ensemble_answer ask_for_members(client& to, const std::string& lines, std::int64_t version) {
-  const auto body = [&](jute::writer& w) {
-    w.ustring("");
-    w.ustring("");
-    w.ustring(lines);
-    w.i64(version);
-  };
-  return ask_ensemble(to, zk::op::reconfig, body, true);
-}
-
 /// Sends the whole list as `edit` leaves it: nothing else changes an ensemble that has groups. `awaited`: asks until the node is in step.
 int change_members(const member_options& o, bool awaited, const std::function<void(member_list&)>& edit) {
   client to(o.where.connection());
@@ -124,9 +98,9 @@ int change_members(const member_options& o, bool awaited, const std::function<vo
   if (planned.error != zk::err::ok) throw usage_error(planned.why);
   const auto deadline = steady::now() + std::chrono::seconds(o.patience_s);
   for (bool told = false;; told = true) {
-    const auto done = ask_for_members(to, lines, now.version);
+    const auto done = call(to, zkclient::requests::reconfig("", "", lines, now.version));
     if (done.error == zk::err::ok) {
-      auto list = members::parse_lines(done.text);
+      auto list = members::parse_lines(done.value.data.value_or(""));
       print_members({std::move(list.members)});
       return std::cout.flush() ? 0 : 1;
     }
@@ -214,8 +188,7 @@ int lead(const member_options& o) {
   const auto& one = *known_member(now.members, o.id);
   if (!now.votes(one.id))
     throw usage_error("node " + std::to_string(o.id) + " has no vote, so it cannot become the leader");
-  const auto done = ask_ensemble(
-      to, zk::op::hand_over, [&](jute::writer& w) { w.i32(o.id); }, false);
+  const auto done = call(to, zkclient::requests::transfer_leadership(o.id));
   if (done.error == zk::err::new_config_no_quorum)
     throw std::runtime_error("leadership was not transferred: node " + std::to_string(o.id) +
                              " is not in sync; wait until it serves");

@@ -1,0 +1,59 @@
+#include "persistence/backup/maintenance.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "persistence/backup/new_timeline.hpp"
+#include "persistence/backup/repository_id.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+/// The names of the first base backup in each of the last `count` periods that have one. `bases`: the oldest first.
+std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std::int64_t period_ms, std::size_t count) {
+  if (period_ms == 0) return {};
+  std::map<std::int64_t, std::string> firsts;
+  for (const auto& m : bases) firsts.try_emplace(m.taken_ms / period_ms, m.name);
+  std::set<std::string> names;
+  for (auto one = firsts.rbegin(); one != firsts.rend() && names.size() < count; ++one) names.insert(one->second);
+  return names;
+}
+
+}  // namespace
+
+retention override_retention(retention configured, std::size_t keep, std::int64_t younger_than_ms) {
+  if (keep != 0) {
+    configured.keep = keep;
+    configured.period_ms = 0;  // the operator means exactly this many
+  }
+  if (younger_than_ms != 0) configured.younger_than_ms = younger_than_ms;
+  if (configured.keep == 0)
+    throw invalid_request("backup prune: --keep=N is missing; give the number of base backups to retain");
+  return configured;
+}
+
+std::vector<manifest> expired_bases(const contents& all, const retention& rule, std::int64_t now_ms) {
+  auto old = all.bases;
+  old.resize(old.size() - std::min(rule.keep, old.size()));
+  std::erase_if(old, [&](const manifest& m) { return now_ms - m.taken_ms < rule.younger_than_ms; });
+  const auto firsts = firsts_of_periods(all.bases, rule.period_ms, rule.keep);
+  std::erase_if(old, [&](const manifest& m) { return firsts.contains(m.name); });
+  return old;
+}
+
+std::vector<manifest> prune_repository(environment& env, const retention& rule, bool dry_run) {
+  if (dry_run) return expired_bases(env.repository().list(), rule, env.now_ms());
+  return env.repository().prune(rule.keep, rule.younger_than_ms, env.now_ms(), rule.period_ms);
+}
+
+initialized_repository initialize_repository(environment& env, bool dry_run) {
+  if (const auto id = read_repository_id(env.repository())) return {*id, true};
+  if (dry_run) return {};
+  const std::uint64_t high = env.random();
+  const auto id = std::max<std::uint64_t>(high << 32 | env.random(), 1);
+  write_repository_id(env.repository(), id);
+  return {id, false};
+}
+
+}  // namespace troupe::backup

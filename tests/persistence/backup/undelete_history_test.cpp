@@ -1,0 +1,75 @@
+#include "persistence/backup/undelete_history.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/persistence/backup/kept_node.hpp"
+#include "tests/persistence/backup/test_environment.hpp"
+
+namespace troupe::backup {
+namespace {
+
+/// The deletion of /1 is in the node's log, but not yet in the repository.
+struct node_after_deletion : kept_node, running_ensemble {
+  test_environment env{kept, now_ms};
+  undelete_request request;
+
+  node_after_deletion() {
+    fill_store();
+    request.path = "/1";
+    request.wait_ms = 5'000;
+    capnp::MallocMessageBuilder message;
+    auto transaction = message.initRoot<wire::Transaction>();
+    transaction.setTimeMs(now_ms);
+    transaction.setSession(7);
+    auto change = transaction.initChanges(1)[0];
+    change.setPath("/1");
+    change.setDelete();
+    ++counter;
+    commit(message);
+  }
+  zxid_t committed_zxid() override { return last(); }
+  own_transaction log_own_transaction() override { return {7, last(), last()}; }
+  void idle_ms(std::int64_t duration) override { env.sleep_ms(duration); }
+  std::int64_t monotonic_ms() override { return now_ms; }
+
+  void archive() { keeper(kept, data.path, settings, around).work(last()); }
+  undelete_plan plan() {
+    undelete_history history(env, request);
+    history.catch_up(*this);
+    return history.plan();
+  }
+};
+
+TEST_CASE_FIXTURE(node_after_deletion, "undelete needs a node's log for a deletion that is not archived") {
+  CHECK_THROWS_AS(plan(), archive_gap);
+  request.data = data.path;
+  const auto found = plan();
+  CHECK(found.undone.value().first == last());
+  CHECK(found.earlier->tree().zxid() == last() - 1);
+}
+
+TEST_CASE_FIXTURE(node_after_deletion, "undelete waits for the archive, and reports an owner that it cannot confirm") {
+  env.while_sleeping = [&] { archive(); };
+  CHECK(plan().undone.value().first == last());
+  CHECK(env.warnings.find("cannot confirm") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a gap that may hide a later deletion") {
+  archive();
+  const auto deleted = last();
+  now_ms += 60'000;
+  lose_log();
+  kept.take(data.path, last(), now_ms);
+  CHECK_THROWS_AS(plan(), archive_gap);
+  request.when.allow_gap = true;
+  CHECK(plan().undone.value().first == deleted);
+  CHECK(env.warnings.find("may lie in the gap") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a repository that is ahead of the ensemble") {
+  counter = 1;
+  CHECK_THROWS_WITH(plan(), doctest::Contains("another ensemble or timeline"));
+}
+
+}  // namespace
+}  // namespace troupe::backup
