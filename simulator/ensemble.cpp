@@ -484,7 +484,6 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   for (auto p : {part_election, part_broadcast}) subscribe_tick(n.id, p, o.zab_tick_ms, n.boot);
   subscribe_tick(n.id, part_commit, o.session_tick_ms, n.boot);
   for (auto p : {part_log, part_state, part_notifier, part_resources}) subscribe_tick(n.id, p, 300, n.boot);
-  all.resources.send(msg::tick{n.env->monotonic_ms()});
 }
 
 void ensemble::subscribe_tick(node_id id, std::size_t part, std::int64_t period_ms, std::uint64_t boot) {

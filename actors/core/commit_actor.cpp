@@ -47,6 +47,7 @@ caf::behavior commit_actor::make_behavior() {
   announce_sessions();
   announce_level();
   update_stats();
+  tree_memory_.on_tick(to_.resources, processor_.database().memory_bytes());
   return inbox::receive(
       [this](boxed<request_batch>& batch) { on_requests(std::move(batch)); },
       [this](boxed<msg::requeued>& m) {

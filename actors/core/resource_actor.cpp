@@ -35,6 +35,7 @@ caf::behavior resource_actor::make_behavior() {
 }
 
 void resource_actor::divide_memory() {
+  if (use_.tree == 0) return;  // Until the commit actor has reported the tree, it would count as overhead.
   if (resident_reads_.is_due(env_.monotonic_ms())) use_.resident = env_.resident_bytes();
   const auto allowed = budget_.update(use_);
   stats_.overhead_bytes = allowed.overhead_bytes;

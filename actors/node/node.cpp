@@ -296,8 +296,8 @@ class node_process {
     tick(port_tick_ms, {all_.port_mover});
     for (const auto* port : {&all_.gateways, &all_.actor_gateways})
       if (!port->empty()) gateway::start_gateways(*port, {all_.commit, all_.notifier, all_.resources});
-    // An actor begins with its first message. The limits on memory and disk space must hold from the first write on.
-    const std::vector<io::inbox<msg::tick>> first{all_.resources, all_.log_writer, all_.links, all_.mirror};
+    // An actor begins with its first message. The limit on disk space must hold from the first write on.
+    const std::vector<io::inbox<msg::tick>> first{all_.log_writer, all_.links, all_.mirror};
     send_to_all(first, msg::tick{env_.monotonic_ms()});
     all_.node_actors.send(msg::questions{});
   }

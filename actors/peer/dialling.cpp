@@ -91,6 +91,7 @@ void peer_links::connect_to(peer_state& peer, const io::resolved& found) {
   auto& name = peer.target_name();
   if (!found.addresses.empty()) name.addresses = found.addresses;
   if (peer.up || peer.dialling) return;
+  const bool without_tls = std::exchange(peer.dial_open, false);
   const auto address = fmt::format("{}:{}", peer.target.host, peer.target.port);
   if (name.addresses.empty()) return on_failed(peer.target.id, address, found.error);
   auto& [where, size] = name.addresses[name.dials++ % name.addresses.size()];
@@ -98,6 +99,7 @@ void peer_links::connect_to(peer_state& peer, const io::resolved& found) {
   if (!fd || (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&where), size) != 0 && errno != EINPROGRESS))
     return on_failed(peer.target.id, address, std::strerror(errno));
   peer.dialling = &adopt(std::move(fd), peer.target.id, address);
+  peer.dialling->without_tls = without_tls;
   watch(*peer.dialling, EPOLLOUT);
 }
 

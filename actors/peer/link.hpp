@@ -50,8 +50,8 @@ class link final : public io::fd_handler {
   std::unique_ptr<io::tls_stream> secured;  ///< null: it is open
   node_id peer;                             ///< 0 until it has said who it is
   phase state;
-  std::uint64_t number = 0;     ///< no other link of this node has had it
-  bool first_is_known = false;  ///< the other end, which has dialled, began without TLS
+  std::uint64_t number = 0;  ///< no other link of this node has had it
+  bool without_tls = false;  ///< the dialer has chosen so
   bool dirty = false;
   std::uint32_t events = 0;  ///< what epoll was last told
   frame_reader in;

@@ -22,7 +22,7 @@ void peer_links::on_connected(link& l) {
   int error = 0;
   socklen_t size = sizeof error;
   ::getsockopt(l.fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-  const bool open = std::exchange(peers_[l.peer].dial_open, false) || !options_.certificates;
+  const bool open = l.without_tls || !options_.certificates;
   if (error) return drop(l, std::strerror(error));
   open ? say_hello(l) : secure(l);
 }

@@ -19,7 +19,7 @@ constexpr char first_byte_of_tls = 22;
 }  // namespace
 
 bool peer_links::is_readable(link& l) {
-  if (l.state != link::phase::accepted || l.secured || l.first_is_known) return true;
+  if (l.state != link::phase::accepted || l.secured || l.without_tls) return true;
   char first = 0;
   const auto n = ::recv(l.fd.get(), &first, 1, MSG_PEEK);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return false;
@@ -29,7 +29,7 @@ bool peer_links::is_readable(link& l) {
   if (tls) return drop(l, "the peer uses TLS, but this node has no peer-tls-certificate"), false;
   if (options_.certificates && options_.tls_required)
     return drop(l, "the peer does not use TLS, but this node requires it (peer-tls-certificate)"), false;
-  l.first_is_known = true;
+  l.without_tls = true;
   return true;
 }
 

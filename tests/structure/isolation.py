@@ -24,14 +24,18 @@ SHARED = ("actors/admin/node_stats.hpp", "actors/config/", "actors/node/")
 # What a constructor may take by reference or pointer, beside its statistics. The constant ones are copied, or have no actor's state.
 REFERENCES = {"caf::actor_config&", "caf::execution_unit*", "io::io_thread*", "const environment&", "const zab::election_settings&",
               "const zab::log_state&"}
-WRITE = re.compile(r"(\+\+|--)stats_\.\w+;|^\s*(?:(?:if|for) \(.*?\) |else )?stats_\.\w+(?: [+-]?=\s|\.(?:add|set\w*)\()", re.M)
+# The only uses of statistics: a statement that writes one, storing the reference, and passing it to code that only writes.
+WRITE = re.compile(r"^\s*(?:(?:if|for) \(.*?\) |else )?(?:(?:\+\+|--)stats_\.\w+;|stats_\.\w+(?: [+-]?=\s|\.(?:add|set\w*)\())|"
+                   r"_stats& stats_?(?=[,;)])|\bstats_\((?=stats\))|(?<=stats_\()stats|\bmeter_\(stats|admin::publish_\w+\(stats_", re.M)
+SHARING = r"reference_wrapper|shared_ptr<(?!const extension::request_types)|weak_ptr|function<(?!void)"
 # The meter turns messages into statistics. Its functions return nothing.
 METER = "actors/core/broadcast_meter.cpp"
 FORBIDDEN = {
     r"\brecent_events\b": "reads the events of other actors; use event_log",
-    r"\b(abstract_actor|registry|current_sender)\b": "reaches another actor; use the inbox of a recipient",
-    r"\b(anon_send|box)\(": "sends an unchecked message; use the inbox of a recipient",
-    r"\b(std::atomic|std::mutex|relaxed|extern|thread_local)\b|^\s*(inline|static) (?!const)[^(\n]*[=;{]": "has a variable for sharing; send a message",
+    r"\b(abstract_actor|registry|current_sender)\b|actor_cast<[^>]*\*|actor\(\)->": "reaches another actor; use the inbox of a recipient",
+    r"(?<![.\w])((\w*_send|request|box)\(|send\(.*(actor\(\)|this))": "sends an unchecked message; use the inbox of a recipient",
+    r"\b(std::atomic|std::mutex|relaxed|extern|thread_local)\b": "has a variable for sharing; send a message",
+    r"^(?:\s*(?:inline|static) )?(?!const|inline|static|using|namespace|class|struct|enum|template)\w[^(\n]*[=;{]": "has a global variable",
 }
 
 
@@ -63,14 +67,14 @@ def errors_in(sources, name):
             yield f"includes {header}, directly or indirectly"
     for other in sorted(set(re.findall(r"\b\w+_stats\b(?!\()", code)) - {stats}):
         yield f"uses {other}, which belongs to another actor"
-    if name != METER and code.count("stats_.") != len(WRITE.findall(code)):
+    if name != METER and len(re.findall(r"\bstats_?\b", code)) != len(WRITE.findall(code)):
         yield "reads statistics; keep the value in the actor, and only write it to stats_"
-    for parameters in re.findall(r"\((caf::actor_config&[^)]*)\)", code):
-        for one in re.findall(r"\w[^,]*[&*]|std::shared_ptr<(?!const)", parameters):
+    for parameters in re.findall(r"\((caf::actor_config&(?:[^()]|\([^()]*\))*)\)", code):
+        for one in re.findall(r"\w[^,]*[&*]|" + SHARING, parameters):
             if one not in REFERENCES | {f"{stats}&"}:
                 yield f"takes {one} in its constructor; pass a value"
     for fields in re.findall(r"^struct \w+_(?:settings|recipients) \{(.*?)^\};", code, re.M | re.S):
-        if re.search(r"[&*]|shared_ptr<(?!const)|function<(?!void)|caf::actor\b", fields):
+        if re.search(r"[&*]|caf::actor\b|" + SHARING, fields):
             yield "has settings or recipients that refer to mutable state"
     for pattern, complaint in FORBIDDEN.items():
         if re.search(pattern, code, re.M):
@@ -78,10 +82,12 @@ def errors_in(sources, name):
 
 
 BREACHES = [
-    '#include "actors/gateway/gateway.hpp"', '#include "actors/core/commit_actor.hpp"', "commit_stats& theirs;",
-    "if (stats_.learners > 1) return;", "stats_.learners = stats_.logged;", "actor(caf::actor_config&, const tree::database&);",
-    "struct more_settings {\n  std::shared_ptr<int> level;\n};", "recent_events& all;", "caf::actor_cast<caf::abstract_actor*>(other);",
-    "caf::anon_send(other, 1);", "inline int level = 0;",
+    '#include "actors/gateway/gateway.hpp"', '#include "actors/core/commit_actor.hpp"', "  commit_stats& theirs;",
+    "if (stats_.learners > 1) return;", "  stats_.learners = stats_.logged;", "actor(caf::actor_config&, const tree::database&);",
+    "struct more_settings {\n  std::shared_ptr<int> level;\n};", "  recent_events& all;", "caf::actor_cast<caf::abstract_actor*>(other);",
+    "caf::anon_send(other, 1);", "inline int level = 0;", "int level = 0;", "  static int level;", "  auto& all = stats_;",
+    "  auto count = ++stats_.learners;", "  if (stats.learners) return;", "  send(other.actor(), 1);", "  other.actor()->mailbox();",
+    "  actor(caf::actor_config&, std::function<void()>, tree::database&);", "  actor(caf::actor_config&, std::function<int()>);",
 ]
 
 

@@ -30,10 +30,14 @@ TEST_CASE("the buffers of all actors add up, and leave that much less room for t
       spawn_for<resource_actor>({test, test, {}, {}}, system, nullptr, 100 * mib, env, stats, stats.events));
   const auto tree_limit = [&] {
     std::uint64_t bytes = 0;
-    self->receive(unbox([&](boxed<health::node_health>& now) { bytes = now->tree_limit_bytes; }));
+    self->receive(unbox([&](boxed<health::node_health>& now) {
+      CHECK(now->memory_used_bytes > health::memory_budget::least_overhead_bytes);
+      bytes = now->tree_limit_bytes;
+    }));
     return bytes;
   };
   resources.send(msg::tick{0});
+  resources.send(msg::memory_used{&health::memory_use::tree, mib});
   const auto idle = tree_limit();
   memory_reporter one(&health::memory_use::buffers);
   memory_reporter other(&health::memory_use::buffers);
