@@ -460,8 +460,7 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   storage.state = std::make_unique<observed_state>(n, observer_of(n), std::move(storage.state));
   n.log = storage.log.get();
   auto& all = n.inboxes;
-  all = spawn_core(system, config, std::move(storage), {.subscriptions = subscription_limits_of(world_.set)}, *n.env,
-                   *n.stats);
+  all = spawn_core(system, config, storage, {.subscriptions = subscription_limits_of(world_.set)}, *n.env, *n.stats);
   const auto port = [&](void (ensemble::*handle)(node&, const envelope&)) {
     return system.spawn<port_actor>([this, &n, handle](const envelope& m) { (this->*handle)(n, m); });
   };

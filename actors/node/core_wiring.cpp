@@ -27,7 +27,7 @@ std::vector<gateway_inbox> node_inboxes::gateways_of_both_ports() const {
   return both;
 }
 
-node_inboxes spawn_core(caf::actor_system& system, const node_config& config, persistence::storage storage,
+node_inboxes spawn_core(caf::actor_system& system, const node_config& config, persistence::storage& storage,
                         const core_options& how, const environment& env, node_stats& stats) {
   const auto log = persistence::state_of(storage);
   const auto applied = storage.database->zxid();

@@ -52,8 +52,8 @@ struct core_options {
   watch::subscription_limits subscriptions{};
 };
 
-/// The environment and the statistics outlive the actors.
-node_inboxes spawn_core(caf::actor_system&, const node_config&, persistence::storage, const core_options&,
+/// The actors take the stores and the tree out of the storage; its lock stays there. The environment and the statistics outlive the actors.
+node_inboxes spawn_core(caf::actor_system&, const node_config&, persistence::storage&, const core_options&,
                         const environment&, node_stats&);
 
 /// Call it when the other actors have been added, and before any actor has a message.

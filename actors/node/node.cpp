@@ -130,14 +130,14 @@ class node_process {
   }
 
   /// Returns when the supervisor has ended the actors.
-  void run(node_data data, node_ports& ports, std::unique_ptr<http::server> web, signals& on_signal) {
+  void run(node_data& data, node_ports& ports, std::unique_ptr<http::server> web, signals& on_signal) {
     prepare_statistics(data);
     executor_ = new node_executor(system_, types_.requests->known, stats_);
     types_.requests->how.reset(executor_);
     if (!config_.audit_file.empty()) audit_ = std::make_unique<audit::trail>(config_.audit_file, config_.audit_form);
     node_tls tls(config_, stats_, audit_.get());
     const core_options how{host_, &log_thread_, types_.requests, data.mirror && !data.mirror->note.taken_over};
-    all_ = spawn_core(system_, config_, std::move(data.storage), how, env_, stats_);
+    all_ = spawn_core(system_, config_, data.storage, how, env_, stats_);
     spawn_ports(ports, std::move(data.links), tls);
     spawn_services(data);
     connect_actors();
@@ -332,12 +332,12 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   auto config = with_known_members(with_start_addresses(given));
   const auto types = open_node_types(config);
   signals on_signal;
-  auto data = open_node_data(given, config);
+  auto data = open_node_data(given, config);  // It holds the lock of the data directory until all actors have ended.
   auto ports = open_ports(config);
   auto web = open_http_ports(config);
   node_process node(given, config, types, source, caf_config, data.mirror.has_value());
   try {
-    node.run(std::move(data), ports, std::move(web), on_signal);
+    node.run(data, ports, std::move(web), on_signal);
   } catch (const std::exception& e) {
     end_at_once(e);
   }
