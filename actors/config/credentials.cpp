@@ -2,9 +2,9 @@
 
 #include <stdexcept>
 
-#include "actors/config/java_properties.hpp"
 #include "actors/kerberos/environment.hpp"
 #include "actors/peer/secret.hpp"
+#include "base/java_properties.hpp"
 
 namespace troupe {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "actors/config/configuration_source.hpp"
-#include "actors/config/java_properties.hpp"
+#include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
 
 namespace troupe {

@@ -7,10 +7,10 @@
 
 #include "actors/config/configuration_reader.hpp"
 #include "actors/config/configuration_value.hpp"
-#include "actors/config/java_properties.hpp"
 #include "actors/config/zoo_cfg_keys.hpp"
 #include "actors/config/zoo_cfg_translation.hpp"
 #include "actors/gateway/options.hpp"
+#include "base/java_properties.hpp"
 
 namespace troupe::zoo {
 namespace {

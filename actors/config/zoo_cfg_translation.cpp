@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <caf/timespan.hpp>
 #include <cctype>
-#include <charconv>
 #include <sstream>
 #include <stdexcept>
 #include <utility>
 
 #include "actors/config/configuration_reader.hpp"
-#include "actors/config/java_properties.hpp"
 #include "actors/config/key_reference.hpp"
 #include "actors/config/zoo_cfg_keys.hpp"
+#include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
 
 namespace troupe::zoo {
@@ -28,15 +27,7 @@ bool is_java_int_or_boolean(const std::string& value) {
 
 }  // namespace
 
-std::optional<std::int64_t> parse_number(const std::string& text) {
-  const bool is_hexadecimal = text.starts_with("0x") || text.starts_with("0X");
-  const int prefix_size = is_hexadecimal ? 2 : text.starts_with('+') ? 1 : 0;
-  std::int64_t result = 0;
-  const char* end = text.data() + text.size();
-  const auto [rest, failed] = std::from_chars(text.data() + prefix_size, end, result, is_hexadecimal ? 16 : 10);
-  if (failed != std::errc{} || rest != end) return std::nullopt;
-  return result;
-}
+std::optional<std::int64_t> parse_number(const std::string& text) { return parse_java_number(text); }
 
 std::vector<std::string> split_list(const std::string& text) {
   std::vector<std::string> entries;

@@ -12,9 +12,9 @@
 #include <future>
 
 #include "actors/config/configuration_source.hpp"
-#include "actors/config/java_properties.hpp"
 #include "actors/io/descriptor.hpp"
 #include "actors/zkclient/client.hpp"
+#include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
 
 namespace troupe::migration {

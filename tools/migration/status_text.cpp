@@ -5,7 +5,6 @@
 #include <set>
 
 #include "base/hex.hpp"
-#include "tools/migration/survey.hpp"
 
 namespace troupe::migration {
 
@@ -68,10 +67,10 @@ std::string describe_nodes(const ensemble_view& view) {
   return text + describe_sessions(view);
 }
 
-std::string describe_zookeeper(const zkclient::client_options& options) {
+std::string describe_zookeeper(zookeeper_ports& ports) {
   std::string text;
-  for (const auto& address : addresses_of(options)) try {
-      const auto server = ask_server(options, address);
+  for (const auto& server : survey_servers(ports)) try {
+      const auto& address = server.address;
       if (!server.problem.empty()) {
         text += "ZooKeeper " + server.problem + "\n";
         continue;
@@ -79,13 +78,13 @@ std::string describe_zookeeper(const zkclient::client_options& options) {
       text += "ZooKeeper " + address + ": " + server.mode + ", zxid " + to_hex(server.zxid) + ", " +
               std::to_string(server.znodes) + " znodes, clients: " + std::to_string(server.connections) + "\n";
       if (server.connections == 0) continue;
-      const auto clients = ask_for_clients(options, address);
+      const auto clients = ask_for_clients(ports, address);
       if (!clients) {
         text += "  add cons to 4lw.commands.whitelist to see who they are\n";
         continue;
       }
       for (const auto& client : *clients) text += "  " + client.address + ", session " + client.session + "\n";
-    } catch (const zkclient::connection_lost& e) {
+    } catch (const unreachable& e) {
       text += std::string("  its clients could not be listed: ") + e.what() + "\n";
     }
   return text;

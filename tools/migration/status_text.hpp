@@ -4,7 +4,7 @@
 #include <string>
 
 #include "actors/operations/migration/mirror_nodes.hpp"
-#include "actors/zkclient/client.hpp"
+#include "actors/operations/migration/survey.hpp"
 
 namespace troupe::migration {
 
@@ -12,6 +12,6 @@ namespace troupe::migration {
 std::string describe_nodes(const ensemble_view&);
 
 /// Asks each of ZooKeeper's servers for its clients.
-std::string describe_zookeeper(const zkclient::client_options&);
+std::string describe_zookeeper(zookeeper_ports&);
 
 }  // namespace troupe::migration

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <future>
 #include <thread>
-#include "tools/migration/survey.hpp"
+
+#include "actors/config/zoo_cfg_translation.hpp"
+#include "actors/zkclient/requests.hpp"
 
 namespace troupe::migration {
 
@@ -54,7 +56,7 @@ bool remote_nodes::accepts_writes(const std::string& address) const try {
   return false;
 }
 
-std::vector<std::string> remote_nodes::addresses() const { return addresses_of(options_); }
+std::vector<std::string> remote_nodes::addresses() const { return zoo::split_list(options_.servers); }
 
 std::vector<node_answer> remote_nodes::ask_each(const std::vector<addressed_order>& orders) const {
   std::vector<std::future<node_answer>> asked;
@@ -67,35 +69,54 @@ std::vector<node_answer> remote_nodes::ask_each(const std::vector<addressed_orde
   return answers;
 }
 
-std::vector<server_report> remote_zookeeper::servers() {
-  auto options = options_;
-  options.reply_timeout_s = status_timeout_s;
-  std::vector<server_report> reports;
-  for (const auto& address : addresses_of(options)) reports.push_back(ask_server(options, address));
-  return reports;
-}
+std::vector<std::string> remote_ports::addresses() const { return zoo::split_list(options_.servers); }
 
-reconfig_state remote_zookeeper::probe() try {
-  session_.emplace(options_);
-  return probe_reconfig(*session_, read_members(*session_));
+std::string remote_ports::ask_word(const std::string& address, std::string_view word) try {
+  auto options = options_;
+  options.servers = address;
+  return zkclient::client::ask_once(std::move(options), word);
 } catch (const zkclient::connection_lost& e) {
-  session_.reset();
   throw unreachable(e.what());
 }
 
-reconfig_reply remote_zookeeper::reconfig(const std::string& members) try {
-  auto& zookeeper = session_.value();
-  std::string body;
-  jute::writer out(body);
-  out.null_buffer();  // joining
-  out.null_buffer();  // leaving
-  out.ustring(members);
-  out.i64(read_members(zookeeper).version);
-  const auto error = zookeeper.request(zk::op::reconfig, body).error;
-  if (error == zk::err::ok) zookeeper.leave();
-  return {error, zkclient::text_of(error)};
+zkclient::client& remote_ports::connection() { return connection_ ? *connection_ : connection_.emplace(options_); }
+
+zkclient::znode_client& remote_ports::session() { return session_ ? *session_ : session_.emplace(connection()); }
+
+zk::err remote_ports::reconfig(const std::string& members, std::int64_t version) {
+  return zkclient::call(connection(), zkclient::requests::reconfig("", "", members, version)).error;
+}
+
+std::vector<server_report> remote_zookeeper::servers() {
+  auto options = options_;
+  options.reply_timeout_s = status_timeout_s;
+  remote_ports ports(std::move(options));
+  return survey_servers(ports);
+}
+
+reconfig_state remote_zookeeper::probe() try {
+  auto& ports = probed_.emplace(options_);
+  return probe_reconfig(ports, read_members(ports.session()));
 } catch (const zkclient::connection_lost& e) {
-  session_.reset();
+  probed_.reset();
+  throw unreachable(e.what());
+}
+
+std::string remote_zookeeper::probed_server() { return probed_.value().connection().server(); }
+
+std::int64_t remote_zookeeper::config_version() try {
+  return read_members(probed_.value().session()).version;
+} catch (const zkclient::connection_lost& e) {
+  probed_.reset();
+  throw unreachable(e.what());
+}
+
+zk::err remote_zookeeper::reconfig(const std::string& members, std::int64_t version) try {
+  const auto error = probed_.value().reconfig(members, version);
+  if (error == zk::err::ok) probed_->connection().leave();
+  return error;
+} catch (const zkclient::connection_lost& e) {
+  probed_.reset();
   throw unreachable(e.what());
 }
 

@@ -20,6 +20,21 @@ class remote_nodes final : public mirror_nodes {
   zkclient::client_options options_;
 };
 
+class remote_ports final : public zookeeper_ports {
+ public:
+  explicit remote_ports(zkclient::client_options options) : options_(std::move(options)) {}
+  std::vector<std::string> addresses() const override;
+  std::string ask_word(const std::string& address, std::string_view word) override;
+  zkclient::znode_client& session() override;
+  zk::err reconfig(const std::string& members, std::int64_t version) override;
+  zkclient::client& connection();
+
+ private:
+  zkclient::client_options options_;
+  std::optional<zkclient::client> connection_;
+  std::optional<zkclient::typed_client> session_;
+};
+
 class remote_zookeeper final : public zookeeper_access {
  public:
   explicit remote_zookeeper(zkclient::client_options options) : options_(std::move(options)) {
@@ -27,11 +42,13 @@ class remote_zookeeper final : public zookeeper_access {
   }
   std::vector<server_report> servers() override;
   reconfig_state probe() override;
-  reconfig_reply reconfig(const std::string& members) override;
+  std::string probed_server() override;
+  std::int64_t config_version() override;
+  zk::err reconfig(const std::string& members, std::int64_t version) override;
 
  private:
   zkclient::client_options options_;
-  std::optional<zkclient::client> session_;
+  std::optional<remote_ports> probed_;
 };
 
 class local_files final : public zookeeper_files {

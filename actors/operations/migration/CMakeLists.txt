@@ -1,2 +1,2 @@
 troupe_add_folder(troupe_operations_migration STATIC actors/operations/migration HEADERS pure COLD)
-target_link_libraries(troupe_operations_migration PUBLIC troupe_mirror)
+target_link_libraries(troupe_operations_migration PUBLIC troupe_mirror troupe_zkclient)

@@ -145,11 +145,12 @@ void advise_on_tree(const tree_survey& tree, advice& to) {
 advice advise(const ensemble_survey& survey) {
   advice out;
   advise_on_servers(survey.servers, out);
-  if (std::ranges::any_of(survey.servers, &server_report::is_troupe)) return out;
+  if (!survey.problem.empty()) out.obstacles.push_back(survey.problem);
+  if (!survey.reconfig || std::ranges::any_of(survey.servers, &server_report::is_troupe)) return out;
   const auto is_in_ensemble = [](const server_report& one) { return !one.mode.empty() && one.mode != "standalone"; };
   if (!survey.members.servers.empty() || std::ranges::any_of(survey.servers, is_in_ensemble)) {
     advise_on_members(survey.members, out);
-    out.facts.emplace_back(cut_over_text(survey.reconfig));
+    out.facts.emplace_back(cut_over_text(*survey.reconfig));
   }
   if (survey.tree) advise_on_tree(*survey.tree, out);
   return out;

@@ -9,18 +9,9 @@
 
 namespace troupe::migration {
 
-struct unreachable : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
-
 struct addressed_order {
   std::string address;
   mirror::order order;
-};
-
-struct reconfig_reply {
-  zk::err error = zk::err::ok;
-  std::string error_text{};
 };
 
 class mirror_nodes {
@@ -42,8 +33,12 @@ class zookeeper_access {
   virtual std::vector<server_report> servers() = 0;
   /// Changes nothing. Throws unreachable.
   virtual reconfig_state probe() = 0;
+  /// The server that has answered the probe.
+  virtual std::string probed_server() = 0;
+  /// Of the member list. Throws unreachable.
+  virtual std::int64_t config_version() = 0;
   /// Throws unreachable; ZooKeeper may have the request all the same.
-  virtual reconfig_reply reconfig(const std::string& members) = 0;
+  virtual zk::err reconfig(const std::string& members, std::int64_t version) = 0;
 };
 
 class zookeeper_files {

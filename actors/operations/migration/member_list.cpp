@@ -1,11 +1,11 @@
 #include "actors/operations/migration/member_list.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <sstream>
 #include <stdexcept>
 
 #include "base/hex.hpp"
+#include "base/java_properties.hpp"
+#include "base/plain_text.hpp"
 
 namespace troupe::migration {
 
@@ -16,22 +16,19 @@ std::size_t member_list::voters() const {
 member_list parse_member_list(std::string_view text) {
   constexpr std::string_view prefix = "server.";
   member_list out;
-  std::istringstream lines{std::string(text)};
-  // ZooKeeper generates this text, so it has none of the comments and escapes of a zoo.cfg.
-  for (std::string line; std::getline(lines, line);) {
-    const auto key = line.substr(0, line.find('='));
-    const auto value = line.substr(std::min(key.size() + 1, line.size()));
+  // A superuser can write this znode by hand, and a server that is overlooked would make a majority smaller.
+  for (const auto& line : java_properties(plain_text(std::string(text)))) {
+    const auto& key = line.key;
+    const auto& value = line.value;
     if (key == "version") out.version = static_cast<std::int64_t>(parse_hex_digits(value).value_or(0));
     if (key.starts_with("group.")) out.has_groups = true;
     if (!key.starts_with(prefix)) continue;
-    std::int64_t id = 0;
-    const auto* end = key.data() + key.size();
-    const auto parsed = std::from_chars(key.data() + prefix.size(), end, id);
-    if (parsed.ec != std::errc{} || parsed.ptr != end)
+    const auto id = parse_java_number(key.substr(prefix.size()));
+    if (!id)
       throw std::runtime_error("ZooKeeper's member list has the invalid key " + key + "; correct /zookeeper/config");
     server_line unparsed;
     unparsed.observer = value.find(":observer") != std::string::npos;
-    out.servers[id] = parse_server_line(value).value_or(unparsed);
+    out.servers[*id] = parse_server_line(value).value_or(unparsed);
   }
   return out;
 }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "actors/operations/migration/cut_over.hpp"
+#include "actors/zkclient/client.hpp"
 #include "schema/endpoint.hpp"
 
 namespace troupe::migration {
@@ -68,7 +69,7 @@ void require_reconfig(zookeeper_access& zookeeper) {
           "ZooKeeper has reconfig disabled: use --guided, or set reconfigEnabled=true with a rolling restart. "
           "Nothing was changed");
     case reconfig_state::unsupported:
-      throw refused("ZooKeeper has no reconfig: use --guided. Nothing was changed");
+      throw refused(zookeeper.probed_server() + " has no reconfig: use --guided. Nothing was changed");
   }
 }
 
@@ -163,9 +164,10 @@ class sealer {
   }
 
   std::string send_reconfig(const std::string& list) {
+    const auto version = zookeeper_.config_version();  // A failure here leaves no doubt.
     if (!std::exchange(has_reported_, true)) options_.report("All voters are prepared. Sealing ZooKeeper.");
     was_sent_ = true;
-    const auto [error, error_text] = zookeeper_.reconfig(list);
+    const auto error = zookeeper_.reconfig(list, version);
     is_sealed_ = was_sent_ = error == zk::err::ok;
     switch (error) {
       case zk::err::ok:
@@ -180,7 +182,7 @@ class sealer {
         throw refused("ZooKeeper refuses the member list " + list + "; its leader's log says why. Nothing was changed");
       default:
         is_probed_ = false;
-        return "ZooKeeper answers the seal with " + error_text;
+        return "ZooKeeper answers the seal with " + zkclient::text_of(error);
     }
   }
 

@@ -1,11 +1,14 @@
 #pragma once
-/// What a running ZooKeeper reports of itself.
+/// What a running ZooKeeper reports of itself. A survey changes no znode.
 
 #include <optional>
 #include <set>
+#include <stdexcept>
 #include <string>
 #include <vector>
 #include "actors/operations/migration/member_list.hpp"
+#include "actors/zkclient/typed_client.hpp"
+#include "base/progress.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::migration {
@@ -38,8 +41,47 @@ struct tree_survey {
 struct ensemble_survey {
   std::vector<server_report> servers;
   member_list members;
-  reconfig_state reconfig = reconfig_state::unsupported;
+  std::optional<reconfig_state> reconfig;  ///< nothing: unknown, and so are the members
   std::optional<tree_survey> tree;
+  std::string problem;  ///< why the survey is incomplete
 };
+
+struct client_report {
+  std::string address;
+  std::string session;  ///< "0x..."
+};
+
+struct unreachable : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+/// ZooKeeper's client ports.
+class zookeeper_ports {
+ public:
+  virtual ~zookeeper_ports() = default;
+  virtual std::vector<std::string> addresses() const = 0;
+  /// Throws unreachable.
+  virtual std::string ask_word(const std::string& address, std::string_view word) = 0;
+  /// Opens the session at the first call. The call and the session's requests throw std::runtime_error.
+  virtual zkclient::znode_client& session() = 0;
+  /// In that session.
+  virtual zk::err reconfig(const std::string& members, std::int64_t version) = 0;
+};
+
+std::vector<server_report> survey_servers(zookeeper_ports&);
+
+/// The answer to `cons`; nothing if the server does not allow that word. Throws unreachable.
+std::optional<std::vector<client_report>> ask_for_clients(zookeeper_ports&, const std::string& address);
+
+/// Empty before 3.5, and for a standalone server. Throws std::runtime_error if the list exists but cannot be read.
+member_list read_members(zkclient::znode_client&);
+
+/// Whether the session could send the sealing reconfig. It asks with requests that cannot succeed.
+reconfig_state probe_reconfig(zookeeper_ports&, const member_list&);
+
+/// Reads the ACL and the children of every znode. `report` gets the number of znodes so far.
+tree_survey survey_tree(zkclient::znode_source&, const persistence::progress& report);
+
+ensemble_survey survey_ensemble(zookeeper_ports&, bool reads_znodes, const persistence::progress& report);
 
 }  // namespace troupe::migration

@@ -8,8 +8,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "actors/config/java_properties.hpp"
 #include "actors/config/zoo_cfg_keys.hpp"
+#include "base/java_properties.hpp"
 #include "cluster/members/server_line.hpp"
 
 namespace troupe {

@@ -19,6 +19,8 @@ class simulated_command final : public migration::mirror_nodes,
   std::vector<std::string> node_addresses{"t:1", "t:2", "t:3"};  ///< the port is the node id
   std::vector<std::int64_t> copied_servers{1, 2};
   migration::reconfig_state permission = migration::reconfig_state::allowed;
+  std::optional<zk::err> seal_reply;  ///< nothing: the model gets the seal
+  bool loses_session_before_seal = false;
 
   simulated_command(zookeeper_ensemble& source, courier to_nodes) : deliver(std::move(to_nodes)), source_(source) {}
 
@@ -52,12 +54,18 @@ class simulated_command final : public migration::mirror_nodes,
     if (source_.now != state::leading) throw migration::unreachable("no leader");
     return permission;
   }
-  migration::reconfig_reply reconfig(const std::string& list) override {
+  std::string probed_server() override { return "zk1:2181"; }
+  std::int64_t config_version() override {
+    if (loses_session_before_seal) throw migration::unreachable("connection lost");
+    return 0;
+  }
+  zk::err reconfig(const std::string& list, std::int64_t) override {
+    if (seal_reply) return *seal_reply;
     auto lines = list;
     std::ranges::replace(lines, ',', '\n');
     std::vector<std::int64_t> voters;
     for (const auto& server : migration::parse_member_list(lines).servers) voters.push_back(server.first);
-    if (!source_.reconfig(voters)) return {zk::err::new_config_no_quorum};
+    if (!source_.reconfig(voters)) return zk::err::new_config_no_quorum;
     throw migration::unreachable("the seal is proposed, and its reply is lost");
   }
 

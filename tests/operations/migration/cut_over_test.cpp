@@ -18,6 +18,19 @@ struct mirrored {
     world.run_until([&] { return world.all_are(phase::mirroring) && !world.acknowledged.empty(); });
   }
 
+  void change_voters_of_first_node(const std::function<void(std::vector<mirror::voter>&)>& change) {
+    run.deliver = [change, deliver = run.deliver](node_id id, const order& given) {
+      auto reply = deliver(id, given);
+      if (id == 1) change(reply->status.voters);
+      return reply;
+    };
+  }
+
+  void prepare_nodes() {
+    CHECK_THROWS_WITH(run.seal(), doctest::Contains("as a follower"));
+    world.run_until([&] { return world.all_are(phase::prepared); });
+  }
+
   void stop_zookeeper() {
     world.zookeeper.stop();
     world.run_for(2'000);
@@ -93,7 +106,7 @@ TEST_CASE_FIXTURE(mirrored, "The seal needs reconfig and addresses that clients 
   run.permission = reconfig_state::needs_identity;
   check_seal_fails("does not let this identity");
   run.permission = reconfig_state::unsupported;
-  check_seal_fails("has no reconfig");
+  check_seal_fails("zk1:2181 has no reconfig");
   run.node_addresses[0] = "localhost:1";
   check_seal_fails("loopback");
 }
@@ -142,6 +155,56 @@ TEST_CASE_FIXTURE(mirrored, "An earlier take-over cannot be cancelled, and does 
   CHECK_THROWS_WITH(run.finish_guided(), doctest::Contains("no node confirms"));
   world.zookeeper.now = mirror::model::zookeeper_ensemble::state::leading;
   CHECK_THROWS_WITH(run.seal(), doctest::Contains("rehearsal"));
+}
+
+TEST_CASE_FIXTURE(mirrored, "A single voter can only cut over guided") {
+  run.node_addresses = {"t:1"};
+  change_voters_of_first_node([](auto& voters) { voters.resize(1); });
+  check_seal_fails("single voter");
+  CHECK(begin_guided(run, once));
+}
+
+TEST_CASE_FIXTURE(mirrored, "The nodes must list the same voters, in any order") {
+  change_voters_of_first_node([](auto& voters) { std::ranges::reverse(voters); });
+  CHECK(problem_of(run.ask_all()).empty());
+  SUBCASE("another server id") {
+    change_voters_of_first_node([](auto& voters) { ++voters.front().server_id; });
+  }
+  SUBCASE("fewer voters") {
+    change_voters_of_first_node([](auto& voters) { voters.pop_back(); });
+  }
+  check_nodes_are_unready("lists other voters");
+  stop_zookeeper();
+  check_finish_fails("lists other voters");
+}
+
+TEST_CASE_FIXTURE(mirrored, "A seal that ZooKeeper rejects is explained, and can be repeated") {
+  prepare_nodes();
+  const std::map<zk::err, const char*> replies{{zk::err::new_config_no_quorum, "does not count the nodes"},
+                                               {zk::err::reconfig_in_progress, "another reconfig"},
+                                               {zk::err::bad_version, "another reconfig"},
+                                               {zk::err::no_auth, "answers the seal with"}};
+  for (const auto& reply : replies) {
+    run.seal_reply = reply.first;
+    CHECK_THROWS_WITH(run.seal(), doctest::Contains(reply.second));
+    CHECK_THROWS_WITH(run.seal(), doctest::Contains("has not sealed"));
+  }
+  run.seal_reply = zk::err::bad_arguments;
+  CHECK_THROWS_AS(run.seal(), refused);
+  run.seal_reply.reset();
+  run.run_world_for = [&](std::int64_t ms) { world.run_for(ms); };
+  CHECK_NOTHROW(run.seal());
+}
+
+TEST_CASE_FIXTURE(mirrored, "Only a seal that ZooKeeper may have leaves doubt") {
+  prepare_nodes();
+  run.loses_session_before_seal = true;
+  CHECK_THROWS_WITH(run.seal(), doctest::Contains("has not sealed"));
+  run.loses_session_before_seal = false;
+  run.seal_reply = zk::err::ok;
+  CHECK_THROWS_WITH(run.seal(), doctest::Contains("may accept no writes"));
+  run.seal_reply.reset();
+  CHECK_THROWS_WITH(run.seal(), doctest::Contains("may accept no writes"));
 }
 
 }  // namespace troupe::migration

@@ -3,8 +3,8 @@
 #include <stdexcept>
 
 #include "actors/config/configuration_source.hpp"
-#include "actors/config/java_properties.hpp"
 #include "actors/kerberos/environment.hpp"
+#include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
 
 namespace troupe::tools {

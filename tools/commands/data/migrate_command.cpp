@@ -1,7 +1,6 @@
 /// `troupe migrate`: the move from a running ZooKeeper. The steps are in actors/operations/migration.
 
 #include <algorithm>
-#include <fstream>
 #include <iostream>
 #include <memory>
 
@@ -16,7 +15,6 @@
 #include "tools/commands/data/zookeeper_directories.hpp"
 #include "tools/migration/running_server.hpp"
 #include "tools/migration/status_text.hpp"
-#include "tools/migration/survey.hpp"
 #include "tools/migration/system_environment.hpp"
 
 namespace troupe::tools {
@@ -41,7 +39,9 @@ client_options zookeeper_of(const migrate_options& o) {
   auto server = o.zookeeper;
   if (server.identities.empty()) server.identities = o.nodes.digests;
   server.jaas = o.nodes.jaas;
-  return connection_options(server);
+  auto options = connection_options(server);
+  if (!o.nodes.sasl.empty() || !o.nodes.kerberos_service.empty()) options.sasl = o.nodes.connection().sasl;
+  return options;
 }
 
 /// A configuration file names the peers' hosts. Unless it names their client ports too, they are taken to be like its own.
@@ -66,23 +66,9 @@ void print_section(const char* heading, const std::vector<std::string>& lines) {
 }
 
 int check_zookeeper(const migrate_options& o) {
-  const auto options = zookeeper_of(o);
-  migration::ensemble_survey survey;
-  for (const auto& address : migration::addresses_of(options))
-    survey.servers.push_back(migration::ask_server(options, address));
-  std::string failure;
-  try {
-    client session(options);
-    survey.members = migration::read_members(session);
-    survey.reconfig = migration::probe_reconfig(session, survey.members);
-    if (!o.skips_znodes)
-      survey.tree =
-          while_reading("reading znodes", [&](const auto& told) { return migration::survey_tree(session, told); });
-  } catch (const std::runtime_error& e) {
-    failure = std::string("members and znodes could not be read: ") + e.what();
-  }
-  auto advice = migration::advise(survey);
-  if (!failure.empty()) advice.obstacles.push_back(failure);
+  migration::remote_ports ports(zookeeper_of(o));
+  const auto survey = [&](const auto& report) { return migration::survey_ensemble(ports, !o.skips_znodes, report); };
+  const auto advice = migration::advise(while_reading("reading znodes", survey));
   for (const auto& fact : advice.facts) std::cout << fact << "\n";
   print_section("For the Troupe nodes:", advice.settings);
   print_section("In the way:", advice.obstacles);
@@ -95,7 +81,10 @@ int show_migration(const migrate_options& o) {
   migration::system_timer clock;
   const auto view = migration::await_readiness(nodes, clock, std::chrono::seconds(o.status_wait_s));
   std::cout << migration::describe_nodes(view);
-  if (!o.zookeeper.servers.empty()) std::cout << migration::describe_zookeeper(zookeeper_of(o));
+  if (!o.zookeeper.servers.empty()) {
+    migration::remote_ports ports(zookeeper_of(o));
+    std::cout << migration::describe_zookeeper(ports);
+  }
   const auto problem = migration::problem_of(view);
   if (view.has_left_zookeeper())
     std::cout << (problem.empty() ? "Troupe has taken over." : "After the cut-over: " + problem) << "\n";
@@ -162,12 +151,11 @@ int request_recopy(const migrate_options& o) {
   const auto is_leader_reachable = [&] {
     return !migration::sign_of_listener(parse_mirror_servers(config.mirror_servers)).empty();
   };
-  const auto obstacle =
-      migration::obstacle_to_recopy(mirror::read_note(directory, persistence::system_medium()), is_leader_reachable);
-  if (!obstacle.empty()) throw usage_error("migrate recopy: " + obstacle);
-  const auto request = directory / "recopy";
-  if (!o.is_dry_run && !std::ofstream(request))
-    throw std::runtime_error(request.string() + " cannot be created: run this command as the node's user");
+  const auto disk = migration::local_recopy_disk(directory);
+  const auto plan = migration::plan_recopy(*disk, is_leader_reachable);
+  if (plan != migration::recopy_plan::give_up_copy)
+    throw usage_error("migrate recopy: " + migration::obstacle_of(plan));
+  if (!o.is_dry_run) migration::request_recopy(*disk, plan);
   std::cout << "At its next start the node " << (o.is_dry_run ? "would" : "will") << " move its files to "
             << (directory / "before-TIME").string() << ", and copy ZooKeeper's data again.\n";
   return 0;

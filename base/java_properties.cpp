@@ -1,8 +1,9 @@
-#include "actors/config/java_properties.hpp"
+#include "base/java_properties.hpp"
 
 #include <kj/encoding.h>
 
 #include <cctype>
+#include <charconv>
 #include <cstdlib>
 #include <sstream>
 
@@ -135,6 +136,16 @@ std::vector<java_property> java_properties(std::string_view text) {
     }
     result.push_back(parse(foreign_encoding(line) ? latin1_to_utf8(line) : line, begins_on));
   }
+  return result;
+}
+
+std::optional<std::int64_t> parse_java_number(const std::string& text) {
+  const bool is_hexadecimal = text.starts_with("0x") || text.starts_with("0X");
+  const int prefix_size = is_hexadecimal ? 2 : text.starts_with('+') ? 1 : 0;
+  std::int64_t result = 0;
+  const char* end = text.data() + text.size();
+  const auto [rest, failed] = std::from_chars(text.data() + prefix_size, end, result, is_hexadecimal ? 16 : 10);
+  if (failed != std::errc{} || rest != end) return std::nullopt;
   return result;
 }
 

@@ -4,6 +4,8 @@
 /// Files (java.util.Properties) have lines of `key=value`, `key: value` or `key value`. '#' and '!' begin a comment, but
 /// only at the start of a line. A backslash at the end joins the next line. Flags have the form `-Dkey=value`.
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +22,9 @@ struct java_property {
 /// `text` as plain_text() makes it. In the order of the file; a key may be repeated, and the last value applies.
 /// A line that is not UTF-8 is read as ISO 8859-1, which is Java's encoding for these files.
 std::vector<java_property> java_properties(std::string_view text);
+
+/// Decimal, or hexadecimal after "0x".
+std::optional<std::int64_t> parse_java_number(const std::string& text);
 
 /// "key=value", or "key" for an empty value.
 java_property split_definition(const std::string&);

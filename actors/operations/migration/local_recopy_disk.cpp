@@ -1,0 +1,48 @@
+/// The real data directory, which the node and `troupe migrate recopy` both use.
+
+#include <fstream>
+
+#include "actors/operations/migration/recopy.hpp"
+#include "persistence/directory/set_aside.hpp"
+
+namespace troupe::migration {
+
+namespace {
+
+class recopy_directory final : public recopy_disk {
+ public:
+  explicit recopy_directory(std::filesystem::path directory) : directory_(std::move(directory)) {}
+
+  std::filesystem::path request_path() const override { return directory_ / "recopy"; }
+
+  std::optional<mirror::note> note() override { return mirror::read_note(directory_, persistence::system_medium()); }
+
+  bool has_request() override {
+    std::error_code unreadable;  // Opening the storage reports that, with the remedy.
+    return std::filesystem::exists(request_path(), unreadable);
+  }
+
+  void create_request() override {
+    if (!std::ofstream(request_path()))
+      throw std::runtime_error(request_path().string() + " cannot be created: run this command as the node's user");
+  }
+
+  void remove_request() override { std::filesystem::remove(request_path()); }
+
+  std::filesystem::path set_files_aside() override {
+    auto aside = persistence::replace_data(directory_, [] {});
+    std::filesystem::remove(aside.empty() ? request_path() : aside / request_path().filename());
+    return aside;
+  }
+
+ private:
+  std::filesystem::path directory_;
+};
+
+}  // namespace
+
+std::unique_ptr<recopy_disk> local_recopy_disk(const std::filesystem::path& directory) {
+  return std::make_unique<recopy_directory>(directory);
+}
+
+}  // namespace troupe::migration
