@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 
 namespace troupe {
@@ -14,6 +15,10 @@ struct backup_config {
   std::filesystem::path to;  ///< a directory, or "s3://bucket/prefix"
   std::string s3_endpoint, s3_region;
   std::filesystem::path s3_ca, s3_credentials_file;
+  std::string s3_addressing, s3_encryption, s3_kms_key, s3_lock_mode;
+  std::optional<bool> s3_instance_role;
+  std::int64_t s3_lock_for_ms{};
+  std::int64_t s3_as_of_ms{};  ///< only an option of commands, because a node has to write
   std::string put, get, list, remove;
   std::filesystem::path key_file;
   std::int64_t every_ms{};
@@ -25,6 +30,7 @@ struct backup_config {
   std::int64_t patience_ms{};
 
   bool in_s3() const { return to.native().starts_with("s3://"); }
+  bool locks_objects() const { return !s3_lock_mode.empty(); }
   bool on() const { return !to.empty() || !put.empty() || !get.empty() || !list.empty() || !remove.empty(); }
 };
 

@@ -37,6 +37,7 @@
 #include "actors/node/supervisor.hpp"
 #include "actors/node/system_environment.hpp"
 #include "actors/peer/peer_links.hpp"
+#include "persistence/backup/timelines.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe {
@@ -333,6 +334,10 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   const auto types = open_node_types(config);
   signals on_signal;
   auto data = open_node_data(given, config);  // It holds the lock of the data directory until all actors have ended.
+  if (config.backup.on() && backup::is_drill(data.links.mark)) {
+    spdlog::warn("this node belongs to a restore drill (restore --drill), so the key `backup` is ignored");
+    config.backup = {};
+  }
   auto ports = open_ports(config);
   auto web = open_http_ports(config);
   node_process node(given, config, types, source, caf_config, data.mirror.has_value());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "persistence/backup/taking.hpp"
+#include "persistence/backup/timelines.hpp"
 
 namespace troupe::backup {
 
@@ -27,6 +28,10 @@ class admission_check {
   }
 
   admission run() {
+    if (is_drill(writer().mark))
+      throw storage_error(
+          "this ensemble is a restore drill, which never writes backups; to get an ensemble that does, restore without "
+          "--drill");
     all_.require_newest();
     if (all_.bases.empty()) {
       check_log_without_base();

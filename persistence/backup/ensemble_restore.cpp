@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "base/hex.hpp"
 #include "persistence/backup/known_repository.hpp"
+#include "persistence/backup/timelines.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/new_history.hpp"
 
@@ -47,7 +48,14 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
     : env_(env), request_(std::move(request)) {
   request_.when.known_archived = known_archived_zxid(env, request_.configured_data);
   all_ = list_known_repository(env, request_.configured_data, request_.when.allow_gap || !request_.base_name.empty());
-  if (const auto marked = zxid_in_mark(request_.mark)) follow_mark(*marked);
+  if (request_.drill && !request_.mark.empty() && !is_drill(request_.mark))
+    throw invalid_request("the mark " + request_.mark +
+                          " is not that of a drill; use the mark that the first `restore --drill` printed");
+  const auto marked = zxid_in_mark(request_.mark);
+  if (!request_.timeline.empty())
+    request_.base_name =
+        base_on_timeline(all_, request_.timeline, marked ? moment{.zxid = marked} : request_.when).name;
+  if (marked) follow_mark(*marked);
   base_ = choose_base(all_, request_.base_name, request_.when);
   if (request_.into.empty()) return;
   require_older_than_mark(all_, base_, request_.mark);
@@ -118,6 +126,7 @@ restore_result ensemble_restore::execute(const progress& told, const listener& o
     if (result.mark.empty())
       result.mark = mark_with_epoch(
           to_hex_digits(env_.random(), 8) + std::string(before_zxid) + to_hex(result.point.zxid), epoch_);
+    if (request_.drill && !is_drill(result.mark)) result.mark.insert(0, drill_prefix);
     return branch_from(parent_identity(base_), result.point.zxid, result.mark, epoch_);
   };
   const auto inherited = inherit_repository(env_, request_.into, true);

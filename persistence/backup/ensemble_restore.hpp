@@ -13,6 +13,8 @@ struct restore_request {
   bool replace = false;                     ///< the files of a stopped node are set aside
   std::string mark{};                       ///< of the same restore on another machine; empty: this is the first
   std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
+  std::string timeline{};                   ///< in place of `base_name`; empty: any
+  bool drill = false;                       ///< the new ensemble never writes backups
 };
 
 /// Where a restore ends, and which archived transactions it leaves out.

@@ -4,6 +4,7 @@
 #include <set>
 #include "base/hex.hpp"
 #include "persistence/backup/known_repository.hpp"
+#include "persistence/backup/timelines.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/new_history.hpp"
 
@@ -172,8 +173,9 @@ recovery_plan recovery::plan() const {
   // The mark names the tree, so that nodes with different trees never serve together.
   const auto epoch =
       std::max(data_.last_epoch.epoch, archive_.last_epoch.epoch) + persistence::epochs_between_histories;
-  const auto mark =
+  auto mark =
       mark_with_epoch("recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8), epoch);
+  if (is_drill(data_.origin.mark)) mark.insert(0, drill_prefix);
   const auto accepted = first_epoch({data_.last_epoch, archive_.last_epoch, {epoch_of(archive_.once_held)}}, now_ms);
   // Naming the repository of another ensemble must not make it that of the recovered ensemble.
   const bool is_foreign = source == &data_ && sources_differ_in_timeline();

@@ -160,6 +160,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
     base.read([&](container_reader& parts) { to.read_base(parts, m, copy); },
               [&](std::uint64_t done, std::uint64_t) { told(done, all_bytes); });
   }
+  from.read_ahead(log);
   auto bytes_done = m.bytes;
   for (const auto& piece : log) {
     told(bytes_done, all_bytes);

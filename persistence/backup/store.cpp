@@ -328,6 +328,14 @@ saved_file store::open(const manifest& m) const {
 
 saved_file store::open(const log_piece& piece) const { return fetch(piece.name()); }
 
+void store::read_ahead(const std::vector<log_piece>& log) const {
+  if (gentle()) return;
+  std::vector<std::string> names;
+  names.reserve(log.size());
+  for (const auto& piece : log) names.push_back(piece.name());
+  target_->read_ahead(names);
+}
+
 saved_file store::fetch(const std::string& name) const {
   return {or_unreadable([&] { return target_->get(name); }), target_->place(name), secret_, between_steps_};
 }

@@ -98,6 +98,8 @@ class store {
   log_piece merge(const std::vector<log_piece>&);
   saved_file open(const manifest&) const;
   saved_file open(const log_piece&) const;
+  /// See target::read_ahead. Beside a serving node this does nothing, because the files would take the node's disk space.
+  void read_ahead(const std::vector<log_piece>&) const;
   void remove(const log_piece& piece) { target_->remove(piece.name()); }
 
   std::vector<std::string> file_names() const { return target_->list(); }

@@ -33,11 +33,15 @@ class target {
   /// `made` is in scratch(), whole and on the disk. Afterwards it is there under its name, and no more in scratch().
   virtual void put(const std::filesystem::path& made, const std::string& name) = 0;
   virtual fetched get(const std::string& name) const = 0;
+  /// Announces the next calls of `get`, in their order, so that several files can be in flight. It holds until the next listing.
+  virtual void read_ahead(const std::vector<std::string>& /*names*/) const {}
   virtual std::vector<std::string> list() const = 0;
   /// Nothing happens if there is none.
   virtual void remove(const std::string& name) = 0;
   /// Removes what a `put` that was killed has left in the repository, once it is too old to be in progress.
   virtual void remove_unfinished() {}
+  /// Why removing files may free no space, and the remedy; empty if no reason is known.
+  virtual std::string retention_warning() const { return {}; }
   virtual std::string place(const std::string& name) const = 0;  ///< for messages
 
   /// Called again and again while a file is on its way or a command runs. It may use the target; what it throws ends the wait.
@@ -54,6 +58,12 @@ struct s3_options {
   std::string url;  ///< "s3://bucket/prefix"
   std::string endpoint, region;
   std::filesystem::path ca_file, credentials_file;
+  std::string addressing{};  ///< "path" or "virtual-host"; empty: by the endpoint
+  bool instance_role = false;
+  std::string encryption{}, kms_key{};
+  std::string lock_mode{};  ///< "governance" or "compliance"; empty: the bucket's default retention
+  std::int64_t lock_for_ms = 0;
+  std::int64_t as_of_ms = 0;  ///< reads a versioned bucket as it was at this time; 0: as it is
 };
 
 struct target_options {
