@@ -39,6 +39,7 @@ struct Hello {
   instance @11 :UInt64;    # of the speaker's data directory (cluster/members/instances.hpp); 0: it does not say
   retired @12 :UInt64;     # of the acceptor: the dialer's instance, if the ensemble has retired it
   history @13 :Text;       # id and ancestors of the speaker's data (cluster/members/history_identity.hpp)
+  moreProofs @14 :List(Data);  # like `proof`, by the acceptor's other secrets. The dialer answers with a secret that both have
 }
 
 struct Proof {

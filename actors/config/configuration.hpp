@@ -95,6 +95,7 @@ struct node_config {
   std::vector<member_config> members;  ///< sorted by id; empty for a standalone node
   bool auto_bootstrap{};
   std::filesystem::path link_secret;
+  std::filesystem::path second_link_secret;
   std::string link_secret_section;
   bool link_secret_required{};
   tls::settings link_tls;
@@ -116,6 +117,7 @@ struct node_config {
   std::int64_t min_session_timeout_ms{};
   std::int64_t max_session_timeout_ms{};
   std::int64_t container_check_interval_ms{};
+  std::int64_t unused_container_timeout_ms{};
   std::int64_t init_timeout_ms{};
   std::int64_t sync_timeout_ms{};
   std::int64_t ping_interval_ms{};

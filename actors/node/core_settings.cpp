@@ -80,6 +80,7 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   s.max_session_timeout_ms = static_cast<std::int32_t>(c.max_session_timeout_ms);
   s.max_request = static_cast<std::int32_t>(c.max_request_bytes);
   s.container_check_interval_ms = c.container_check_interval_ms;
+  s.unused_container_timeout_ms = c.unused_container_timeout_ms;
   s.max_ephemeral_bytes = c.max_ephemeral_bytes;
   s.closing_bytes = c.closing_bytes;
   s.enforces_quotas = c.enforces_quotas;
@@ -108,7 +109,7 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   fit_to_memory(s, c.memory_bytes);
   s.alone = c.alone();
   s.takes_mirror_orders = c.mirrors();
-  if (!c.link_secret.empty()) s.operator_token = peer::operator_token(link_secret_of(c), c.ensemble);
+  if (!c.link_secret.empty()) s.operator_tokens = {peer::operator_token(link_secret_of(c), c.ensemble)};
   return s;
 }
 

@@ -12,7 +12,8 @@ namespace troupe::peer {
 /// What it says of our secret; empty: we have none.
 struct secret_words {
   std::string challenge;
-  std::string proof;  ///< of an acceptor
+  std::string proof;                       ///< of an acceptor
+  std::vector<std::string> more_proofs{};  ///< by its other secrets
 };
 
 /// A restored ensemble goes by its name and its mark. `level`: of the ensemble, as we know it.

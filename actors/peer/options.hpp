@@ -55,8 +55,9 @@ struct options {
   std::vector<member> configured;  ///< as the configuration file lists them: also dialled while there is no leader
   endpoint clients{};              ///< where we serve clients, for the others to know; port 0: nobody is told
   std::string secret;              ///< of the ensemble; empty: whoever knows its name is taken for a node
-  bool verifies_names = true;      ///< false: any certificate of the CA passes as that of any node
-  bool secret_required = true;     ///< false: also a node that has none is let in, while it is being given to all
+  std::vector<std::string> more_secrets{};  ///< a peer may prove one of these instead, as during a rotation
+  bool verifies_names = true;               ///< false: any certificate of the CA passes as that of any node
+  bool secret_required = true;  ///< false: also a node that has none is let in, while it is being given to all
   std::shared_ptr<const tls::live_certificates>
       certificates{};        ///< of this node and the ensemble's authority; null: no TLS
   bool tls_required = true;  ///< false: also with nodes that do not speak it, while it is being brought to all

@@ -227,7 +227,8 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.writes.on_tick();
   parts.proposals.on_tick();
   if (parts.service.leads()) {
-    parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, fx.proposals);
+    parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, parts.config.unused_container_timeout_ms,
+                         fx.proposals);
     parts.preparer.delete_orphans(now_ms, fx.proposals);
   }
   parts.state.on_tick(fx.tree_sums);

@@ -58,14 +58,14 @@ struct settings {
   std::string nonce_secret{};     ///< nobody else's, another one in each life of the node
   /// Connections stay so long without a leader, and what they ask waits for the next one. 0: they are closed at once.
   std::int64_t patience_without_leader_ms = 0;
-  zxid_t committed_at_start = 0;          ///< no read-only client is served before the log is replayed up to here
-  std::int64_t read_only_after_ms = 0;    ///< without a leader, those who are content to read are served then. 0: never
-  bool local_sessions = false;            ///< new sessions are known to their node only
-  bool upgrades_local_sessions = false;   ///< until they create an ephemeral znode; else they can't
-  level_t known = known_level;            ///< tests play older releases
-  bool alone = false;                     ///< no other node can have what this one lacks
-  std::string operator_token{};           ///< who says it (scheme "operator") may do everything. Empty: nobody
-  std::string digest_algorithm = "sha1";  ///< OpenSSL's name
+  zxid_t committed_at_start = 0;         ///< no read-only client is served before the log is replayed up to here
+  std::int64_t read_only_after_ms = 0;   ///< without a leader, those who are content to read are served then. 0: never
+  bool local_sessions = false;           ///< new sessions are known to their node only
+  bool upgrades_local_sessions = false;  ///< until they create an ephemeral znode; else they can't
+  level_t known = known_level;           ///< tests play older releases
+  bool alone = false;                    ///< no other node can have what this one lacks
+  std::vector<std::string> operator_tokens{};  ///< each makes a superuser, by the scheme "operator"
+  std::string digest_algorithm = "sha1";       ///< OpenSSL's name
   bool accepts_digest = true;
   bool accepts_kerberos = false;    ///< somebody answers effects.kerberos
   bool allows_failed_sasl = false;  ///< the client continues without the identity, unless SASL is enforced
@@ -73,6 +73,7 @@ struct settings {
   bool allows_reconfig = true;                ///< false: only with the operator's token
   std::vector<std::string> ensemble_names{};  ///< of the scheme "ensemble". Empty: every name is accepted
   std::int64_t container_check_interval_ms = sweep_interval_ms;
+  std::int64_t unused_container_timeout_ms = 0;             ///< 0: a container that never had a child is kept
   std::size_t closing_bytes = std::size_t{16} << 20;        ///< preparation::closing_bytes
   std::size_t max_tombstone_bytes = std::size_t{16} << 20;  ///< of the ACLs of deleted znodes (acl_history.hpp)
   std::vector<zab::member> listed_members{};  ///< of the configuration file, for members::with_listed_ports

@@ -207,10 +207,11 @@ void preparation::drop(std::string path, zk::op why) {
   changed = {};
 }
 
-void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::vector<prepared>& out) {
+void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::int64_t unused_timeout_ms,
+                        std::vector<prepared>& out) {
   if (std::abs(now_ms - last_sweep_ms_) < interval_ms) return;  // the wall clock may go back
   last_sweep_ms_ = now_ms;
-  auto due = pending_.due(now_ms, max_sweep);
+  auto due = pending_.due(now_ms, max_sweep, unused_timeout_ms);
   for (std::size_t next = 0; next < due.size() && may_add_pending();) {
     txn_.clear();
     pending_.begin();

@@ -262,9 +262,9 @@ session_id database::owner_of(const znode& z) {
   return z.has(znode::expires) ? z.expiry().owner : 0;
 }
 
-std::vector<std::string> database::due(std::int64_t now_ms, std::size_t most) const {
+std::vector<std::string> database::due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms) const {
   std::vector<std::string> paths;
-  impl_->expiring.for_each_due(now_ms, [&](const znode& z) {
+  impl_->expiring.for_each_due(now_ms, unused_timeout_ms, [&](const znode& z) {
     paths.push_back(path_of(z));
     return paths.size() < most;
   });

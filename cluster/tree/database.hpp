@@ -116,7 +116,8 @@ class database {
   static session_id owner_of(const znode&);
   /// Paths of those that are to go: containers that have lost their last child, and what has no children and has
   /// outlived its time. At most `most`, in no order; costs what it finds.
-  std::vector<std::string> due(std::int64_t now_ms, std::size_t most) const;
+  /// A container that never had a child is due `unused_timeout_ms` after its last change; with 0, never.
+  std::vector<std::string> due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms = 0) const;
 
   /// What clients limited, and what is there.
   const quotas& limited() const;

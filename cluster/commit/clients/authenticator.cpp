@@ -74,9 +74,10 @@ bool authenticator::authenticate(connection& client, std::string_view scheme, st
     if (is_superuser && !add_superuser(client, fx)) return false;
     return add_identity(client, std::move(identity), fx);
   }
-  const auto& token = settings_.operator_token;
-  if (scheme != "operator" || token.empty() || secret.size() != token.size()) return false;
-  client.is_operator = CRYPTO_memcmp(secret.data(), token.data(), token.size()) == 0;
+  if (scheme != "operator") return false;
+  client.is_operator = std::ranges::any_of(settings_.operator_tokens, [&](const std::string& token) {
+    return secret.size() == token.size() && CRYPTO_memcmp(secret.data(), token.data(), token.size()) == 0;
+  });
   return client.is_operator && add_superuser(client, fx);
 }
 

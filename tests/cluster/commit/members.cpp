@@ -12,7 +12,7 @@ namespace {
 
 commit::settings with_operator() {
   commit::settings s;
-  s.operator_token = "token";
+  s.operator_tokens = {"other", "token"};
   return s;
 }
 
