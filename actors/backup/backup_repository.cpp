@@ -18,7 +18,18 @@ std::unique_ptr<backup::target> open_repository_files(const backup_config& confi
                                                       std::function<bool()> cancelled, bool read_only) {
   backup::target_options target;
   if (config.in_s3())
-    target.s3 = {config.to.string(), config.s3_endpoint, config.s3_region, config.s3_ca, config.s3_credentials_file};
+    target.s3 = {.url = config.to.string(),
+                 .endpoint = config.s3_endpoint,
+                 .region = config.s3_region,
+                 .ca_file = config.s3_ca,
+                 .credentials_file = config.s3_credentials_file,
+                 .addressing = config.s3_addressing,
+                 .instance_role = config.s3_instance_role.value_or(false),
+                 .encryption = config.s3_encryption,
+                 .kms_key = config.s3_kms_key,
+                 .lock_mode = config.s3_lock_mode,
+                 .lock_for_ms = config.s3_lock_for_ms,
+                 .as_of_ms = config.s3_as_of_ms};
   else
     target.directory = config.to;
   target.read_only = read_only;

@@ -12,6 +12,11 @@ const table<backup_config>& backup_keys() {
   using c = backup_config;
   constexpr std::int64_t ten_years_ms = 3650 * day_ms;
   constexpr string_value command{"a command, a string"};
+  const auto one_of = [](std::initializer_list<const char*> words) {
+    choice<std::string> type;
+    for (const auto* word : words) type.words.emplace_back(word, word);
+    return type;
+  };
   // clang-format off
   static const table<c> rows{
       {"to", &c::to, directory_path, unset{},
@@ -25,7 +30,20 @@ const table<backup_config>& backup_keys() {
        "CA certificates that the S3 service is verified with. Without it: `AWS_CA_BUNDLE`, or those of the system."},
       {"s3-credentials-file", &c::s3_credentials_file, file_path{}, unset{},
        "File with `aws_access_key_id` and `aws_secret_access_key`, read again for each request. Without it: "
-       "`AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, `AWS_SHARED_CREDENTIALS_FILE`, or ~/.aws/credentials."},
+       "[keys or a role from the environment](s3.md#credentials)."},
+      {"s3-instance-role", &c::s3_instance_role, boolean{}, unset{"false"},
+       "Takes the credentials from the metadata service of the EC2 instance (IMDSv2), which is never asked otherwise."},
+      {"s3-addressing", &c::s3_addressing, one_of({"path", "virtual-host"}), unset{},
+       "Where a URL names the bucket: `path` or `virtual-host`. Without it: `path` for a custom endpoint and for a "
+       "bucket name with dots."},
+      {"s3-encryption", &c::s3_encryption, one_of({"AES256", "aws:kms", "aws:kms:dsse"}), unset{},
+       "Server-side encryption: `AES256`, `aws:kms` or `aws:kms:dsse`. Without it: the bucket's default."},
+      {"s3-kms-key", &c::s3_kms_key, string_value{"the id or the ARN of a KMS key, a string"}, unset{},
+       "KMS key for server-side encryption. It implies `aws:kms`."},
+      {"s3-lock-mode", &c::s3_lock_mode, one_of({"governance", "compliance"}), unset{},
+       "[Object Lock](s3.md#object-lock) mode of new backups: `governance` or `compliance`."},
+      key<c>{"s3-lock-for", &c::s3_lock_for_ms, duration{second_ms, ten_years_ms}, unset{},
+       "How long a file stays locked after its upload. Required with `s3-lock-mode`."}.printed_if(&c::locks_objects),
       {"put", &c::put, command, unset{},
        "Shell command that copies the local file %p to the repository file %f."},
       {"get", &c::get, command, unset{},
@@ -80,6 +98,14 @@ problem backup_map::parse(const caf::config_value& value, backup_config& to) {
       !config.put.empty() && !config.get.empty() && !config.list.empty() && !config.remove.empty();
   if (config.to.empty() != any_command || any_command != all_commands)
     return example + ", with either `to` or all of the commands put, get, list and remove";
+  if (config.locks_objects() != (config.s3_lock_for_ms != 0))
+    return "a map with both 's3-lock-mode' and 's3-lock-for', or neither";
+  if (!config.in_s3() && (config.locks_objects() || !config.s3_encryption.empty() || !config.s3_kms_key.empty()))
+    return "a map whose 'to' is s3://bucket/prefix, since only S3 has Object Lock and server-side encryption";
+  if (config.s3_encryption == "AES256" && !config.s3_kms_key.empty())
+    return "a map without 's3-kms-key', since 's3-encryption' is AES256";
+  if (config.s3_instance_role.value_or(false) && !config.s3_credentials_file.empty())
+    return "a map with either 's3-instance-role' or 's3-credentials-file'";
   to = std::move(config);
   return {};
 }

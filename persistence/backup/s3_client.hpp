@@ -1,61 +1,46 @@
 #pragma once
-/// Requests to one S3 bucket over libcurl: signed with SigV4, and repeated after failures that may pass.
-///
-/// The libcurl of Debian 12 (7.88) signs the query string as it is written, and does not send x-amz-content-sha256. So the client
-/// sorts and encodes the query itself, and supplies the hash of the payload.
+/// Requests to one S3 bucket: signed, and repeated during an outage.
 
-#include <cstdint>
-#include <filesystem>
-#include <functional>
-#include <map>
-#include <memory>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "persistence/backup/s3_settings.hpp"
+#include "persistence/backup/s3_credentials.hpp"
 
 namespace troupe::backup {
 
 struct s3_request {
   std::string method;
   std::string key{};  ///< empty: the bucket
-  std::map<std::string, std::string> query{};
+  s3_query query{};
+  http_headers headers{};
   std::string_view body{};
   std::filesystem::path download_to{};  ///< empty: the body of the response is returned
   bool missing_ok = false;              ///< status 404 is not an error
+  bool retry = true;                    ///< false for housekeeping, which must not delay the backups
 };
 
-struct s3_response {
-  long status = 0;
-  std::string body, etag;
-};
+/// How long to wait after so many failed attempts, the first of which began `elapsed_ms` ago. Nothing: give up.
+std::optional<std::int64_t> s3_retry_pause_ms(int attempts, std::int64_t elapsed_ms);
 
 class s3_client {
  public:
   /// Throws std::invalid_argument.
   explicit s3_client(const target_options&);
-  ~s3_client();
-  s3_client(const s3_client&) = delete;
-  s3_client& operator=(const s3_client&) = delete;
 
   const s3_location& location() const { return location_; }
+  /// Begins the first attempt, for a later `send`. Null if the credentials are unavailable just now.
+  std::unique_ptr<http_transfer> start_early(const s3_request&);
   /// `meanwhile` is called during the wait, and may send requests itself. Throws persistence::storage_error.
-  s3_response send(const s3_request&, const std::function<void()>& meanwhile);
+  http_response send(const s3_request&, const std::function<void()>& meanwhile,
+                     std::unique_ptr<http_transfer> started = nullptr);
 
  private:
-  class connection;
-  class transfer;
-
-  std::string url_of(const s3_request&) const;
+  std::unique_ptr<http_transfer> start(const s3_request&);
+  std::string describe(const s3_request&) const;
+  void require_success(const s3_request&, const http_response&);
   void check_cancelled(const std::string& what) const;
 
   target_options options_;
   s3_location location_;
-  std::vector<std::unique_ptr<connection>> idle_;  ///< as many as requests were nested
+  http_session session_;
+  s3_credential_source credentials_;
 };
-
-/// Undoes the percent-encoding of a listing, in which a plus is a blank.
-std::string s3_url_decoded(std::string_view);
 
 }  // namespace troupe::backup

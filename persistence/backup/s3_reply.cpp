@@ -2,8 +2,12 @@
 
 #include <expat.h>
 
+#include <cctype>
+#include <ctime>
 #include <memory>
 #include <new>
+
+#include "base/printable.hpp"
 
 namespace troupe::backup {
 
@@ -52,6 +56,41 @@ std::string s3_reply::first(std::string_view path) const {
   for (const auto& [where, text] : elements_)
     if (where == path) return text;
   return {};
+}
+
+std::vector<s3_reply> s3_reply::children(const std::string& name) const {
+  const auto inside = name + "/";
+  std::vector<s3_reply> found;
+  s3_reply next;
+  // An element is recorded at its end, after the elements inside it.
+  for (const auto& [where, text] : elements_) {
+    if (where.starts_with(inside)) next.elements_.emplace_back(where.substr(inside.size()), text);
+    if (where != name) continue;
+    next.root_ = name;
+    found.push_back(std::exchange(next, s3_reply()));
+  }
+  return found;
+}
+
+std::string s3_reply::error_text(long status) const {
+  constexpr std::size_t longest = 500;
+  auto text = "HTTP " + std::to_string(status);
+  if (!error_code().empty()) text += " " + error_code() + ": " + first("Message") + first("Error/Message");
+  return printable(text.substr(0, longest));
+}
+
+std::optional<std::int64_t> parse_s3_time(const std::string& text) {
+  std::tm fields{};
+  const char* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &fields);
+  if (rest == nullptr) return std::nullopt;
+  auto time_ms = std::int64_t{::timegm(&fields)} * 1000;
+  if (*rest == '.')
+    for (int weight = 100; std::isdigit(static_cast<unsigned char>(*++rest)) != 0; weight /= 10)
+      time_ms += (*rest - '0') * weight;
+  std::tm zone{};
+  rest = ::strptime(rest, "%z", &zone);
+  if (rest == nullptr || *rest != '\0') return std::nullopt;
+  return time_ms - zone.tm_gmtoff * 1000;
 }
 
 }  // namespace troupe::backup

@@ -1,6 +1,8 @@
 #pragma once
 /// The XML document of a reply of S3. Pure.
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,10 +20,21 @@ class s3_reply {
   std::vector<std::string> all(std::string_view path) const;
   /// Empty if there is no such element.
   std::string first(std::string_view path) const;
+  /// Each element of this name directly below the root, as a document of its own.
+  std::vector<s3_reply> children(const std::string& name) const;
+
+  std::string error_code() const { return first("Code") + first("Error/Code"); }  ///< of S3 or of STS
+  /// "HTTP 403 AccessDenied: ...", fit for one line of the server log.
+  std::string error_text(long status) const;
 
  private:
+  s3_reply() = default;
+
   std::string root_;
   std::vector<std::pair<std::string, std::string>> elements_;  ///< path and text
 };
+
+/// Milliseconds since 1970, from "2026-01-31T23:59:59Z" with or without a fraction, or with an offset.
+std::optional<std::int64_t> parse_s3_time(const std::string&);
 
 }  // namespace troupe::backup

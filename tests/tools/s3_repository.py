@@ -144,7 +144,7 @@ class ThroughRelay(S3Test):
 
     def test_an_outage_or_a_web_page_is_not_an_empty_repository(self):
         down = Relay(self, lambda _: (503, b""))
-        self.assertIn("failed 4 times: HTTP 503", self.error_of("backup", "list", *down.options))
+        self.assertRegex(self.error_of("backup", "list", *down.options), r"failed \d+ times: HTTP 503")
         page = Relay(self, lambda _: (200, b"<html>Welcome</html>"))
         self.assertIn("check s3-endpoint", self.error_of("backup", "list", *page.options))
 

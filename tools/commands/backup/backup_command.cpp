@@ -14,6 +14,8 @@
 #include "persistence/backup/plan.hpp"
 #include "persistence/backup/private_directory.hpp"
 #include "persistence/backup/repository_id.hpp"
+#include "persistence/backup/timelines.hpp"
+#include "persistence/backup/verify_all.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/backup/command_environment.hpp"
@@ -40,6 +42,7 @@ struct backup_options {
   bool take_over = false;
   bool new_key = false;
   bool dry_run = false;
+  bool all = false;
 };
 
 std::string described(const backup::manifest& m, zxid_t end) {
@@ -145,19 +148,29 @@ int list(const backup_options& o) {
     std::cout << "last verified " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
               << zxid_text(proof->last) << "\n";
   print_coverage(from, all, backup::coverage_of(all, known_archived));
+  if (const auto timelines = backup::timelines_of(all); timelines.size() > 1)
+    for (const auto& one : timelines)
+      std::cout << "timeline " << one.name << ": " << zxid_text(one.first) << " to " << zxid_text(one.last) << "\n";
   if (all.bases.empty()) complain("the repository has no base backup: nothing can be restored");
   return std::cout.flush() && all.unreadable.empty() ? 0 : 1;
 }
 
 int verify(const backup_options& o) {
   command_environment env(o.place);
-  const auto [name, found] = with_progress("verifying", [&](const auto& told) {
-    return backup::run_restore_test(env, o.place.configured_data(), o.name, told, was_told_to_stop);
+  const auto data = o.place.configured_data();
+  const auto result = with_progress("verifying", [&](const auto& told) -> backup::repository_verdict {
+    if (o.all) return backup::verify_all(env, data, told, was_told_to_stop);
+    return {{backup::run_restore_test(env, data, o.name, told, was_told_to_stop)}, {}};
   });
-  std::cout << name << " is intact up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
-            << counted(found.sessions, "session")
-            << (found.compared_with.empty() ? "" : "; " + found.compared_with + " leads to the same tree") << "\n";
-  return 0;
+  for (const auto& [name, found] : result.intact)
+    std::cout << name << " is intact up to " << zxid_text(found.last) << ": " << counted(found.znodes, "znode") << ", "
+              << counted(found.sessions, "session")
+              << (found.compared_with.empty() ? "" : "; " + found.compared_with + " leads to the same tree") << "\n";
+  for (const auto& failure : result.failures) complain(failure);
+  if (o.all)
+    std::cout << counted(result.intact.size(), "backup") << " intact, " << result.failures.size() << " failed\n";
+  warn_of_retention(o.place);
+  return std::cout.flush() && result.failures.empty() ? 0 : 1;
 }
 
 int prune(const backup_options& o) {
@@ -169,6 +182,7 @@ int prune(const backup_options& o) {
   command_environment env(o.place, repository);
   for (const auto& base : backup::prune_repository(env, rule, o.dry_run))
     std::cout << (o.dry_run ? "would remove " : "removed ") << base.name << "\n";
+  warn_of_retention(o.place);
   return 0;
 }
 
@@ -217,7 +231,9 @@ run_command add_backup(CLI::App& app) {
   now->add_flag("--dry-run", options->dry_run, "only prints what would be backed up, and what would be left out");
   auto* listing = add("list", "Prints the base backups, the time ranges that can be restored, and the gaps.");
   auto* verifying = add("verify", "Runs a restore test: loads a base backup and its archived log into memory.");
-  verifying->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");
+  auto* named =
+      verifying->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");
+  verifying->add_flag("--all", options->all, "tests every base backup, and goes on after a failure")->excludes(named);
   auto* pruning = add("prune", "Removes old base backups, and the archived log that only they need.");
   pruning->add_option("--keep", options->keep, "the number of newest base backups to retain")
       ->type_name("N")

@@ -10,6 +10,7 @@
 #include "base/hex.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
+#include "tools/commands/common/time_argument.hpp"
 
 namespace troupe::tools {
 
@@ -20,6 +21,14 @@ void override_access(backup_config& configured, const backup_config& given) {
   if (!given.s3_endpoint.empty()) configured.s3_endpoint = given.s3_endpoint;
   if (!given.s3_region.empty()) configured.s3_region = given.s3_region;
   if (!given.s3_ca.empty()) configured.s3_ca = given.s3_ca;
+  if (!given.s3_addressing.empty()) configured.s3_addressing = given.s3_addressing;
+  if (!given.s3_encryption.empty()) configured.s3_encryption = given.s3_encryption;
+  if (!given.s3_kms_key.empty()) configured.s3_kms_key = given.s3_kms_key;
+  configured.s3_as_of_ms = given.s3_as_of_ms;
+  if (given.s3_instance_role) {
+    configured.s3_instance_role = true;
+    configured.s3_credentials_file.clear();
+  }
   if (!given.s3_credentials_file.empty()) configured.s3_credentials_file = given.s3_credentials_file;
 }
 
@@ -76,6 +85,25 @@ void add_access_options(CLI::App& command, backup_config& to) {
       .add_option("--s3-credentials-file", to.s3_credentials_file,
                   "S3 keys in the format of ~/.aws/credentials (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)")
       ->type_name("FILE");
+  command
+      .add_flag_callback(
+          "--s3-instance-role", [&to] { to.s3_instance_role = true; },
+          "takes the S3 keys from the metadata service of this EC2 instance")
+      ->excludes("--s3-credentials-file");
+  command.add_option("--s3-addressing", to.s3_addressing, "where a URL names the bucket (path, for a custom endpoint)")
+      ->check(CLI::IsMember({"path", "virtual-host"}));
+  command.add_option("--s3-encryption", to.s3_encryption, "server-side encryption (the bucket's default)")
+      ->check(CLI::IsMember({"AES256", "aws:kms", "aws:kms:dsse"}));
+  command.add_option("--s3-kms-key", to.s3_kms_key, "the KMS key for server-side encryption")->type_name("ID");
+  const auto set_as_of = [&to](const std::string& time) {
+    try {
+      to.s3_as_of_ms = parse_time_argument(time, system_clock_ms()).last_ms;
+    } catch (const usage_error& e) {
+      throw CLI::ValidationError("--s3-as-of", e.what());
+    }
+  };
+  command.add_option_function<std::string>("--s3-as-of", set_as_of, "reads a versioned bucket as it was at this time")
+      ->type_name("TIME");
 }
 
 void complete(backup_place& place) {
@@ -102,11 +130,17 @@ void complete(backup_place& place, ensemble_options& ensemble) {
 }
 
 backup::store open_store(const backup_place& place, bool read_only) {
+  if (place.config.s3_as_of_ms != 0 && !place.config.in_s3()) throw usage_error("--s3-as-of needs a repository in S3");
   try {
     return backup_service::open_repository(place.config, scratch_of(place), was_told_to_stop, read_only);
   } catch (const std::invalid_argument& e) {
     throw usage_error(e.what());
   }
+}
+
+void warn_of_retention(const backup_place& place) {
+  const auto files = backup_service::open_repository_files(place.config, scratch_of(place), was_told_to_stop, true);
+  if (const auto warning = files->retention_warning(); !warning.empty()) complain(warning);
 }
 
 backup::contents list_with_warnings(backup::store& from) {

@@ -39,6 +39,9 @@ void complete(backup_place&, ensemble_options&);
 /// Ctrl-C cancels the repository's commands. Throws usage_error.
 backup::store open_store(const backup_place&, bool read_only = false);
 
+/// Prints target::retention_warning, if there is one.
+void warn_of_retention(const backup_place&);
+
 /// Lists the repository, and prints the files that cannot be read. Throws backup::unreadable_file if the newest manifest is one.
 backup::contents list_with_warnings(backup::store&);
 

@@ -5,6 +5,7 @@
 
 #include "base/clock.hpp"
 #include "persistence/backup/ensemble_restore.hpp"
+#include "persistence/backup/timelines.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
@@ -23,9 +24,9 @@ namespace {
 struct restore_options {
   backup_place place;
   std::vector<fs::path> into;
-  std::string name, to_zxid, to_time, path, mark;
+  std::string name, to_zxid, to_time, path, mark, timeline;
   ensemble_options ensemble;
-  bool replace = false, dry_run = false, remove = false, allow_gap = false;
+  bool replace = false, dry_run = false, remove = false, allow_gap = false, drill = false;
 };
 
 backup::moment moment_of(const restore_options& o) {
@@ -77,6 +78,7 @@ void restore_nodes(const backup::ensemble_restore& operation) {
       with_progress("restoring", [&](const auto& told) { return operation.execute(told, print_restored_directory); });
   print_last_transaction(result.point);
   print_shortfall(result.point);
+  if (backup::is_drill(result.mark)) std::cout << "This is a drill: the restored ensemble never writes backups.\n";
   std::cout << "On another machine: the same with --mark=" << result.mark << ", or an empty data-dir\n";
 }
 
@@ -101,7 +103,7 @@ int restore_command(restore_options& o) {
   try {
     command_environment env(o.place);
     const backup::ensemble_restore operation(
-        env, {o.name, moment_of(o), o.into, o.replace, o.mark, o.place.configured_data()});
+        env, {o.name, moment_of(o), o.into, o.replace, o.mark, o.place.configured_data(), o.timeline, o.drill});
     if (is_subtree)
       restore_subtree(o, plan_restore(operation));
     else if (o.dry_run)
@@ -141,6 +143,12 @@ run_command add_restore(CLI::App& app) {
       ->add_option("--backup", options->name,
                    "the base backup, as `troupe backup list` prints it (the newest that reaches the moment)")
       ->type_name("NAME");
+  command
+      ->add_option("--timeline", options->timeline,
+                   "the timeline, as `troupe backup list` prints it (the newest that reaches the moment)")
+      ->type_name("NAME")
+      ->excludes("--backup");
+  command->add_flag("--drill", options->drill, "with --into: the restored ensemble never writes backups")->needs(into);
   auto* zxid = command->add_option("--to-zxid", options->to_zxid, "restores the state right after this transaction")
                    ->type_name("ZXID");
   command

@@ -1,0 +1,100 @@
+"""`backup verify --all`, `backup prune --dry-run`, `restore --timeline` and `restore --drill`."""
+import re
+import shutil
+import unittest
+
+from kazoo.client import KazooClient
+
+import harness
+from restores import OneNode
+
+
+def files_in(directory):
+    return {file.name: file.read_bytes() for file in directory.iterdir() if file.is_file()}
+
+
+class ByHand(OneNode):
+    def back_up_value(self, value):
+        self.client.set("/a", value)
+        return self.back_up()
+
+    def test_verify_all_names_every_bad_backup_and_goes_on(self):
+        verify = ("backup", "verify", f"--repository={self.store}")
+        self.assert_fails((*verify, "--all"), "no backup")
+        names = [self.back_up_value(b"%d" % number) for number in range(4)]
+        self.assertIn("4 backups intact, 0 failed", self.output_of(*verify, "--all"))
+        (self.store / f"{names[0]}.backup").write_bytes(b"corrupted")
+        (self.store / f"{names[1]}.backup").unlink()
+        self.output_of(*verify)
+        code, out, err = self.run_troupe(*verify, "--all")
+        self.assertEqual(code, 1)
+        self.assertIn("2 backups intact, 2 failed", out)
+        self.assertEqual([name in err for name in names], [True, True, False, False])
+
+    def test_a_dry_run_of_prune_changes_nothing_and_predicts_the_real_run(self):
+        for number in range(3):
+            self.back_up_value(b"%d" % number)
+        prune = ("backup", "prune", f"--repository={self.store}", "--keep=1")
+        before = files_in(self.store)
+        predicted = self.output_of(*prune, "--dry-run")
+        self.assertEqual(files_in(self.store), before)
+        self.assertEqual(predicted.count("would remove"), 2)
+        self.assertEqual(self.output_of(*prune), predicted.replace("would remove", "removed"))
+
+    def test_an_abandoned_timeline_is_restored_by_its_name(self):
+        restore = ("restore", f"--repository={self.store}")
+        first = self.back_up()
+        self.back_up_value(b"abandoned")
+        self.stop()
+        mark = re.search(r"--mark=(\S+),", self.output_of(*restore, f"--backup={first}", f"--into={self.data}", "--replace"))[1]
+        self.node.up()
+        self.client = self.connect()
+        newest = self.back_up_value(b"current")
+        self.assertEqual(re.findall(r"(?m)^timeline (\S+):", self.output_of("backup", "list", restore[1])), ["original", mark])
+        for timeline, value in (("original", "abandoned"), (mark, "current")):
+            printed = self.output_of(*restore, f"--timeline={timeline}", f"--into={self.dir}/{value}")
+            self.output_of(*restore, f"--timeline={timeline}", f"--into={self.dir}/{value}-2", re.search(r"(--mark=\S+),", printed)[1])
+            for directory in (value, value + "-2"):
+                self.assertIn(f'/a "{value}"', self.output_of("tree", f"--data={self.dir}/{directory}"))
+        into = f"--into={self.dir}/refused"
+        self.assert_fails((*restore, into, "--timeline=typo"), "original", mark)
+        self.assert_fails((*restore, into, "--timeline=original", f"--to-zxid=0x{newest[9:]}"), f"--timeline={mark}")
+
+
+class Drill(harness.CommandTest):
+    def test_no_node_of_a_drill_writes_to_the_repository_even_without_a_lease(self):
+        store = self.dir / "store"
+        store.mkdir()
+        ensemble = harness.Ensemble(3, {"backup": '{to = "%s", archive-every = 100ms}' % store})
+        self.addCleanup(ensemble.close)
+
+        def write():
+            client = KazooClient(ensemble.connect)
+            client.start(60)
+            client.create("/a", sequence=True)
+            harness.close_client(client)
+
+        write()
+        harness.wait_until((store / "proof.json").exists, "the first backup is verified")
+        ensemble.down()
+        (store / "lease.json").unlink(missing_ok=True)
+        before = files_in(store)
+        for node in (1, 2, 3):
+            shutil.rmtree(ensemble.data(node))
+        restore = ("restore", f"--repository={store}")
+        self.assertIn("not that of a drill", harness.run(*restore, "--drill", "--mark=word", f"--into={ensemble.data(1)}")[2])
+        mark = re.search(r"(--mark=\S+),", ensemble.tool(*restore, "--drill", f"--into={ensemble.data(1)}"))[1]
+        ensemble.tool(*restore, mark, f"--into={ensemble.data(2)}")
+        ensemble.up()  # node 3 joins with an empty directory
+        write()
+        for node in (1, 2):
+            harness.wait_until(lambda: "the key `backup` is ignored" in ensemble.log(node), "the node reports the drill")
+        self.assertIn("restore drill", harness.run("backup", "now", "--take-over", f"--config-file={ensemble.path(3, 'node.conf')}")[2])
+        ensemble.down()
+        self.assertEqual(files_in(store), before)
+        ensemble.tool("recover", *(f"--data={ensemble.data(node)}" for node in (1, 2, 3)), f"--into={self.dir}/recovered")
+        self.assertTrue((self.dir / "recovered" / "restored").read_text().startswith("drill:"))
+
+
+if __name__ == "__main__":
+    unittest.main()
