@@ -99,6 +99,7 @@ inline constexpr level_row level_table[] = {
     {"Hello.instance", 1},
     {"Hello.retired", 1},
     {"Hello.history", 1},
+    {"Hello.moreProofs", 1},
 };
 
 /// For the log of a node that can't take part any more.
