@@ -362,11 +362,11 @@ def tree_through(client, top="/"):
     tree, todo = {}, [top]
     while todo:
         batch, todo = todo[:200], todo[200:]
-        asked = [(p, client.get_async(p), client.get_children_async(p)) for p in batch]
-        for path, data, children in asked:
+        for path, data in [(p, client.get_async(p)) for p in batch]:
             try:
                 tree[path] = data.get(timeout=PATIENCE_S)
-                todo += [path.rstrip("/") + "/" + c for c in children.get(timeout=PATIENCE_S)]
+                if tree[path][1].numChildren != 0:  # Most znodes are leaves, and kazoo is slow.
+                    todo += [path.rstrip("/") + "/" + c for c in client.get_children_async(path).get(timeout=PATIENCE_S)]
             except NoNodeError:
                 pass
     return tree
