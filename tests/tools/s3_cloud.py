@@ -101,7 +101,7 @@ class Bucket(CloudTest):
 
     def test_old_leases_are_removed_and_a_missing_lifecycle_rule_is_reported(self):
         self.start_backups()
-        harness.wait_until(lambda: self.aws.count("PUT", "lease.json") >= 3, "the lease is renewed twice")
+        harness.wait_until(lambda: self.client.set("/a", b"") and self.aws.count("PUT", "lease.json") >= 3, "the lease is renewed twice")
         self.assertLessEqual(len(self.aws.versions["troupe/lease.json"]), 2)
         self.assertIn("NoncurrentVersionExpiration", harness.run("backup", "verify", PLACE)[2])
         self.aws.lifecycle = aws_mock.xml("LifecycleConfiguration", aws_mock.xml("Rule", Status="Enabled", NoncurrentVersionExpiration=""))
