@@ -325,6 +325,9 @@ struct progress {
   zxid_t committed;
   bool legacy_backup_worker = false;  ///< a node of release 0.2 takes the backups
   std::uint64_t tree_bytes = 0;       ///< estimated
+  zxid_t applied = 0;
+  std::uint64_t digest = 0;  ///< of the tree as of `applied`
+  level_t level = first_level;
 };
 /// Broadcast -> checkpointer.
 struct snapshot_read {

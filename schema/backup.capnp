@@ -34,6 +34,7 @@ struct ArchiveState {
   failures @18 :UInt64;
   consecutiveFailures @19 :UInt32;
   problem @20 :Text;
+  cause @24 :UInt8;
 
   # cluster/backup/catalog.hpp
   bases @21 :List(Base);
@@ -109,6 +110,10 @@ struct BackupOrder {
   observeOnly @1 :Bool;
   treeBytes @2 :UInt64;
   known @3 :ArchiveState;
+  digestZxid @4 :Int64;
+  digest @5 :UInt64;
+  longLease @6 :Bool;
+  nodeStopped @7 :Bool;
 }
 
 struct BackupReport {

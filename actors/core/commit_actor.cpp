@@ -86,8 +86,8 @@ caf::behavior commit_actor::make_behavior() {
         const auto& db = processor_.database();
         // Backups read the log from disk, and the tree may be ahead of that.
         const auto logged = std::min<zxid_t>(db.zxid(), m->commit_point);
-        to_.backup.send(
-            msg::progress{role_, standalone_, logged, has_legacy_backup_worker(db), estimated_tree_bytes(db)});
+        to_.backup.send(msg::progress{role_, standalone_, logged, has_legacy_backup_worker(db),
+                                      estimated_tree_bytes(db), db.zxid(), db.sum(), db.level()});
       },
       [this](boxed<commit::kerberos_step>& step) {
         begin_step();

@@ -8,7 +8,6 @@
 #include <fstream>
 #include <utility>
 
-#include "cluster/backup/key_ids.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/wording.hpp"
@@ -188,8 +187,8 @@ void status_actor::add_statistics(status::node_report& report) {
   report.certificate_expires_s = stats.certificate_ends_s;
   if (!stats.backups.wanted) return;
   auto backups = stats.backups.get();
-  // Other problems may quote the operator's commands, and the status needs no login.
-  if (!backups.archive.problem.starts_with(backup::key_problem_prefix)) backups.archive.problem.clear();
+  // An earlier release may quote the operator's commands, and the status needs no login.
+  if (backups.archive.cause == backup::problem_kind::unknown) backups.archive.problem.clear();
   backups.archive.catalog = {};
   report.backups = std::move(backups);
 }

@@ -9,6 +9,18 @@
 
 namespace troupe::backup {
 
+/// The numbers are sent to peers and saved, so new values go last.
+enum class problem_kind : std::uint8_t {
+  unknown,  ///< reported by another release: the text may quote the operator's commands
+  other,
+  repository_access,
+  repository_missing,
+  foreign_repository,
+  key_mismatch,
+  disk_space,
+  damaged_backup,
+};
+
 /// Times are since 1970; 0 means never.
 struct archive_state {
   // ---- the repository
@@ -39,6 +51,7 @@ struct archive_state {
   std::uint64_t failures = 0;
   std::uint32_t consecutive_failures = 0;
   std::string problem{};  ///< the last failure; empty once an attempt has succeeded
+  problem_kind cause = problem_kind::unknown;
 
   backup::catalog catalog{};
 

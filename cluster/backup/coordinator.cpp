@@ -27,6 +27,7 @@ archive_state lasting_part(archive_state state) {
   state.failures = 0;
   state.consecutive_failures = 0;
   state.problem.clear();
+  state.cause = problem_kind::unknown;
   return state;
 }
 
@@ -95,6 +96,7 @@ void coordinator::on_worker_failure(const assignment& from, const std::string& w
   ++state.failures;
   ++state.consecutive_failures;
   state.problem = why;
+  state.cause = problem_kind::other;
   on_report(from, state, now_ms);
 }
 
@@ -107,6 +109,8 @@ std::optional<assignment> coordinator::job() const {
 
 work_order coordinator::order() const {
   work_order order{node_.committed, node_.legacy_worker, node_.tree_bytes, record_.state};
+  if (node_.serving) order.digest = node_.digest;
+  order.long_lease = node_.long_lease;
   order.known.busy = false;
   if (record_.author != assigned_) order.known.consecutive_failures = 0;
   return order;
@@ -123,8 +127,10 @@ status coordinator::current_status(std::int64_t now_ms) const {
   now.active = job().has_value() && !node_.legacy_worker;
   now.lag_ms = lag_.lag_ms();
   now.late = lag_.late();
-  if (const auto problem = key_problem(now_ms); !problem.empty())
+  if (const auto problem = key_problem(now_ms); !problem.empty()) {
     now.archive.problem = std::string(key_problem_prefix) + problem;
+    now.archive.cause = problem_kind::key_mismatch;
+  }
   now.healthy = now.worker != 0 && !worker_is_silent(now_ms) && !now.late && now.archive.restorable() &&
                 now.archive.failed_verifications == 0 && now.archive.problem.empty();
   return now;

@@ -41,7 +41,9 @@ struct node_progress {
   /// A node of release 0.2 takes the backups. It has elected itself, and cannot be told to stop.
   bool legacy_worker = false;
   std::uint64_t tree_bytes = 0;
-  key_ids keys{""};  ///< empty: the key file cannot be read
+  key_ids keys{""};         ///< empty: the key file cannot be read
+  tree::tree_sum digest{};  ///< as in work_order
+  bool long_lease = false;
 };
 
 struct clock_reading {

@@ -10,7 +10,7 @@ namespace troupe::backup {
 
 inline constexpr std::size_t max_keys = 16;
 
-/// archive_state::problem begins with these words if a key is the cause. Earlier releases pass that field on unchanged.
+/// Every error about a key begins with these words, which the manual lists.
 inline constexpr std::string_view key_problem_prefix = "backup key mismatch: ";
 
 /// The first key encrypts, and all of them decrypt. The id "" stands for no encryption. An empty list means unknown.

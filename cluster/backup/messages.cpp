@@ -91,6 +91,7 @@ void write(wire::ArchiveState::Builder to, const archive_state& from) {
   to.setFailures(from.failures);
   to.setConsecutiveFailures(from.consecutive_failures);
   to.setProblem(shortened(from.problem).c_str());
+  to.setCause(static_cast<std::uint8_t>(from.cause));
   write_catalog(to, from.catalog);
 }
 
@@ -117,6 +118,8 @@ archive_state read(wire::ArchiveState::Reader from) {
   to.failures = from.getFailures();
   to.consecutive_failures = from.getConsecutiveFailures();
   to.problem = shortened(wire::view(from.getProblem()));
+  if (from.getCause() <= static_cast<std::uint8_t>(problem_kind::damaged_backup))
+    to.cause = static_cast<problem_kind>(from.getCause());
   to.catalog = read_catalog(from);
   return to;
 }
@@ -194,13 +197,23 @@ shared_bytes encode(const work_order& from) {
   to.setObserveOnly(from.observe_only);
   to.setTreeBytes(from.tree_bytes);
   write(to.initKnown(), from.known);
+  to.setDigestZxid(from.digest.zxid);
+  to.setDigest(from.digest.sum);
+  to.setLongLease(from.long_lease);
+  to.setNodeStopped(from.node_stopped);
   return wire::flatten(message);
 }
 
 work_order decode_work_order(const shared_bytes& bytes) {
   wire::flat_message message(bytes);
   const auto from = message.get<wire::BackupOrder>();
-  return {from.getCommitted(), from.getObserveOnly(), from.getTreeBytes(), read(from.getKnown())};
+  return {from.getCommitted(),
+          from.getObserveOnly(),
+          from.getTreeBytes(),
+          read(from.getKnown()),
+          {from.getDigestZxid(), from.getDigest()},
+          from.getLongLease(),
+          from.getNodeStopped()};
 }
 
 shared_bytes encode(const report& from) {

@@ -8,6 +8,7 @@
 
 #include "cluster/backup/archive_state.hpp"
 #include "cluster/backup/key_ids.hpp"
+#include "cluster/tree/tree_sum.hpp"
 #include "schema/bytes.hpp"
 
 namespace troupe::backup {
@@ -59,6 +60,9 @@ struct work_order {
   bool observe_only = false;     ///< a node of release 0.2 takes the backups: only read the repository
   std::uint64_t tree_bytes = 0;  ///< estimated memory of the node's tree
   archive_state known{};         ///< the process starts from the state in its first order
+  tree::tree_sum digest{};       ///< of the node's tree, which may be ahead of `committed`
+  bool long_lease = false;    ///< every release that can restore these backups respects the lease of an idle ensemble
+  bool node_stopped = false;  ///< the only order: archive the rest of the log, and exit
 };
 
 enum class severity : std::uint8_t { info, warning };

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "cluster/backup/key_ids.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
@@ -28,15 +27,20 @@ node_id backup_node(const ensemble_view& view, const backup::status& state) {
   return found != view.nodes.end() ? found->id : node_id{0};
 }
 
-remedy check_repository(node_id id, const node_commands& node) {
+remedy remedy_for(backup::problem_kind cause, node_id id, const node_commands& node) {
+  if (cause == backup::problem_kind::disk_space)
+    return {"Free some space on the data disk of " + node_text(id) +
+                ", where backup files are prepared. This lists their sizes.",
+            node.for_node("backup list")};
+  if (cause == backup::problem_kind::foreign_repository)
+    return {"Give each ensemble its own repository. This lists the backups that are there.",
+            node.for_node("backup list")};
   return {"Check the mount, the free space and the credentials of the repository on " + node_text(id) +
               ". Its server log has the error.",
           node.for_node("backup list")};
 }
 
-bool has_key_problem(const backup::status& state) {
-  return state.archive.problem.starts_with(backup::key_problem_prefix);
-}
+bool has_key_problem(const backup::status& state) { return state.archive.cause == backup::problem_kind::key_mismatch; }
 
 /// Each node compares its own keys with those of its peers, so the worker's report is not enough.
 std::optional<finding> mismatched_keys(const ensemble_view& view) {
@@ -62,7 +66,7 @@ std::optional<finding> backup_failure(const backup::status& state, node_id id, c
   if (archive.unavailable) {
     found.level = severity::critical;
     found.summary = attention + "the repository is missing, unreadable, or belongs to another ensemble";
-    found.remedies.push_back(check_repository(id, node));
+    found.remedies.push_back(remedy_for(archive.cause, id, node));
     found.remedies.push_back({"If the repository is lost for good, start a new one.", node.for_node("backup init")});
   } else if (archive.damaged || archive.failed_verifications != 0) {
     found.summary = attention + "the newest backup has failed its restore test";
@@ -72,10 +76,11 @@ std::optional<finding> backup_failure(const backup::status& state, node_id id, c
          node.for_node("backup verify")});
   } else if (archive.consecutive_failures != 0) {
     found.summary = attention + "the last " + std::to_string(archive.consecutive_failures) + " attempts have failed";
-    found.remedies.push_back(check_repository(id, node));
+    found.remedies.push_back(remedy_for(archive.cause, id, node));
   } else {
     return std::nullopt;
   }
+  if (!archive.problem.empty()) found.summary += ". Last error: " + archive.problem;
   return found;
 }
 
@@ -87,7 +92,7 @@ finding late_backups(const backup::status& state, node_id id, const node_command
                            : "backups are late: the transactions of the last " + lag + " are not in the repository";
   if (state.worker == 0) found.summary += ", and no node takes backups";
   if (is_first && state.archive.busy) found.summary += "; the first base backup is in progress";
-  found.remedies.push_back(check_repository(id, node));
+  found.remedies.push_back(remedy_for(state.archive.cause, id, node));
   return found;
 }
 

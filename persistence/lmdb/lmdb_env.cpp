@@ -44,6 +44,11 @@ lmdb_env::lmdb_env(std::filesystem::path directory, std::size_t map_size_bytes, 
 lmdb_env::~lmdb_env() { close(); }
 
 void lmdb_env::fail(std::string_view operation, int code) const {
+  // LMDB registers a reader by locking the byte at its process id.
+  if (code == EAGAIN && access_ == access::beside_writer)
+    throw storage_error(
+        file_.string() + ": is in use by a process in another container that has the same process id (" +
+        std::to_string(::getpid()) + "); run this command in the node's container, or share its PID namespace");
   auto text =
       file_.string() + ": cannot " + std::string(operation) + ": " + mdb_strerror(code) + "; " + advice(code, file_);
   if (code == MDB_MAP_FULL) throw map_full(text);
