@@ -6,25 +6,29 @@
 #include <utility>
 
 #include "cluster/backup/coordinator.hpp"
-#include "persistence/backup/worker.hpp"
+#include "persistence/backup/local_directories.hpp"
+#include "persistence/backup/manual_backup.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
+#include "simulator/backup_process.hpp"
 
 namespace troupe::sim {
 
 namespace {
 
 /// So that a seed of some seconds sees all of it, several times.
-backup::keeper_settings random_keeper_settings(random_stream r) {
-  backup::keeper_settings s;
+backup::worker_settings random_worker_settings(random_stream r) {
+  backup::worker_settings s;
   s.when.every_ms = r.between(300, 4000);
   s.when.every_transactions = r.one_in(2) ? r.between<std::uint64_t>(5, 100) : 0;
   s.when.log_every_ms = r.between(10, 200);
   s.when.prove_every_ms = r.between(500, 4000);
   s.keep = r.between<std::size_t>(1, 4);
   s.piece_bytes = r.between<std::size_t>(1, 5000);
-  s.lag_patience_ms = std::numeric_limits<std::int64_t>::max();  // here a node that is cut off may be the worker
+  s.lag_timeout_ms = std::numeric_limits<std::int64_t>::max();  // here a node that is cut off may be the worker
   s.pieces_to_merge = r.between<std::size_t>(2, 10);
   s.longest_retry_ms = 100;
+  s.renews_lease = false;  // The shortest lease would outlast most seeds.
   return s;
 }
 
@@ -57,6 +61,29 @@ bool lacks_proof(const backup::archive_state& state, memory_repository& reposito
          backup::read_repository_id(store) != state.repository_id;
 }
 
+/// What `troupe backup now` sees on the worker's machine.
+class worker_machine final : public backup::local_directories {
+ public:
+  worker_machine(backup_process& process, persistence::medium& disk) : process_(process), disk_(disk) {}
+
+  bool has_repository() const override { return true; }
+  backup::store& repository() override { return process_.repository(); }
+  std::uint32_t repository_location() const override { return 0; }
+  backup::archive_state read_archive_state(const std::filesystem::path&) override { return process_.worker().state(); }
+  void record_repository(const std::filesystem::path&, std::uint64_t, std::uint32_t) override {}
+  backup::node_files open_node(const std::filesystem::path& data) override { return {data, disk_}; }
+  void sync_journal(const std::filesystem::path&) override {}
+  bool is_unclaimed(const std::filesystem::path&) override { return false; }
+  std::int64_t now_ms() override { return process_.now_ms(); }
+  void sleep_ms(std::int64_t) override {}
+  std::uint32_t random() override { return 1; }
+  void warn(const std::string&) override {}
+
+ private:
+  backup_process& process_;
+  persistence::medium& disk_;
+};
+
 }  // namespace
 
 /// The backup actor and the backup process of one node, for one life of that node.
@@ -75,9 +102,8 @@ struct backups::agent {
 
   std::unique_ptr<persistence::medium> disk;
   std::optional<backup::assignment> job;
-  std::optional<backup::worker> worker;
-  backup::archive_state reported;  ///< by that worker
-  std::int64_t blocked_until_ms = 0;
+  std::shared_ptr<backup_process> process;
+  backup::archive_state reported;  ///< by that process
 
   // ---- what the checks remember, by the node's clock
   backup::assignment announced;
@@ -133,6 +159,7 @@ void backups::tick(agent& a) {
   progress.leading = a.host.role == commit::role::leading;
   progress.standalone = nodes_.ids().size() == 1;
   progress.committed = archivable_on(a.host);
+  progress.digest = {a.host.processor->database().zxid(), a.host.processor->database().sum()};
   const auto effects = a.coordinator.on_tick(progress, clocks_of(a.host));
   for (const auto& line : effects.log) world_.trace([&] { return "  backups say: " + line.text; });
   if (effects.save) saved_[a.host.id] = *effects.save;
@@ -146,7 +173,7 @@ void backups::tick(agent& a) {
   check_lag(a, progress.committed);
   check_takeover(a);
   if (a.job != a.coordinator.job()) start_worker(a);
-  if (a.worker && !a.host.stalled && world_.now_ms() >= a.blocked_until_ms) run_worker(a);
+  if (a.process) advance_worker(a);
 }
 
 /// Whether or not it is the worker, and whether or not the worker lives.
@@ -182,53 +209,83 @@ void backups::check_takeover(agent& a) {
 }
 
 void backups::start_worker(agent& a) {
-  a.worker.reset();
+  a.process.reset();
   a.job = a.coordinator.job();
   if (!a.job) return;
   world_.count("backups taken over");
   a.reported = a.coordinator.order().known;
-  backup::keeper_callbacks callbacks;
-  callbacks.now_ms = [&a] { return a.host.env->wall_ms(); };
-  callbacks.log = [this](const backup::notice& line) { world_.trace([&] { return "  backups say: " + line.text; }); };
-  callbacks.committed = [&a] { return archivable_on(a.host); };
-  callbacks.new_id = [this] { return chance_() | 1; };
-  callbacks.report = [this, &a, job = *a.job](const backup::archive_state& state) {
-    // After a jump of the wall clock, the time of the last listing changes without a listing.
-    const bool listed = state.checked_ms != a.reported.checked_ms && world_.times("wall clock jump") == 0;
-    a.reported = state;
-    a.coordinator.on_report(job, state, a.host.env->monotonic_ms());
-    if (listed) check_.on_listed(state);
-  };
-  a.worker.emplace([this] { return repository_.open(); },
-                   backup::node_files(small_storage(a.host.id).directory, *a.disk),
-                   random_keeper_settings(world_.chance_of("settings of backups")), std::move(callbacks), a.reported);
+  a.process = std::make_shared<backup_process>(
+      a.host, backup::node_files(small_storage(a.host.id).directory, *a.disk), repository_, chance_,
+      random_worker_settings(world_.chance_of("settings of backups")), a.reported);
 }
 
-/// Work takes no time here. So that the worker sees the node go on, it may begin with what the node knew some transactions ago.
-void backups::run_worker(agent& a) {
-  const auto before = a.reported;
-  const auto proofs = repository_.proofs_written();
-  const auto committed = archivable_on(a.host);
-  const auto behind = calm_ ? 0 : chance_.between<std::uint32_t>(0, 3);
-  a.worker->step(counter_of(committed) > behind ? committed - behind : committed, false);
-  if (!calm_ && chance_.one_in(30)) a.blocked_until_ms = world_.now_ms() + chance_.between(0, 500);
+void backups::advance_worker(agent& a) {
+  auto& worker = a.process->worker();
+  worker.advance(a.coordinator.order(), a.process->now_ms());
+  deliver_reports(a);
+  for (const auto lane : backup::all_lanes) {
+    if (worker.task_in(lane) == nullptr || std::exchange(a.process->is_scheduled(lane), true)) continue;
+    const bool is_slow = !calm_ && chance_.one_in(lane == backup::lane::background ? 5 : 40);
+    world_.after(chance_.between(100, is_slow ? 500'000 : 10'000),
+                 [this, id = a.host.id, lane, process = std::weak_ptr(a.process)] {
+                   if (over_ || process.expired()) return;
+                   auto* owner = agent_of(id);
+                   if (owner == nullptr) return;
+                   owner->process->is_scheduled(lane) = false;
+                   if (!owner->host.paused && !owner->host.stalled) run_step(*owner, lane);
+                 });
+  }
+}
 
-  const auto& state = a.reported;
-  const bool failed = state.consecutive_failures > before.consecutive_failures;
-  world_.count(failed ? "work on backups that failed" : "work on backups");
-  if (failed && !a.host.damaged && !repository_.ever_disturbed() && !lacks_proof(state, repository_))
-    world_.breach("backups_restore", "node " + std::to_string(a.host.id) + ": " + state.problem);
-  if (repository_.take_stray_upload() && before.repository_id != 0)
+void backups::deliver_reports(agent& a) {
+  for (const auto& report : a.process->worker().take_reports()) {
+    if (const auto* line = std::get_if<backup::notice>(&report)) {
+      world_.trace([&] { return "  backups of node " + std::to_string(a.host.id) + " say: " + line->text; });
+      continue;
+    }
+    a.reported = std::get<backup::archive_state>(report);
+    a.coordinator.on_report(*a.job, a.reported, a.host.env->monotonic_ms());
+  }
+}
+
+void backups::run_step(agent& a, backup::lane lane) {
+  auto& worker = a.process->worker();
+  auto& task = *worker.task_in(lane);
+  const bool ended = task.run_step(*a.process);
+  if (repository_.take_stray_upload() && a.reported.repository_id != 0)
     world_.breach("backups_current", "node " + std::to_string(a.host.id) + " writes into an empty mount point");
-  const bool verified = repository_.proofs_written() != proofs && !failed;
-  const bool listed = state.checked_ms != before.checked_ms && world_.times("wall clock jump") == 0;
-  if (verified || (listed && chance_.one_in(4))) check_.restore_reported(state, verified);
-  if (!calm_ || !failed || !lacks_proof(state, repository_)) return;
-  // No node may be left that remembers the repository. This stands in for `troupe backup now --take-over`.
-  auto vouched = state;
-  vouched.repository_id = backup::read_repository_id(repository_.inspect()).value_or(0);
-  a.coordinator.on_report(*a.job, vouched, a.host.env->monotonic_ms());
-  start_worker(a);
+  if (!ended) {
+    const auto* test = dynamic_cast<const backup::restore_test*>(&task);
+    if (test != nullptr && test->outcome() == backup::catalog::outcome::passed) check_.on_test_passed(test->listing());
+    return advance_worker(a);
+  }
+  const auto failure = task.failure();
+  const auto* listing = dynamic_cast<const backup::listing_check*>(&task);
+  const bool listed =
+      listing != nullptr && !failure && listing->outcome().found >= backup::listing_check::finding::unchanged;
+  if (lane == backup::lane::archive && a.reported.busy) world_.count("log archived during long work");
+  worker.finish(lane, a.process->now_ms());
+  deliver_reports(a);
+  world_.count(failure ? "work on backups that failed" : "work on backups");
+  if (listed) check_.on_listed(a.reported);
+  if (listed && chance_.one_in(4)) check_.restore_reported(a.reported, false);
+  if (failure && lacks_proof(a.reported, repository_)) {
+    if (calm_) take_over(a);
+  } else if (failure && !a.host.damaged && !repository_.ever_disturbed()) {
+    world_.breach("backups_restore", "node " + std::to_string(a.host.id) + ": " + failure->text);
+  }
+  advance_worker(a);
+}
+
+/// No node may be left that remembers the repository. The operator then does what the refusal says.
+void backups::take_over(agent& a) {
+  worker_machine machine(*a.process, *a.disk);
+  try {
+    backup::manual_backup(machine, {.data = small_storage(a.host.id).directory, .take_over = true}).execute();
+    world_.count("repository taken over by hand");
+  } catch (const persistence::storage_error& e) {
+    world_.trace([&] { return std::string("  backup now --take-over fails: ") + e.what(); });
+  }
 }
 
 void backups::end_faults() {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cluster/backup/messages.hpp"
+#include "persistence/backup/worker.hpp"
 #include "simulator/checks/backup_check.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/faults/memory_repository.hpp"
@@ -38,7 +39,10 @@ class backups {
   void check_lag(agent&, zxid_t committed);
   void check_takeover(agent&);
   void start_worker(agent&);
-  void run_worker(agent&);
+  void advance_worker(agent&);
+  void deliver_reports(agent&);
+  void run_step(agent&, backup::lane);
+  void take_over(agent&);
 
   world& world_;
   ensemble& nodes_;

@@ -13,6 +13,8 @@ namespace troupe::actors {
 namespace {
 
 constexpr std::int64_t start_again_after_ms = 2000;
+/// Earlier releases wait at most 30 seconds for a lease to expire.
+constexpr level_t long_lease_since = 6;
 
 backup::clock_reading read_clocks(const environment& env) { return {env.monotonic_ms(), env.wall_ms()}; }
 
@@ -65,6 +67,8 @@ void backup_actor::on_progress(const msg::progress& now) {
   node.committed = now.committed;
   node.legacy_worker = now.legacy_backup_worker;
   node.tree_bytes = now.tree_bytes;
+  node.digest = {now.applied, now.digest};
+  node.long_lease = now.level >= long_lease_since;
   node.keys = *keys_;
   const auto effects = coordinator_.on_tick(node, read_clocks(env_));
 
@@ -77,9 +81,17 @@ void backup_actor::on_progress(const msg::progress& now) {
   if (effects.save) save(*effects.save);
   supervise_process();
   msg::backed_up hold;
-  if (const auto after = coordinator_.log_needed_after(); after != 0) hold.last = after;
+  if (const auto after = coordinator_.log_needed_after(); after != 0 && has_room_to_retain_log()) hold.last = after;
   to_.log_writer.send(hold);
   stats_.set(coordinator_.current_status(env_.monotonic_ms()));
+}
+
+/// The log's file never shrinks, so during an outage it must leave room for the base backup that will close the gap.
+bool backup_actor::has_room_to_retain_log() const {
+  const auto status = coordinator_.current_status(env_.monotonic_ms());
+  const auto& bases = status.archive.catalog.bases;
+  if (bases.empty() || status.archive.busy || status.lag_ms <= 2 * config_.backup.log_every_ms) return true;
+  return env_.free_bytes() >= config_.min_free_bytes + 2 * bases.back().bytes;
 }
 
 void backup_actor::on_heartbeat(const msg::peer_frame& frame) {

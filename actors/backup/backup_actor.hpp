@@ -32,6 +32,7 @@ class backup_actor : public isolated_actor<backup_inbox, backup_recipients> {
  private:
   void on_progress(const msg::progress&);
   void on_heartbeat(const msg::peer_frame&);
+  bool has_room_to_retain_log() const;
   void read_keys();
   void read_reports();
   void supervise_process();

@@ -21,7 +21,7 @@ std::vector<std::string> backup_process_arguments(const node_config& config) {
           "backup",
           "serve",
           "--data=" + config.data_dir.string(),
-          "--reserve=" + std::to_string(2 * config.min_free_bytes),
+          "--reserve=" + std::to_string(config.min_free_bytes),
           "--memory=" + std::to_string(memory),
           "--backup=" + print_backup(config.backup)};
 }

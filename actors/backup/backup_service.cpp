@@ -14,12 +14,13 @@
 #include <thread>
 
 #include "actors/backup/backup_repository.hpp"
-#include "actors/backup/lease_renewer.hpp"
 #include "actors/backup/pipe_frames.hpp"
 #include "base/clock.hpp"
 #include "persistence/backup/pacing.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/worker.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/log/commit_point.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::backup_service {
@@ -52,60 +53,6 @@ void lower_priority() {
   ::syscall(SYS_ioprio_set, whole_process, 0, idle_class);
   std::ofstream("/proc/self/oom_score_adj") << 1000;
 }
-
-/// The node's latest order. A thread reads them, so that long work sees the commit point move.
-class order_reader {
- public:
-  order_reader() {
-    std::thread([this] { read(); }).detach();
-  }
-
-  /// Waits for a new order. Nothing: the node has closed the pipe.
-  std::optional<backup::work_order> next() {
-    std::unique_lock hold(mutex_);
-    changed_.wait(hold, [this] { return fresh_ || ended_; });
-    fresh_ = false;
-    if (ended_) return std::nullopt;
-    return order_;
-  }
-  /// 0 if this process may not write to the repository.
-  zxid_t to_archive() const {
-    const std::lock_guard hold(mutex_);
-    return order_.observe_only ? 0 : order_.committed;
-  }
-  std::uint64_t tree_bytes() const {
-    const std::lock_guard hold(mutex_);
-    return order_.tree_bytes;
-  }
-  bool ended() const { return ended_; }
-
- private:
-  void read() {
-    frame_buffer frames;
-    while (frames.fill(STDIN_FILENO)) {
-      while (const auto message = frames.next()) {
-        const std::lock_guard hold(mutex_);
-        order_ = backup::decode_work_order(*message);
-        fresh_ = true;
-        changed_.notify_all();
-      }
-    }
-    {
-      const std::lock_guard hold(mutex_);
-      ended_ = true;
-      changed_.notify_all();
-    }
-    // A disk that hangs must not keep the process.
-    std::this_thread::sleep_for(exit_timeout);
-    std::_Exit(0);
-  }
-
-  mutable std::mutex mutex_;
-  std::condition_variable changed_;
-  backup::work_order order_;
-  bool fresh_ = false;
-  std::atomic<bool> ended_{false};
-};
 
 /// A restore test builds a second tree. If that exceeds the memory limit, systemd or Kubernetes may kill the node together with
 /// this process.
@@ -168,73 +115,193 @@ class pacer {
   backup::courtesy courtesy_;
 };
 
-backup::keeper_settings keeper_settings_of(const backup_config& c) {
-  backup::keeper_settings settings;
+backup::worker_settings worker_settings_of(const backup_config& c, bool node_stopped) {
+  constexpr std::int64_t last_log_retry_ms = 200;
+  backup::worker_settings settings;
   settings.when = {c.every_ms, c.every_transactions, c.log_every_ms, c.prove_every_ms};
   settings.keep = c.keep;
   settings.keep_for_ms = c.keep_for_ms;
   settings.location = location_of(c);
+  settings.uses_commands = c.to.empty();
+  settings.downloads = c.to.empty() || c.in_s3();
+  if (node_stopped) settings.longest_retry_ms = last_log_retry_ms;
   return settings;
 }
 
-/// Files are made on the node's disk first, which a slow repository must not fill.
-void check_disk_space(const options& o) {
-  if (persistence::free_bytes(o.data) >= o.reserve_bytes) return;
-  throw persistence::storage_error(o.data.string() +
-                                   ": not enough disk space for a backup: " + std::to_string(o.reserve_bytes >> 20) +
-                                   " MiB are reserved for the node; free some space");
+/// What a task's thread reads in the middle of a step.
+struct lane_signals {
+  std::atomic<bool> cancelled{false};
+  std::atomic<backup::pace> pace{backup::pace::slow};
+  std::atomic<std::uint64_t> tree_bytes{0};
+};
+
+/// The machine as one lane sees it. Each lane has its own connection to the repository.
+class lane_host final : public backup::task_host, backup::throttle {
+ public:
+  lane_host(const options& o, backup::node_files node, const lane_signals& signals)
+      : options_(o), node_(std::move(node)), signals_(signals), memory_(o.memory_bytes) {}
+
+  void run(backup::task& task) {
+    do {
+      workload_ = task.next_workload();
+      reusable_bytes_.reset();
+    } while (!task.run_step(*this) && !signals_.cancelled);
+  }
+
+  backup::store& repository() override {
+    if (!store_) {
+      const auto scratch = options_.data / "spool";
+      std::filesystem::create_directories(scratch);
+      store_.emplace(open_repository(options_.config, scratch, [this] { return signals_.cancelled.load(); }));
+      store_->set_throttle(this);
+    }
+    return *store_;
+  }
+
+  std::uint64_t spare_disk_bytes() override {
+    if (!reusable_bytes_) reusable_bytes_ = backup::node_log(node_).reusable_bytes();
+    return backup::spare_disk_bytes(persistence::free_bytes(options_.data), *reusable_bytes_, options_.reserve_bytes);
+  }
+
+  void require_memory_for_tree() override { refuse_if(memory_.shortage_at_start(signals_.tree_bytes)); }
+  std::uint64_t new_repository_id() override { return backup::new_repository_id(); }
+  std::int64_t now_ms() override { return system_clock_ms(); }
+
+ private:
+  static void refuse_if(const std::string& shortage) {
+    if (!shortage.empty()) throw backup::memory_shortage(shortage);
+  }
+
+  void pause() override {
+    if (signals_.cancelled) throw persistence::storage_error("the assignment has ended");
+    if (workload_ == backup::workload::builds_tree) refuse_if(memory_.shortage_now());
+    const backup::pace pace = signals_.pace;
+    if (workload_ == backup::workload::urgent)
+      pacer_.give_way();
+    else if (pace != backup::pace::full_speed)
+      pacer_.rest(pace == backup::pace::hurried);
+  }
+
+  const options& options_;
+  backup::node_files node_;
+  const lane_signals& signals_;
+  memory_guard memory_;
+  pacer pacer_;
+  backup::workload workload_ = backup::workload::urgent;
+  std::optional<std::uint64_t> reusable_bytes_;
+  std::optional<backup::store> store_;
+};
+
+/// Runs each lane of the worker on a thread. The mutex guards the worker, and is not held while a task runs.
+class lane_threads {
+ public:
+  lane_threads(const options& o, const backup::work_order& first)
+      : options_(o),
+        node_(shared_node_files()),
+        worker_(node_, worker_settings_of(o.config, first.node_stopped), first.known) {
+    for (const auto lane : backup::all_lanes) threads_.emplace_back([this, lane] { run_lane(lane); });
+  }
+
+  ~lane_threads() {
+    const std::lock_guard hold(mutex_);
+    signals_.cancelled = true;
+    changed_.notify_all();
+  }
+
+  /// False once the worker has ended.
+  bool on_order(const backup::work_order& order) {
+    const std::lock_guard hold(mutex_);
+    order_ = order;
+    signals_.tree_bytes = order.tree_bytes;
+    advance();
+    return !worker_.has_ended();
+  }
+
+ private:
+  backup::node_files shared_node_files() {
+    backup::node_files node(options_.data);
+    node.log_mutex = &log_mutex_;
+    return node;
+  }
+
+  void advance() {
+    worker_.advance(order_, system_clock_ms());
+    signals_.pace = worker_.background_pace();
+    for (const auto& report : worker_.take_reports()) write_frame(STDOUT_FILENO, backup::encode(report));
+    if (std::ranges::any_of(backup::all_lanes, [this](auto lane) { return worker_.task_in(lane) != nullptr; }))
+      changed_.notify_all();
+  }
+
+  void run_lane(backup::lane lane) {
+    lane_host host(options_, node_, signals_);
+    std::unique_lock hold(mutex_);
+    while (true) {
+      changed_.wait(hold, [&] { return signals_.cancelled || worker_.task_in(lane) != nullptr; });
+      if (signals_.cancelled) return;
+      auto& task = *worker_.task_in(lane);
+      hold.unlock();
+      host.run(task);
+      hold.lock();
+      if (signals_.cancelled) return;  // The failure of a cancelled task says nothing.
+      worker_.finish(lane, system_clock_ms());
+      advance();
+    }
+  }
+
+  const options& options_;
+  std::recursive_mutex log_mutex_;
+  backup::node_files node_;
+  lane_signals signals_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  backup::work_order order_;
+  backup::worker worker_;
+  std::vector<std::jthread> threads_;  ///< last, so that they end before the other members do
+};
+
+/// Nothing: the node has closed the pipe.
+std::optional<backup::work_order> read_order(frame_buffer& frames) {
+  do {
+    if (const auto message = frames.next()) return backup::decode_work_order(*message);
+  } while (frames.fill(STDIN_FILENO));
+  return std::nullopt;
 }
 
-void serve(const options& o, order_reader& orders) {
-  auto order = orders.next();
+/// The tree of a stopped node may have been ahead of its disk. One leader wrote all records of an epoch, so those before a committed
+/// record are committed too.
+zxid_t last_committed_on_disk(const std::filesystem::path& data, zxid_t applied) {
+  backup::node_log log(data);
+  if (log.record_at(applied)) return applied;
+  const auto last = log.last();
+  return epoch_of(last) == epoch_of(applied) ? std::min(last, applied) : persistence::read_commit_point(data);
+}
+
+void serve(const options& o) {
+  frame_buffer frames;
+  auto order = read_order(frames);
   if (!order) return;
-  memory_guard memory(o.memory_bytes);
-  pacer pace;
-  const auto scratch = o.data / "spool";
-  const auto connect = [&] { return open_repository(o.config, scratch, [&] { return orders.ended(); }); };
-  const auto log = [](const backup::notice& line) { write_frame(STDOUT_FILENO, backup::encode(backup::report(line))); };
-  lease_renewer lease(connect, o.data, o.config.log_every_ms, [&](const std::string& why) {
-    if (!orders.ended()) log({backup::severity::warning, why});
-  });
-  backup::keeper_callbacks callbacks;
-  callbacks.now_ms = system_clock_ms;
-  callbacks.log = log;
-  callbacks.report = [&](const backup::archive_state& state) {
-    const bool uses_repository = !state.unavailable && state.checked_ms != 0 && orders.to_archive() != 0;
-    lease.set_repository(uses_repository ? state.repository_id : 0);
-    write_frame(STDOUT_FILENO, backup::encode(backup::report(state)));
-  };
-  callbacks.check_cancelled = [&] {
-    if (orders.ended()) throw persistence::storage_error("the assignment has ended");
-  };
-  callbacks.check_disk_space = [&] { check_disk_space(o); };
-  callbacks.rest = [&](bool hurried) { pace.rest(hurried); };
-  callbacks.give_way = [&] { pace.give_way(); };
-  callbacks.committed = [&] { return orders.to_archive(); };
-  callbacks.memory_shortage = [&](bool starting) {
-    return starting ? memory.shortage_at_start(orders.tree_bytes()) : memory.shortage_now();
-  };
-  const auto open = [&] {
-    std::filesystem::remove_all(scratch);  // what a process that was killed has left
-    std::filesystem::create_directories(scratch);
-    return connect();
-  };
-  backup::worker worker(open, o.data, keeper_settings_of(o.config), std::move(callbacks), order->known);
-  for (; order; order = orders.next()) worker.step(order->committed, order->observe_only);
+  const auto last_committed = order->node_stopped ? last_committed_on_disk(o.data, order->committed) : 0;
+  if (!order->node_stopped) lower_priority();
+  std::error_code ignored;
+  std::filesystem::remove_all(o.data / "spool", ignored);  // what a process that was killed has left
+  lane_threads lanes(o, *order);
+  for (; order; order = read_order(frames)) {
+    if (order->node_stopped) order->committed = last_committed;
+    if (!lanes.on_order(*order)) break;
+  }
+  // A disk that hangs must not keep the process.
+  std::thread([] {
+    std::this_thread::sleep_for(exit_timeout);
+    std::_Exit(0);
+  }).detach();
 }
 
 }  // namespace
 
 void run(const options& o) {
-  lower_priority();
   // A report to a node that has gone must not kill this process before it has ended its commands.
   static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
-  order_reader orders;
-  try {
-    serve(o, orders);
-  } catch (const persistence::storage_error&) {
-    if (!orders.ended()) std::_Exit(1);
-  }
+  serve(o);
   std::_Exit(0);
 }
 

@@ -13,7 +13,7 @@ namespace troupe::backup_service {
 struct options {
   backup_config config;
   std::filesystem::path data;       ///< the node's data directory
-  std::uint64_t reserve_bytes = 0;  ///< must stay free on the node's disk
+  std::uint64_t reserve_bytes = 0;  ///< the node refuses writes with less free disk space
   std::uint64_t memory_bytes = 0;   ///< that the node and this process may use together; 0: no limit is known
 };
 

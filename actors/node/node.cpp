@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "actors/backup/backup_actor.hpp"
+#include "actors/backup/last_archiving.hpp"
 #include "actors/config/conf_report.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/extension/feed.hpp"
@@ -165,6 +166,7 @@ class node_process {
 
   /// Returns the exit code, or exits if the actor system would wait for ever.
   int finish() {
+    if (code_ == 0 && all_.backup) archive_last_transactions(config_, stats_.backups.get().archive, stats_.zxid);
     for (int i = 0; *stragglers_ > 0 && i < stragglers_end_ms; i += 10)
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     if (executor_->stuck() != 0 || *stragglers_ > 0) {

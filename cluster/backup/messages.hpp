@@ -62,7 +62,7 @@ struct work_order {
   archive_state known{};         ///< the process starts from the state in its first order
   tree::tree_sum digest{};       ///< of the node's tree, which may be ahead of `committed`
   bool long_lease = false;    ///< every release that can restore these backups respects the lease of an idle ensemble
-  bool node_stopped = false;  ///< the only order: archive the rest of the log, and exit
+  bool node_stopped = false;  ///< archive the rest of the log, and exit
 };
 
 enum class severity : std::uint8_t { info, warning };

@@ -107,7 +107,7 @@ finding archive_gap(const backup::status& state, const node_commands& node) {
        "log-retain-bytes.",
        node.for_node("backup list")});
   found.remedies.push_back({"A gap disappears with the backups before it. This removes all but the newest backup now.",
-                            node.for_node("backup prune --keep=1"), true});
+                            node.for_node("backup prune --keep=1 --keep-days=0"), true});
   return found;
 }
 

@@ -11,8 +11,8 @@ using persistence::storage_error;
 namespace {
 
 [[noreturn]] void refuse_writer(const std::string& why) {
-  throw storage_error("the repository has backups of another ensemble: " + why +
-                      "; give each ensemble its own repository");
+  throw backup_error(problem_kind::foreign_repository, "the repository has backups of another ensemble: " + why +
+                                                           "; give each ensemble its own repository");
 }
 
 [[noreturn]] void refuse_foreign(const std::string& file, const lineage& owner, const lineage& writer) {
@@ -74,10 +74,11 @@ class admission_check {
   void check_key() const {
     if (newest().key.empty() || store_.can_read(newest())) return;
     if (request_.new_key && !store_.key_id().empty()) return;
-    throw storage_error(std::string(key_problem_prefix) + "the repository is encrypted with the key " + newest().key +
-                        ", but this backup would use " + key_text(store_.key_id()) +
-                        ". Add the repository's key to the key file (key-file); if that key is lost, run `troupe "
-                        "backup now --new-key` with a new one");
+    throw backup_error(problem_kind::key_mismatch,
+                       std::string(key_problem_prefix) + "the repository is encrypted with the key " + newest().key +
+                           ", but this backup would use " + key_text(store_.key_id()) +
+                           ". Add the repository's key to the key file (key-file); if that key is lost, run `troupe "
+                           "backup now --new-key` with a new one");
   }
 
   bool is_recorded_repository() const {
@@ -121,8 +122,9 @@ class admission_check {
     const auto& base = newest();
     const auto& history = writer().history;
     if (!base.timeline.empty() && base.timeline != writer().mark)
-      throw storage_error("the repository is used by another ensemble, which was restored or recovered (timeline " +
-                          base.timeline + "); give each ensemble its own repository");
+      throw backup_error(problem_kind::foreign_repository,
+                         "the repository is used by another ensemble, which was restored or recovered (timeline " +
+                             base.timeline + "); give each ensemble its own repository");
     const bool is_owner =
         base.history.id != 0 && (history.id == base.history.id || history.descends_from(base.history.id));
     if (diverge(lineage_of(base), writer()) || base.history.descends_from(history.id))
@@ -146,12 +148,14 @@ class admission_check {
   }
 
   [[noreturn]] void refuse_unproven() const {
-    throw storage_error(
+    throw backup_error(
+        problem_kind::foreign_repository,
         "the repository has backups of another ensemble, as far as this node can tell: nothing links the backup " +
-        newest().name + " (history " + history_id_text(newest().history) + ") to this node (history " +
-        history_id_text(writer().history) +
-        "). Give each ensemble its own repository; if the repository is meant for this ensemble, run `troupe backup "
-        "now --take-over --config-file=FILE`");
+            newest().name + " (history " + history_id_text(newest().history) + ") to this node (history " +
+            history_id_text(writer().history) +
+            "). Give each ensemble its own repository; if the repository is meant for this ensemble, run `troupe "
+            "backup "
+            "now --take-over --config-file=FILE`");
   }
 
   /// Throws if the log contradicts the repository. Equal ids do not rule that out, because a copied data directory keeps its id.

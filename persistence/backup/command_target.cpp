@@ -177,7 +177,6 @@ class command_target : public target {
       if (std::chrono::steady_clock::now() - begun > std::chrono::milliseconds(options_.patience_ms))
         throw storage_error(said + ": the command timed out after " + std::to_string(options_.patience_ms / 1000) +
                             " s; check that the repository is reachable, or raise command-timeout");
-      meanwhile();
       std::this_thread::sleep_for(look_every);
     }
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return content_of(output.file());

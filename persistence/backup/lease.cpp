@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "persistence/backup/repository_id.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 
 namespace troupe::backup {
@@ -17,7 +18,7 @@ constexpr std::int64_t longest_renewal_interval_ms = 10'000;
 
 constexpr std::int64_t lease_duration_ms(std::int64_t renewal_interval_ms) {
   constexpr std::int64_t takeover_allowance_ms = 10'000;
-  return 2 * renewal_interval_ms + takeover_allowance_ms;
+  return renewal_interval_ms + std::min(renewal_interval_ms, 2 * longest_renewal_interval_ms) + takeover_allowance_ms;
 }
 
 struct lease_record {
@@ -63,9 +64,16 @@ void renew_lease(store& repository, const node_files& node, std::int64_t now_ms,
   repository.put_text(lease_name, lease_text({timeline, now_ms, now_ms + lease_duration_ms(renewal_interval_ms)}));
 }
 
+bool lease_renewal::step(task_host& host) {
+  if (repository_id_ != 0) require_repository_id(host.repository(), repository_id_);
+  renew_lease(host.repository(), node_, host.now_ms(), interval_ms_);
+  return true;
+}
+
 void foreign_lease::require_not_renewed() const {
   if (!renewed) return;
-  throw persistence::storage_error(
+  throw backup_error(
+      problem_kind::foreign_repository,
       "the repository belongs to another ensemble, which was still running after this ensemble was restored or "
       "recovered. For a restore drill, remove the key `backup` or name another repository. To replace the other "
       "ensemble, stop it and run `troupe backup now --take-over --config-file=FILE` on a node of this ensemble");
@@ -83,7 +91,11 @@ foreign_lease check_foreign_lease(const store& repository, const node_files& nod
   found.renewed = copy && copy->expires_ms != lease.expires_ms;
   // A lease from a clock that ran ahead must not delay the backups for longer than any lease lasts.
   const auto unchanged_since_ms = copy && !found.renewed ? std::min(copy->written_ms, now_ms) : now_ms;
-  const auto end_ms = std::min(lease.expires_ms, unchanged_since_ms + lease_duration_ms(longest_renewal_interval_ms));
+  const bool is_long =
+      lease.expires_ms > 0 && lease.expires_ms - lease_duration_ms(idle_interval_ms) == lease.written_ms;
+  const auto end_ms =
+      std::min(lease.expires_ms,
+               unchanged_since_ms + lease_duration_ms(is_long ? idle_interval_ms : longest_renewal_interval_ms));
   found.remaining_ms = std::max(end_ms, now_ms) - now_ms;
   if (remember && !copy && found.remaining_ms != 0)
     persistence::system_medium().replace(node.data / lease_copy_name,

@@ -9,16 +9,33 @@
 
 #include <cstdint>
 
-#include "persistence/backup/store.hpp"
+#include "persistence/backup/task.hpp"
 
 namespace troupe::backup {
 
 inline constexpr auto lease_name = "lease.json";
 
+/// Between the listing checks, and between the renewals, of an ensemble without transactions.
+inline constexpr std::int64_t idle_interval_ms = 120'000;
+
 std::int64_t lease_renewal_interval_ms(std::int64_t archive_every_ms);
 
 /// The lease outlasts one failed renewal and the move of the work to another node.
 void renew_lease(store&, const node_files&, std::int64_t now_ms, std::int64_t renewal_interval_ms);
+
+class lease_renewal final : public task {
+ public:
+  /// `repository_id` is checked first, unless it is 0.
+  lease_renewal(node_files node, std::uint64_t repository_id, std::int64_t interval_ms)
+      : node_(std::move(node)), repository_id_(repository_id), interval_ms_(interval_ms) {}
+
+ private:
+  bool step(task_host&) override;
+
+  node_files node_;
+  std::uint64_t repository_id_;
+  std::int64_t interval_ms_;
+};
 
 /// What a restored or recovered node knows of the ensemble that used the repository before it.
 struct foreign_lease {

@@ -22,12 +22,12 @@ std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std:
 
 }  // namespace
 
-retention override_retention(retention configured, std::size_t keep, std::int64_t younger_than_ms) {
+retention override_retention(retention configured, std::size_t keep, std::optional<std::int64_t> younger_than_ms) {
   if (keep != 0) {
     configured.keep = keep;
     configured.period_ms = 0;  // the operator means exactly this many
   }
-  if (younger_than_ms != 0) configured.younger_than_ms = younger_than_ms;
+  if (younger_than_ms) configured.younger_than_ms = *younger_than_ms;
   if (configured.keep == 0)
     throw invalid_request("backup prune: --keep=N is missing; give the number of base backups to retain");
   return configured;

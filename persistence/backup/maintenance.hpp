@@ -12,8 +12,8 @@ struct retention {
   std::int64_t period_ms = 0;
 };
 
-/// The operator's values replace the configured ones; 0 is not a value. Throws invalid_request if no backup would be retained.
-retention override_retention(retention configured, std::size_t keep, std::int64_t younger_than_ms);
+/// The operator's values replace the configured ones; a `keep` of 0 is not a value. Throws invalid_request if no backup would be retained.
+retention override_retention(retention configured, std::size_t keep, std::optional<std::int64_t> younger_than_ms);
 std::vector<manifest> expired_bases(const contents&, const retention&, std::int64_t now_ms);
 /// Returns the base backups that were removed, or that would be.
 std::vector<manifest> prune_repository(environment&, const retention&, bool dry_run);

@@ -32,6 +32,8 @@ struct manifest {
   /// The mark of the restore or recovery that founded the ensemble (ensemble_mark.hpp); empty: there was none.
   std::string timeline{};
   zab::history_identity history{};
+
+  std::string file_name() const { return name + ".backup"; }
 };
 
 /// A later release wrote the manifest. The backup may well be intact.

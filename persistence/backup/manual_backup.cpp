@@ -109,11 +109,14 @@ void manual_backup::check_take_over() const {
 }
 
 manifest manual_backup::execute(const progress& told) {
-  const auto before_put = [this](const contents& all) { require_no_new_owner(listing_, all, plan_.admitted.writer); };
   const auto name = name_of(node_log(request_.node).epoch(), plan_.committed);
   const bool replace = repeats_corrupted_backup(store_, listing_, name, told);
-  return store_.take(
-      request_.node, plan_.committed, env_.now_ms(), told, [](zxid_t) {}, replace, before_put);
+  auto base = store_.prepare_base(request_.node, plan_.committed, env_.now_ms(), told);
+  const auto all = store_.list();
+  require_no_new_owner(listing_, all, plan_.admitted.writer);
+  store_.upload_base(base, all, replace);
+  store_.publish_base(base);
+  return base.described;
 }
 
 }  // namespace troupe::backup

@@ -1,5 +1,7 @@
 #include "persistence/backup/manual_restore_test.hpp"
 
+#include "persistence/backup/corrupted_files.hpp"
+
 namespace troupe::backup {
 
 namespace {
@@ -13,6 +15,14 @@ void request_restore_test(environment& env) {
     env.repository().keep_proof(*proof);
   } catch (const persistence::storage_error& e) {
     env.warn(std::string("the failure is not recorded in the repository: ") + e.what());
+  }
+}
+
+void record_corruption(environment& env, const contents& all, const manifest& base) {
+  try {
+    mark_corrupted_files(env.repository(), all, base);
+  } catch (const persistence::storage_error& e) {
+    env.warn(std::string("the corrupted files are not marked in the repository: ") + e.what());
   }
 }
 
@@ -33,12 +43,14 @@ tested_backup run_restore_test(environment& env, const std::filesystem::path& da
   verdict found;
   try {
     found = verify(env.repository(), all, base, told);
-  } catch (const std::exception&) {
+  } catch (const std::exception& e) {
+    if (dynamic_cast<const damaged_file*>(&e) != nullptr && !was_cancelled()) record_corruption(env, all, base);
     if (is_newest && !was_cancelled()) request_restore_test(env);
     throw;
   }
   if (!found.problem.empty()) env.warn(found.problem);
   try {
+    clear_corruption_marks(env.repository(), all, base);
     if (is_newest) env.repository().keep_proof({env.now_ms(), base.name, found.last});
   } catch (const persistence::storage_error& e) {
     env.warn(std::string("the restore test is not recorded in the repository: ") + e.what());

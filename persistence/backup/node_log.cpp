@@ -47,7 +47,8 @@ std::int64_t time_of(const log_record& r) {
 }
 
 node_log::node_log(const node_files& node)
-    : data_(node.data),
+    : lock_(node.log_mutex != nullptr ? std::unique_lock(*node.log_mutex) : std::unique_lock<std::recursive_mutex>()),
+      data_(node.data),
       journal_(node.data / "log" / "journal"),
       on_(node.on),
       log_({.directory = node.data / "log", .map_size_bytes = log_map_size, .journaled = true}, *node.on) {}

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <mutex>
 #include <optional>
 
 #include "persistence/directory/founding.hpp"
@@ -22,6 +23,8 @@ struct node_files {
   std::filesystem::path data;
   persistence::medium* on;
   bool gently = false;  ///< by one thread, in steps that are shorter than a write takes
+  /// Needed if several threads read the log, because LMDB must not be open twice in one process.
+  std::recursive_mutex* log_mutex = nullptr;
 };
 
 /// When the leader made a transaction, since 1970.
@@ -40,6 +43,8 @@ class node_log {
   /// It begins before this zxid and ends behind it.
   bool spans(zxid_t zxid) const { return log_.state().base < zxid && zxid < log_.state().last; }
   epoch_t epoch() const { return log_.state().accepted_epoch; }
+  /// The space in the log's file that new records can take.
+  std::uint64_t reusable_bytes() { return log_.reusable_bytes(); }
   /// The last record, committed or not.
   zxid_t last();
   /// True if no other node has a say, so that every durable record is committed.
@@ -48,6 +53,7 @@ class node_log {
   persistence::lineage lineage_at(zxid_t committed) const;
 
  private:
+  std::unique_lock<std::recursive_mutex> lock_;
   std::filesystem::path data_;
   std::filesystem::path journal_;
   persistence::medium* on_;

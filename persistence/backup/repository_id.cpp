@@ -32,8 +32,8 @@ void write_repository_id(store& to, std::uint64_t id) {
 
 void require_repository_id(const store& from, std::uint64_t id) {
   if (fetch_repository_id(from) == id) return;
-  throw persistence::storage_error("the repository no longer has the id " + repository_id_text(id) +
-                                   "; check that the right file system is mounted");
+  throw backup_error(problem_kind::repository_missing, "the repository no longer has the id " + repository_id_text(id) +
+                                                           "; check that the right file system is mounted");
 }
 
 void require_presence(const contents& all, std::optional<std::uint64_t> found, std::uint64_t known,
@@ -41,10 +41,10 @@ void require_presence(const contents& all, std::optional<std::uint64_t> found, s
   if (found) return;
   const auto is_ours = [&](const manifest& base) { return base.name == known_base; };
   if (std::any_of(all.bases.begin(), all.bases.end(), is_ours)) return;  // only the id was lost
-  throw persistence::storage_error("the backup repository " + repository_id_text(known) +
-                                   " is missing: " + repository_id_name +
-                                   " is not at the configured location. Mount the repository; if it is lost for "
-                                   "good, start a new one with `troupe backup init`");
+  throw backup_error(problem_kind::repository_missing,
+                     "the backup repository " + repository_id_text(known) + " is missing: " + repository_id_name +
+                         " is not at the configured location. Mount the repository; if it is lost for "
+                         "good, start a new one with `troupe backup init`");
 }
 
 std::uint64_t new_repository_id() {

@@ -92,12 +92,19 @@ class restoration {
   }
   void end_rows(zxid_t checkpoint) {
     if (!std::exchange(rows_ended_, true)) to_.rows_end(checkpoint);
+    compare_digest();
+  }
+  void compare_digest() const {
+    const auto& expected = when_.digest;
+    if (expected.zxid == 0 || to_.tree().zxid() != expected.zxid || to_.tree().sum() == expected.sum) return;
+    throw storage_error("the restored tree differs from the running ensemble's digest at " + zxid_text(expected.zxid));
   }
   void add_records(std::string_view records) {
     if (done_) return;
     for_each_record(records, [&](const log_record& r) {
       done_ = done_ || is_later(r, when_);
       if (!done_) to_.apply(r);
+      compare_digest();
       if (++records_ % records_in_a_step == 0) from_.step_done();
     });
   }
@@ -141,7 +148,13 @@ const manifest* base_before(const store& from, const contents& all, const manife
 std::optional<manifest> choose(const contents& all, const moment& when) {
   const auto found =
       std::find_if(all.bases.rbegin(), all.bases.rend(), [&](const auto& m) { return reaches(all, m, when); });
-  return found == all.bases.rend() ? std::nullopt : std::optional(*found);
+  if (found == all.bases.rend()) return std::nullopt;
+  // An earlier base backup stands in for a corrupted one if its log goes as far.
+  const auto intact = std::find_if(found, all.bases.rend(), [&](const auto& m) {
+    const auto needed = std::min(all.end_of(*found), when.zxid.value_or(INT64_MAX));
+    return !all.corrupted.contains(m.file_name()) && reaches(all, m, when) && all.end_of(m) >= needed;
+  });
+  return intact != all.bases.rend() ? *intact : *found;
 }
 
 std::unique_ptr<replay> restore(const store& from, const contents& all, const manifest& m, const moment& when,
@@ -172,7 +185,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
     } catch (const damaged_file& e) {
       throw damaged_file(e.what() + hint_of(m, good));
     } catch (const unreadable_file& e) {
-      throw unreadable_file(e.what() + hint_of(m, good));
+      throw unreadable_file(e.what() + hint_of(m, good), e.kind());
     } catch (const storage_error& e) {
       throw storage_error(e.what() + hint_of(m, good));
     }
@@ -222,11 +235,12 @@ std::int64_t end_time_ms(const store& from, const contents& all, const restorabl
   return time_of(last);
 }
 
-verdict verify(const store& from, const contents& all, const manifest& m, const progress& told) {
+verdict verify(const store& from, const contents& all, const manifest& m, const progress& told,
+               tree::tree_sum ensemble_digest) {
   verdict out;
   tree_outline checkpoint;
   {
-    const auto restored = restore(from, all, m, {}, nullptr, told);
+    const auto restored = restore(from, all, m, {.digest = ensemble_digest}, nullptr, told);
     const auto& rows = restored->rows();
     if (rows.count != m.rows || rows.hash != m.digest)
       throw storage_error("the backup " + m.name + " does not match the digest in its manifest; take a new backup");

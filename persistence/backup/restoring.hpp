@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "cluster/tree/tree_sum.hpp"
 #include "persistence/backup/coverage.hpp"
 #include "persistence/backup/replay.hpp"
 #include "persistence/backup/store.hpp"
@@ -23,6 +24,7 @@ struct moment {
   std::optional<std::int64_t> time_ms{};  ///< of the leader's clock
   bool allow_gap = false;                 ///< if a gap comes first, the tree before the gap will do
   zxid_t known_archived = 0;              ///< as for coverage_of
+  tree::tree_sum digest{};                ///< the restore fails if its tree has another digest at that zxid
 };
 
 /// The newest base backup from which the moment can be reached; nothing if there is none.
@@ -49,6 +51,7 @@ struct verdict {
   std::string compared_with;  ///< the earlier one; empty: there is none
   std::string problem;        ///< why the earlier one cannot be read; empty: it can, or there is none
 };
-verdict verify(const store&, const contents&, const manifest&, const progress& = no_progress);
+verdict verify(const store&, const contents&, const manifest&, const progress& = no_progress,
+               tree::tree_sum ensemble_digest = {});
 
 }  // namespace troupe::backup

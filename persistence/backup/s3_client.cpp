@@ -97,13 +97,9 @@ void s3_client::require_success(const s3_request& request, const http_response& 
   throw storage_error(describe(request) + ": " + why);
 }
 
-http_response s3_client::send(const s3_request& request, const std::function<void()>& meanwhile,
-                              std::unique_ptr<http_transfer> started) {
+http_response s3_client::send(const s3_request& request, std::unique_ptr<http_transfer> started) {
   const auto what = describe(request);
-  const auto while_waiting = [&] {
-    check_cancelled(what);
-    meanwhile();
-  };
+  const auto while_waiting = [&] { check_cancelled(what); };
   const auto begun_ms = steady_clock_ms();
   for (int attempt = 1;; ++attempt) {
     std::optional<std::int64_t> pause_ms;

@@ -27,9 +27,8 @@ class s3_client {
   const s3_location& location() const { return location_; }
   /// Begins the first attempt, for a later `send`. Null if the credentials are unavailable just now.
   std::unique_ptr<http_transfer> start_early(const s3_request&);
-  /// `meanwhile` is called during the wait, and may send requests itself. Throws persistence::storage_error.
-  http_response send(const s3_request&, const std::function<void()>& meanwhile,
-                     std::unique_ptr<http_transfer> started = nullptr);
+  /// Throws persistence::storage_error.
+  http_response send(const s3_request&, std::unique_ptr<http_transfer> started = nullptr);
 
  private:
   std::unique_ptr<http_transfer> start(const s3_request&);

@@ -44,7 +44,7 @@ class s3_target : public target {
   fetched get(const std::string& name) const override {
     auto next =
         listing_ && !announced_.empty() && announced_.front() == name ? take_announced() : prepare_download(name);
-    client_.send(next.request, meanwhile, std::move(next.transfer));
+    client_.send(next.request, std::move(next.transfer));
     return std::move(next.file);
   }
 
@@ -146,7 +146,7 @@ class s3_target : public target {
     return first;
   }
 
-  http_response send(const s3_request& request) const { return client_.send(request, meanwhile); }
+  http_response send(const s3_request& request) const { return client_.send(request); }
 
   /// Any web server answers with status 200, and its page must not pass for an empty repository. Services differ in whether the
   /// name of the root ends with "Result".

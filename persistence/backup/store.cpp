@@ -11,6 +11,7 @@
 #include <stdexcept>
 
 #include "persistence/backup/maintenance.hpp"
+#include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/sha256.hpp"
 #include "persistence/backup/taking.hpp"
 #include "persistence/store/new_file.hpp"
@@ -26,6 +27,7 @@ constexpr std::size_t read_at_once = std::size_t{1} << 20;
 constexpr std::size_t read_gently = std::size_t{64} << 10;
 constexpr std::size_t longest_text = 64 << 10;
 constexpr auto proof_name = "proof.json";
+constexpr auto corruption_suffix = ".corrupted";
 
 /// A failure of `access` says nothing about the content of the file.
 template <class Access>
@@ -40,22 +42,22 @@ auto or_unreadable(const Access& access) {
 /// A file in pieces, from its beginning.
 class pieces {
  public:
-  pieces(fs::path name, const progress& told, const std::function<void()>& between_steps)
+  pieces(fs::path name, const progress& told, throttle* pace)
       : name_(std::move(name)),
         fd_(or_unreadable([this] { return persistence::open_file(name_, O_RDONLY); })),
         told_(told),
-        between_steps_(between_steps) {
+        throttle_(pace) {
     ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_SEQUENTIAL);
     struct stat st {};
     if (::fstat(fd_.get(), &st) != 0) persistence::fail_file(name_, "stat", errno);
     size_ = static_cast<std::uint64_t>(st.st_size);
   }
   std::string_view next() {
-    piece_ = or_unreadable(
-        [this] { return persistence::read_at(fd_, name_, between_steps_ ? read_gently : read_at_once, at_); });
+    piece_ =
+        or_unreadable([this] { return persistence::read_at(fd_, name_, throttle_ ? read_gently : read_at_once, at_); });
     at_ += piece_.size();
     told_(at_, size_);
-    if (between_steps_) between_steps_();
+    if (throttle_ != nullptr) throttle_->pause();
     return piece_;
   }
   std::uint64_t size() const { return size_; }
@@ -64,13 +66,12 @@ class pieces {
   fs::path name_;
   persistence::unique_fd fd_;
   const progress& told_;
-  const std::function<void()>& between_steps_;
+  throttle* throttle_;
   std::string piece_;
   std::size_t at_ = 0;
   std::uint64_t size_ = 0;
 };
 
-std::string file_of(const manifest& m) { return m.name + ".backup"; }
 std::string described_by(const manifest& m) { return m.name + ".json"; }
 
 /// True for "00000003-0000000300000abc" with this suffix. Anybody may have put other files into the backup repository, and a
@@ -108,14 +109,11 @@ void contents::require_newest() const {
 
 // ---- reading
 
-saved_file::saved_file(fetched file, std::string place, std::optional<secret> s, std::function<void()> between_steps)
-    : file_(std::move(file)),
-      place_(std::move(place)),
-      secret_(std::move(s)),
-      between_steps_(std::move(between_steps)) {}
+saved_file::saved_file(fetched file, std::string place, std::optional<secret> s, throttle* pace)
+    : file_(std::move(file)), place_(std::move(place)), secret_(std::move(s)), throttle_(pace) {}
 
 void saved_file::check_sum(const manifest& m, const progress& told) const {
-  pieces file(file_.file(), told, between_steps_);
+  pieces file(file_.file(), told, throttle_);
   if (file.size() != m.bytes)
     throw damaged_file(place_ + ": has " + std::to_string(file.size()) + " bytes instead of " +
                        std::to_string(m.bytes) + "; restore another backup with --backup=NAME, and take a new one");
@@ -128,7 +126,7 @@ void saved_file::check_sum(const manifest& m, const progress& told) const {
 }
 
 void saved_file::read(const std::function<void(container_reader&)>& f, const progress& told) const {
-  pieces file(file_.file(), told, between_steps_);
+  pieces file(file_.file(), told, throttle_);
   try {
     opener plain(secret_, [&] { return file.next(); });
     container_reader parts([&] { return plain.next(); });
@@ -137,7 +135,8 @@ void saved_file::read(const std::function<void(container_reader&)>& f, const pro
     throw;
   } catch (const missing_key& e) {
     // The status shows this text without a login, so it omits the location of the repository.
-    throw unreadable_file(std::string(key_problem_prefix) + fs::path(place_).filename().string() + ": " + e.what());
+    throw unreadable_file(std::string(key_problem_prefix) + fs::path(place_).filename().string() + ": " + e.what(),
+                          problem_kind::key_mismatch);
   } catch (const std::runtime_error& e) {
     throw damaged_file(place_ + ": " + e.what());
   }
@@ -175,7 +174,7 @@ class store::making {
   void add_in_a_step(part what, std::string_view bytes) {
     parts_.add(what, bytes);
     parts_.flush();
-    store_.give_way_();
+    store_.step_done();
   }
   void finish(std::string_view label = {}) {
     parts_.finish(label);
@@ -186,7 +185,9 @@ class store::making {
   }
   std::uint64_t bytes() const { return bytes_; }
   std::string sum() { return sum_.text(); }
-  void put(const std::string& name) { store_.target_->put(name_, name); }
+  void put(const std::string& name) {
+    or_unreadable([&] { store_.target_->put(name_, name); });
+  }
 
  private:
   static fs::path unique_name(const fs::path& directory) {
@@ -209,14 +210,23 @@ class store::making {
 
 store::store(std::unique_ptr<target> t, std::optional<secret> s) : target_(std::move(t)), secret_(std::move(s)) {}
 
-void store::set_interludes(interludes i) {
-  between_steps_ = std::move(i.between_steps);
-  give_way_ = std::move(i.give_way);
-  target_->meanwhile = std::move(i.while_waiting);
+void store::step_done() const {
+  if (throttle_ != nullptr) throttle_->pause();
 }
 
-void store::step_done() const {
-  if (between_steps_) between_steps_();
+std::vector<std::string> store::file_names() const {
+  return or_unreadable([this] { return target_->list(); });
+}
+
+void store::remove_file(const std::string& name) {
+  or_unreadable([&] { target_->remove(name); });
+}
+
+void store::mark_corrupted(const std::string& name, bool corrupted) {
+  if (corrupted)
+    put_text(name + corruption_suffix, "A restore test has found " + name + " corrupted.\n");
+  else
+    remove_file(name + corruption_suffix);
 }
 
 contents store::list() {
@@ -227,9 +237,15 @@ contents store::list() {
 
 contents store::list_readable() {
   contents out;
-  const auto names = target_->list();
+  const auto names = file_names();
   const std::set<std::string> there(names.begin(), names.end());
+  out.has_id = there.contains(repository_id_name);
+  out.has_proof = there.contains(proof_name);
   for (const auto& name : there) {
+    if (name.ends_with(corruption_suffix)) {
+      const auto marked = name.substr(0, name.rfind('.'));
+      if (is_repository_file(marked)) out.corrupted.insert(marked);
+    }
     if (const auto piece = parse_log_name(name)) out.log.push_back(*piece);
     if (is_backup_name(name, ".backup") && !there.contains(fs::path(name).replace_extension(".json").string()))
       out.unfinished.push_back(name);
@@ -241,8 +257,8 @@ contents store::list_readable() {
         if (described_by(m) != name) throw std::runtime_error("the manifest describes another backup: " + m.name);
         at = known_.emplace(name, m).first;
       }
-      if (!there.contains(file_of(at->second)))
-        throw std::runtime_error(file_of(at->second) + " is missing, so this backup cannot be restored");
+      if (!there.contains(at->second.file_name()))
+        throw std::runtime_error(at->second.file_name() + " is missing, so this backup cannot be restored");
       out.bases.push_back(at->second);
     } catch (const storage_error& e) {
       out.problems.emplace_back(e.what());
@@ -257,31 +273,49 @@ contents store::list_readable() {
   return out;
 }
 
-manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told,
-                     const std::function<void(zxid_t)>& ends_at, bool replace,
-                     const std::function<void(const contents&)>& before_put) {
+store::prepared_base store::prepare_base(const node_files& node, zxid_t committed, std::int64_t now_ms,
+                                         const progress& told) {
   target_->remove_unfinished();
-  making file(*this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
-  auto m = read_node(node, committed, now_ms, file.parts(), {told, ends_at});
-  file.finish();
-  m.bytes = file.bytes();
-  m.sha256 = file.sum();
+  auto file = std::make_shared<making>(
+      *this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
+  auto m = read_node(node, committed, now_ms, file->parts(), [&](std::uint64_t done, std::uint64_t total) {
+    step_done();
+    told(done, total);
+  });
+  file->finish();
+  m.bytes = file->bytes();
+  m.sha256 = file->sum();
   m.key = key_id();
-  const auto all = list();
-  before_put(all);
+  return {std::move(m), std::move(file)};
+}
+
+void store::upload_base(prepared_base& base, const contents& all, bool replace) {
+  auto& m = base.described;
   const auto same = std::ranges::find(all.bases, m.name, &manifest::name);
-  if (same == all.bases.end() || same->key != m.key || replace) {
-    file.put(file_of(m));
-  } else {
-    // Nothing was written since that backup, which lacks at most the identity.
-    if (same->history.id == m.history.id || m.history.id == 0) return *same;
-    const auto history = m.history;
-    m = *same;
-    m.history = history;
+  const bool is_marked = all.corrupted.contains(m.file_name());
+  if (same == all.bases.end() || same->key != m.key || replace || is_marked) {
+    base.file->put(m.file_name());
+    if (is_marked) mark_corrupted(m.file_name(), false);
+    return;
   }
-  put_text(described_by(m), to_json(m));
-  known_.erase(described_by(m));
-  return m;
+  // Nothing was written since that backup, which lacks at most the identity.
+  const auto history = m.history;
+  base.is_listed = same->history.id == history.id || history.id == 0;
+  m = *same;
+  if (!base.is_listed) m.history = history;
+}
+
+void store::publish_base(const prepared_base& base) {
+  if (base.is_listed) return;
+  put_text(described_by(base.described), to_json(base.described));
+  known_.erase(described_by(base.described));
+}
+
+manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told) {
+  auto base = prepare_base(node, committed, now_ms, told);
+  upload_base(base, list(), false);
+  publish_base(base);
+  return base.described;
 }
 
 log_piece store::add_log(zxid_t after, const log_records& records, const lineage& of) {
@@ -322,8 +356,9 @@ log_piece store::merge(const std::vector<log_piece>& all) {
 saved_file store::open(const manifest& m) const {
   if (secret_ && !m.key.empty() && !can_read(m))
     throw unreadable_file(std::string(key_problem_prefix) + "the backup " + m.name + " is encrypted with the key " +
-                          m.key + "; add that key to the key file");
-  return fetch(file_of(m));
+                              m.key + "; add that key to the key file",
+                          problem_kind::key_mismatch);
+  return fetch(m.file_name());
 }
 
 saved_file store::open(const log_piece& piece) const { return fetch(piece.name()); }
@@ -337,7 +372,7 @@ void store::read_ahead(const std::vector<log_piece>& log) const {
 }
 
 saved_file store::fetch(const std::string& name) const {
-  return {or_unreadable([&] { return target_->get(name); }), target_->place(name), secret_, between_steps_};
+  return {or_unreadable([&] { return target_->get(name); }), target_->place(name), secret_, throttle_};
 }
 
 // ---- small files
@@ -348,7 +383,7 @@ void store::put_text(const std::string& name, const std::string& text) {
   file.write(text);
   file.finish();
   try {
-    target_->put(made, name);
+    or_unreadable([&] { target_->put(made, name); });
   } catch (...) {
     std::error_code ignored;
     fs::remove(made, ignored);
@@ -357,20 +392,22 @@ void store::put_text(const std::string& name, const std::string& text) {
 }
 
 std::string store::get_text(const std::string& name) const {
-  const auto file = target_->get(name);
+  const auto file = or_unreadable([&] { return target_->get(name); });
   const auto fd = persistence::open_file(file.file(), O_RDONLY);
   return persistence::read_at(fd, file.file(), longest_text, 0);
 }
 
 bool store::has(const std::string& name) const {
-  const auto names = target_->list();
+  const auto names = file_names();
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
 std::optional<proof> store::last_proof() const {
   if (!has(proof_name)) return {};
-  return parse_proof(get_text(proof_name));
+  return read_proof();
 }
+
+std::optional<proof> store::read_proof() const { return parse_proof(get_text(proof_name)); }
 
 void store::keep_proof(const proof& p) { put_text(proof_name, to_json(p)); }
 
@@ -388,15 +425,17 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
   // the log waits for the next pruning.
   if (!all.unreadable.empty()) needed = 0;
   for (const auto& m : old) {
-    target_->remove(described_by(m));  // first: without it there is no backup
-    target_->remove(file_of(m));
+    remove_file(described_by(m));  // first: without it there is no backup
+    remove_file(m.file_name());
     known_.erase(described_by(m));
   }
   for (const auto& piece : all.log)
     if (piece.last <= needed) remove(piece);
   // One that stands behind the newest may be on its way.
   for (const auto& name : all.unfinished)
-    if (!all.bases.empty() && name < all.bases.back().name) target_->remove(name);
+    if (!all.bases.empty() && name < all.bases.back().name) remove_file(name);
+  for (const auto& name : all.corrupted)
+    if (!has(name)) mark_corrupted(name, false);
   target_->remove_unfinished();
   return old;
 }

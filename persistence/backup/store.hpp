@@ -5,11 +5,13 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/progress.hpp"
 #include "persistence/backup/container.hpp"
+#include "persistence/backup/errors.hpp"
 #include "persistence/backup/lineage.hpp"
 #include "persistence/backup/manifest.hpp"
 #include "persistence/backup/node_log.hpp"
@@ -21,23 +23,12 @@ namespace troupe::backup {
 using persistence::no_progress;
 using persistence::progress;
 
-/// A file is there, but what it holds is of no use. Trying again does not help.
-class damaged_file : public persistence::storage_error {
+/// Slows down the work beside a node that serves.
+class throttle {
  public:
-  using storage_error::storage_error;
-};
-
-/// A file cannot be fetched or decrypted now. It may well be intact, so it counts neither as absent nor as corrupted.
-class unreadable_file : public persistence::storage_error {
- public:
-  using storage_error::storage_error;
-};
-
-/// For a store beside a node that serves. The first two may add to the log, and may throw, which ends the work.
-struct interludes {
-  std::function<void()> between_steps;  ///< of reading, which are shorter than a write takes; empty: all at full speed
-  std::function<void()> while_waiting = [] {};  ///< for the target
-  std::function<void()> give_way = [] {};       ///< between the steps of writing the log
+  virtual ~throttle() = default;
+  /// Called after each slice of work, which is shorter than a write takes. May sleep or throw, and must not use the store.
+  virtual void pause() = 0;
 };
 
 struct contents {
@@ -47,6 +38,9 @@ struct contents {
   std::vector<std::string> problems;    ///< what could not be read, one line each
   /// The problems of those manifests that may be intact, by file name.
   std::map<std::string, std::string> unreadable;
+  std::set<std::string> corrupted;  ///< the names of files that are marked so (corrupted_files.hpp)
+  bool has_id = false;
+  bool has_proof = false;
   /// The last transaction that can be restored from a base backup.
   zxid_t end_of(const manifest&) const;
   /// The last transaction in any base backup or log file, even after a gap.
@@ -58,7 +52,7 @@ struct contents {
 /// A file of the store, here to be read.
 class saved_file {
  public:
-  saved_file(fetched, std::string place, std::optional<secret>, std::function<void()> between_steps);
+  saved_file(fetched, std::string place, std::optional<secret>, throttle*);
   /// Throws damaged_file unless the file is that of the manifest.
   void check_sum(const manifest&, const progress&) const;
   void read(const std::function<void(container_reader&)>&, const progress&) const;
@@ -67,15 +61,18 @@ class saved_file {
   fetched file_;
   std::string place_;
   std::optional<secret> secret_;
-  std::function<void()> between_steps_;
+  throttle* throttle_;
 };
 
 class store {
+  class making;
+
  public:
   store(std::unique_ptr<target>, std::optional<secret>);
 
-  void set_interludes(interludes);
-  bool gentle() const { return static_cast<bool>(between_steps_); }
+  /// Null: full speed.
+  void set_throttle(throttle* to) { throttle_ = to; }
+  bool gentle() const { return throttle_ != nullptr; }
   /// For those who work with what they have read.
   void step_done() const;
 
@@ -85,13 +82,20 @@ class store {
   contents list_readable();
   /// The next listing reads every manifest again.
   void forget_manifests() { known_.clear(); }
-  /// Takes a base backup of a node's data; it is listed on return, or nothing is there. `committed`: what is behind it is
-  /// left out, since it may come to nothing. `ends_at` is told early what its last transaction will be. `replace`: an existing
-  /// backup of the same name is corrupted. `before_put` sees the latest listing, and may throw.
-  manifest take(
-      const node_files&, zxid_t committed, std::int64_t now_ms, const progress& = no_progress,
-      const std::function<void(zxid_t)>& ends_at = [](zxid_t) {}, bool replace = false,
-      const std::function<void(const contents&)>& before_put = [](const contents&) {});
+
+  struct prepared_base {
+    manifest described;
+    std::shared_ptr<making> file;
+    bool is_listed = false;  ///< the repository has the same backup already
+  };
+  /// The three steps of a base backup, which counts only after the last. Transactions after `committed` are left out.
+  prepared_base prepare_base(const node_files&, zxid_t committed, std::int64_t now_ms, const progress&);
+  /// `replace`: an existing backup of the same name is corrupted.
+  void upload_base(prepared_base&, const contents&, bool replace);
+  void publish_base(const prepared_base&);
+  /// All three steps, without a check of who owns the repository.
+  manifest take(const node_files&, zxid_t committed, std::int64_t now_ms, const progress& = no_progress);
+
   /// Records that follow on `after`.
   log_piece add_log(zxid_t after, const log_records&, const lineage&);
   /// One file in the place of several, which follow on each other.
@@ -100,13 +104,16 @@ class store {
   saved_file open(const log_piece&) const;
   /// See target::read_ahead. Beside a serving node this does nothing, because the files would take the node's disk space.
   void read_ahead(const std::vector<log_piece>&) const;
-  void remove(const log_piece& piece) { target_->remove(piece.name()); }
+  void remove(const log_piece& piece) { remove_file(piece.name()); }
+  void mark_corrupted(const std::string& name, bool corrupted);
 
-  std::vector<std::string> file_names() const { return target_->list(); }
+  std::vector<std::string> file_names() const;
   bool has(const std::string& name) const;
   void put_text(const std::string& name, const std::string& text);
   std::string get_text(const std::string& name) const;
   std::optional<proof> last_proof() const;
+  /// For a caller whose listing has the file.
+  std::optional<proof> read_proof() const;
   void keep_proof(const proof&);
 
   /// Removes all base backups but the newest `keep` and, beside them, those younger than so long; and the log that only they
@@ -119,13 +126,12 @@ class store {
   bool can_read(const manifest& base) const { return secret_ ? has_key(secret_->ids(), base.key) : base.key.empty(); }
 
  private:
-  class making;
+  void remove_file(const std::string& name);
   saved_file fetch(const std::string& name) const;
 
   std::unique_ptr<target> target_;
   std::optional<secret> secret_;
-  std::function<void()> between_steps_;
-  std::function<void()> give_way_ = [] {};
+  throttle* throttle_ = nullptr;
   std::map<std::string, manifest> known_;  ///< they never change
 };
 

@@ -81,7 +81,8 @@ std::vector<std::string> read_log(const node_files& node, zxid_t checkpoint, zxi
 }
 
 /// The log stands behind the rows, but is read as soon as the checkpoint is known: a busy node has trimmed it by the last row.
-void copy_data(const node_files& node, zxid_t committed, container_writer& to, manifest& m, const taking_news& news) {
+void copy_data(const node_files& node, zxid_t committed, container_writer& to, manifest& m,
+               const persistence::progress& told) {
   persistence::lmdb_state state(node.data / "state", map_size, *node.on);
   const std::uint64_t expected = state.size_bytes();
   std::uint64_t done = 0;
@@ -89,13 +90,12 @@ void copy_data(const node_files& node, zxid_t committed, container_writer& to, m
     to.add(what, bytes);
     if (node.gently) to.flush();
     done += bytes.size();
-    news.progress(std::min(done, expected), expected);
+    told(std::min(done, expected), expected);
   };
   std::optional<std::vector<std::string>> log;
   const auto begin = [&](zxid_t checkpoint) {
     if (log) return;
     log = read_log(node, checkpoint, committed, m);
-    news.ends_at(m.last);
   };
   all_rows all;
   persistence::hand_over<rows_part>(
@@ -125,7 +125,7 @@ std::string ensemble_name_of(const node_files& node) {
 }
 
 manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms, container_writer& to,
-                   const taking_news& news) {
+                   const persistence::progress& told) {
   const auto& data = node.data;
   if (!node.on->exists(data / "log" / "data.mdb"))
     throw storage_error(data.string() + ": is not the data directory of a node; name a node's data-dir");
@@ -134,7 +134,7 @@ manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms
   m.ensemble = ensemble_in(m.source);
   m.timeline = persistence::read_mark(data, *node.on);
   m.taken_ms = now_ms;
-  copy_data(node, committed, to, m, news);
+  copy_data(node, committed, to, m, told);
   if (m.last == 0)
     throw storage_error(data.string() + ": there is nothing to back up: no transaction was ever written");
   if (m.checkpoint_ms == 0) m.checkpoint_ms = m.taken_ms;

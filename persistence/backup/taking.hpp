@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "base/progress.hpp"
 #include "persistence/backup/container.hpp"
 #include "persistence/backup/manifest.hpp"
 #include "persistence/backup/node_log.hpp"
@@ -15,14 +16,9 @@ namespace troupe::backup {
 /// The name of the node's ensemble; empty if no node has started on the directory.
 std::string ensemble_name_of(const node_files&);
 
-/// What is told on the way, on the caller's thread.
-struct taking_news {
-  std::function<void(std::uint64_t bytes, std::uint64_t of)> progress;
-  std::function<void(zxid_t)> ends_at;  ///< the last transaction that it will hold; once, before any progress
-};
-
 /// Writes the checkpoint and the log behind it up to `committed`, and says what they are. Of the manifest the file's size and
 /// checksum are left to the caller. Throws persistence::storage_error.
-manifest read_node(const node_files&, zxid_t committed, std::int64_t now_ms, container_writer&, const taking_news&);
+manifest read_node(const node_files&, zxid_t committed, std::int64_t now_ms, container_writer&,
+                   const persistence::progress&);
 
 }  // namespace troupe::backup

@@ -27,14 +27,13 @@ namespace {
 constexpr std::size_t copy_at_once = std::size_t{1} << 20;
 
 /// Where `made` cannot be renamed to: another disk.
-void copy_durably(const fs::path& made, const fs::path& to, const std::function<void()>& meanwhile) {
+void copy_durably(const fs::path& made, const fs::path& to) {
   const auto from = persistence::open_file(made, O_RDONLY);
   persistence::new_file copy(to);
   while (true) {
     const auto piece = persistence::read_at(from, made, copy_at_once, copy.size());
     if (piece.empty()) break;
     copy.write(piece);
-    meanwhile();
   }
   copy.finish();
 }
@@ -54,7 +53,7 @@ class directory_target : public target {
     const auto to = directory_ / name;
     if (::rename(made.c_str(), to.c_str()) != 0) {
       if (errno != EXDEV) fail_file(to, "write", errno);
-      copy_durably(made, to, meanwhile);
+      copy_durably(made, to);
       fs::remove(made);
     }
     give_to_owner(to);

@@ -43,9 +43,6 @@ class target {
   /// Why removing files may free no space, and the remedy; empty if no reason is known.
   virtual std::string retention_warning() const { return {}; }
   virtual std::string place(const std::string& name) const = 0;  ///< for messages
-
-  /// Called again and again while a file is on its way or a command runs. It may use the target; what it throws ends the wait.
-  std::function<void()> meanwhile = [] {};
 };
 
 /// `command` with %f, %p and %% replaced runs in `scratch`; see below.

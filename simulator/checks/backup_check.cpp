@@ -21,6 +21,11 @@ void backup_check::on_listed(const backup::archive_state& state) {
                                          " and " + persistence::zxid_text(end) + ", and no failure is reported");
 }
 
+void backup_check::on_test_passed(const backup::contents& tested) {
+  const auto& base = tested.bases.back();
+  restore(repository_.inspect(), tested, base, tested.end_of(base), true);
+}
+
 void backup_check::restore_reported(const backup::archive_state& state, bool verified) {
   if (!state.restorable()) return;
   auto store = repository_.inspect();

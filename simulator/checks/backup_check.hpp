@@ -17,6 +17,8 @@ class backup_check {
 
   /// A worker has just listed the repository: a log file that its recovery point does not reach must be reported.
   void on_listed(const backup::archive_state&);
+  /// A restore test has just read the newest backup of this listing.
+  void on_test_passed(const backup::contents&);
   /// Restores the recovery point and a random earlier moment. `verified`: no damage can have gone unnoticed, so both must succeed.
   /// Otherwise a restore may fail, but must not give another tree.
   void restore_reported(const backup::archive_state&, bool verified);

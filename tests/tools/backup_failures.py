@@ -185,6 +185,81 @@ class DamagedRepository(ScheduledBackups):
         self.wait_until("health with a new repository", lambda: self.metric(1, "healthy"))
 
 
+class CorruptedLog(ScheduledBackups):
+    def test_its_range_is_no_longer_listed_and_the_command_of_the_finding_removes_the_gap(self):
+        self.start(place=f'to = "{self.repository}", keep-for = 24h')
+        client = self.client()
+        self.wait_for_restore_test()
+        harness.wait_for_log(self.logs, "matches the ensemble's digest")
+        for _ in range(3):
+            self.archive(client)
+        self.files("*.log")[-2].write_bytes(b"corrupted")
+        self.ensemble.kill(1)
+        config = f"--config-file={self.ensemble.path(1, 'node.conf')}"
+        self.assertEqual(harness.run("backup", "verify", config)[0], 1)
+        self.assertIn("gap in the log archive", self.ensemble.tool("backup", "list", config, check=False))
+        self.ensemble.tool("backup", "now", config)
+        self.ensemble.tool("backup", "prune", "--keep=1", "--keep-days=0", config)
+        self.assertEqual(len(self.files("*.backup")), 1)
+        self.assertNotIn("gap", self.ensemble.tool("backup", "list", config))
+
+
+class GracefulStop(ScheduledBackups):
+    def start_with_rare_archiving(self):
+        self.start(3, {"backup": f'{{to = "{self.repository}", archive-every = 1h}}'})
+        client = self.client(self.ensemble.leader())
+        for node in self.ensemble.nodes:
+            self.wait_for_restore_test(node)
+        return client
+
+    def stop(self, *nodes):
+        for node in nodes:
+            self.ensemble.signal(node, signal.SIGTERM)
+        self.wait_until("their end", lambda: not any(self.ensemble.runs(node) for node in nodes))
+
+    def assert_archived(self, path):
+        self.assertIn(path, self.ensemble.tool("tree", f"--repository={self.repository}"), self.logs())
+
+    def test_of_all_nodes_at_once(self):
+        self.start_with_rare_archiving().create("/last")
+        self.stop(1, 2, 3)
+        self.assert_archived("/last")
+
+    def test_of_one_node_after_another(self):
+        client = self.start_with_rare_archiving()
+        leader, (first, second) = self.ensemble.leader(), self.ensemble.followers()
+        self.stop(first)
+        client.create("/last")
+        self.stop(second)
+        self.stop(leader)
+        self.assert_archived("/last")
+
+
+class Commands(ScheduledBackups):
+    def start_with(self, prefix):
+        self.start(place=f'put = "{prefix}; cp %p {self.repository}/%f", get = "{prefix}; cp {self.repository}/%f %p", '
+                         f'list = "ls {self.repository}", remove = "rm -f {self.repository}/%f"')
+
+    def test_the_log_is_archived_while_a_base_backup_is_uploaded_and_downloaded(self):
+        waits = self.dir / "waits"
+        self.start_with(f"case %f in *.backup) touch {waits}; while test -e {waits}; do sleep 0.05; done;; esac")
+        client = self.client()
+        for transfer in ("the upload", "the download"):
+            self.wait_until(transfer, waits.exists)
+            self.archive(client)
+            waits.unlink()
+
+    def test_the_status_names_the_error_but_not_the_output_of_the_command(self):
+        self.start_with("echo password >&2; exit 1")
+        self.client()
+
+        def status():
+            return self.ensemble.tool("status", f"--dir={self.ensemble.directory}", "--json", check=False)
+        self.wait_until("the error", lambda: "a repository command has failed" in status())
+        self.assertNotIn("password", status())
+        harness.wait_for_log(self.logs, "password")
+
+
 class RememberedRepository(ScheduledBackups):
     def back_up_and_stop(self, size=1):
         self.start(size)

@@ -20,7 +20,7 @@ struct two_ensembles : kept_node {
     for (int i = 0; i < 3; ++i) staging.lose_log();
   }
   void work_as_staging(store& repository) {
-    keeper(repository, staging.data.path, settings, around).work(staging.last());
+    driven_worker(repository, staging.data.path, settings, around).work(staging.last());
   }
 };
 
@@ -58,7 +58,8 @@ TEST_CASE_FIXTURE(two_ensembles, "the operator can give a repository to another 
   back_up_by_hand(kept, {.data = staging.data.path, .take_over = true}, now_ms);
   work_as_staging(kept);
   CHECK(coverage_of(kept.list()).gaps.at(0).new_timeline);
-  CHECK_THROWS_WITH(keeper(kept, data.path, settings, around).work(last()), doctest::Contains("another ensemble"));
+  CHECK_THROWS_WITH(driven_worker(kept, data.path, settings, around).work(last()),
+                    doctest::Contains("another ensemble"));
 }
 
 TEST_CASE_FIXTURE(kept_node, "a restore does not apply the log of another history, merged or not") {
@@ -80,7 +81,7 @@ TEST_CASE_FIXTURE(kept_node, "backups go on without a gap when the history gets 
   const auto identity = persistence::read_history_file(data.path).child(7, last());
   persistence::write_history_file(data.path, identity);
   create();
-  keeper k(kept, data.path, settings, around);
+  driven_worker k(kept, data.path, settings, around);
   for (int step = 0; step < 3; ++step) k.work(last());
   const auto all = kept.list();
   CHECK(all.bases.back().history == identity);
@@ -101,8 +102,9 @@ TEST_CASE_FIXTURE(two_ensembles, "backups by hand go on after an earlier release
 TEST_CASE_FIXTURE(kept_node, "an outage during a restore test is not taken for corruption") {
   kept.take(data.path, last(), now_ms);
   auto failing = by_commands("", "case %f in *.backup) test -e $store/back || exit 1;; esac; ");
-  keeper k(failing, data.path, settings, around);
-  CHECK_THROWS_AS(k.work(last()), unreadable_file);
+  driven_worker k(failing, data.path, settings, around);
+  CHECK_THROWS(k.work(last()));
+  CHECK(k.state().cause == problem_kind::repository_access);
   CHECK(k.state().failed_verifications == 0);
   CHECK(k.state().restorable());
   kept.put_text("back", "");
@@ -119,7 +121,7 @@ TEST_CASE_FIXTURE(kept_node, "a writer needs the key of the repository, and a ro
   store with_both(directory_of(backups.path), secret(new_key + "\n" + old_key));
   const auto archive = [&](store& repository) {
     create();
-    keeper k(repository, data.path, settings, around);
+    driven_worker k(repository, data.path, settings, around);
     for (int step = 0; step < 3; ++step) k.work(last());
   };
   archive(with_old);

@@ -1,9 +1,9 @@
 #pragma once
 /// The files of a standalone node, and a backup repository.
 
-#include "persistence/backup/keeper.hpp"
 #include "persistence/directory/storage.hpp"
 #include "schema/flat_message.hpp"
+#include "tests/persistence/backup/driven_worker.hpp"
 #include "tests/persistence/fixture.hpp"
 
 namespace troupe::backup {
@@ -15,8 +15,10 @@ struct kept_node {
   store kept{directory_of(backups.path), {}};
   std::uint32_t counter = 0;
   std::int64_t now_ms = 1'000'000'000;
-  keeper_settings settings{.when = {.every_ms = 3'600'000, .log_every_ms = 1'000, .prove_every_ms = 3'600'000}};
-  keeper_callbacks around{[this] { return now_ms; }, [](const notice&) {}};
+  worker_settings settings{.when = {.every_ms = 3'600'000, .log_every_ms = 1'000, .prove_every_ms = 3'600'000},
+                           .longest_retry_ms = 0,
+                           .renews_lease = false};
+  test_machine around{[this] { return now_ms; }};
 
   static std::unique_ptr<target> directory_of(const std::filesystem::path& path) {
     target_options options;
@@ -61,7 +63,7 @@ struct kept_node {
     while (node.log->trim_pending()) node.log->write({});
   }
 
-  /// From now on there is something new for the log whenever the keeper asks, so many times.
+  /// From now on there is something new for the log whenever the worker asks, so many times.
   void keep_writing(std::uint32_t times = 1000) {
     around.committed = [this, end = counter + times] {
       if (counter < end) create();
@@ -76,7 +78,7 @@ struct kept_node {
   void fill_store() {
     kept.take(data.path, last(), now_ms);
     record_proof();
-    keeper k(kept, data.path, settings, around);
+    driven_worker k(kept, data.path, settings, around);
     for (int i = 0; i < 2; ++i) {
       now_ms += settings.when.log_every_ms;
       create();

@@ -32,7 +32,7 @@ struct node_after_deletion : kept_node, running_ensemble {
   void idle_ms(std::int64_t duration) override { env.sleep_ms(duration); }
   std::int64_t monotonic_ms() override { return now_ms; }
 
-  void archive() { keeper(kept, data.path, settings, around).work(last()); }
+  void archive() { driven_worker(kept, data.path, settings, around).work(last()); }
   undelete_plan plan() {
     undelete_history history(env, request);
     history.catch_up(*this);

@@ -8,6 +8,7 @@
 
 #include "actors/backup/backup_service.hpp"
 #include "base/clock.hpp"
+#include "persistence/backup/corrupted_files.hpp"
 #include "persistence/backup/maintenance.hpp"
 #include "persistence/backup/manual_backup.hpp"
 #include "persistence/backup/manual_restore_test.hpp"
@@ -38,7 +39,7 @@ struct backup_options {
   std::filesystem::path data;
   std::string name;
   std::size_t keep = 0;
-  std::int64_t keep_days = 0;
+  std::int64_t keep_days = -1;  ///< negative: as configured
   bool take_over = false;
   bool new_key = false;
   bool dry_run = false;
@@ -147,7 +148,7 @@ int list(const backup_options& o) {
   if (proof)
     std::cout << "last verified " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
               << zxid_text(proof->last) << "\n";
-  print_coverage(from, all, backup::coverage_of(all, known_archived));
+  print_coverage(from, all, backup::intact_coverage_of(all, known_archived));
   if (const auto timelines = backup::timelines_of(all); timelines.size() > 1)
     for (const auto& one : timelines)
       std::cout << "timeline " << one.name << ": " << zxid_text(one.first) << " to " << zxid_text(one.last) << "\n";
@@ -177,7 +178,8 @@ int prune(const backup_options& o) {
   const auto& c = o.place.config;
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
   const backup::retention configured{o.place.source.empty() ? 0 : c.keep, c.keep_for_ms, when.period_ms()};
-  const auto rule = backup::override_retention(configured, o.keep, o.keep_days * ms_per_day);
+  const auto rule = backup::override_retention(
+      configured, o.keep, o.keep_days < 0 ? std::nullopt : std::optional(o.keep_days * ms_per_day));
   auto repository = open_store(o.place, o.dry_run);
   command_environment env(o.place, repository);
   for (const auto& base : backup::prune_repository(env, rule, o.dry_run))
@@ -238,7 +240,9 @@ run_command add_backup(CLI::App& app) {
   pruning->add_option("--keep", options->keep, "the number of newest base backups to retain")
       ->type_name("N")
       ->check(CLI::Range(1, 1'000'000));
-  pruning->add_option("--keep-days", options->keep_days, "also retains the base backups that are younger than this")
+  pruning
+      ->add_option("--keep-days", options->keep_days,
+                   "also retains the base backups that are younger than this; overrides keep-for")
       ->type_name("DAYS");
   auto* initializing = add("init", "Starts a new repository in the place of one that is lost for good.");
   for (auto* one : {pruning, initializing})

@@ -1,6 +1,6 @@
 // What goes on at a node and in its store while backups are taken and tried.
 
-#include "persistence/backup/keeper.hpp"
+#include "persistence/backup/worker.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -9,6 +9,8 @@
 #include <fstream>
 #include <set>
 
+#include "persistence/backup/corrupted_files.hpp"
+#include "persistence/backup/pacing.hpp"
 #include "persistence/backup/restoring.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/history_file.hpp"
@@ -33,18 +35,19 @@ TEST_CASE_FIXTURE(kept_node,
                   "the log is kept during a base backup, which takes its time until the ensemble is far ahead") {
   kept.take(data.path, last(), now_ms, no_progress);
   create();
-  settings.hurry_after = 3;
+  settings.hurry_after = 2;
   now_ms += settings.when.every_ms;
   record_proof();
-  int rests = 0;
-  around.rest = [&](bool hurried) { rests += hurried ? 0 : 1; };
+  driven_worker k(kept, data.path, settings, around);
+  std::set<pace> paces;
+  around.report = [&](const archive_state&) { paces.insert(k.machine.background_pace()); };
   keep_writing();
-  keeper(kept, data.path, settings, around).work(last());
+  k.work(last());
   const auto all = kept.list();
   REQUIRE(all.bases.size() == 2);
   CHECK(all.bases.back().last < last());
   for (const auto& base : all.bases) CHECK(verify(kept, all, base).last == last());
-  CHECK(rests == 1);
+  CHECK(paces == std::set{pace::slow, pace::hurried});
 }
 
 TEST_CASE_FIXTURE(kept_node, "a base backup is taken though the checkpoint is ahead of what the node has told") {
@@ -86,7 +89,7 @@ TEST_CASE_FIXTURE(kept_node, "a base backup tells the level of its rows") {
 
 TEST_CASE_FIXTURE(kept_node, "the log is kept during the first base backup") {
   keep_writing(5);
-  keeper(kept, data.path, settings, around).work(last());
+  driven_worker(kept, data.path, settings, around).work(last());
   const auto all = kept.list();
   REQUIRE(all.bases.size() == 1);
   CHECK(all.bases[0].last < last());
@@ -102,19 +105,19 @@ TEST_CASE_FIXTURE(kept_node,
   };
   const auto end_of_base = last();
   keep_writing(5);
-  keeper(kept, data.path, settings, around).work(last());
+  driven_worker(kept, data.path, settings, around).work(last());
   REQUIRE(told.size() > 2);
   CHECK(told.front() == end_of_base);
   CHECK(told.back() == last());
 
   told.clear();
-  keeper(kept, data.path, settings, around).work(last());
+  driven_worker(kept, data.path, settings, around).work(last());
   CHECK(std::set(told.begin(), told.end()) == std::set{last()});
 }
 
 TEST_CASE_FIXTURE(kept_node,
                   "the catalog lists base backups, restore tests, and a gap with the time at which it began") {
-  keeper k(kept, data.path, settings, around);
+  driven_worker k(kept, data.path, settings, around);
   const auto work = [&] {
     now_ms += settings.when.log_every_ms;
     for (int step = 0; step < 4; ++step) k.work(last());
@@ -154,30 +157,12 @@ TEST_CASE("an archive state with a full catalog and the longest texts fits into 
   CHECK(decode_work_order(message).known.catalog == state.catalog);
 }
 
-TEST_CASE_FIXTURE(kept_node, "the log is kept while a command puts or gets a base backup") {
-  // Such a command ends only when a piece of the log has been put since its beginning.
-  const std::string wait_for_log =
-      "case %f in *.backup) touch $store/waits; while test -e $store/waits; do sleep 0.01; done;; "
-      "*.log) rm -f $store/waits;; esac; ";
-  auto slow = by_commands(wait_for_log, wait_for_log);
-  around.committed = [&] {
-    if (std::filesystem::exists(backups.path / "waits")) create();
-    now_ms += settings.when.log_every_ms;
-    return last();
-  };
-  keeper k(slow, data.path, settings, around);
-  k.work(last());
-  CHECK(kept.list().bases.size() == 1);
-  k.work(last());
-  CHECK(kept.last_proof().has_value());
-}
-
 TEST_CASE_FIXTURE(kept_node, "a base backup goes on when the log cannot be kept meanwhile") {
   auto picky = by_commands("case %f in *.log) exit 1;; esac; ", "");
-  int failures = 0;
-  around.failed = [&](const std::string&) { ++failures; };
+  std::uint64_t failures = 0;
+  around.report = [&](const archive_state& state) { failures = state.failures; };
   keep_writing(5);
-  keeper(picky, data.path, settings, around).work(last());
+  driven_worker(picky, data.path, settings, around).work(last());
   CHECK(failures > 0);
   CHECK(kept.list().bases.size() == 1);
 }
@@ -190,12 +175,12 @@ TEST_CASE_FIXTURE(kept_node, "a gap that the base backup under way closes is war
   record_proof();
   std::string told;
   around.log = [&](const notice& line) { told += line.text + "\n"; };
-  around.rest = [this, base_end = last()](bool) {
+  around.pause = [this, base_end = last()](workload) {
     node.log->trim(base_end);
     node.log->write({});
   };
   keep_writing(1);
-  keeper worker(kept, data.path, settings, around);
+  driven_worker worker(kept, data.path, settings, around);
   worker.work(last());
   CHECK(persistence::has(told, "gap in the log archive: transactions after " + persistence::zxid_text(kept_before)));
   CHECK_FALSE(worker.now().base_wanted);
@@ -203,10 +188,10 @@ TEST_CASE_FIXTURE(kept_node, "a gap that the base backup under way closes is war
 }
 
 TEST_CASE_FIXTURE(kept_node, "a trial rests behind each part of a backup, however small its file is") {
-  keeper(kept, data.path, settings, around).work(last());
+  driven_worker(kept, data.path, settings, around).work(last());
   int rests = 0;
-  around.rest = [&](bool) { ++rests; };
-  keeper(kept, data.path, settings, around).work(last());
+  around.pause = [&](workload load) { rests += load == workload::builds_tree ? 1 : 0; };
+  driven_worker(kept, data.path, settings, around).work(last());
   REQUIRE(kept.last_proof().has_value());
   CHECK(rests >= 10);
 }
@@ -216,17 +201,17 @@ TEST_CASE_FIXTURE(kept_node, "the log is read and written in steps, and the node
   constexpr int records = 5;  // each is more than a step
   for (int i = 0; i < records; ++i) create();
   int given_way = 0;
-  around.give_way = [&] { ++given_way; };
-  keeper(kept, data.path, settings, around).work(last());
+  around.pause = [&](workload) { ++given_way; };
+  driven_worker(kept, data.path, settings, around).work(last());
   const auto all = kept.list();
   CHECK(verify(kept, all, all.bases.back()).last == last());
-  CHECK(given_way == 2 * records);
+  CHECK(given_way >= 2 * records);
 }
 
 TEST_CASE_FIXTURE(kept_node, "a backup that fails its trial is followed by a new one, which is tried") {
   const auto spoilt = kept.take(data.path, last(), now_ms);
   cut_off(spoilt.name + ".backup");
-  keeper k(kept, data.path, settings, around);
+  driven_worker k(kept, data.path, settings, around);
   now_ms += 1;
   CHECK_THROWS_AS(k.work(last()), persistence::storage_error);
   create();
@@ -244,7 +229,7 @@ TEST_CASE_FIXTURE(kept_node, "base backups that close gaps in the log do not dri
   settings.when.prove_every_ms = std::numeric_limits<std::int64_t>::max();
   std::vector<std::string> said;
   around.log = [&](const notice& line) { said.push_back(line.text); };
-  keeper k(kept, data.path, settings, around);
+  driven_worker k(kept, data.path, settings, around);
   std::vector<zxid_t> taken;
   for (int period = 0; period < 4; ++period) {
     now_ms += settings.when.every_ms;
@@ -269,7 +254,7 @@ TEST_CASE_FIXTURE(kept_node, "base backups that close gaps in the log do not dri
 TEST_CASE_FIXTURE(kept_node, "a piece of the log that cannot be fetched now stays in the store") {
   fill_store();
   auto shaky = by_commands("", "case %f in *.log) exit 1;; esac; ");
-  CHECK_THROWS_AS(keeper(shaky, data.path, settings, around).work(last()), persistence::storage_error);
+  CHECK_THROWS_AS(driven_worker(shaky, data.path, settings, around).work(last()), persistence::storage_error);
   CHECK(kept.list().log.size() == 2);
 }
 
@@ -278,9 +263,9 @@ TEST_CASE_FIXTURE(kept_node, "a merged piece that was cut off is removed, though
   const auto parts = kept.list().log;
   const log_piece merged{parts.front().after, parts.back().last};
   create();
-  keeper(kept, data.path, settings, around).work(last());
+  driven_worker(kept, data.path, settings, around).work(last());
   std::ofstream(backups.path / merged.name()) << "half";
-  keeper(kept, data.path, settings, around).work(last());
+  driven_worker(kept, data.path, settings, around).work(last());
   const auto all = kept.list();
   CHECK(verify(kept, all, all.bases[0]).last == last());
 }
@@ -290,10 +275,11 @@ TEST_CASE_FIXTURE(kept_node, "an ensemble does not go on in the backups of anoth
   fill_store();
   const auto end = last();
   kept_node other;
-  keeper k(kept, other.data.path, settings, around);
+  driven_worker k(kept, other.data.path, settings, around);
   k.work(other.last());  // it may only lag
   now_ms += 60'000;
-  CHECK_THROWS_WITH(k.work(other.last()), doctest::Contains("another ensemble of this name"));
+  k.work(other.last());
+  CHECK(persistence::has(k.state().problem, "another ensemble of this name"));
   while (other.last() <= end) other.create();
   CHECK_THROWS_WITH(k.work(other.last()), doctest::Contains("transaction log differs"));
   CHECK(kept.list().log.size() == 2);
@@ -302,8 +288,8 @@ TEST_CASE_FIXTURE(kept_node, "an ensemble does not go on in the backups of anoth
 TEST_CASE_FIXTURE(kept_node, "a lost log file is reported at the next listing, and a base backup closes the gap") {
   fill_store();
   std::string failure;
-  around.failed = [&](const std::string& why) { failure = why; };
-  keeper k(kept, data.path, settings, around);
+  around.report = [&](const archive_state& state) { failure = state.problem; };
+  driven_worker k(kept, data.path, settings, around);
   k.work(last());
   const auto lost = kept.list().log.front();
   kept.remove(lost);
@@ -319,7 +305,7 @@ TEST_CASE_FIXTURE(kept_node, "a lost log file is reported at the next listing, a
 TEST_CASE_FIXTURE(kept_node, "merging does not hide a lost log file") {
   fill_store();
   settings.pieces_to_merge = 3;
-  keeper k(kept, data.path, settings, around);
+  driven_worker k(kept, data.path, settings, around);
   log_piece lost;
   for (int i = 0; i < 3; ++i) {
     now_ms += settings.when.log_every_ms;
@@ -334,7 +320,7 @@ TEST_CASE_FIXTURE(kept_node, "merging does not hide a lost log file") {
 TEST_CASE_FIXTURE(kept_node, "a corrupted base backup is replaced although nobody has written since") {
   const auto spoilt = kept.take(data.path, last(), now_ms);
   cut_off(spoilt.name + ".backup");
-  keeper k(kept, data.path, settings, around);
+  driven_worker k(kept, data.path, settings, around);
   CHECK_THROWS_AS(k.work(last()), persistence::storage_error);
   CHECK_FALSE(k.state().restorable());
   k.work(last());
@@ -349,7 +335,7 @@ TEST_CASE_FIXTURE(kept_node, "a corrupted base backup is replaced although a fas
   cut_off(kept.take(data.path, last(), now_ms + 100 * settings.when.every_ms).name + ".backup");
   archive_state known;
   known.failed_verifications = 1;  // The immediate replacement has been lost.
-  keeper k(kept, data.path, settings, around, known);
+  driven_worker k(kept, data.path, settings, around, known);
   for (int test = 0; test < 4; ++test) {
     CHECK_THROWS_WITH(k.work(last()), doctest::Contains("has failed its restore test"));
     now_ms += settings.when.prove_every_ms;
@@ -360,12 +346,12 @@ TEST_CASE_FIXTURE(kept_node, "a corrupted base backup is replaced although a fas
 }
 
 TEST_CASE_FIXTURE(kept_node, "an empty directory in the place of the known repository is refused") {
-  keeper first(kept, data.path, settings, around);
+  driven_worker first(kept, data.path, settings, around);
   first.work(last());
   persistence::scratch mount_point;
   store empty{directory_of(mount_point.path), {}};
   const auto take_over = [&](store& repository) {
-    keeper next(repository, data.path, settings, around, first.state());
+    driven_worker next(repository, data.path, settings, around, first.state());
     next.work(last());
     return next.state();
   };
@@ -389,8 +375,10 @@ TEST_CASE_FIXTURE(kept_node, "an empty directory in the place of the known repos
 
 TEST_CASE_FIXTURE(kept_node, "a restore test that runs out of memory is given up, and only checks the files") {
   const auto base = kept.take(data.path, last(), now_ms);
-  around.memory_shortage = [](bool starting) { return starting ? "" : "no memory"; };
-  keeper k(kept, data.path, settings, around);
+  around.pause = [](workload load) {
+    if (load == workload::builds_tree) throw memory_shortage("no memory");
+  };
+  driven_worker k(kept, data.path, settings, around);
   SUBCASE("which are intact") {
     k.work(last());
     CHECK(k.state().verify_skipped);
@@ -410,9 +398,9 @@ TEST_CASE_FIXTURE(kept_node, "a restore test that has killed its worker is not r
   around.report = [&](const archive_state& state) {
     if (state.busy) at_death = state;
   };
-  keeper(kept, data.path, settings, around).work(last());
+  driven_worker(kept, data.path, settings, around).work(last());
   std::filesystem::remove(backups.path / "proof.json");
-  keeper(kept, data.path, settings, around, at_death).work(last());
+  driven_worker(kept, data.path, settings, around, at_death).work(last());
   CHECK_FALSE(kept.last_proof().has_value());
 }
 
@@ -426,25 +414,28 @@ TEST_CASE_FIXTURE(kept_node, "a restored ensemble starts a timeline, and the one
   archive_state has_backups_elsewhere;
   has_backups_elsewhere.base_name = "00000001-0000000100000001";
   now_ms += 1;
-  keeper k(kept, restored.data.path, settings, around);
+  driven_worker k(kept, restored.data.path, settings, around);
   k.work(restored.last());
   CHECK(k.state().archived == restored.last());
   CHECK(k.state().verified_ms == 0);
   CHECK(kept.list().bases.back().timeline == "1a2b3c4d");
-  CHECK_THROWS_WITH(keeper(kept, data.path, settings, around).work(last()), doctest::Contains("another ensemble"));
+  CHECK_THROWS_WITH(driven_worker(kept, data.path, settings, around).work(last()),
+                    doctest::Contains("another ensemble"));
 
   restored.create();
   persistence::write_mark(restored.data.path, "5e6f7a8b");
-  CHECK_THROWS_WITH(keeper(kept, restored.data.path, settings, around, has_backups_elsewhere).work(restored.last()),
-                    doctest::Contains("another ensemble"));
+  CHECK_THROWS_WITH(
+      driven_worker(kept, restored.data.path, settings, around, has_backups_elsewhere).work(restored.last()),
+      doctest::Contains("another ensemble"));
 }
 
 TEST_CASE_FIXTURE(kept_node, "an observer reports what another process has archived, and writes nothing") {
   kept.take(data.path, last(), now_ms);
   const auto archived = last();
   create();
-  keeper k(kept, data.path, settings, around);
-  k.observe(last());
+  driven_worker k(kept, data.path, settings, around);
+  k.order.observe_only = true;
+  k.work(last());
   CHECK(k.state().archived == archived);
   CHECK(kept.list().log.empty());
   CHECK_FALSE(kept.has(repository_id_name));
@@ -464,6 +455,111 @@ TEST_CASE_FIXTURE(kept_node, "a backup that is killed as it reads does not keep 
   };
   const auto settled = write_checkpoints();
   CHECK(write_checkpoints() == settled);
+}
+
+TEST_CASE_FIXTURE(kept_node, "a restore test compares with the digest of the running ensemble") {
+  kept.take(data.path, last(), now_ms);
+  create();
+  driven_worker k(kept, data.path, settings, around);
+  k.order.digest = {last(), node.database->sum()};
+  create();
+  SUBCASE("which is equal") {
+    k.work(last());
+    k.work(last());
+    CHECK(k.state().verified_ms == now_ms);
+  }
+  SUBCASE("which differs") {
+    ++k.order.digest.sum;
+    k.work(last());
+    CHECK_THROWS_WITH(k.work(last()), doctest::Contains("differs from the running ensemble's digest"));
+    CHECK_FALSE(k.state().restorable());
+  }
+}
+
+TEST_CASE_FIXTURE(kept_node,
+                  "the moments that need a corrupted file are no longer listed, and its mark is pruned with it") {
+  fill_store();
+  const auto file = kept.list().log.front();
+  cut_off(file.name());
+  node.state->write(node.database->take_delta());
+  now_ms += settings.when.prove_every_ms;
+  driven_worker k(kept, data.path, settings, around);
+  CHECK_THROWS(k.work(last()));
+  k.work(last());
+  CHECK(k.state().gaps == 1);
+  CHECK(k.state().catalog.ranges.at(0).last == file.after);
+  CHECK(intact_coverage_of(kept.list()).ranges.at(0).last == file.after);
+  kept.prune(1, 0, now_ms);
+  CHECK(kept.list().corrupted.empty());
+}
+
+TEST_CASE_FIXTURE(kept_node, "without spare disk space the log is archived but not merged, and the disk is blamed") {
+  fill_store();
+  settings.pieces_to_merge = 2;
+  around.spare_disk_bytes = 0;
+  driven_worker k(kept, data.path, settings, around);
+  for (int i = 0; i < 2; ++i) {
+    now_ms += settings.when.log_every_ms;
+    create();
+    k.work(last());
+  }
+  CHECK(kept.list().log.size() == 4);
+  now_ms += settings.when.every_ms;
+  record_proof();
+  CHECK_THROWS(k.work(last()));
+  CHECK(k.state().cause == problem_kind::disk_space);
+  CHECK(k.state().restorable());
+}
+
+TEST_CASE_FIXTURE(kept_node, "a merged log file has a limited size") {
+  fill_store();
+  settings.merged_bytes = 150'000;
+  driven_worker k(kept, data.path, settings, around);
+  for (int i = 0; i < 6; ++i) {
+    now_ms += settings.when.log_every_ms;
+    create();
+    k.work(last());
+  }
+  CHECK(kept.list().log.size() == 2 + 3);
+}
+
+TEST_CASE("backups get the space that a trimmed log makes unnecessary, and never the node's reserve") {
+  CHECK(spare_disk_bytes(120, 0, 100) == 0);
+  CHECK(spare_disk_bytes(120, 1000, 100) == 70);
+  CHECK(spare_disk_bytes(50, 1000, 100) == 0);
+}
+
+struct counting_target : target {
+  std::unique_ptr<target> below;
+  int& requests;
+
+  counting_target(std::unique_ptr<target> counted, int& count) : below(std::move(counted)), requests(count) {}
+  target& count() const {
+    ++requests;
+    return *below;
+  }
+  const std::filesystem::path& scratch() const override { return below->scratch(); }
+  std::string place(const std::string& name) const override { return name; }
+  void put(const std::filesystem::path& made, const std::string& name) override { count().put(made, name); }
+  fetched get(const std::string& name) const override { return count().get(name); }
+  std::vector<std::string> list() const override { return count().list(); }
+  void remove(const std::string& name) override { count().remove(name); }
+};
+
+TEST_CASE_FIXTURE(kept_node, "an idle ensemble keeps its lease with fewer than 2,300 requests a day") {
+  constexpr std::int64_t day_ms = 86'400'000;
+  int requests = 0;
+  store counted{std::make_unique<counting_target>(directory_of(backups.path), requests), {}};
+  settings = {.when = {.every_ms = day_ms, .log_every_ms = 5000, .prove_every_ms = day_ms}};
+  driven_worker k(counted, data.path, settings, around);
+  k.order.long_lease = true;
+  for (const auto end_ms = now_ms + 2 * settings.idle_after_ms; now_ms < end_ms; now_ms += 5000) k.work(last());
+  requests = 0;
+  for (const auto end_ms = now_ms + day_ms; now_ms < end_ms; now_ms += 10'000) {
+    REQUIRE(check_foreign_lease(kept, data.path, now_ms, false, true).remaining_ms > 0);
+    k.work(last());
+  }
+  CHECK(requests < 2300);
 }
 
 }  // namespace

@@ -1,0 +1,56 @@
+#include "actors/backup/last_archiving.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <chrono>
+#include <stdexcept>
+#include <thread>
+
+#include "actors/backup/backup_process.hpp"
+#include "base/hex.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// Below the 10 seconds after which Docker kills a container.
+constexpr std::chrono::seconds last_archiving_timeout{7};
+
+backup::archive_state run_last_process(const node_config& config, const backup::work_order& order) {
+  auto state = order.known;
+  backup_process process(config);
+  const auto deadline = std::chrono::steady_clock::now() + last_archiving_timeout;
+  for (bool ended = false; !ended;) {
+    if (std::chrono::steady_clock::now() > deadline) throw std::runtime_error("the repository is too slow");
+    process.send(order);
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    ended = process.reap().has_value();
+    for (const auto& report : process.receive()) {
+      if (const auto* line = std::get_if<backup::notice>(&report))
+        spdlog::warn("backup: " + line->text);
+      else
+        state = std::get<backup::archive_state>(report);
+    }
+  }
+  return state;
+}
+
+}  // namespace
+
+void archive_last_transactions(const node_config& config, const backup::archive_state& known, zxid_t applied) {
+  if (known.repository_id == 0 || applied <= known.archived) return;
+  backup::work_order order{.committed = applied, .known = known, .node_stopped = true};
+  order.known.consecutive_failures = 0;
+  try {
+    const auto state = run_last_process(config, order);
+    if (state.archived < applied) throw std::runtime_error("the recovery point is " + to_hex(state.archived));
+    spdlog::info("backup: the transaction log is archived up to " + to_hex(state.archived));
+  } catch (const std::exception& e) {
+    spdlog::warn(
+        fmt::format("backup: stopping before {} is archived: {}. Unless other nodes keep running, keep the data "
+                    "directory or run `troupe backup now`",
+                    to_hex(applied), e.what()));
+  }
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,44 @@
+#include "persistence/backup/corrupted_files.hpp"
+
+#include <algorithm>
+
+namespace troupe::backup {
+
+std::string mark_corrupted_files(store& repository, const contents& all, const manifest& base) {
+  std::string first_problem;
+  if (!repository.can_read(base)) return first_problem;
+  const auto check = [&](const std::string& name, const auto& read) {
+    bool corrupted = false;
+    try {
+      read();
+    } catch (const damaged_file& e) {
+      corrupted = true;
+      if (first_problem.empty()) first_problem = e.what();
+    }
+    if (corrupted != all.corrupted.contains(name)) repository.mark_corrupted(name, corrupted);
+  };
+  const auto read_through = [&](container_reader& parts) {
+    while (parts.next()) {
+    }
+    require_log_of(base, parts.label());
+  };
+  check(base.file_name(), [&] { repository.open(base).check_sum(base, no_progress); });
+  for (const auto& file : pieces_after(base.last, all.log))
+    check(file.name(), [&] { repository.open(file).read(read_through, no_progress); });
+  return first_problem;
+}
+
+void clear_corruption_marks(store& repository, const contents& all, const manifest& base) {
+  if (all.corrupted.contains(base.file_name())) repository.mark_corrupted(base.file_name(), false);
+  for (const auto& file : pieces_after(base.last, all.log))
+    if (all.corrupted.contains(file.name())) repository.mark_corrupted(file.name(), false);
+}
+
+coverage intact_coverage_of(contents all, zxid_t known_archived) {
+  if (!all.corrupted.empty()) known_archived = std::max(known_archived, all.last_listed());
+  std::erase_if(all.bases, [&](const manifest& base) { return all.corrupted.contains(base.file_name()); });
+  std::erase_if(all.log, [&](const log_piece& file) { return all.corrupted.contains(file.name()); });
+  return coverage_of(all, known_archived);
+}
+
+}  // namespace troupe::backup

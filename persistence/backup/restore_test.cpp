@@ -1,0 +1,70 @@
+#include "persistence/backup/restore_test.hpp"
+
+#include "persistence/backup/corrupted_files.hpp"
+#include "persistence/backup/repository_id.hpp"
+
+namespace troupe::backup {
+
+bool restore_test::step(task_host& host) {
+  require_repository_id(host.repository(), request_.repository_id);
+  if (phase_ == phase::restore) {
+    restore_newest(host);
+    return false;
+  }
+  if (phase_ == phase::check_files)
+    check_files(host.repository());
+  else
+    record(host);
+  return true;
+}
+
+void restore_test::restore_newest(task_host& host) {
+  if (request_.downloads) require_disk_space(host, newest().bytes, "a restore test");
+  phase_ = phase::check_files;
+  try {
+    host.require_memory_for_tree();
+    restored_ = verify(host.repository(), request_.listing, newest(), no_progress, request_.digest);
+    passed_ms_ = host.now_ms();
+    outcome_ = catalog::outcome::passed;
+    phase_ = phase::record;
+  } catch (const memory_shortage& e) {
+    reason_ = e.what();
+  } catch (const unreadable_file& e) {
+    throw unreadable_file(std::string(e.what()) + "; the restore test will be repeated", e.kind());
+  } catch (const std::exception& e) {  // Cap'n Proto has its own exceptions for corrupted data.
+    reason_ = e.what();
+    outcome_ = catalog::outcome::failed;
+  }
+}
+
+void restore_test::check_files(store& repository) {
+  const auto problem = mark_corrupted_files(repository, request_.listing, newest());
+  if (!outcome_ && problem.empty()) {
+    outcome_ = catalog::outcome::skipped;
+    log(severity::warning,
+        "restore test skipped: " + reason_ + ". The checksums of the backup " + newest().name +
+            " and its log are correct. Raise `memory`, or run `troupe backup verify` on another machine");
+    return;
+  }
+  if (!outcome_) reason_ = problem;
+  outcome_ = catalog::outcome::failed;
+  throw damaged_file("the backup " + newest().name + " has failed its restore test: " + reason_);
+}
+
+void restore_test::record(task_host& host) {
+  auto& repository = host.repository();
+  const auto& all = request_.listing;
+  clear_corruption_marks(repository, all, newest());
+  repository.keep_proof({passed_ms_, newest().name, restored_.last});
+  auto text = "the backup " + newest().name + " has passed its restore test: " + std::to_string(restored_.znodes) +
+              (restored_.znodes == 1 ? " znode" : " znodes") + " as of " + persistence::zxid_text(restored_.last);
+  if (request_.digest.zxid != 0)
+    text += "; it matches the ensemble's digest at " + persistence::zxid_text(request_.digest.zxid);
+  log(severity::info, text);
+  if (restored_.problem.empty()) return;
+  log(severity::warning, restored_.problem);
+  for (const auto& base : all.bases)
+    if (base.name != newest().name) mark_corrupted_files(repository, all, base);
+}
+
+}  // namespace troupe::backup
