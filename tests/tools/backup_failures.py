@@ -1,4 +1,5 @@
 """Scheduled backups neither stop nor lose data silently: under other settings, and when the worker, a file or the mount is lost."""
+import fcntl
 import json
 import os
 import pathlib
@@ -258,6 +259,34 @@ class Commands(ScheduledBackups):
         self.wait_until("the error", lambda: "a repository command has failed" in status())
         self.assertNotIn("password", status())
         harness.wait_for_log(self.logs, "password")
+
+
+class SecondContainer(ScheduledBackups):
+    def test_a_process_id_that_is_in_use_is_named_as_the_cause(self):
+        self.start()
+        self.ensemble.down()
+        with open(f"{self.ensemble.data(1)}/log/lock.mdb", "r+b") as readers:
+            fcntl.lockf(readers, fcntl.LOCK_EX, 0, 1)  # LMDB locks the byte at a reader's process id; this takes them all.
+            code, _, err = harness.run("backup", "now", f"--data={self.ensemble.data(1)}", f"--to={self.repository}")
+        self.assertEqual(code, 1)
+        self.assertIn("same process id", err)
+
+
+class SmallDisk(ScheduledBackups):
+    def test_backups_resume_after_an_outage_with_less_than_twice_the_reserve_free(self):
+        self.start()
+        self.archive(self.client())
+        self.wait_for_restore_test()
+        self.repository.rename(self.dir / "away")
+        self.ensemble.down()
+        free_mib = shutil.disk_usage(self.ensemble.data(1)).free >> 20
+        self.ensemble.configure(1, {"min-free-space": f'"{free_mib * 6 // 10}MiB"'})
+        self.restart()
+        client = self.client()
+        self.wait_until("the alert", lambda: self.metric(1, "repository_available") == 0)
+        (self.dir / "away").rename(self.repository)
+        self.archive(client)
+        self.wait_until("health", lambda: self.metric(1, "healthy"))
 
 
 class RememberedRepository(ScheduledBackups):
