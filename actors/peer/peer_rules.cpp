@@ -130,7 +130,8 @@ std::string peer_rules::certificate_objection(const handshake& state, std::int64
 
 std::string peer_rules::secret_objection(const handshake& state) const {
   const auto from = state.said.from;
-  const auto& [challenge, proof] = state.said.secret;
+  const auto& challenge = state.said.secret.challenge;
+  const auto& proof = state.said.secret.proof;
   if (options_.secret.empty()) return {};
   if (challenge.empty())
     return options_.secret_required
