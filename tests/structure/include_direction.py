@@ -15,7 +15,7 @@ ALLOWED = {
     "cluster": "",
     "cluster/tree": "",
     "cluster/session": "",
-    "cluster/backup": "",
+    "cluster/backup": "cluster/tree",
     "cluster/members": "cluster",
     "cluster/health": "cluster/members",
     "cluster/extension": "cluster/tree",
