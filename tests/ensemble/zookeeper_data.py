@@ -156,4 +156,5 @@ class ZooKeeperData(unittest.TestCase):
         harness.wait_until(lambda: not session.finds("/container"), "ZooKeeper has deleted the emptied container")
 
 
-harness.main()
+if __name__ == "__main__":
+    harness.main()

@@ -6,9 +6,16 @@
 
 namespace troupe::migration {
 
-class import_environment {
+class import_target {
  public:
-  virtual ~import_environment() = default;
+  virtual ~import_target() = default;
+  /// Throws unless `create` could use the directory.
+  virtual void require_empty(const std::filesystem::path&) = 0;
+  virtual void create(const std::filesystem::path&, epoch_t, const tree::state_delta& checkpoint) = 0;
+};
+
+class import_environment : public import_target {
+ public:
   /// Throws still_running if a process uses the files.
   virtual void begin_reading() = 0;
   /// Fills `ranked` with all servers; the first is the one that was read.
@@ -18,9 +25,6 @@ class import_environment {
   virtual void with_conversion_progress(const std::function<void(const persistence::progress&)>& work) {
     work(persistence::no_progress);
   }
-  /// Throws unless `create` could use the directory.
-  virtual void require_empty(const std::filesystem::path&) = 0;
-  virtual void create(const std::filesystem::path&, epoch_t, const tree::state_delta& checkpoint) = 0;
 };
 
 struct import_request {

@@ -9,6 +9,7 @@
 #include <span>
 
 #include "actors/operations/migration/directory_import.hpp"
+#include "actors/operations/migration/server_import.hpp"
 #include "actors/zkclient/permissions.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/zookeeper/conversion.hpp"
@@ -120,6 +121,44 @@ int import_zookeeper(const import_options& o) try {
                     "--rehearsal if the nodes are only a test; or see `troupe migrate --help`");
 }
 
+class connected_source final : public migration::import_source {
+ public:
+  explicit connected_source(zkclient::client_options options) : client_(std::move(options)) {}
+
+  zkclient::znode_source& znodes() override { return typed_; }
+  std::optional<std::int64_t> probe(const migration::counter_probe& probe) override {
+    return migration::send_probe(client_, probe);
+  }
+
+  zxid_t sync() override {
+    const auto error = zkclient::call(client_, zkclient::requests::sync("/")).error;
+    if (error != zk::err::ok) throw std::runtime_error(client_.server() + ": sync failed: " + zkclient::text_of(error));
+    return client_.session().last_zxid;
+  }
+
+ private:
+  zkclient::client client_;
+  zkclient::typed_client typed_{client_};
+};
+
+int import_server(const import_options& o) {
+  if (!o.file.empty() || o.path != "/")
+    throw usage_error("import: --into copies the whole tree of the server, so it takes neither a file nor --path");
+  connected_source source(o.ensemble.connection());
+  local_import target(std::vector<zookeeper::server_files>{});
+  const migration::server_import operation(source, target, {o.into, o.rehearsal || o.dry_run});
+  const auto& plan = operation.plan();
+  std::cout << counted(plan.converted.znodes, "znode") << ", as of " << persistence::zxid_text(plan.tree.zxid) << "\n"
+            << "containers and znodes with a TTL become persistent, unless the server's Stat marks them\n";
+  if (plan.changed_cversions != 0)
+    std::cout << "cversion follows ZooKeeper's rule from now on, which changes it for "
+              << counted(plan.changed_cversions, "znode") << "\n";
+  if (plan.dropped_ephemerals != 0)
+    complain("clients still run: left out " + counted(plan.dropped_ephemerals, "ephemeral znode"));
+  if (!o.dry_run) operation.execute();
+  return 0;
+}
+
 struct imported_lines {
   znode_lines wanted;
   znode_lines ancestors;  ///< A missing parent is created with its own ACL.
@@ -173,8 +212,9 @@ int import_command(const import_options& o) {
   if (o.from.data.empty() != o.ensemble.is_named())
     throw usage_error(
         "import: give either --zookeeper=DIR --into=DATA-DIR (ZooKeeper's data for new nodes), or --server=HOST:PORT "
-        "(JSON lines for a running ensemble)");
-  return o.from.data.empty() ? import_lines(o) : import_zookeeper(o);
+        "(JSON lines for a running ensemble; with --into, that server's tree for new nodes)");
+  if (!o.from.data.empty()) return import_zookeeper(o);
+  return o.into.empty() ? import_lines(o) : import_server(o);
 }
 
 }  // namespace
@@ -185,7 +225,8 @@ run_command add_import(CLI::App& app) {
       app.add_subcommand("import",
                          "Converts ZooKeeper's data into data directories for new nodes: znodes with their\n"
                          "Stat and ACL, and live sessions. With --server, writes the JSON lines of\n"
-                         "`troupe export` to a running ensemble.");
+                         "`troupe export` to a running ensemble. With --server and --into, builds the data\n"
+                         "directories from a server that nobody writes to, such as ClickHouse Keeper.");
   add_zookeeper_directories(*command, options->from, "--zookeeper");
   command->add_flag("--rehearsal", options->rehearsal, "imports although ZooKeeper still runs; only for a test");
   command->add_flag("--without-log", options->from.without_log, "imports a snapshot without a transaction log");
