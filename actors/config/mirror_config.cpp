@@ -1,7 +1,7 @@
 #include "actors/config/mirror_config.hpp"
+#include "base/secret_file.hpp"
 
 #include <algorithm>
-#include <fstream>
 #include <sstream>
 #include <stdexcept>
 
@@ -52,12 +52,15 @@ std::vector<std::string> mirror_conflicts(const node_config& config) {
 
 std::string mirror_password_of(const node_config& config) {
   if (!config.mirrors() || config.mirror_sasl_user.empty()) return {};
-  std::ifstream file(config.mirror_sasl_password_file);
+  const std::string key = " ('mirror-sasl-password-file')";
   std::string password;
-  if (!std::getline(file, password) || password.empty())
-    throw std::runtime_error(config.mirror_sasl_password_file.string() +
-                             " ('mirror-sasl-password-file') cannot be read, or its first line is empty");
-  if (password.back() == '\r') password.pop_back();
+  try {
+    password = password_text(read_secret_file(config.mirror_sasl_password_file));
+  } catch (const std::runtime_error& e) {
+    throw std::runtime_error(e.what() + key);
+  }
+  password = password.substr(0, password.find('\n'));
+  if (password.empty()) throw std::runtime_error(config.mirror_sasl_password_file.string() + ": is empty" + key);
   return password;
 }
 

@@ -6,25 +6,23 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
-#include <fstream>
 #include <stdexcept>
 #include <vector>
 
 #include "actors/io/tls_stream.hpp"
 #include "actors/tls/distinguished_name.hpp"
+#include "actors/tls/key_choice.hpp"
 #include "actors/tls/key_store.hpp"
 #include "actors/tls/negotiation.hpp"
 #include "actors/tls/tickets.hpp"
-#include "base/plain_text.hpp"
+#include "base/secret_file.hpp"
 
 namespace troupe::tls {
 namespace {
 
 constexpr int warn_days_before = 30;
 constexpr std::int64_t seconds_a_day = 24 * 3600;
-constexpr std::size_t max_file_bytes = 16 << 20;
 
 using certificate_list = std::vector<certificate_ptr>;
 
@@ -35,23 +33,11 @@ using certificate_list = std::vector<certificate_ptr>;
 
 std::string read_bytes(const std::filesystem::path& file) {
   if (file.empty()) throw std::runtime_error("the configuration no longer names the file; to stop using TLS, restart");
-  std::ifstream in(file, std::ios::binary);
-  std::string bytes;
-  std::array<char, 4096> block{};
-  while (in && bytes.size() <= max_file_bytes) {
-    in.read(block.data(), block.size());
-    bytes.append(block.data(), static_cast<std::size_t>(in.gcount()));
-  }
-  if (bytes.size() > max_file_bytes) fail(file, "is larger than 16 MiB, the limit for a key store");
-  if (!in.eof()) fail(file, "cannot be read: " + std::generic_category().message(errno));
-  return bytes;
+  return read_secret_file(file);
 }
 
 std::string password_of(const std::string& password, const std::filesystem::path& file) {
-  if (file.empty()) return password;
-  auto text = plain_text(read_bytes(file));
-  if (text.ends_with('\n')) text.pop_back();
-  return text;
+  return file.empty() ? password : password_text(read_bytes(file));
 }
 
 key_store read_store(const std::filesystem::path& file, const std::string& password, store_part part) {
@@ -86,12 +72,7 @@ void complete_chain(certificate_list& chain, certificate_list candidates) {
   }
 }
 
-struct own_identity {
-  key_ptr key;
-  certificate_list chain;  ///< the node's certificate first
-};
-
-own_identity read_identity(const settings& s) {
+std::vector<own_identity> read_identities(const settings& s) {
   const auto password = password_of(s.key_password, s.key_password_file);
   const bool is_one_file = s.key == s.certificate;
   const auto store =
@@ -100,23 +81,23 @@ own_identity read_identity(const settings& s) {
   const auto keys = is_one_file ? store.keys : read_store(s.key, password, store_part::keys_and_certificates).keys;
   if (keys.empty()) fail(s.key, "holds no private key; name a file that has the certificate's key");
 
-  // Of several entries, use the one that stays valid longest.
-  own_identity best;
+  std::vector<own_identity> all;
   for (const auto& key : keys) {
     for (const auto& certificate : store.certificates) {
-      const bool is_better = !best.key || end_of(certificate.get()) > end_of(best.chain.front().get());
-      if (is_better && X509_check_private_key(certificate.get(), key.get()) == 1) best = {key, {certificate}};
+      if (X509_check_private_key(certificate.get(), key.get()) == 1) all.push_back({key, {certificate}});
       if (store.is_pem) break;  // its first certificate is the node's
     }
   }
-  if (!best.key) fail(s.key, "holds no key of that certificate (" + s.certificate.string() + ")");
-  if (store.is_pem) {
-    best.chain = store.certificates;
-  } else {
-    complete_chain(best.chain, store.certificates);
+  if (all.empty()) fail(s.key, "holds no key of that certificate (" + s.certificate.string() + ")");
+  for (auto& one : all) {
+    if (store.is_pem) {
+      one.chain = store.certificates;
+    } else {
+      complete_chain(one.chain, store.certificates);
+    }
   }
   ERR_clear_error();
-  return best;
+  return all;
 }
 
 void present(SSL_CTX* c, const own_identity& own, const settings& s) {
@@ -125,6 +106,19 @@ void present(SSL_CTX* c, const own_identity& own, const settings& s) {
   for (std::size_t i = 1; accepted && i < own.chain.size(); ++i)
     accepted = SSL_CTX_add1_chain_cert(c, own.chain[i].get()) == 1;
   if (!accepted) fail(s.certificate, "OpenSSL refuses the certificate: " + io::last_tls_complaint());
+}
+
+/// If no key is usable, all are kept, so that the error names the reason.
+void drop_unusable_keys(std::vector<own_identity>& all, const settings& s) {
+  const auto is_unusable = [&](const own_identity& one) {
+    const std::shared_ptr<SSL_CTX> trial(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+    if (!trial) throw std::bad_alloc();
+    restrict_negotiation(*trial, s);
+    return SSL_CTX_use_cert_and_key(trial.get(), one.chain.front().get(), one.key.get(), nullptr, 1) != 1 ||
+           !has_cipher_for_key(*trial);
+  };
+  if (all.size() > 1 && !std::ranges::all_of(all, is_unusable)) std::erase_if(all, is_unusable);
+  ERR_clear_error();
 }
 
 certificate_list read_authorities(const settings& s) {
@@ -202,7 +196,10 @@ loaded load(const settings& s, other_end who) {
   SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
 
   restrict_negotiation(*c, s);
-  const auto own = read_identity(s);
+  auto identities = read_identities(s);
+  drop_unusable_keys(identities, s);
+  choose_at_each_handshake(*c, std::move(identities));
+  const auto& own = presented_identity(*c, role::server);
   present(c, own, s);
   if (!has_cipher_for_key(*c))
     fail(s.key, fmt::format(
@@ -216,7 +213,10 @@ loaded load(const settings& s, other_end who) {
     disable_resumption(c);
   }
   ERR_clear_error();
-  return {context, first_expiry(own.chain, authorities, s)};
+  const auto as_server = first_expiry(own.chain, authorities, s);
+  if (who != other_end::node) return {context, as_server};
+  const auto as_client = first_expiry(presented_identity(*c, role::client).chain, authorities, s);
+  return {context, as_client.at_s < as_server.at_s ? as_client : as_server};
 }
 
 }  // namespace troupe::tls

@@ -13,6 +13,8 @@
 #include <new>
 #include <utility>
 
+#include "actors/tls/key_choice.hpp"
+
 namespace troupe::tls {
 namespace {
 
@@ -36,13 +38,15 @@ std::vector<std::int64_t> version_of_files(const settings& s) {
 
 /// Why a node with the same CAs would refuse this node's certificate; empty if it would not. A node both dials and accepts.
 std::string why_peers_refuse(SSL_CTX& context) {
-  STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(&context, &chain);
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    const auto& own = presented_identity(context, purpose == X509_PURPOSE_SSL_SERVER ? role::server : role::client);
+    const std::shared_ptr<STACK_OF(X509)> chain(sk_X509_new_null(), [](STACK_OF(X509) * list) { sk_X509_free(list); });
+    for (const auto& one : own.chain)
+      if (!chain || sk_X509_push(chain.get(), one.get()) <= 0) throw std::bad_alloc();
     const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
                                                                                 X509_STORE_CTX_free);
-    if (!check || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(&context), SSL_CTX_get0_certificate(&context),
-                                      chain) != 1)
+    if (!check ||
+        X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(&context), own.chain.front().get(), chain.get()) != 1)
       throw std::bad_alloc();
     X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
     X509_STORE_CTX_set_purpose(check.get(), purpose);

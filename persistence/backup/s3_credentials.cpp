@@ -3,9 +3,11 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <cctype>
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "base/secret_file.hpp"
 #include "persistence/backup/s3_reply.hpp"
 
 namespace troupe::backup {
@@ -14,14 +16,9 @@ using persistence::storage_error;
 
 namespace {
 
-std::string without_blanks(const std::string& text) {
-  const auto begin = text.find_first_not_of(" \t\r\n");
-  return begin == std::string::npos ? "" : text.substr(begin, text.find_last_not_of(" \t\r\n") - begin + 1);
-}
-
 std::string read_secret_text(const std::filesystem::path& file) {
   constexpr std::size_t longest_file = 256 << 10;
-  return without_blanks(persistence::read_at(persistence::open_file(file, O_RDONLY), file, longest_file, 0));
+  return secret_text(persistence::read_at(persistence::open_file(file, O_RDONLY), file, longest_file, 0));
 }
 
 /// The format of ~/.aws/credentials. Lines before the first section count for every profile.
@@ -30,12 +27,13 @@ s3_credentials read_credentials_file(const std::filesystem::path& file, const st
   s3_credentials out;
   bool in_profile = true;
   for (std::string line; std::getline(lines, line);) {
-    line = without_blanks(line);
+    line = secret_text(line);
     if (line.starts_with('[')) in_profile = line == "[" + profile + "]";
     const auto equals = line.find('=');
     if (!in_profile || equals == std::string::npos) continue;
-    const auto key = without_blanks(line.substr(0, equals));
-    const auto value = without_blanks(line.substr(equals + 1));
+    auto key = secret_text(line.substr(0, equals));
+    std::ranges::transform(key, key.begin(), [](unsigned char letter) { return std::tolower(letter); });
+    const auto value = secret_text(line.substr(equals + 1));
     if (key == "aws_access_key_id") out.access_key = value;
     if (key == "aws_secret_access_key") out.secret_key = value;
     if (key == "aws_session_token") out.session_token = value;
@@ -43,6 +41,10 @@ s3_credentials read_credentials_file(const std::filesystem::path& file, const st
   if (out.access_key.empty() || out.secret_key.empty())
     throw persistence::storage_error(file.string() + ": aws_access_key_id or aws_secret_access_key is missing in [" +
                                      profile + "]; add both, or choose another profile with AWS_PROFILE");
+  // A secret key may contain any character, so nothing is stripped from the values.
+  if (out.access_key.find_first_of("\"' \t") != std::string::npos)
+    throw persistence::storage_error(
+        file.string() + ": aws_access_key_id has a quote or a blank; write the values without quotes and comments");
   return out;
 }
 
@@ -176,7 +178,7 @@ role_credentials s3_credential_source::ask_instance() const {
 
 std::string s3_credential_source::body_of(const http_request& request, const std::string& remedy) const {
   const auto response = send_(request);
-  if (response.status == 200) return without_blanks(response.body);
+  if (response.status == 200) return secret_text(response.body);
   const s3_reply reply(response.body);
   const auto why = response.status == 0 ? response.error : reply.error_text(response.status);
   const auto text = "no credentials for S3: " + request.url + ": " + why + "; " + remedy;

@@ -12,6 +12,7 @@
 #include <sstream>
 #include "base/crc32c.hpp"
 #include "base/hex.hpp"
+#include "base/secret_file.hpp"
 
 namespace troupe::backup {
 
@@ -75,8 +76,7 @@ secret::secret(std::string_view content) {
     keys_.emplace_back(content);
     return;
   }
-  if (content.starts_with("\xef\xbb\xbf")) content.remove_prefix(3);  // some editors mark UTF-8
-  std::istringstream lines{std::string(content)};
+  std::istringstream lines{secret_text(content)};
   for (std::string digits; lines >> digits;) keys_.push_back(hex_to_bytes(digits).value_or(""));
   if (keys_.empty() || std::ranges::any_of(keys_, [](const auto& key) { return key.size() != key_bytes; }))
     throw std::runtime_error(

@@ -109,6 +109,20 @@ class KeyStores(CertificateTest):
                 self.assertEqual(self.served_by(trusts="root.crt", shows="app.pem"), "node")
 
     @needs_keytool
+    def test_of_several_keys_each_role_gets_the_usable_one(self):
+        store = ("-storepass", PASSWORD, "-keystore", "all.p12")
+        for name, days in ("server", 40), ("client", 90):
+            self.make(name, "issuing", (*LEAF, "-addext", f"extendedKeyUsage={name}Auth"), days)
+            self.pkcs12(name)
+            self.keytool("-importkeystore", "-srckeystore", name + ".p12", "-srcstorepass", PASSWORD, *store)
+        self.keytool("-genkeypair", "-keyalg", "EC", "-dname", "CN=next week", "-startdate", "+7d", "-validity", "400", *store)
+        self.start(self.with_tls("all.p12", f'tls-key-password = "{PASSWORD}"\ntls-client-certificates = "none"'))
+        self.assertEqual(self.served_by(trusts="root.crt"), "server")
+        self.stop()
+        self.start_pair(f'peer-tls-certificate = "all.p12"\npeer-tls-key-password = "{PASSWORD}"\npeer-tls-ca = "root.crt"\n')
+        self.assertNotIn("fails verification", self.log())
+
+    @needs_keytool
     def test_clients_peers_and_http_are_served_from_the_stores_of_keytool(self):
         self.make("node", "issuing", key=("rsa:2048",))
         self.pkcs12("node")

@@ -45,6 +45,14 @@ class Roles(CloudTest):
         self.write("wrong", "token")
         self.assertIn("InvalidIdentityToken", self.error_of("backup", "list", PLACE))
 
+    def test_a_credentials_file_from_windows_is_read_and_quotes_are_refused(self):
+        file = self.dir / "credentials"
+        text = f"[default]\r\nAWS_ACCESS_KEY_ID = fixed\r\naws_secret_access_key = {aws_mock.SECRET}\r\n"
+        file.write_text(text, encoding="utf-16")
+        self.output_of("backup", "list", PLACE, f"--s3-credentials-file={file}")
+        file.write_text(text.replace("fixed", '"fixed"'))
+        self.assertIn("without quotes", self.error_of("backup", "list", PLACE, f"--s3-credentials-file={file}"))
+
     def test_a_busy_container_agent_is_asked_again_and_rejected_keys_are_replaced(self):
         self.set_environment(AWS_CONTAINER_CREDENTIALS_FULL_URI=self.aws.endpoint + "/container",
                              AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=self.write(aws_mock.IDENTITY + "\n", "token"))
