@@ -4,7 +4,7 @@
 # shellcheck disable=SC2034  # the scripts that source this file use them
 {
   build_packages=(g++ cmake ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
-    libmicrohttpd-dev libcurl4-openssl-dev libexpat1-dev libkrb5-dev libisal-dev libjs-chart.js libjs-codemirror node-diff
+    libmicrohttpd-dev libcurl4-openssl-dev libexpat1-dev libkrb5-dev libpcre2-dev libisal-dev libjs-chart.js libjs-codemirror node-diff
     libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev)
   check_packages=(clang-14 mold python3)
   sanitizer_packages=(ccache clang-14 libclang-rt-14-dev mold)

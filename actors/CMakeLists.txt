@@ -38,8 +38,9 @@ add_subdirectory(operations/data)
 add_subdirectory(operations/status)
 
 pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET GLOBAL krb5-gssapi krb5)
+pkg_check_modules(pcre2 REQUIRED IMPORTED_TARGET GLOBAL libpcre2-8)
 troupe_add_folder(troupe_kerberos STATIC actors/kerberos COLD)
-target_link_libraries(troupe_kerberos PUBLIC troupe_base PRIVATE PkgConfig::kerberos)
+target_link_libraries(troupe_kerberos PUBLIC troupe_base PRIVATE PkgConfig::kerberos PkgConfig::pcre2)
 
 # The blocking ZooKeeper client of the tools and the console.
 troupe_add_folder(troupe_zkclient STATIC actors/zkclient HEADERS pure)

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cmath>
 #include <ctime>
 #include <map>
 
@@ -41,8 +42,9 @@ std::string server_lines(const node_view& node) {
   // A leader's epoch begins with a zxid of its own, before the first transaction.
   if (node.leads_ensemble()) zxid = std::max(zxid, make_zxid(static_cast<epoch_t>(stats.epoch), 0));
   const auto clients = stats.clients();
-  auto out = fmt::format("Latency min/avg/max: {}/{:.4f}/{}\n", min_latency_ms(clients), average_latency_ms(clients),
-                         max_latency_ms(clients));
+  const int decimals = node.config.clickhouse_keeper ? 0 : 4;
+  auto out = fmt::format("Latency min/avg/max: {}/{:.{}f}/{}\n", min_latency_ms(clients), average_latency_ms(clients),
+                         decimals, max_latency_ms(clients));
   out += fmt::format("Received: {}\nSent: {}\n", clients.packets_received.load(), clients.packets_sent.load());
   out += fmt::format("Connections: {}\nOutstanding: {}\n", stats.connections.load(), clients.outstanding.load());
   out += fmt::format("Zxid: {:#x}\nMode: {}\nNode count: {}\n", zxid, node.mode(), stats.node_count.load());
@@ -194,8 +196,13 @@ std::string print_lgif(const word_input& in) {
 
 std::string print_mntr(const word_input& in) {
   std::string out;
-  for (const auto& [name, value] : monitor_entries(in.node))
+  const bool is_keeper = in.node.config.clickhouse_keeper;
+  for (auto [name, value] : monitor_entries(in.node)) {
+    // ClickHouse parses the values as integers.
+    if (is_keeper && std::holds_alternative<double>(value)) value = std::int64_t{std::llround(std::get<double>(value))};
     out += fmt::format("zk_{}\t{}\n", name, scalar_text(value));
+    if (is_keeper && name == "learners") out += fmt::format("zk_followers\t{}\n", scalar_text(value));
+  }
   return out;
 }
 

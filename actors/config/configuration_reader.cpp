@@ -142,6 +142,8 @@ class reader {
     auto& c = result_.config;
     for (const auto& row : keys::node_keys())
       if (row.derive && !set_.contains(row.name)) row.derive(c);
+    // ClickHouse puts any number of paths into one multiRead. A mirror is bound by ZooKeeper's limit.
+    if (c.clickhouse_keeper && !c.mirrors() && !set_.contains("max-request-size")) c.max_request_bytes = 16 << 20;
     keys::make_paths_absolute(keys::node_keys(), c, directory);
     c.link_tls.of_clients = tls::demand::need;  // peers always present certificates
     c.mirror_tls.of_clients = tls::demand::need;
@@ -199,6 +201,9 @@ class reader {
             "'client-port' is 0 and there is no 'secure-client-port': set one of them so that clients can connect");
     }
     check_tls();
+    if (c.link_secret.empty() && !c.second_link_secret.empty())
+      wrong("troupe.peer-secret-alternative",
+            "'peer-secret' is missing: 'peer-secret-alternative' only adds a second secret");
     for (const auto& conflict : mirror_conflicts(c)) wrong("troupe.mirror", conflict);
     drop_optional_http_port_if_taken();
     if (!c.super_digest.empty() &&

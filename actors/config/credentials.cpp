@@ -33,6 +33,23 @@ sasl_credentials read_server_section(const std::filesystem::path& file, const st
   return result;
 }
 
+std::vector<std::string> secrets_of_section(const sasl_credentials& server) {
+  const std::string prefix = "troupe quorum.auth";
+  if (!server.keytab.empty()) {
+    auto keys = kerberos::key_versions(server.keytab, server.principal);
+    for (auto& key : keys) key.insert(0, prefix);
+    return keys;
+  }
+  // Earlier releases know only the secret of all users together. As in ZooKeeper, one user in common is enough.
+  std::vector<std::string> secrets{prefix};
+  for (const auto& [user, password] : server.users) {
+    const auto account = '\0' + user + '\0' + password;
+    secrets.front() += account;
+    if (server.users.size() > 1 && !password.empty()) secrets.push_back(prefix + account);
+  }
+  return secrets;
+}
+
 }  // namespace
 
 sasl_credentials sasl_credentials_of(const node_config& config) {
@@ -47,17 +64,28 @@ kerberos::identity_rules identity_rules_of(const node_config& config, const sasl
   auto realm = kerberos::default_realm();
   const auto at = server.principal.rfind('@');
   if (realm.empty() && at != std::string::npos) realm = server.principal.substr(at + 1);
+  if (realm.empty()) realm = kerberos::only_realm(server.keytab);
   return {config.kerberos_identities, realm};
 }
 
 std::string link_secret_of(const node_config& config) {
+  return config.link_secret.empty() ? "" : link_secrets_of(config).front();
+}
+
+std::vector<std::string> link_secrets_of(const node_config& config) {
   if (config.link_secret.empty()) return {};
-  if (config.link_secret_section.empty()) return peer::read_secret(config.link_secret);
-  const auto server = read_server_section(config.link_secret, config.link_secret_section, config);
-  std::string secret = "troupe quorum.auth";
-  if (!server.keytab.empty()) return secret + kerberos::newest_key(server.keytab, server.principal);
-  for (const auto& [user, password] : server.users) secret += '\0' + user + '\0' + password;
-  return secret;
+  auto secrets = config.link_secret_section.empty()
+                     ? peer::read_secrets(config.link_secret)
+                     : secrets_of_section(read_server_section(config.link_secret, config.link_secret_section, config));
+  if (config.second_link_secret.empty()) return secrets;
+  const auto second = peer::read_secrets(config.second_link_secret);
+  secrets.insert(secrets.begin() + 1, second.begin(), second.end());
+  return secrets;
+}
+
+const std::string& http_operator_token() {
+  static const auto token = peer::new_secret();
+  return token;
 }
 
 bool is_host_principal(const std::string& principal) {

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "actors/config/configuration.hpp"
 #include "actors/config/jaas.hpp"
@@ -22,6 +23,11 @@ kerberos::identity_rules identity_rules_of(const node_config&, const sasl_creden
 
 /// The secret that the nodes share. Empty if the configuration has none.
 std::string link_secret_of(const node_config&);
+/// That secret first, then the others that admit a peer or an operator.
+std::vector<std::string> link_secrets_of(const node_config&);
+
+/// The operator's token by which the HTTP port vouches for a superuser. It is random, and never leaves the process.
+const std::string& http_operator_token();
 
 /// Whether a Kerberos principal is that of a single host. The nodes then have no key in common.
 bool is_host_principal(const std::string& principal);

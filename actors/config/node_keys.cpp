@@ -146,6 +146,8 @@ table<node_config> make_node_keys() {
       key<c>{"peer-secret", &c::link_secret, file_path{}, unset{},
        "File with a [shared secret](security.md#peer-connections) by which the nodes authenticate each other."}
        .formerly("link-secret"),
+      {"peer-secret-alternative", &c::second_link_secret, file_path{}, unset{},
+       "File with a second secret that this node accepts, for a [rotation](security.md#rotating-the-secret)."},
       {"peer-secret-section", &c::link_secret_section, string_value{"the name of a section, a string"}, unset{},
        "If set, `peer-secret` is a JAAS file, and the secret is derived from this section, such as \"QuorumServer\"."},
       key<c>{"peer-secret-required", &c::link_secret_required, boolean{}, true,
@@ -217,6 +219,9 @@ table<node_config> make_node_keys() {
       {"container-check-interval", &c::container_check_interval_ms, duration{100, day_ms}, sweep_interval_ms,
        "Interval at which the leader deletes emptied containers and znodes whose TTL has expired, up to 5,000 at a time. "
        "ZooKeeper calls it `znode.container.checkIntervalMs`."},
+      {"unused-container-timeout", &c::unused_container_timeout_ms, duration{0, max_ttl_ms}, 0,
+       "Time after its last change at which a container that never had a child is deleted. With 0 it is kept. ZooKeeper "
+       "calls it `znode.container.maxNeverUsedIntervalMs`."},
       {"init-timeout", &c::init_timeout_ms, duration{10, day_ms}, ticks{10},
        "How long a learner may make no progress while it joins the leader. Installing a snapshot of the entire state may "
        "take ten times as long."},
@@ -275,7 +280,8 @@ table<node_config> make_node_keys() {
        "Maximum number of requests in progress on this node. At the limit, the node stops reading from clients. A "
        "sixteenth is reserved for connections with few requests."},
       {"max-request-size", &c::max_request_bytes, byte_size{kib, gateway::largest_frame}, zk::max_frame,
-       "Maximum size of a client's request frame, up to \"60MiB\". ZooKeeper calls it `jute.maxbuffer`."},
+       "Maximum size of a client's request frame, up to \"60MiB\". ZooKeeper calls it `jute.maxbuffer`. With "
+       "`clickhouse-keeper` and without `mirror`, the default is \"16MiB\"."},
       {"max-identities", &c::max_identities, integer{1, 10'000}, 64,
        "Maximum number of identities, of 64 bytes on average, that a connection can add with `addauth`. One more is "
        "refused with AUTHFAILED, which closes the connection and is final for Java clients."},

@@ -36,6 +36,9 @@ void translate_times(translation& to) {
     const auto ms = to.number(theirs).value_or(-1);
     if (ms != -1) to.set_ms(ours, ms, theirs);  // -1 asks for the default
   }
+  const auto* unused_key = "znode.container.maxNeverUsedIntervalMs";
+  if (const auto ms = to.number(unused_key).value_or(0); ms > 0)
+    to.set_ms("unused-container-timeout", std::min(ms, max_ttl_ms), unused_key);
 }
 
 void translate_limits(translation& to) {

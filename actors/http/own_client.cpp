@@ -30,12 +30,14 @@ io::descriptor connect_to(const gateway_inbox& gateway, const io::peer_name& who
 }  // namespace
 
 std::unique_ptr<own_client> open_own_client(const gateway_inbox& gateway, const io::peer_name& who,
-                                            const std::string& certificate, std::int32_t timeout_ms) {
+                                            const std::string& certificate, std::int32_t timeout_ms,
+                                            const zkclient::sasl_login& sasl) {
   zkclient::client_options options;
   options.servers = "the node";
   options.session_timeout_ms = timeout_ms;
   options.reply_timeout_s = reply_timeout_s;
   options.wait_for_close = false;  // without a leader there is no reply, and other users would wait too
+  options.sasl = sasl;
   options.read_only = true;
   try {
     return std::make_unique<own_client>(connect_to(gateway, who, certificate), std::move(options));

@@ -17,6 +17,7 @@
 #include "actors/admin/prometheus.hpp"
 #include "actors/admin/status_json.hpp"
 #include "actors/http/browser_guard.hpp"
+#include "actors/http/command_redirect.hpp"
 #include "actors/http/console_api.hpp"
 #include "actors/http/console_files.hpp"
 #include "actors/http/history_recorder.hpp"
@@ -118,6 +119,7 @@ struct server::impl {
 
   route metrics_port_route(const request& asked) {
     if (auto found = probe_or_metrics_route(asked)) return std::move(*found);
+    if (auto moved = command_redirect(config, asked)) return fixed(std::move(*moved));
     return fixed(not_found("/metrics, /healthz or /readyz; everything else is at http-port"));
   }
 
@@ -293,7 +295,7 @@ struct server::impl {
 
   void start() {
     auto& system = of_node.gateway.actor().home_system();
-    sessions = std::make_unique<signed_in>(of_node.gateway);
+    sessions = std::make_unique<signed_in>(of_node.gateway, config);
     if (http_listener.fd) {
       auto how = port_options("HTTP port", &impl::http_port_route);
       how.certificates = of_node.certificates;

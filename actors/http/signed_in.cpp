@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "cluster/tree/acl.hpp"
+
 namespace troupe::http {
 
 namespace {
@@ -12,10 +14,30 @@ constexpr std::int32_t session_timeout_ms =
 
 }  // namespace
 
+signed_in::signed_in(gateway_inbox gateway, const node_config& config)
+    : gateway_(std::move(gateway)), config_(config) {}
+
+/// Empty unless the password is right: the same name may belong to a digest with another password.
+zkclient::sasl_login signed_in::sasl_login_of(const identity& who) const {
+  if (config_.enforced_schemes.empty() || who.digest.empty()) return {};
+  const auto users = sasl_credentials_of(config_).users;  // They may have been reloaded since the start.
+  const auto user = users.find(who.digest.substr(0, who.digest.find(':')));
+  if (user == users.end()) return {};
+  // Hashes are compared, so that the time reveals nothing of the password.
+  if (tree::digest_id(who.digest, "sha256").name != tree::digest_id(user->first + ':' + user->second, "sha256").name)
+    return {};
+  return {user->first, user->second};
+}
+
 std::unique_ptr<own_client> signed_in::open(const identity& who) const {
-  auto client = open_own_client(gateway_, io::peer_name{who.address, 0}, who.certificate, session_timeout_ms);
+  const auto sasl = sasl_login_of(who);
+  auto client = open_own_client(gateway_, io::peer_name{who.address, 0}, who.certificate, session_timeout_ms, sasl);
+  if (!sasl.user.empty() && !config_.digest_auth) return client;
   if (!who.digest.empty() && !client->add_identity({"digest", who.digest}))
     throw wrong_credentials("the node does not accept this identity: write it as user:password");
+  // HTTP has no Kerberos, so a superuser may have no other way to satisfy the enforced schemes.
+  if (!config_.enforced_schemes.empty() && !client->add_identity({"operator-if-super", http_operator_token()}))
+    throw no_answer("the node has refused the token of its own HTTP port");
   return client;
 }
 

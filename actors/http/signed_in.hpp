@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/config/credentials.hpp"
 #include "actors/http/own_client.hpp"
 #include "actors/inboxes.hpp"
 
@@ -34,7 +35,8 @@ class signed_in {
   static constexpr std::size_t max_sessions = 16;
   static constexpr auto kept = std::chrono::seconds(20);
 
-  explicit signed_in(gateway_inbox gateway) : gateway_(std::move(gateway)) {}
+  /// The configuration outlives this object.
+  signed_in(gateway_inbox, const node_config&);
 
   /// `what` has the session for itself. Throws no_answer, wrong_credentials, and what `what` throws.
   void with(const identity&, const std::function<void(own_client&)>& what);
@@ -50,8 +52,10 @@ class signed_in {
   };
   std::shared_ptr<entry> find(const identity&);
   std::unique_ptr<own_client> open(const identity&) const;
+  zkclient::sasl_login sasl_login_of(const identity&) const;
 
   const gateway_inbox gateway_;
+  const node_config& config_;
   std::mutex mutex_;
   std::map<identity, std::shared_ptr<entry>> entries_;
 };

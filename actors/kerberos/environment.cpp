@@ -3,7 +3,9 @@
 #include <krb5.h>
 
 #include <cstdlib>
+#include <functional>
 #include <memory>
+#include <set>
 #include <stdexcept>
 #include <type_traits>
 
@@ -26,6 +28,24 @@ library_context open_library() {
   return {context, krb5_free_context};
 }
 
+void for_each_entry(krb5_context context, const std::filesystem::path& file,
+                    const std::function<void(const krb5_keytab_entry&)>& visit) {
+  krb5_keytab keytab = nullptr;
+  if (krb5_kt_resolve(context, ("FILE:" + file.string()).c_str(), &keytab) != 0) return;
+  krb5_kt_cursor cursor = nullptr;
+  if (krb5_kt_start_seq_get(context, keytab, &cursor) == 0) {
+    krb5_keytab_entry entry{};
+    while (krb5_kt_next_entry(context, keytab, &entry, &cursor) == 0) {
+      visit(entry);
+      krb5_free_keytab_entry_contents(context, &entry);
+    }
+    krb5_kt_end_seq_get(context, keytab, &cursor);
+  }
+  krb5_kt_close(context, keytab);
+}
+
+std::string bytes_of_key(const krb5_keyblock& key) { return {reinterpret_cast<const char*>(key.contents), key.length}; }
+
 }  // namespace
 
 void use_configuration(const std::filesystem::path& file) {
@@ -41,7 +61,15 @@ std::string default_realm() {
   return realm;
 }
 
-std::string newest_key(const std::filesystem::path& keytab, const std::string& principal) {
+std::string only_realm(const std::filesystem::path& keytab) {
+  std::set<std::string> realms;
+  for_each_entry(open_library().get(), keytab, [&](const krb5_keytab_entry& entry) {
+    realms.emplace(entry.principal->realm.data, entry.principal->realm.length);
+  });
+  return realms.size() == 1 ? *realms.begin() : "";
+}
+
+std::vector<std::string> key_versions(const std::filesystem::path& keytab, const std::string& principal) {
   const auto library = open_library();
   auto* context = library.get();
   auto file = "FILE:" + keytab.string();
@@ -49,13 +77,20 @@ std::string newest_key(const std::filesystem::path& keytab, const std::string& p
   krb5_keyblock* key = nullptr;
   auto failed = krb5_parse_name(context, principal.c_str(), &name);
   if (failed == 0) failed = krb5_kt_read_service_key(context, file.data(), name, 0, 0, &key);
+  std::vector<std::string> versions;
+  if (failed == 0) {
+    versions.push_back(bytes_of_key(*key));
+    for_each_entry(context, keytab, [&](const krb5_keytab_entry& entry) {
+      if (entry.key.enctype != key->enctype || !krb5_principal_compare(context, entry.principal, name)) return;
+      if (bytes_of_key(entry.key) != versions.front()) versions.insert(versions.begin() + 1, bytes_of_key(entry.key));
+    });
+    krb5_free_keyblock(context, key);
+  }
   krb5_free_principal(context, name);
   if (failed != 0)
     throw std::runtime_error("cannot read the key of " + principal + " from " + keytab.string() + ": " +
                              error_text(context, failed));
-  std::string bytes(reinterpret_cast<const char*>(key->contents), key->length);
-  krb5_free_keyblock(context, key);
-  return bytes;
+  return versions;
 }
 
 }  // namespace troupe::kerberos

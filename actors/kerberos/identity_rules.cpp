@@ -5,13 +5,15 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/kerberos/java_regex.hpp"
+
 namespace troupe::kerberos {
 
 struct identity_rules::rule {
   std::size_t components = 0;
   std::string format;
-  std::optional<std::regex> filter;
-  std::optional<std::regex> pattern;
+  std::optional<java_regex> filter;
+  std::optional<java_regex> pattern;
   std::string replacement;
   bool replaces_all = false;
 };
@@ -53,7 +55,9 @@ identity_rules::identity_rules(identity_settings settings, std::string default_r
       try {
         if (found[3].matched) next->filter.emplace(found[3].str());
         if (found[4].matched) next->pattern.emplace(found[4].str());
-      } catch (const std::regex_error& error) {
+        // The empty alternative always matches, so a wrong replacement fails now and not at a login.
+        if (found[4].matched) java_regex("|" + found[4].str()).replace("", found[5].str(), false);
+      } catch (const std::runtime_error& error) {
         throw std::runtime_error(invalid + error.what());
       }
       next->replacement = found[5].str();
@@ -64,17 +68,18 @@ identity_rules::identity_rules(identity_settings settings, std::string default_r
   }
 }
 
-std::string identity_rules::short_name(const std::vector<std::string>& parts) const {
+std::string identity_rules::short_name(const std::vector<std::string>& parts) const try {
   for (const auto& one : rules_) {
     if (!one && parts[0] == default_realm_) return parts[1];
     if (!one || one->components + 1 != parts.size()) continue;
     auto name = fill_format(one->format, parts).value_or("");
-    if (one->filter && !std::regex_match(name, *one->filter)) continue;
+    if (one->filter && !one->filter->matches_whole(name)) continue;
     if (!one->pattern) return name;
-    const auto how = one->replaces_all ? std::regex_constants::format_default : std::regex_constants::format_first_only;
-    return std::regex_replace(name, *one->pattern, one->replacement, how);
+    return one->pattern->replace(name, one->replacement, one->replaces_all);
   }
   return {};
+} catch (const std::runtime_error&) {
+  return {};  // The name is not UTF-8, or is too long. A later rule could give it another user's identity.
 }
 
 std::string identity_rules::identity_of(const std::string& principal) const {

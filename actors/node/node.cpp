@@ -198,7 +198,10 @@ class node_process {
 
   void spawn_ports(node_ports& ports, peer::options links, node_tls& tls) {
     links.boot = env_.random_number();
-    links.secret = link_secret_of(config_);
+    if (const auto secrets = link_secrets_of(config_); !secrets.empty()) {
+      links.secret = secrets.front();
+      links.more_secrets.assign(secrets.begin() + 1, secrets.end());
+    }
     links.certificates = tls.of_links();
     if (dials_names(links)) resolver_ = io::spawn_resolver(system_);
     all_.links =

@@ -85,6 +85,9 @@ wire::Hello::Builder fill_hello(capnp::MallocMessageBuilder& message, const opti
   if (o.clients.port != 0) h.setClients(o.clients.text().c_str());
   if (!secret.challenge.empty()) h.setChallenge(data_of(secret.challenge));
   if (!secret.proof.empty()) h.setProof(data_of(secret.proof));
+  if (secret.more_proofs.empty()) return h;
+  auto proofs = h.initMoreProofs(static_cast<unsigned>(secret.more_proofs.size()));
+  for (unsigned i = 0; i < proofs.size(); ++i) proofs.set(i, data_of(secret.more_proofs[i]));
   return h;
 }
 
@@ -177,6 +180,7 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     out.says = {h.getVersion(), h.getHighest()};
     out.ensemble = h.getOldest();
     out.secret = {text_of(h.getChallenge()), text_of(h.getProof())};
+    for (const auto proof : h.getMoreProofs()) out.secret.more_proofs.push_back(text_of(proof));
     if (!out.error.empty()) return;
     out.peer_too_old = h.getVersion() < level;
     out.we_too_old = h.getOldest() > o.release.known;

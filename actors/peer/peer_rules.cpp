@@ -2,6 +2,8 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include <algorithm>
+
 #include "actors/peer/secret.hpp"
 
 namespace troupe::peer {
@@ -16,6 +18,27 @@ std::string claimed_twice(node_id id, const std::string& one, const std::string&
 
 std::string another_secret(node_id from) {
   return fmt::format("node {} has a different secret than this node (peer-secret)", from);
+}
+
+/// So many proofs fit into a Hello of `max_hello` bytes.
+constexpr std::size_t max_more_proofs = 32;
+
+/// The first of our secrets from which one of the proofs was made. Null if there is none.
+const std::string* proven_secret(const options& own, const proving& how, const std::vector<std::string>& proofs) {
+  const auto is_proven = [&](const std::string& secret) {
+    const auto expected = prove(secret, how);
+    return std::ranges::any_of(proofs, [&](const std::string& proof) { return is_equal(proof, expected); });
+  };
+  if (is_proven(own.secret)) return &own.secret;
+  const auto found = std::ranges::find_if(own.more_secrets, is_proven);
+  return found == own.more_secrets.end() ? nullptr : &*found;
+}
+
+const std::string* secret_of_acceptor(const options& own, const handshake& state) {
+  const auto& theirs = state.said.secret;
+  auto proofs = theirs.more_proofs;
+  proofs.push_back(theirs.proof);
+  return proven_secret(own, {false, state.said.from, own.self, state.challenge, theirs.challenge}, proofs);
 }
 
 }  // namespace
@@ -41,7 +64,8 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
       return {.error = "the ensemble has retired the data directory of this node", .we_are_retired = true};
     step.result = outcome::accepted;
     if (!has_secret) return step;
-    const auto proof = prove(options_.secret, {true, options_.self, said.from, said.secret.challenge, state.challenge});
+    const auto proof = prove(*secret_of_acceptor(options_, state),
+                             {true, options_.self, said.from, said.secret.challenge, state.challenge});
     step.reply = {kind::proof, make_proof(proof)};
     return step;
   }
@@ -49,8 +73,10 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
   secret_words ours;
   if (has_secret && !said.wrong_id) {
     state.challenge = draw_challenge();
-    ours = {state.challenge,
-            prove(options_.secret, {false, options_.self, said.from, said.secret.challenge, state.challenge})};
+    const proving how{false, options_.self, said.from, said.secret.challenge, state.challenge};
+    ours = {state.challenge, prove(options_.secret, how)};
+    for (const auto& secret : options_.more_secrets)
+      if (ours.more_proofs.size() < max_more_proofs) ours.more_proofs.push_back(prove(secret, how));
   }
   step.reply = {kind::hello, answer_hello(options_, said, options_.ensemble_level, ours)};
   if (step.error.empty()) step.result = has_secret ? outcome::awaits_proof : outcome::accepted;
@@ -59,9 +85,9 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
 
 handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& body, std::int64_t now_ms) {
   const auto& said = state.said;
-  const auto expected =
-      prove(options_.secret, {true, said.from, options_.self, state.challenge, said.secret.challenge});
-  if (!is_equal(read_proof(options_, body), expected)) return {.error = another_secret(said.from)};
+  const proving how{true, said.from, options_.self, state.challenge, said.secret.challenge};
+  if (proven_secret(options_, how, {read_proof(options_, body)}) == nullptr)
+    return {.error = another_secret(said.from)};
   // Another instance may have connected since the Hello.
   const auto present = connected_.find(said.from);
   const bool is_contested = present != connected_.end() && present->second.instance != said.instance;
@@ -131,7 +157,6 @@ std::string peer_rules::certificate_objection(const handshake& state, std::int64
 std::string peer_rules::secret_objection(const handshake& state) const {
   const auto from = state.said.from;
   const auto& challenge = state.said.secret.challenge;
-  const auto& proof = state.said.secret.proof;
   if (options_.secret.empty()) return {};
   if (challenge.empty())
     return options_.secret_required
@@ -139,8 +164,7 @@ std::string peer_rules::secret_objection(const handshake& state) const {
                : "";
   if (challenge.size() != challenge_bytes) return "sent a challenge of the wrong length";
   if (state.dialed == 0) return {};  // The dialer's proof comes in its second frame.
-  const auto expected = prove(options_.secret, {false, from, options_.self, state.challenge, challenge});
-  return is_equal(proof, expected) ? "" : another_secret(from);
+  return secret_of_acceptor(options_, state) != nullptr ? "" : another_secret(from);
 }
 
 }  // namespace troupe::peer

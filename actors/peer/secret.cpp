@@ -6,13 +6,10 @@
 #include <openssl/rand.h>
 
 #include <array>
-#include <cerrno>
-#include <fstream>
-#include <iterator>
 #include <stdexcept>
-#include <system_error>
 
 #include "base/hex.hpp"
+#include "base/secret_file.hpp"
 
 namespace troupe::peer {
 namespace {
@@ -58,17 +55,18 @@ bool is_equal(std::string_view proof, std::string_view expected) {
 
 std::string new_secret() { return bytes_to_hex(draw_challenge() + draw_challenge()); }
 
-std::string read_secret(const std::filesystem::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  if (!in) throw std::runtime_error(file.string() + ": cannot be read: " + std::generic_category().message(errno));
-  const std::string text{std::istreambuf_iterator<char>(in), {}};
+std::vector<std::string> read_secrets(const std::filesystem::path& file) {
+  const auto text = read_secret_file(file);
   const auto first = text.find_first_not_of(blanks);
   const auto last = text.find_last_not_of(blanks);
   const auto size = first == std::string::npos ? 0 : last - first + 1;
   if (size < shortest_secret)
     throw std::runtime_error(file.string() + ": the peer secret must have at least " + std::to_string(shortest_secret) +
                              " characters; generate one with `openssl rand -hex 32`");
-  return text.substr(first, size);
+  std::vector<std::string> secrets{text.substr(first, size)};
+  const auto plain = secret_text(text);
+  if (plain != secrets.front() && plain.size() >= shortest_secret) secrets.push_back(plain);
+  return secrets;
 }
 
 }  // namespace troupe::peer

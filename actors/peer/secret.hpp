@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "schema/ids.hpp"
 
@@ -30,7 +31,8 @@ bool is_equal(std::string_view proof, std::string_view expected);
 
 std::string new_secret();  ///< of letters and digits, for a file
 
-/// The file's text without the blanks around it. Throws std::runtime_error that names the file, if it cannot be read or is too short.
-std::string read_secret(const std::filesystem::path&);
+/// The secrets that a file stands for. The first is its bytes without the blanks around them, which is all that earlier releases
+/// know. Its text follows if that differs, as with a byte-order mark. Throws std::runtime_error that names the file.
+std::vector<std::string> read_secrets(const std::filesystem::path&);
 
 }  // namespace troupe::peer

@@ -1,11 +1,15 @@
 /// Changes of the ensemble itself: who belongs to it, and who leads.
 
 #include <algorithm>
+#include <charconv>
+#include <limits>
+#include <sstream>
 
 #include "cluster/commit/preparation.hpp"
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/members/members_record.hpp"
+#include "cluster/members/server_line.hpp"
 
 namespace troupe::commit {
 
@@ -36,6 +40,19 @@ zab::ensemble_identity with_instances(const ensemble_view& ensemble, const zab::
   for (const auto& one : ensemble.synchronized)
     if (one.node != except && lacks_binding(ensemble, list, one)) identity.instances.bind(one);
   return identity;
+}
+
+/// Whether a server line is valid in ZooKeeper, whose ids have 64 bits, and has an id that no node can have.
+bool has_oversized_id(const members::change_request& wanted) {
+  constexpr std::string_view prefix = "server.";
+  std::istringstream lines(wanted.joining + ',' + wanted.members);
+  for (std::string line; std::getline(lines >> std::ws, line, ',');) {
+    if (line.starts_with(prefix)) line.erase(0, prefix.size());
+    std::int64_t id = 0;
+    const char* rest = std::from_chars(line.data(), line.data() + line.size(), id).ptr;
+    if (id > std::numeric_limits<node_id>::max() && *rest == '=' && parse_server_line(rest + 1)) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -85,6 +102,7 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   if (version != -1 && version != now.version && !is_initial)
     return refuse(request, err::bad_version,
                   "the membership version in the request is not the current one; read it again and retry", out);
+  if (!is_operator(request) && has_oversized_id(wanted)) return answer(request, err::no_auth, out);
   auto next = members::changed(ensemble.shown(), wanted);
   if (next.error != err::ok) return refuse(request, next.error, next.why, out);
   // ZooKeeper checks the permission last, after the arguments and the quorum of the new members.

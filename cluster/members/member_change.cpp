@@ -73,6 +73,7 @@ std::string lacks_own_address(const std::vector<member>& list) {
   const auto is_anywhere = [](const member& m) { return m.address.host == "0.0.0.0" || m.address.host == "::"; };
   if (std::count_if(list.begin(), list.end(), is_anywhere) != 1) return {};
   const auto& one = *std::find_if(list.begin(), list.end(), is_anywhere);
+  if (one.observer) return {};  // An observer dials the voters itself.
   const auto id = std::to_string(one.id);
   return "node " + id + " would have the address " + one.address.text() +
          ", which other nodes cannot reach: first run `troupe member address " + id +

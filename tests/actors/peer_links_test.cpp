@@ -587,11 +587,11 @@ TEST_CASE("a file with a secret is read without the blanks around it, and refuse
   const auto file = std::filesystem::temp_directory_path() / fmt::format("troupe-secret-{}", ::getpid());
   const auto write = [&](const std::string& text) { std::ofstream(file) << text; };
   write("\n " + secret + "\r\n");
-  CHECK(peer::read_secret(file) == secret);
+  CHECK(peer::read_secrets(file).front() == secret);
   write("short\n");
-  CHECK_THROWS_AS(peer::read_secret(file), std::runtime_error);
+  CHECK_THROWS_AS(peer::read_secrets(file), std::runtime_error);
   std::filesystem::remove(file);
-  CHECK_THROWS_AS(peer::read_secret(file), std::runtime_error);
+  CHECK_THROWS_AS(peer::read_secrets(file), std::runtime_error);
 }
 
 TEST_CASE("a restored ensemble and the one that was backed up refuse each other, and nodes without data join either") {

@@ -15,7 +15,7 @@ if(TARGET troupe)
   foreach(program operations watches sessions access disclosure fairness tenant_limits bad_input link_secret link_tls four_letter_words http_port prometheus console console_pages zkcli shell curator
           synchronization crashes failover members growing moving_ports stale_files small_disk healing change_feed
           zookeeper_data read_only_restart lagging_follower replayed_watches
-          protocol_corners clickhouse dashboard)
+          protocol_corners clickhouse dashboard secret_rotation server_import)
     troupe_python_test(ensemble ${program}.py)
   endforeach()
   troupe_python_test(ensemble membership_runbooks.py)

@@ -12,6 +12,7 @@ import unittest
 import harness
 import raw_client as raw
 
+MULTI_READ = 22
 CHDB = os.environ.get("CHDB", "")
 HAS_CHDB = os.path.exists(CHDB) and shutil.which("node")
 
@@ -96,6 +97,20 @@ class ClickHouse(harness.EnsembleTest):
             self.assertEqual(struct.unpack(">q", client.receive_frame()[:8]), (raw.PING_XID,))
             client.send(raw.string(struct.pack(">qi", raw.PING_XID, raw.PING)) + b"\1" + b"x" * 4096)
             self.assertTrue(client.is_closed())
+
+    def test_a_multi_read_of_ten_thousand_block_hashes_is_served(self):
+        path = self.client(self.node).create("/" + "b" * 112, b"all_1_1_0")
+        with raw.RawClient(self.address) as client:
+            client.connect()
+            part = struct.pack(">i?i", raw.GET_DATA, False, -1) + raw.path_and_watch(path, False)
+            client.send_request(MULTI_READ, part * 10_000 + struct.pack(">i?i", -1, True, -1))
+            self.assertEqual(client.receive_frame().count(b"all_1_1_0"), 10_000)
+
+    def test_mntr_has_whole_numbers_and_the_followers(self):
+        self.address = self.ensemble.address(self.ensemble.leader())
+        self.assertNotRegex(harness.four_letter_word(self.address, "mntr"), r"\t\d+\.\d+\n")
+        self.assertRegex(harness.four_letter_word(self.address, "srvr"), r"max: \d+/\d+/\d+\n")
+        harness.wait_until(lambda: self.table_of("mntr")["zk_followers"] == "1", "the follower is counted")
 
     def test_keepers_words(self):
         client = self.client()

@@ -74,6 +74,9 @@ default = FILE:{self.dir}/log
     def keytab(self, principal):
         return self.dir / (principal.replace("/", "_") + ".keytab")
 
+    def add_key(self, principal):
+        self._run("sbin/kadmin.local", input=f"ktadd -k {self.keytab(principal)} {principal}\n")
+
     def kinit(self, principal):
         self._run("bin/kinit", "-kt", self.keytab(principal), principal)
 

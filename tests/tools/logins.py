@@ -9,6 +9,8 @@ import signal
 import subprocess
 import unittest
 import unittest.mock
+import urllib.error
+import urllib.request
 
 from kazoo.security import make_acl
 
@@ -94,6 +96,20 @@ class Kerberos(ZooCfgTest):
         self.assertEqual(zookeeper.zoo_create(client, b"/c", b"", 0, creator, 0, None, 0), 0)
         self.assert_owned_by_ann("/c")
 
+    def test_the_keytab_gives_the_default_realm_if_nothing_else_does(self):
+        self.standalone("kerberos.removeRealmFromPrincipal=true", f"--set=kerberos-keytab={self.kdc.keytab('zookeeper/localhost')}",
+                        environment={"KRB5_CONFIG": "/dev/null"})
+        self.assertIn("sasl: ann\n", self.as_ann("whoami")[1])
+
+    def test_a_node_with_a_newer_key_joins_a_node_that_has_the_old_one(self):
+        lines = self.server_lines(1, 2) + "quorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true\n"
+        flag = f"{JAAS_FLAG}{self.jaas('QuorumServer', 'zkquorum/localhost')}"
+        nodes = self.ensemble(lines, flag)
+        nodes[2].terminate()
+        nodes[2].wait()
+        self.kdc.add_key("zkquorum/localhost")
+        self.wait_until_serving(self.start_node(2, self.ports[2], lines, flag), self.ports[2])
+
     def test_a_ticket_for_another_service_is_refused_and_logged(self):
         node = self.start("")
         code, out = self.shell("--kerberos=other", "ls", "/", host="localhost")
@@ -107,7 +123,7 @@ class Kerberos(ZooCfgTest):
         for lines, identity in (("", f"hbase/h1.test@{kdc.REALM}"),
                                 ("kerberos.removeHostFromPrincipal=true", f"hbase@{kdc.REALM}"),
                                 ("kerberos.removeHostFromPrincipal=true\nkerberos.removeRealmFromPrincipal=true\n"
-                                 "security.auth_to_local=RULE:[2:$1@$0](hb.*@TROUPE.TEST)s/@.*/-user/ DEFAULT", "hbase-user")):
+                                 "security.auth_to_local=RULE:[2:$1@$0](hb.*@\\\\QTROUPE.TEST\\\\E)s/@.*/-user/ DEFAULT", "hbase-user")):
             with self.subTest(lines):
                 self.start(f"{lines}\nsuperUser.1={identity}")
                 self.assertIn(f"sasl: {identity}\nsuper: ", self.shell(hbase, "whoami", host="localhost")[1])
@@ -154,6 +170,27 @@ class Passwords(ZooCfgTest):
                         JAAS_FLAG + str(self.users('user_ann="a"')))
         self.assertNotEqual(self.shell("--auth=any:thing", "create", "/x")[0], 0)
         self.assertEqual(self.shell("--sasl=ann:a", "create", "/x")[0], 0)
+
+    def test_superusers_and_sasl_users_log_in_over_http_under_enforced_sasl(self):
+        http = harness.free_ports(1)
+        self.standalone(f"sessionRequireClientSASLAuth=true\nsuperUser=ann\nDigestAuthenticationProvider.superDigest={digest('super:s')}\n"
+                        f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={http}",
+                        JAAS_FLAG + str(self.users('user_ann="a" user_bob="b"')))
+
+        def sees_tree(login):
+            request = urllib.request.Request(f"http://127.0.0.1:{http}/console/api/subtrees?path=/",
+                                             headers={"Authorization": "Basic " + base64.b64encode(login.encode()).decode()})
+            try:
+                with urllib.request.urlopen(request) as page:
+                    return b"/zookeeper" in page.read()
+            except urllib.error.HTTPError:
+                return False
+
+        self.assertEqual(list(filter(sees_tree, ("super:s", "super:x", "ann:a", "ann:x", "bob:b", "eve:e"))), ["super:s", "ann:a", "bob:b"])
+        for login, is_abridged in ("--auth=super:s", False), ("--sasl=ann:a", False), ("--sasl=bob:b", True):
+            code, out, err = harness.run("top", f"--zoo-cfg={self.port}.cfg", login, cwd=self.dir)
+            self.assertEqual((code, "A superuser" in out), (0, is_abridged), out + err)
+        self.assertNotEqual(self.shell("--auth=super:s", "ls", "/")[0], 0, "the client port still requires SASL")
 
     def test_sighup_reloads_the_users(self):
         node = self.standalone("", JAAS_FLAG + str(self.users('user_ann="a"')))

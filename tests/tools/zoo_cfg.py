@@ -9,6 +9,9 @@ import time
 import unittest
 import unittest.mock
 import urllib.request
+from http.client import HTTPConnection
+
+from kazoo.exceptions import BadArgumentsError, NoAuthError
 
 import harness
 from zookeeper_node import ZooCfgTest
@@ -315,6 +318,38 @@ class Behaviour(ZooCfgTest):
         self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "elsewhere")[0], 0)
         self.ensemble(self.server_lines(1, 2) + "sslQuorum=true\nssl.quorum.hostnameVerification=false\n"
                       "ssl.quorum.keyStore.location=certs/elsewhere.pem\nssl.quorum.trustStore.location=certs/ca.pem\n")
+
+    def test_an_unused_container_is_deleted_only_after_its_interval(self):
+        for interval_ms, is_kept in (0, True), (3_600_000, True), (1, False):
+            self.standalone("", f"-Dznode.container.maxNeverUsedIntervalMs={interval_ms}")
+            self.assertEqual(self.shell("create -c /unused; create -c /used; create /used/a; delete /used/a")[0], 0)
+            client = self.client()
+            harness.wait_until(lambda: not client.exists("/used") and bool(client.exists("/unused")) == is_kept, "the leader has swept")
+
+    def test_the_metrics_port_redirects_commands_unless_they_are_off_or_restricted(self):
+        for is_on, address, status in ("true", "127.0.0.1", 307), ("true", "127.0.0.2", 404), ("false", "127.0.0.1", 404):
+            metrics = harness.free_ports(2)
+            self.standalone(f"admin.enableServer={is_on}\nadmin.serverAddress={address}\nadmin.serverPort={metrics + 1}\n"
+                            f"metricsProvider.httpPort={metrics}\nmetricsProvider.httpHost=127.0.0.1")
+            caller = HTTPConnection("127.0.0.1", metrics)
+            self.addCleanup(caller.close)
+            caller.request("GET", "/commands/ruok?a=b%0Ac")
+            answer = caller.getresponse()
+            target = f"http://127.0.0.1:{metrics + 1}/commands/ruok?a=b%0Ac" if status == 307 else None
+            self.assertEqual((answer.status, answer.getheader("Location")), (status, target))
+
+    def test_an_observer_may_be_added_at_the_wildcard_address(self):
+        self.ensemble(self.server_lines(1, 2) + "reconfigEnabled=true\n"
+                      "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=")
+        port = harness.free_ports(3)
+        address = f"0.0.0.0:{port}:{port + 1}:observer;0.0.0.0:{port + 2}"
+        anybody = self.client()
+        for server in 100, 999:
+            self.assertRaises(NoAuthError, anybody.reconfig, f"server.{server}={address}", None, None)
+        superuser = self.client(auth_data=[("digest", "super:test")])
+        self.assertRaises(BadArgumentsError, superuser.reconfig, f"server.999={address}", None, None)
+        self.assertIn(f"server.100={address}", superuser.reconfig(f"server.100={address}", None, None)[0].decode())
+        self.assertNotIn(b"server.100", superuser.reconfig(None, "100", None)[0])
 
     def test_a_node_starts_without_an_optional_admin_port_that_is_taken(self):
         with socket.create_server(("127.0.0.1", 0)) as taken:

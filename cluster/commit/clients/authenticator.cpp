@@ -41,7 +41,7 @@ void authenticator::on_auth(connection& client, std::int32_t xid, std::string_vi
     fx.log.push_back("refused an unknown option of session " + to_hex(client.session) +
                      ": the auth scheme 'troupe' accepts only 'linearizable-reads'");
   const bool succeeded = in.ok() && authenticate(client, scheme, secret, fx);
-  audit_.record_login(client, scheme, succeeded, fx);
+  if (!succeeded || scheme != "operator-if-super") audit_.record_login(client, scheme, succeeded, fx);
   // ZooKeeper's replies to auth carry zxid 0.
   if (succeeded) return connections_.send_status(client, xid, 0, zk::err::ok, after_reply::keep_open, fx);
   connections_.send_status(client, xid, 0, zk::err::auth_failed, after_reply::close, fx);
@@ -74,11 +74,16 @@ bool authenticator::authenticate(connection& client, std::string_view scheme, st
     if (is_superuser && !add_superuser(client, fx)) return false;
     return add_identity(client, std::move(identity), fx);
   }
-  if (scheme != "operator") return false;
-  client.is_operator = std::ranges::any_of(settings_.operator_tokens, [&](const std::string& token) {
+  if (scheme != "operator" && scheme != "operator-if-super") return false;
+  const bool is_valid = std::ranges::any_of(settings_.operator_tokens, [&](const std::string& token) {
     return secret.size() == token.size() && CRYPTO_memcmp(secret.data(), token.data(), token.size()) == 0;
   });
-  return client.is_operator && add_superuser(client, fx);
+  if (!is_valid) return false;
+  if (scheme == "operator" && !add_superuser(client, fx)) return false;
+  // The HTTP port sends "operator-if-super" for each caller. It grants nothing to a caller who is not a superuser already.
+  client.is_operator =
+      std::ranges::any_of(*client.creds, [](const zk::id& id) { return id.scheme == "super" && id.name.empty(); });
+  return true;
 }
 
 bool authenticator::is_for_this_ensemble(const connection& client, std::string_view name, effects& fx) const {

@@ -53,6 +53,15 @@ TEST_CASE("a principal keeps its whole name unless a rule shortens it") {
   CHECK(rules.identity_of("ann@C") == "ann@C");
   CHECK(rules.identity_of("ann/b/c@A") == "ann/b/c@A");
   CHECK(rules.identity_of("ann\\/b@A") == "ann\\/b@A");
-  for (const auto* wrong : {"RULE:[1:$2]", "RULE:[1:$]", "RULE:[1:$1](*)", "DEFAULT x"})
+  for (const auto* wrong : {"RULE:[1:$2]", "RULE:[1:$]", "RULE:[1:$1](*)", "RULE:[1:$1]s/a/$1/", "DEFAULT x"})
     CHECK_THROWS_WITH(kerberos::identity_rules({wrong, false, false}, "A"), doctest::Contains("invalid auth_to_local"));
+}
+
+TEST_CASE("the rules have Java's regular expressions") {
+  const kerberos::identity_rules rules(
+      {R"x(RULE:[2:$1@$0](.*@\QA.TEST\E)s/@\QA.TEST\E$// RULE:[1:$1](a|a\p{L}++)s/(?i)A(.*)/$1\$/)x", true, true}, "B");
+  CHECK(rules.identity_of("hbase/h1@A.TEST") == "hbase");
+  CHECK(rules.identity_of("hbase/h1@AxTEST") == "hbase/h1@AxTEST");
+  CHECK(rules.identity_of("ann@B") == "nn$");
+  CHECK(rules.identity_of("a\xff@B") == "a\xff@B");
 }

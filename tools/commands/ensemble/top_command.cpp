@@ -54,7 +54,8 @@ int top_command(const top_options& options) {
   bool is_abridged = false;
   for (const auto& node : find_http_ports(options.ensemble, options.http_addresses)) {
     nlohmann::json top;
-    if (const auto wrong = get_json(node, "/top", digests.empty() ? "" : digests.front(), "clients", top);
+    if (const auto wrong =
+            get_json(node, "/top", digests.empty() ? options.ensemble.sasl : digests.front(), "clients", top);
         !wrong.empty()) {
       complain(wrong);
       all_answered = false;
