@@ -39,6 +39,19 @@ groups:
         annotations:
           summary: "ZooKeeper has had a leader since the cut-over, and its writes do not reach {{ $labels.job }}"
           action: "Stop ZooKeeper's servers for good, then restart this node to clear the alert. See docs/live-migration.md."
+      - alert: TroupeMirrorDiffers
+        expr: troupe_mirror_digest_differs == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The tree of {{ $labels.instance }} does not match ZooKeeper's digest, even after a new copy"
+          action: "`troupe migrate verify` names the znodes that differ. See docs/live-migration.md."
+      - alert: TroupeMirrorInDoubt
+        expr: troupe_mirror_in_doubt == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not know whether ZooKeeper is sealed, and neither side may accept writes"
+          action: "Start all nodes, and run `troupe migrate cutover` again. See docs/live-migration.md."
       - alert: TroupeDiskNearlyFull
         expr: troupe_disk_free_bytes < 2 * troupe_disk_reserve_bytes
         labels: {severity: critical}
@@ -73,28 +86,29 @@ groups:
           summary: "{{ $labels.job }} takes no backups"
           action: "Set the key `backup` on every node (docs/backup.md). Remove this rule if the data needs none."
       - alert: TroupeBackupUnhealthy
-        expr: max by (job) (troupe_backup_healthy) == 0
+        # A mirror of ZooKeeper takes no backups until the cut-over.
+        expr: max by (job) (troupe_backup_healthy) == 0 unless on (job) min by (job) (troupe_mirror_active) == 1
         for: 30m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has no current backup that is known to be restorable"
           action: "The server log of node troupe_backup_node says why. See docs/backup.md, Troubleshooting."
       - alert: TroupeBackupRepositoryUnavailable
-        expr: max by (job) (troupe_backup_repository_available) == 0
+        expr: max by (job) (troupe_backup_repository_available) == 0 unless on (job) min by (job) (troupe_mirror_active) == 1
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "The backup repository of {{ $labels.job }} is missing, unreadable, or belongs to another ensemble"
           action: "Check its mount or its credentials. If it is lost for good, run `troupe backup init`."
       - alert: TroupeBackupUnverified
-        expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0
+        expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0 unless on (job) min by (job) (troupe_mirror_active) == 1
         for: 3h
         labels: {severity: warning}
         annotations:
           summary: "No backup of {{ $labels.job }} has passed a restore test for two days"
           action: "Run `troupe backup verify`. If troupe_backup_verify_skipped is 1, the test does not fit into `memory`."
       - alert: TroupeBackupLate
-        expr: max by (job) (troupe_backup_late) == 1
+        expr: max by (job) (troupe_backup_late) == 1 unless on (job) min by (job) (troupe_mirror_active) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -179,7 +193,7 @@ groups:
       # The former names of TroupeBackupUnverified and TroupeCertificateExpiring. Remove these two rules unless a route or a
       # silence of your Alertmanager uses the names.
       - alert: TroupeBackupNotProven
-        expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0
+        expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0 unless on (job) min by (job) (troupe_mirror_active) == 1
         for: 3h
         labels: {severity: warning}
         annotations:

@@ -23,7 +23,7 @@ SOURCE = os.environ.get("TROUPE_SOURCE", os.path.join(os.path.dirname(os.path.ab
 CONSOLE = "/console/api/"
 # What an expression may have beside names of numbers.
 PROMQL = {"by", "or", "sum", "max", "min", "rate", "increase", "scalar", "job", "__name__", "__rate_interval", "up", "label_values",
-          "max_over_time"}
+          "max_over_time", "unless", "on"}
 
 
 @harness.needs_processes
@@ -97,7 +97,7 @@ class HttpPort(harness.EnsembleTest):
     def test_dashboard_and_alerts_name_what_exists(self):
         leader = self.ensemble.wait_for_all()
         known = set(self.numbers(leader)) | set(self.numbers(self.ensemble.followers()[0]))
-        known |= {"troupe_mirror_in_sync", "troupe_mirror_zookeeper_is_back"}  # of nodes with the key `mirror`
+        known |= {"troupe_mirror_" + name for name in ("active", "in_sync", "in_doubt", "digest_differs", "zookeeper_is_back")}  # of nodes with the key `mirror`
         known.add("troupe_request_type_timeouts_total")  # of nodes that have request types: these do
         known |= {"troupe_certificate_days_left", "troupe_handshakes_refused_total"}  # of nodes that speak TLS: tools/secure_port.py
         with open(SOURCE + "/monitoring/alerts.yml") as f:

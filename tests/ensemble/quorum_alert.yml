@@ -43,3 +43,20 @@ tests:
           - {labels: '{job="troupe-down"}', value: 1}
           - {labels: '{job="troupe-minority"}', value: 1}
           - {labels: '{job="troupe-never-up"}', value: 1}
+  # Backups begin after the cut-over.
+  - interval: 1m
+    input_series:
+      - {series: 'troupe_mirror_active{job="mirror", instance="a"}', values: "1+0x200"}
+      - {series: 'troupe_backup_healthy{job="mirror", instance="a"}', values: "0+0x200"}
+      - {series: 'troupe_backup_repository_available{job="mirror", instance="a"}', values: "0+0x200"}
+      - {series: 'troupe_backup_verified_age_seconds{job="mirror", instance="a"}', values: "-1+0x200"}
+      - {series: 'troupe_mirror_active{job="after", instance="a"}', values: "0+0x200"}
+      - {series: 'troupe_backup_healthy{job="after", instance="a"}', values: "0+0x200"}
+      - {series: 'troupe_mirror_digest_differs{job="broken", instance="a"}', values: "1+0x200"}
+      - {series: 'troupe_mirror_in_doubt{job="broken", instance="a"}', values: "1+0x200"}
+    promql_expr_test:
+      - expr: sum by (job) (ALERTS{alertname=~"Troupe(Backup|Mirror).*", alertstate="firing"})
+        eval_time: 190m
+        exp_samples:
+          - {labels: '{job="after"}', value: 1}
+          - {labels: '{job="broken"}', value: 2}
