@@ -22,14 +22,27 @@ std::string flat_row(capnp::MessageBuilder& message) { return std::string(wire::
 
 using listed = std::pair<std::string_view, const znode_image*>;
 
+znode_image config_with_acl_of(const image& from) {
+  znode_image config;
+  const auto found = from.nodes.find(std::string(configuration));
+  if (found == from.nodes.end() || found->second.lacks_acl) return config;
+  const auto& theirs = found->second;
+  // This is a znode that nobody has set up, not one that a superuser has opened.
+  if (theirs.acl == 0 && theirs.stat.aversion == 0 && theirs.data.empty()) return config;
+  config.stat.aversion = config_acl_version(theirs.stat.aversion, from.acls[theirs.acl]);
+  if (config.stat.aversion != 0) config.acl = theirs.acl;
+  return config;
+}
+
 /// Parents first, in an order that does not depend on how the image was made.
-std::vector<listed> in_order(const image& from) {
+std::vector<listed> in_order(const image& from, const znode_image& config) {
   static const znode_image untouched;
   std::vector<listed> out;
   out.reserve(from.nodes.size() + built_in.size());
   for (const auto path : built_in) {
     const auto at = from.nodes.find(std::string(path));
-    out.emplace_back(path, at == from.nodes.end() || path == configuration ? &untouched : &at->second);
+    const auto* found = at == from.nodes.end() ? &untouched : &at->second;
+    out.emplace_back(path, path == configuration ? &config : found);
   }
   for (const auto& [path, node] : from.nodes)
     if (std::find(built_in.begin(), built_in.end(), path) == built_in.end()) out.emplace_back(path, &node);
@@ -89,7 +102,8 @@ std::vector<std::uint32_t> add_acls(const image& from, const std::vector<listed>
 
 conversion to_checkpoint(const image& from, const persistence::progress& told, std::uint64_t serial_offset) {
   conversion out;
-  const auto nodes = in_order(from);
+  const auto config = config_with_acl_of(from);
+  const auto nodes = in_order(from, config);
   auto& to = out.checkpoint;
   to.zxid = from.zxid;
   to.entries.reserve(nodes.size() + from.sessions.size() + 64);
@@ -118,6 +132,12 @@ conversion to_checkpoint(const image& from, const persistence::progress& told, s
   out.znodes = nodes.size();
   out.sessions = from.sessions.size();
   return out;
+}
+
+std::int32_t config_acl_version(std::int32_t zookeeper_version, const zk::acl_list& acl) {
+  if (zookeeper_version != 0) return std::max(zookeeper_version, 0);
+  const zk::acl_list read_only{{zk::perm::read, {"world", "anyone"}}};
+  return tree::canonical(acl) == tree::canonical(read_only) ? 0 : 1;
 }
 
 }  // namespace troupe::zookeeper

@@ -130,6 +130,8 @@ void image::apply(const logged_transaction& t) {
         break;
       case logged_change::kind::close_session: {
         sessions.erase(t.session);
+        // A fuzzy snapshot may have the parent from before this transaction, and lack the ephemeral already.
+        for (const auto& path : t.ephemerals) remove(path, t.zxid);
         const auto owned = ephemerals_.find(t.session);
         if (owned == ephemerals_.end()) break;
         for (const auto& path : std::set<std::string>(owned->second)) remove(path, t.zxid);

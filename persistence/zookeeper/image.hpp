@@ -73,6 +73,7 @@ struct logged_transaction {
   zk::err error = zk::err::ok;            ///< of a request that failed
   std::size_t failed_part = 0;            ///< of a multi that failed
   std::optional<std::uint64_t> digest{};  ///< of the tree after the transaction (from 3.6 on)
+  std::vector<std::string> ephemerals{};  ///< that a closeSession deletes (from 3.6 on)
 };
 
 class image {

@@ -70,7 +70,6 @@ logged_change read_change(jute::reader& in, std::int32_t type, session_id sessio
       c.number = in.i32();
       break;
     case zk::op::close_session:
-      // What follows since 3.6 are the paths of its ephemerals: they are known.
       c.what = logged_change::kind::close_session;
       break;
     case zk::op::check:
@@ -87,14 +86,35 @@ logged_change read_change(jute::reader& in, std::int32_t type, session_id sessio
 }
 
 /// `rest`: what follows the record. Of closeSession, that may begin with the paths of the ephemerals.
-std::optional<std::uint64_t> read_digest(std::string_view rest, zk::op op) {
+void read_trailer(std::string_view rest, logged_transaction& to) {
   constexpr std::size_t digest_bytes = 12;
   constexpr std::int32_t digest_version = 2;
+  const auto is_digest = [&](std::string_view bytes) {
+    return bytes.size() == digest_bytes && jute::reader(bytes).i32() == digest_version;
+  };
   jute::reader in(rest);
-  if (op == zk::op::close_session && in.left() != digest_bytes)
-    for (auto paths = in.count(4); paths != 0 && in.ok(); --paths) in.ustring();
-  if (in.left() != digest_bytes || in.i32() != digest_version) return {};
-  return static_cast<std::uint64_t>(in.i64());
+  if (to.op == zk::op::close_session && !is_digest(rest))
+    for (auto paths = in.count(4); paths != 0 && in.ok(); --paths) to.ephemerals.emplace_back(in.ustring());
+  if (!in.ok()) return to.ephemerals.clear();
+  if (!is_digest(in.rest())) return;
+  in.i32();
+  to.digest = static_cast<std::uint64_t>(in.i64());
+}
+
+/// One part that failed means that none was done. A server that has applied such a multi gives all parts the type `error`, but
+/// leaves their bodies, which begin with the length of a path. So only a negative number is an error code.
+void read_multi(jute::reader& in, logged_transaction& to) {
+  for (auto parts = in.count(8); parts != 0 && in.ok(); --parts) {
+    const auto type = in.i32();
+    jute::reader part(in.buffer());
+    const auto& change = to.changes.emplace_back(read_change(part, type, to.session));
+    if (!part.ok()) in.fail();
+    if (change.op != zk::op::error) continue;
+    to.error = change.number < 0 ? static_cast<zk::err>(change.number) : zk::err::runtime_inconsistency;
+    to.failed_part = to.changes.size() - 1;
+    if (change.number < 0) break;
+  }
+  if (to.error != zk::err::ok) to.changes.clear();
 }
 
 /// ZooKeeper pads a log with up to 64 MiB of zeros, and writes are paused while a cut-over looks through them.
@@ -131,25 +151,14 @@ logged_transaction read_transaction(std::string_view bytes) {
   if (!in.ok()) throw damaged("a transaction is too short for its header");
   out.op = static_cast<zk::op>(type);
   if (type == static_cast<std::int32_t>(zk::op::multi)) {
-    for (auto n = in.count(8); n != 0 && in.ok(); --n) {
-      const auto part_type = in.i32();
-      jute::reader part(in.buffer());
-      out.changes.push_back(read_change(part, part_type, out.session));
-      if (!part.ok()) in.fail();
-      // One part that failed means that none was done.
-      if (part_type == static_cast<std::int32_t>(zk::op::error)) {
-        out.error = static_cast<zk::err>(out.changes.back().number);
-        out.failed_part = out.changes.size() - 1;
-        out.changes.clear();
-        return out;
-      }
-    }
+    read_multi(in, out);
+    if (out.error != zk::err::ok) return out;
   } else {
     out.changes.push_back(read_change(in, type, out.session));
   }
   if (!in.ok()) throw damaged("the transaction " + to_hex(out.zxid) + " is too short for its type");
   if (out.op == zk::op::error) out.error = static_cast<zk::err>(out.changes.back().number);
-  out.digest = read_digest(in.rest(), out.op);
+  read_trailer(in.rest(), out);
   return out;
 }
 

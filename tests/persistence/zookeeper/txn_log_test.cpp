@@ -102,4 +102,36 @@ TEST_CASE("a multi that failed does nothing") {
   CHECK(parts(true).changes.empty());
 }
 
+TEST_CASE("The end of a session changes the parent of an ephemeral that a fuzzy snapshot lacks") {
+  for (const bool has_digest : {false, true}) {
+    image tree;
+    for (const auto* path : {"/", "/a"}) tree.add(path, {});
+    const auto closed = read_transaction(transaction(9, zk::op::close_session, [&](jute::writer& out) {
+      out.i32(1);
+      out.ustring("/a/e");  // This list is as long as a digest.
+      if (has_digest) out.numbers(std::int32_t{2}, std::int64_t{5});
+    }));
+    tree.apply(closed);
+    CHECK(tree.nodes.at("/a").stat.pzxid == 9);
+    CHECK(closed.digest.has_value() == has_digest);
+  }
+}
+
+TEST_CASE("A failed multi keeps its error after a server has marked all parts as errors") {
+  const auto failed = read_transaction(transaction(9, zk::op::multi, [](jute::writer& out) {
+    std::vector<std::string> parts(3);
+    jute::writer(parts[0]).ustring("/deleted");
+    jute::writer(parts[1]).i32(static_cast<std::int32_t>(zk::err::bad_version));
+    jute::writer(parts[2]).i32(static_cast<std::int32_t>(zk::err::runtime_inconsistency));
+    out.i32(3);
+    for (const auto& part : parts) {
+      out.i32(static_cast<std::int32_t>(zk::op::error));
+      out.buffer(part);
+    }
+  }));
+  CHECK(failed.error == zk::err::bad_version);
+  CHECK(failed.failed_part == 1);
+  CHECK(failed.changes.empty());
+}
+
 }  // namespace troupe::zookeeper
