@@ -311,6 +311,7 @@ void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirro
     parts.router.resume_scheduled(fx);
   }
   parts.barrier.on_role_change();
+  if (next != role::looking) parts.state.set_mirroring(mirrors);
   parts.roles.on_role(next, epoch, mirrors, fx);
 }
 

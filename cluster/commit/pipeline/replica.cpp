@@ -48,7 +48,11 @@ void replica::on_members(const zab::membership& now) {
   const bool lacks_address = std::any_of(now.members.begin(), now.members.end(), has_no_address);
   const bool is_in_tree = now.version != 0 && members::parse_lines(in_tree).version == now.version;
   if (is_in_tree || lacks_address) configured_members_.clear();
-  if (now.version == 0 && now.former.empty() && !lacks_address) configured_members_ = members::to_config(now);
+  if (now.version != 0 || !now.former.empty() || lacks_address) return;
+  configured_members_ = members::to_config(now);
+  auto without_clients = now;
+  for (auto& member : without_clients.members) member.clients = {};
+  mirror_members_ = members::to_config(without_clients);
 }
 
 void replica::on_tick(std::vector<tree::tree_sum>& sums) {

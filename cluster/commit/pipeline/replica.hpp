@@ -25,7 +25,9 @@ class replica {
   name_windows& child_names() { return child_names_; }
   namespace_traffic& traffic() { return traffic_; }
   /// The data of /zookeeper/config as long as the membership was never changed. Empty if the tree has the data.
-  std::string_view configured_members() const { return configured_members_; }
+  /// A mirror lists no client addresses: Curator would adopt them, and could not return to ZooKeeper.
+  std::string_view configured_members() const { return mirrors_ ? mirror_members_ : configured_members_; }
+  void set_mirroring(bool mirrors) { mirrors_ = mirrors; }
 
   /// Throws std::runtime_error if the transaction raises the ensemble to a feature level that this release lacks.
   void apply(zxid_t, wire::Transaction::Reader, std::vector<tree::tree_sum>& sums);
@@ -49,6 +51,8 @@ class replica {
   name_windows child_names_;
   namespace_traffic traffic_;
   std::string configured_members_;
+  std::string mirror_members_;
+  bool mirrors_ = false;
   zxid_t zxid_at_last_tick_ = 0;
 };
 
