@@ -35,8 +35,10 @@ caf::behavior broadcast_actor::stand_by() {
       },
       [this](boxed<mirror::tail_answers>& m) { tail_answers_ = std::move(*m); },
       [this](boxed<msg::take_over>& m) { take_over(*m); },
+      // Restored data has no members record until a quorum has formed. This zxid convinces only a mirror without a copy.
+      [this](boxed<msg::joined_history>&) { to_.mirror.send(msg::ensemble_exists{make_zxid(1, 0)}); },
       // The next connection after the cut-over repeats these.
-      io::ignore<msg::receiving>{}, io::ignore<msg::retired>{}, io::ignore<msg::joined_history>{},
+      io::ignore<msg::receiving>{}, io::ignore<msg::retired>{},
       // Only ZAB causes these.
       io::ignore<msg::proposals>{}, io::ignore<msg::decided>{}, io::ignore<msg::records_read>{},
       io::ignore<msg::snapshot_chunk>{});

@@ -3,21 +3,28 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <future>
 #include <utility>
 
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/mirror_config.hpp"
 #include "actors/io/pinned_actor.hpp"
+#include "actors/mirror/condition.hpp"
 #include "actors/mirror/protocol/machine.hpp"
 #include "actors/mirror/zookeeper_socket.hpp"
 #include "actors/operations/migration/recopy.hpp"
 #include "actors/zkclient/client.hpp"
+#include "cluster/tree/tree_sum.hpp"
+#include "cluster/tree/znode.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 
 namespace troupe::actors {
 
 namespace {
 
 constexpr std::int64_t mirror_tick_ms = 50;
+/// After so long, the measurement of memory in the status includes a tree that was installed.
+constexpr std::int64_t measuring_ms = 2'000;
 
 std::vector<std::string> mirror_addresses_of(const node_config& config) {
   std::vector<std::string> addresses;
@@ -41,6 +48,15 @@ mirror::settings mirror_settings_of(const node_config& config, const environment
   s.chunk_bytes = config.chunk_bytes;
   s.max_backlog_bytes = max_unsynced_bytes(config.memory_bytes);
   return s;
+}
+
+/// Only a mirror gives znodes such serials, and backups begin after its cut-over.
+bool is_restored_after_cut_over(const node_config& config, const tree::database& db) {
+  bool has_local_serial = false;
+  db.for_each_child(*db.find("/"), [&](std::string_view name) {
+    has_local_serial = has_local_serial || db.find("/" + std::string(name))->serial >= tree::first_local_serial;
+  });
+  return has_local_serial && !persistence::read_mark(config.data_dir, persistence::system_medium()).empty();
 }
 
 class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
@@ -80,6 +96,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
         },
         [this](boxed<msg::installed>& m) {
           if (m->last) to_.commit.send(msg::replaced{m->zxid, std::move(m->database)});
+          measured_ms_ = now_ms() + measuring_ms;
           machine_.on_installed(m->last, now_ms(), effects_);
           dispatch();
         },
@@ -96,6 +113,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
         },
         [this](boxed<commit::mirror_order>& m) { on_order(*m); },
         [this](boxed<msg::tick>&) {
+          collect_conversion();
           machine_.tick(now_ms(), effects_);
           dispatch();
           record_commit_point();
@@ -125,12 +143,19 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
     dispatch();
   }
 
+  void collect_conversion() {
+    if (!conversion_.valid() || conversion_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
+    machine_.on_converted(conversion_.get(), now_ms(), effects_);
+    dispatch();
+  }
+
   void on_order(const commit::mirror_order& received) {
     const auto order = mirror::decode_order(received.frame);
-    const auto answer =
-        order ? machine_.on_order(*order, received.from_superuser, now_ms(), effects_)
-              : mirror::answer{"the request is malformed, or comes from a later release", machine_.status()};
+    auto answer = order ? machine_.on_order(*order, received.from_superuser, now_ms(), effects_)
+                        : mirror::answer{"the request is malformed, or comes from a later release", machine_.status()};
     dispatch();
+    if (const auto known = stats_.status.get(); known && now_ms() >= measured_ms_)
+      answer.status.condition = mirror::condition_of(*known, answer.status);
     to_.commit.send(commit::mirror_order{received.conn, false, mirror::encode(answer)});
   }
 
@@ -142,6 +167,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
     for (const auto& line : fx.alarms) spdlog::error(line);
     if (!fx.send.empty()) socket_.send(fx.send);
     if (fx.disconnect) socket_.close();
+    if (fx.convert) conversion_ = std::async(std::launch::async, mirror::convert_snapshot, std::move(*fx.convert));
     // The log writer must have the records before a checkpoint of them.
     if (!fx.persist.empty()) to_.log_writer.send(msg::persist{fx.persist_token, std::move(fx.persist)});
     if (fx.log_read) to_.log_writer.send(msg::log_read{*fx.log_read});
@@ -204,6 +230,8 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
   mirror::machine machine_;
   mirror::effects effects_;
   zookeeper_socket socket_;
+  std::future<mirror::converted_snapshot> conversion_;
+  std::int64_t measured_ms_ = 0;
   bool owns_log_;
   zxid_t commit_point_;         ///< the last one that was recorded
   caf::strong_actor_ptr self_;  ///< the loop points at the socket, so the actor lives until on_exit
@@ -224,7 +252,11 @@ void recopy_if_requested(const node_config& config) {
 
 std::optional<mirror_start> mirror_start_of(const node_config& config, persistence::storage& storage) {
   auto log = persistence::state_of(storage);
-  const auto found = mirror::read_note(config.data_dir, persistence::system_medium());
+  auto found = mirror::read_note(config.data_dir, persistence::system_medium());
+  if (!found && config.mirrors() && is_restored_after_cut_over(config, *storage.database)) {
+    found = mirror::note{.taken_over = true};
+    mirror::write_note(config.data_dir, *found, persistence::system_medium());
+  }
   const auto note = mirror::note_at_start(config.data_dir, found, log, mirror_addresses_of(config));
   if (!note) return {};
   if (note->taken_over) return mirror_start{*note, std::move(log), nullptr};

@@ -1,6 +1,6 @@
 #pragma once
 /// The mirror actor: follows ZooKeeper's leader until the cut-over, through one mirror::machine. It has an I/O thread of its own,
-/// because converting a snapshot, looking up a name and writing DIR/mirror block.
+/// because looking up a name and writing DIR/mirror block. A further thread converts a snapshot, while this one answers pings.
 ///
 /// Owns    the connection to ZooKeeper, and the order of the history until it sends msg::take_over.
 /// It receives most of its messages by way of the broadcast actor, and exits with the node. After the take-over it still tells peers of the seal, or looks for a ZooKeeper that has come back.

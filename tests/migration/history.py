@@ -81,8 +81,8 @@ def adapt_log(log, entries):
     closing = {entry["session"] for entry in entries if entry.get("asked", {}).get("op") == ops.CLOSE_SESSION}
     for transaction in log:
         changes = transaction["changes"]
-        # A refusal takes a zxid there, and /zookeeper/config has other versions. No recorded client reads that znode.
-        if all(change.get("path") == "/zookeeper/config" for change in changes):
+        # A refusal takes a zxid there, and /zookeeper/config has other versions. No recorded client reads that znode, or the probe.
+        if all(change.get("path") in ("/zookeeper/config", "/zookeeper/cut-over-probe") for change in changes):
             transaction.update(session=0, changes=[{"kind": "check", "op": ops.RECONFIG, "path": "/"}])
         elif changes[-1]["kind"] == "close_session" and changes[-1]["session"] in closing:
             transaction["origin"] = 1  # ZooKeeper's log does not tell a client's close from an expiry.

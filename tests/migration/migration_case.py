@@ -19,9 +19,9 @@ from zookeeper_ensemble import ZooKeeperEnsemble
 class MigrationCase(harness.CommandTest):
     passed = False
 
-    def start_zookeeper(self, lines="", flags=(), settings=None):
+    def start_zookeeper(self, lines="", flags=(), settings=None, size=3):
         """Also configures the Troupe nodes."""
-        self.zookeeper = ZooKeeperEnsemble(lines, flags)
+        self.zookeeper = ZooKeeperEnsemble(lines, flags, size)
         self.addCleanup(lambda: self.zookeeper.close(failed=not self.passed))
         self.zookeeper.start()
         self.troupe = MirrorNodes(self.zookeeper.quorum_ports, settings)

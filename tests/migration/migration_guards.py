@@ -43,7 +43,9 @@ class Guards(MigrationCase):
         """Returns the proxy through which node 1 then mirrors, until its next start."""
         proxy = SlowProxy(("127.0.0.1", harness.free_ports(1)))
         self.addCleanup(proxy.close)
-        self.troupe.configure(1, {"mirror": '"%s:%d"' % proxy.address})
+        entries = self.zookeeper.quorum_ports.split(",")
+        entries[leader - 1] = "%s:%d" % proxy.address
+        self.troupe.configure(1, {"mirror": '"%s"' % ",".join(entries)})
         self.troupe.start()
         finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
         self.troupe.configure(1, {"mirror": '"%s"' % self.zookeeper.quorum_ports})
@@ -57,6 +59,10 @@ class Guards(MigrationCase):
         data = b"intact" * 3  # The proxy may split one of these words.
         proxy.alter = lambda piece: piece.replace(b"intact", b"broken")
         writer.set("/mirrored", data)
+        harness.wait_for_log(lambda: self.troupe.log(1), "takes a new snapshot: its tree does not match")
+        # The proxy corrupts the new copy too.
+        harness.wait_until(lambda: writer.set("/mirrored", data) and "DIFFERS" in self.troupe.attempt("status")[1],
+                           "the new copy differs", pause_s=0.2)
         finding = self.troupe.wait_for_finding("mirror-differs", node=1)
         self.assert_fails(self.troupe.attempt("cutover", "--guided"), 2, "differs from ZooKeeper's digest")
         recopy = ("migrate", "recopy", "--config-file=" + self.troupe.path(1, "node.conf"))

@@ -45,7 +45,7 @@ class ZooKeeperEnsemble(harness.External):
                 file.unlink()
             self.path(server, "zoo.cfg").write_text(
                 "tickTime=2000\ninitLimit=20\nsyncLimit=5\ndataDir=%s\npreAllocSize=256\nmaxSessionTimeout=120000\n"
-                "admin.enableServer=false\n4lw.commands.whitelist=srvr,cons\n%s" % (self.data(server), self._lines))
+                "admin.enableServer=false\n4lw.commands.whitelist=srvr,cons,conf,mntr\n%s" % (self.data(server), self._lines))
 
     def path(self, server, name):
         return pathlib.Path(self.directory, "server-%d" % server, name)

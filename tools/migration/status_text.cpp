@@ -90,4 +90,13 @@ std::string describe_zookeeper(zookeeper_ports& ports) {
   return text;
 }
 
+std::string describe_comparison(const std::string& address, const tree_comparison& found) {
+  auto text = address + ": " + std::to_string(found.equal) + " znodes are equal, " +
+              std::to_string(found.differences.size()) + " differ\n";
+  for (const auto& one : found.differences) text += "  " + one.path + ": " + one.what + "\n";
+  for (const auto& path : found.unreadable) text += "  " + path + ": cannot be read; give a superuser of both sides\n";
+  for (const auto& path : found.busy) text += "  " + path + ": changes too often to be compared\n";
+  return text;
+}
+
 }  // namespace troupe::migration

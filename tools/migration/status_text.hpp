@@ -1,10 +1,11 @@
 #pragma once
-/// The output of `troupe migrate status`.
+/// The output of `troupe migrate status` and `verify`.
 
 #include <string>
 
 #include "actors/operations/migration/mirror_nodes.hpp"
 #include "actors/operations/migration/survey.hpp"
+#include "actors/operations/migration/tree_comparison.hpp"
 
 namespace troupe::migration {
 
@@ -13,5 +14,7 @@ std::string describe_nodes(const ensemble_view&);
 
 /// Asks each of ZooKeeper's servers for its clients.
 std::string describe_zookeeper(zookeeper_ports&);
+
+std::string describe_comparison(const std::string& address, const tree_comparison&);
 
 }  // namespace troupe::migration

@@ -19,11 +19,9 @@ remote_nodes::remote_nodes(zkclient::client_options options) : options_(std::mov
 }
 
 node_answer remote_nodes::ask(const std::string& address, mirror::order order) const {
-  auto options = options_;
-  options.servers = address;
-  if (order.what == mirror::order::kind::status) {
-    options.reply_timeout_s = status_timeout_s;
-  } else if (!options.identities.empty()) {
+  auto options = options_for(address);
+  if (order.what == mirror::order::kind::status) options.reply_timeout_s = status_timeout_s;
+  if (order.needs_superuser() && !options.identities.empty()) {
     order.scheme = options.identities.front().scheme;
     order.secret = options.identities.front().credentials;
   }
@@ -45,15 +43,24 @@ node_answer remote_nodes::ask(const std::string& address, mirror::order order) c
   return out;
 }
 
-bool remote_nodes::accepts_writes(const std::string& address) const try {
-  zkclient::client_options options;
+zkclient::client_options remote_nodes::options_for(const std::string& address) const {
+  auto options = options_;
   options.servers = address;
-  options.tls = options_.tls;
+  return options;
+}
+
+std::string remote_nodes::try_write(const std::string& address) const try {
+  auto options = options_for(address);
   options.reply_timeout_s = status_timeout_s;
-  const zkclient::client session(std::move(options));
-  return true;
-} catch (const zkclient::connection_lost&) {
-  return false;
+  zkclient::client connection(std::move(options));
+  zkclient::typed_client session(connection);
+  auto result = zk::err::ok;
+  // Applications watch the children of their own znodes, and may rely on their sequence numbers.
+  session.create_and_remove("/zookeeper/cut-over-probe", 1, [&](zk::err error) { result = error; });
+  session.wait();
+  return result == zk::err::ok ? "" : address + " answers a create with " + zkclient::text_of(result);
+} catch (const std::runtime_error& e) {
+  return e.what();
 }
 
 std::vector<std::string> remote_nodes::addresses() const { return zoo::split_list(options_.servers); }
@@ -103,6 +110,8 @@ reconfig_state remote_zookeeper::probe() try {
 }
 
 std::string remote_zookeeper::probed_server() { return probed_.value().connection().server(); }
+
+session_id remote_zookeeper::probed_session() { return probed_.value().connection().session().id; }
 
 std::int64_t remote_zookeeper::config_version() try {
   return read_members(probed_.value().session()).version;

@@ -14,7 +14,9 @@ class remote_nodes final : public mirror_nodes {
   node_answer ask(const std::string& address, mirror::order) const override;
   std::vector<node_answer> ask_each(const std::vector<addressed_order>&) const override;
   std::vector<std::string> addresses() const override;
-  bool accepts_writes(const std::string& address) const override;
+  std::string try_write(const std::string& address) const override;
+  /// For a session at that node.
+  zkclient::client_options options_for(const std::string& address) const;
 
  private:
   zkclient::client_options options_;
@@ -43,6 +45,7 @@ class remote_zookeeper final : public zookeeper_access {
   std::vector<server_report> servers() override;
   reconfig_state probe() override;
   std::string probed_server() override;
+  session_id probed_session() override;
   std::int64_t config_version() override;
   zk::err reconfig(const std::string& members, std::int64_t version) override;
 

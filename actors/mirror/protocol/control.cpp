@@ -23,6 +23,48 @@ bool read_magic(jute::reader& in) {
   return true;
 }
 
+void write_texts(jute::writer& out, const std::vector<std::string>& texts) {
+  out.i32(static_cast<std::int32_t>(texts.size()));
+  for (const auto& text : texts) out.ustring(text);
+}
+
+std::vector<std::string> read_texts(jute::reader& in) {
+  std::vector<std::string> texts(in.count(4));
+  for (auto& text : texts) text = in.ustring();
+  return texts;
+}
+
+void write_condition(jute::writer& out, const status& now) {
+  out.numbers(now.disk_silent_ms, now.ttl_like_session);
+  out.boolean(now.lacks_session);
+  out.boolean(now.condition.has_value());
+  if (!now.condition) return;
+  out.i32(static_cast<std::int32_t>(now.condition->peers.size()));
+  for (const auto& peer : now.condition->peers) {
+    out.i32(peer.id);
+    out.boolean(peer.is_reached);
+    out.ustring(peer.problem);
+  }
+  write_texts(out, now.condition->shortages);
+  write_texts(out, now.condition->critical);
+}
+
+void read_condition(jute::reader& in, status& now) {
+  now.disk_silent_ms = in.i64();
+  now.ttl_like_session = in.i64();
+  now.lacks_session = in.boolean();
+  if (!in.boolean()) return;
+  auto& condition = now.condition.emplace();
+  condition.peers.resize(in.count(9));
+  for (auto& peer : condition.peers) {
+    peer.id = static_cast<node_id>(in.i32());
+    peer.is_reached = in.boolean();
+    peer.problem = in.ustring();
+  }
+  condition.shortages = read_texts(in);
+  condition.critical = read_texts(in);
+}
+
 }  // namespace
 
 std::string_view name_of(phase which) {
@@ -40,6 +82,8 @@ std::string encode(const order& given) {
   out.boolean(given.ignores_digest);
   out.buffer(given.piece);
   out.boolean(given.wants_random_seal_id);
+  out.boolean(given.checks_credentials);
+  out.i64(given.session);
   return bytes;
 }
 
@@ -58,6 +102,10 @@ std::optional<order> decode_order(std::string_view bytes) {
   out.ignores_digest = in.boolean();
   out.piece = in.buffer();
   out.wants_random_seal_id = !in.at_end() && in.boolean();
+  if (!in.at_end()) {
+    out.checks_credentials = in.boolean();
+    out.session = in.i64();
+  }
   if (!in.ok()) return {};
   return out;
 }
@@ -80,11 +128,11 @@ std::string encode(const answer& given) {
   out.boolean(now.holding);
   out.boolean(now.zookeeper_is_back);
   out.ustring(now.problem);
-  out.i32(static_cast<std::int32_t>(now.zookeeper_servers.size()));
-  for (const auto& server : now.zookeeper_servers) out.ustring(server);
+  write_texts(out, now.zookeeper_servers);
   out.ustring(now.member_list);
   out.i64(now.seal_id);
   out.boolean(now.has_found_no_leader);
+  if (now.reports_condition) write_condition(out, now);
   return bytes;
 }
 
@@ -119,14 +167,15 @@ std::optional<answer> decode_answer(std::string_view bytes) {
   now.holding = in.boolean();
   now.zookeeper_is_back = in.boolean();
   now.problem = in.ustring();
-  now.zookeeper_servers.resize(in.count(4));
-  for (auto& server : now.zookeeper_servers) server = in.ustring();
+  now.zookeeper_servers = read_texts(in);
   now.member_list = in.ustring();
   now.is_earlier_release = in.at_end();
   if (!now.is_earlier_release) {
     now.seal_id = in.i64();
     now.has_found_no_leader = in.boolean();
   }
+  now.reports_condition = !in.at_end();
+  if (now.reports_condition) read_condition(in, now);
   if (!in.ok()) return {};
   return out;
 }

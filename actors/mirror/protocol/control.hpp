@@ -43,6 +43,18 @@ struct voter {
   std::int64_t server_id = 0;  ///< the fixed one, by `mirror-id-base`
 };
 
+/// What the node would have to work with after the cut-over.
+struct node_condition {
+  struct peer {
+    node_id id = 0;
+    bool is_reached = false;  ///< its reports arrive
+    std::string problem{};    ///< why they do not, as far as known
+  };
+  std::vector<peer> peers{};
+  std::vector<std::string> shortages{};  ///< findings about its disk space and memory, each with a remedy
+  std::vector<std::string> critical{};   ///< its other critical findings
+};
+
 struct status {
   node_id node = 0;
   mirror::phase phase = mirror::phase::starting;
@@ -58,7 +70,7 @@ struct status {
   zxid_t digest_zxid = 0;  ///< of the last comparison; of the first difference if the trees differ
   std::uint64_t znodes = 0;
   std::uint64_t sessions = 0;
-  std::vector<session_id> sessions_here;  ///< that were last attached through this node
+  std::vector<session_id> sessions_here;  ///< whose clients are at this node
   bool holding = false;                   ///< see order::kind::hold
   bool zookeeper_is_back = false;         ///< ZooKeeper has had a leader since the guided cut-over
   std::string problem;                    ///< what keeps the node from going on, with the remedy; empty: nothing
@@ -69,6 +81,12 @@ struct status {
   bool is_earlier_release = false;   ///< The node sends none of the fields below, and knows no random seal ids.
   std::int64_t seal_id = 0;          ///< by which a seal must name this node (seal.hpp); 0: it was never prepared
   bool has_found_no_leader = false;  ///< Each address in `mirror` was tried since one last answered as a leader.
+
+  bool reports_condition = false;           ///< False: the node is of a release that sends none of the fields below.
+  std::optional<node_condition> condition;  ///< nothing: not measured yet
+  std::int64_t disk_silent_ms = 0;  ///< since the last sync; a node in sync with ZooKeeper writes every two seconds
+  session_id ttl_like_session = 0;  ///< a session whose ephemerals would be taken for TTL znodes; 0: none
+  bool lacks_session = false;       ///< see order::session
 };
 
 /// Pieces of a log tail must not be larger, so that an order fits every `max-request-size` that is of any use.
@@ -95,6 +113,10 @@ struct order {
   zxid_t end = 0;                     ///< finish: the last zxid of that history
   epoch_t epoch = 0;                  ///< finish: the highest acceptedEpoch of the servers
   bool wants_random_seal_id = false;  ///< prepare; false if the command or a node is of an earlier release
+  bool checks_credentials = false;    ///< status: refuse the order unless a superuser has sent it
+  session_id session = 0;  ///< status: a session at ZooKeeper, which every mirror of that ZooKeeper gets; 0: none
+
+  bool needs_superuser() const { return what != kind::status || checks_credentials; }
 };
 
 struct answer {

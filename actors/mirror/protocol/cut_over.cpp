@@ -7,6 +7,7 @@
 #include "base/hex.hpp"
 #include "cluster/zab/peer_state.hpp"
 #include "persistence/zookeeper/txn_log.hpp"
+#include "schema/expiring.hpp"
 
 namespace troupe::mirror {
 
@@ -41,15 +42,26 @@ std::vector<zookeeper::logged_transaction> read_tail(std::string_view bytes, zxi
 answer machine::on_order(const order& given, bool from_superuser, std::int64_t now_ms, effects& fx) {
   now_ms_ = now_ms;
   answer result;
-  if (given.what != order::kind::status && !from_superuser)
+  if (given.needs_superuser() && !from_superuser)
     result.refusal =
         "only a superuser of this node may run this command: give the password of `super-digest`, or `peer-secret`";
   else if (!has_ended())
     result.refusal = carry_out(given, fx);
   settle(fx);
   result.status = status();
-  if (given.what == order::kind::status) result.status.sessions_here = requests_.sessions();
+  if (given.what == order::kind::status) add_sessions(given, result.status);
   return result;
+}
+
+void machine::add_sessions(const order& given, mirror::status& to) const {
+  const auto* db = translator_.has_tree() ? &translator_.tree() : nullptr;
+  to.sessions_here = requests_.sessions(db);
+  to.lacks_session = given.session != 0 && std::ranges::count(local_sessions_, given.session) == 0 &&
+                     (db == nullptr || db->find_session(given.session) == nullptr);
+  if (db == nullptr) return;
+  db->for_each_session([&](session_id session, const auto&) {
+    if (expires(session)) to.ttl_like_session = session;
+  });
 }
 
 std::string machine::carry_out(const order& given, effects& fx) {
@@ -97,7 +109,7 @@ std::string machine::add_to_tail(const order& given) {
 }
 
 std::string machine::finish(const order& given, effects& fx) {
-  if (copy_.is_replaying() || copy_.is_installing()) return "this node is still loading its copy; try again";
+  if (copy_.is_replaying() || is_storing_snapshot()) return "this node is still loading its copy; try again";
   if (!search_.has_found_nobody())
     return "ZooKeeper may still have a leader at one of the addresses in `mirror`; stop all its servers and try again";
   if (copy_.last() == 0) return "this node has no copy; it joins when a majority of the voters has taken over";

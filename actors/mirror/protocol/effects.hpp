@@ -7,6 +7,7 @@
 
 #include "actors/mirror/protocol/note.hpp"
 #include "actors/mirror/protocol/tail_answers.hpp"
+#include "actors/mirror/protocol/translator.hpp"
 #include "cluster/zab/effects.hpp"
 
 namespace troupe::mirror {
@@ -17,6 +18,8 @@ struct effects {
   std::string send;                    ///< to ZooKeeper
   bool disconnect = false;             ///< nothing more is reported of that connection
   std::optional<std::size_t> connect;  ///< index in settings::servers -> on_connected or on_disconnected
+
+  std::optional<snapshot_job> convert;  ///< -> on_converted
 
   std::vector<zab::persist_op> persist;
   std::uint64_t persist_token = 0;         ///< -> on_durable

@@ -55,7 +55,7 @@ zk::err forwarder::send(const commit::forwarded_request& request, const tree::da
   if (session == nullptr) return zk::err::session_expired;
   const auto attached = attached_.find(request.session);
   if (attached == attached_.end()) return zk::err::session_moved;
-  if (!std::exchange(attached->second, true)) {
+  if (!std::exchange(attached->second.is_claimed, true)) {
     revalidations_.push_back({request.session, 0});
     write_revalidate(out, request.session, session->timeout_ms);
   }
@@ -141,7 +141,7 @@ std::optional<requester> forwarder::take_requester(const zookeeper::logged_trans
     for (auto& sync : syncs_)
       if (sync.attaches == transaction.session) sync.attaches = 0;
   if (!is_ours) return {};
-  if (transaction.op == zk::op::create_session) attached_[transaction.session] = false;
+  if (transaction.op == zk::op::create_session) attached_[transaction.session] = {false, now_ms_};
   auto waiting = std::move(found->second.waiting);
   writes_.erase(found);
   return waiting;
@@ -161,7 +161,7 @@ void forwarder::on_sync_reply(zxid_t last, effects& fx) {
   if (syncs_.empty()) throw link_error("it answers a sync that was not sent");
   auto& [reply, attaches] = syncs_.front();
   // The writes that came through the client's former server until now do not mean that the client has gone back there.
-  if (attaches != 0) attached_[attaches] = true;
+  if (attaches != 0) attached_[attaches] = {true, now_ms_};
   reply.after = last;
   add_reply(std::move(reply), fx);
   syncs_.pop_front();
@@ -174,10 +174,16 @@ void forwarder::on_revalidated(session_id session, bool is_valid, effects& fx) {
   revalidations_.pop_front();
   if (id == 0) return;
   if (!is_valid) return add_reply({id, zk::err::session_expired, 0, {}}, fx);
-  attached_[session] = true;
+  attached_[session] = {true, now_ms_};
   // The client must not be served before the writes that it has sent through its former server.
   send_sync(session, id, {}, fx.send);
   syncs_.back().attaches = session;
+}
+
+void forwarder::touch(const std::vector<session_id>& sessions) {
+  touched_.insert(sessions.begin(), sessions.end());
+  for (const auto session : sessions)
+    if (const auto found = attached_.find(session); found != attached_.end()) found->second.heard_ms = now_ms_;
 }
 
 void forwarder::answer_ping(const tree::database* db, effects& fx) {
@@ -191,7 +197,7 @@ void forwarder::answer_ping(const tree::database* db, effects& fx) {
 void forwarder::on_link_lost() {
   syncs_.clear();
   revalidations_.clear();
-  for (auto& [session, is_claimed] : attached_) is_claimed = false;
+  for (auto& [session, state] : attached_) state.is_claimed = false;
 }
 
 void forwarder::forget_requests() {
@@ -199,10 +205,13 @@ void forwarder::forget_requests() {
   writes_.clear();
 }
 
-std::vector<session_id> forwarder::sessions() const {
+std::vector<session_id> forwarder::sessions(const tree::database* db) const {
   std::vector<session_id> list;
   list.reserve(attached_.size());
-  for (const auto& [session, is_claimed] : attached_) list.push_back(session);
+  for (const auto& [session, state] : attached_) {
+    const auto* known = db != nullptr ? db->find_session(session) : nullptr;
+    if (known == nullptr || now_ms_ - state.heard_ms <= known->timeout_ms / 2) list.push_back(session);
+  }
   std::ranges::sort(list);
   return list;
 }

@@ -35,13 +35,16 @@ class forwarder {
   void on_sync_reply(zxid_t last, effects&);
   void on_revalidated(session_id, bool is_valid, effects&);
 
-  void touch(const std::vector<session_id>& sessions) { touched_.insert(sessions.begin(), sessions.end()); }
+  void tick(std::int64_t now_ms) { now_ms_ = now_ms; }
+  void touch(const std::vector<session_id>&);
   void answer_ping(const tree::database*, effects&);
 
   void on_link_lost();
   /// The commit processor has given up or resent all its requests.
   void forget_requests();
-  std::vector<session_id> sessions() const;
+  /// A client that has returned to ZooKeeper and only reads there shows in no transaction. But clients ping three times in a
+  /// session timeout, so one that has been silent for half of it has left. `db` may be null.
+  std::vector<session_id> sessions(const tree::database* db = nullptr) const;
 
  private:
   struct sent_write {
@@ -51,6 +54,10 @@ class forwarder {
   struct sent_sync {
     commit::reply_only reply;
     session_id attaches = 0;  ///< 0: a client has asked for the sync
+  };
+  struct attachment {
+    bool is_claimed = false;  ///< by the present connection
+    std::int64_t heard_ms = 0;
   };
   struct revalidation {
     session_id session = 0;
@@ -69,8 +76,9 @@ class forwarder {
   std::unordered_map<std::int32_t, sent_write> writes_;  ///< by cxid
   std::deque<sent_sync> syncs_;                          ///< SYNC names nobody, but comes in order
   std::deque<revalidation> revalidations_;
-  /// The sessions whose clients have last connected to this node, and whether the present connection has claimed them.
-  std::unordered_map<session_id, bool> attached_;
+  /// The sessions whose clients have last connected to this node.
+  std::unordered_map<session_id, attachment> attached_;
+  std::int64_t now_ms_ = 0;
   std::unordered_set<session_id> touched_;
 };
 

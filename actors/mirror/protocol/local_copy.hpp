@@ -33,6 +33,8 @@ class local_copy {
 
   /// Before the first record or checkpoint of that epoch.
   void accept_epoch(epoch_t, effects&);
+  /// A write that changes nothing, but shows whether the disk still syncs.
+  void probe_disk(effects& fx) { persist(zab::set_accepted_epoch{log_.accepted_epoch}, fx); }
   /// The checkpoint replaces the state and the log. Records that are appended meanwhile wait for it.
   void install(std::deque<zab::snap_chunk>, effects&);
   void append(translator::translation, effects&);

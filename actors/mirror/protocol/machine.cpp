@@ -16,9 +16,19 @@ constexpr std::int64_t watch_pause_ms = 2'000;  ///< between two searches for a 
 constexpr std::int64_t probe_interval_ms = 500;
 constexpr std::int64_t first_report_ms = 3'000;
 constexpr std::int64_t report_interval_ms = 30'000;
+constexpr std::int64_t disk_probe_interval_ms = 2'000;
+constexpr std::size_t max_local_sessions = 16'384;
+constexpr std::int64_t recopy_window_ms = 3'600'000;
+constexpr std::size_t max_recopies_in_window = 3;  ///< Each costs ZooKeeper's leader a snapshot.
 
 /// The leader answers a revalidation at once, but through its queue for this node. No client has this session.
 constexpr session_id probe_session = 0;
+
+std::size_t memory_of(const zookeeper::logged_transaction& transaction) {
+  auto bytes = sizeof transaction;
+  for (const auto& change : transaction.changes) bytes += sizeof change + change.path.size() + change.data.size();
+  return bytes;
+}
 
 }  // namespace
 
@@ -36,7 +46,9 @@ machine::machine(settings config, note found, const zab::log_state& log, std::un
 void machine::tick(std::int64_t now_ms, effects& fx) {
   now_ms_ = now_ms;
   if (note_.taken_over) translator_.release();  // It takes a while, so not before ZAB has the log.
+  requests_.tick(now_ms);
   check_timeouts(fx);
+  if (is_in_sync() && copy_.is_settled() && now_ms - synced_ms_ >= disk_probe_interval_ms) copy_.probe_disk(fx);
   report_problem(fx);
   settle(fx);
 }
@@ -67,12 +79,35 @@ void machine::on_bytes(std::string_view bytes, std::int64_t now_ms, effects& fx)
   } catch (const zookeeper::damaged& e) {
     fail_link(std::string("its data cannot be used: ") + e.what(), fx);
   } catch (const misfit& e) {
-    fx.alarms.push_back(std::string("this node's copy does not fit ZooKeeper's history, so it takes a new snapshot: ") +
-                        e.what());
-    stop_serving(fx);
-    fail_link("its history does not fit this node's copy", fx);
+    on_misfit(e, fx);
   }
   settle(fx);
+}
+
+void machine::on_converted(converted_snapshot snapshot, std::int64_t now_ms, effects& fx) {
+  now_ms_ = now_ms;
+  const auto backlog = std::exchange(converting_, std::nullopt).value();
+  if (has_ended()) return;
+  if (!snapshot.problem.empty()) {
+    fail_link("its data cannot be used: " + snapshot.problem, fx);
+    return settle(fx);
+  }
+  if (link_) search_.on_synchronized();
+  translator_ = std::move(snapshot.loaded);
+  copy_.install(std::move(snapshot.chunks), fx);
+  try {
+    for (const auto& transaction : backlog.transactions) on_committed(transaction, fx);
+  } catch (const misfit& e) {
+    on_misfit(e, fx);
+  }
+  settle(fx);
+}
+
+void machine::on_misfit(const misfit& why, effects& fx) {
+  fx.alarms.push_back(std::string("this node's copy does not fit ZooKeeper's history, so it takes a new snapshot: ") +
+                      why.what());
+  stop_serving(fx);
+  fail_link("its history does not fit this node's copy", fx);
 }
 
 void machine::on_disconnected(const std::string& why, std::int64_t now_ms, effects& fx) {
@@ -90,6 +125,7 @@ void machine::on_log_read(const zab::zab_peer::log_read_result& found, std::int6
 
 void machine::on_durable(std::uint64_t token, std::int64_t now_ms, effects& fx) {
   now_ms_ = now_ms;
+  synced_ms_ = now_ms;
   copy_.on_durable(token, fx);
   settle(fx);
 }
@@ -116,11 +152,11 @@ void machine::settle(effects& fx) {
     if (note_.taken_over) connect_if_due(fx);
     return;
   }
-  if (link_ && copy_.backlog_bytes() > settings_.max_backlog_bytes)
+  if (link_ && copy_.backlog_bytes() + (converting_ ? converting_->bytes : 0) > settings_.max_backlog_bytes)
     fail_link("this node's disk or CPU cannot keep up with it", fx);
   if (is_in_sync()) serve(fx);
   if (!is_in_sync() && !is_switching_ && !is_holding()) stop_serving(fx);
-  if (!copy_.is_replaying() && !copy_.is_installing() && copy_.backlog_bytes() <= settings_.max_backlog_bytes / 2)
+  if (!copy_.is_replaying() && !is_storing_snapshot() && copy_.backlog_bytes() <= settings_.max_backlog_bytes / 2)
     connect_if_due(fx);
 }
 
@@ -236,10 +272,10 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
       if (auto warning = image->describe_missing_acls(); !warning.empty()) fx.warnings.push_back(std::move(warning));
       stop_serving(fx);
       requests_.forget_requests();
-      auto chunks = translator_.load(std::move(*image), settings_.chunk_bytes);
+      translator_.start_from(nullptr);
       fx.note = note_;
-      copy_.accept_epoch(epoch, fx);
-      copy_.install(std::move(chunks), fx);
+      fx.convert = snapshot_job{std::move(*image), settings_.chunk_bytes};
+      converting_ = conversion_backlog{{}, 0};
     }
   }
   if (note_.source != settings_.servers) {
@@ -249,20 +285,41 @@ void machine::on_synchronized(leader_link::synchronized& history, effects& fx) {
   copy_.accept_epoch(epoch, fx);
   for (const auto& transaction : history.transactions)
     if (!has_ended()) on_committed(transaction, fx);
-  search_.on_synchronized();
+  if (!converting_) search_.on_synchronized();  // A snapshot that cannot be used must not end the back-off.
   lag_ms_ = 0;
 }
 
 void machine::on_committed(const zookeeper::logged_transaction& transaction, effects& fx) {
   if (ends_history(transaction, copy_.epoch())) return on_seal_committed(transaction, fx);
+  if (converting_) {
+    converting_->bytes += memory_of(transaction);
+    converting_->transactions.push_back(transaction);
+    return;
+  }
   if (transaction.zxid <= copy_.last()) return;
   if (transaction.op == zk::op::reconfig && !is_seal(members_set_by(transaction), settings_))
     members_ = transaction.changes.front().data;
   const bool differed = translator_.digest() == digest_check::differs;
   auto [records, failure, is_ours] = translate(transaction);
+  if (transaction.error != zk::err::ok && translator_.tree().find_session(transaction.session) == nullptr)
+    local_sessions_.push_back(transaction.session);
+  if (local_sessions_.size() > max_local_sessions) local_sessions_.pop_front();
+  if (translator_.digest() == digest_check::agrees) is_recopy_unconfirmed_ = false;
+  if (!differed && translator_.digest() == digest_check::differs) on_digest_mismatch();
   copy_.append(std::move(records), fx);
   if (failure) fx.local.emplace_back(zab::answer{{std::move(*failure)}});
   if (!differed && translator_.digest() == digest_check::differs) fx.alarms.push_back(problem());
+}
+
+/// Gives up the copy, and throws `misfit`. But ZooKeeper's own digests can be wrong, so the node goes on if copying does not help.
+void machine::on_digest_mismatch() {
+  std::erase_if(recopies_ms_, [&](std::int64_t then_ms) { return now_ms_ - then_ms > recopy_window_ms; });
+  if (is_recopy_unconfirmed_ || recopies_ms_.size() >= max_recopies_in_window) return;
+  recopies_ms_.push_back(now_ms_);
+  is_recopy_unconfirmed_ = true;
+  const auto zxid = translator_.digest_zxid();
+  translator_.start_from(nullptr);
+  throw misfit("its tree does not match ZooKeeper's digest at " + to_hex(zxid));
 }
 
 machine::outcome machine::translate(const zookeeper::logged_transaction& transaction) {
@@ -307,7 +364,7 @@ phase machine::phase() const {
   if (copy_.is_replaying()) return phase::starting;
   if (note_.seal != 0) return link_ && link_->has_seal() ? phase::sealing : phase::in_doubt;
   if (is_in_sync()) return link_->follows_as(note_.seal_id) ? phase::prepared : phase::mirroring;
-  return copy_.is_installing() || (link_ && link_->epoch() != 0) ? phase::copying : phase::searching;
+  return is_storing_snapshot() || (link_ && link_->epoch() != 0) ? phase::copying : phase::searching;
 }
 
 std::string machine::problem() const {
@@ -332,7 +389,7 @@ std::string machine::problem() const {
     return "not in sync with a leader of ZooKeeper (" + errors + ")";
   if (translator_.digest() != digest_check::differs) return {};
   return "this node's tree does not match ZooKeeper's digest since " + to_hex(translator_.digest_zxid()) +
-         ". Create the file `recopy` in its data directory, and restart the node. If that does not help, look for "
+         ", although it has copied the data again. Compare the trees with `troupe migrate verify`, and look for "
          "digest mismatches in ZooKeeper's own log";
 }
 
@@ -371,6 +428,8 @@ status machine::status() const {
   now.member_list = members_;
   now.seal_id = note_.seal_id;
   now.has_found_no_leader = search_.has_found_nobody();
+  now.reports_condition = true;
+  now.disk_silent_ms = now_ms_ - synced_ms_;
   return now;
 }
 

@@ -39,6 +39,8 @@ class machine {
   void on_bytes(std::string_view, std::int64_t now_ms, effects&);
   void on_disconnected(const std::string& why, std::int64_t now_ms, effects&);
 
+  void on_converted(converted_snapshot, std::int64_t now_ms, effects&);
+
   // ---- from the node's disk
   void on_log_read(const zab::zab_peer::log_read_result&, std::int64_t now_ms, effects&);
   void on_durable(std::uint64_t token, std::int64_t now_ms, effects&);
@@ -57,7 +59,7 @@ class machine {
   void on_ensemble_exists(zxid_t, std::int64_t now_ms, effects&);
   answer on_order(const order&, bool from_superuser, std::int64_t now_ms, effects&);
 
-  /// Without `sessions_here`, which only the answer to an order has.
+  /// Without `condition`, and without the facts about single sessions, which only the answer to an order has.
   mirror::status status() const;
   zxid_t commit_point() const { return copy_.commit_point(); }
 
@@ -66,6 +68,12 @@ class machine {
     translator::translation records;
     std::optional<commit::reply_only> failure;
     bool is_ours;  ///< a request of this node waits for it
+  };
+
+  /// What ZooKeeper has committed after the snapshot that is being converted.
+  struct conversion_backlog {
+    std::vector<zookeeper::logged_transaction> transactions;
+    std::size_t bytes;
   };
 
   // ---- machine.cpp
@@ -78,16 +86,20 @@ class machine {
   void on_found_leader(effects&);
   void on_synchronized(leader_link::synchronized&, effects&);
   void on_committed(const zookeeper::logged_transaction&, effects&);
+  void on_digest_mismatch();
+  void on_misfit(const misfit&, effects&);
   outcome translate(const zookeeper::logged_transaction&);
   void close_link(effects&);
   void fail_link(const std::string& why, effects&);
   void serve(effects&);
   void stop_serving(effects&);
-  bool is_in_sync() const { return link_ && link_->is_synchronized() && !copy_.is_installing(); }
+  bool is_storing_snapshot() const { return converting_ || copy_.is_installing(); }
+  bool is_in_sync() const { return link_ && link_->is_synchronized() && !is_storing_snapshot(); }
   mirror::phase phase() const;
   std::string problem() const;
 
   // ---- cut_over.cpp
+  void add_sessions(const order&, mirror::status& to) const;
   /// These return the refusal, or nothing.
   std::string carry_out(const order&, effects&);
   std::string prepare(const order&, effects&);
@@ -120,6 +132,12 @@ class machine {
   forwarder requests_;
   leader_search search_{settings_.servers};
   std::int64_t now_ms_ = 0;
+  std::int64_t synced_ms_ = 0;  ///< when the disk last completed a write
+  std::optional<conversion_backlog> converting_;
+  /// The last local sessions whose requests have failed, as the probe of `troupe migrate` does. The tree has only global ones.
+  std::deque<session_id> local_sessions_;
+  std::deque<std::int64_t> recopies_ms_;  ///< when a digest that differed caused a new copy
+  bool is_recopy_unconfirmed_ = false;    ///< no digest has agreed since
 
   bool is_connecting_ = false;
   std::optional<leader_link> link_;

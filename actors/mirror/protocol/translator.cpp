@@ -12,6 +12,7 @@
 #include "cluster/zab/peer_state.hpp"
 #include "persistence/store/state_chunk.hpp"
 #include "persistence/zookeeper/conversion.hpp"
+#include "schema/expiring.hpp"
 #include "schema/flat_message.hpp"
 
 namespace troupe::mirror {
@@ -178,8 +179,13 @@ void translator::draft_change(const zookeeper::logged_change& change, session_id
   auto& changes = builder_.changes;
   auto data = change.null_data ? std::string_view() : std::string_view(change.data);
   if (is_quota_usage(change.path)) data = stored_usage;
-  switch (change.path == "/zookeeper/config" ? change_kind::none : change.what) {
+  const bool is_config = change.path == "/zookeeper/config";
+  const auto acl_version = is_config ? zookeeper::config_acl_version(change.number, change.acl) : change.number;
+  const bool is_left_out = is_config && (change.what != change_kind::set_acl || acl_version == 0);
+  switch (is_left_out ? change_kind::none : change.what) {
     case change_kind::create: {
+      if (change.owner == session && expires(session))
+        throw std::logic_error(change.path + " belongs to a session whose id reads as a TTL: end that session first");
       const auto op = change.op == zk::op::create ? zk::op::create : zk::op::create2;
       changes.push_back(
           {draft_kind::create, op, change.path, data, tree::canonical(change.acl), change.owner, change.creates});
@@ -193,8 +199,7 @@ void translator::draft_change(const zookeeper::logged_change& change, session_id
           {draft_kind::set_data, change.op, change.path, data, {}, 0, change.number, acl_before(change.path)});
       return;
     case change_kind::set_acl:
-      changes.push_back(
-          {draft_kind::set_acl, change.op, change.path, {}, tree::canonical(change.acl), 0, change.number});
+      changes.push_back({draft_kind::set_acl, change.op, change.path, {}, tree::canonical(change.acl), 0, acl_version});
       return;
     case change_kind::open_session:
       changes.push_back({draft_kind::open_session, change.op, {}, {}, {}, session, change.number});
@@ -242,6 +247,16 @@ void translator::compare_digest(zxid_t zxid, std::uint64_t expected) {
   if (expected != digest_ && digest_check_ == digest_check::differs) return;
   digest_check_ = expected == digest_ ? digest_check::agrees : digest_check::differs;
   digest_zxid_ = zxid;
+}
+
+converted_snapshot convert_snapshot(snapshot_job job) {
+  converted_snapshot out;
+  try {
+    out.chunks = out.loaded.load(std::move(job.image), job.chunk_bytes);
+  } catch (const zookeeper::damaged& e) {
+    out.problem = e.what();
+  }
+  return out;
 }
 
 }  // namespace troupe::mirror

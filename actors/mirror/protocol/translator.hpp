@@ -74,4 +74,18 @@ class translator {
   zxid_t digest_zxid_ = 0;
 };
 
+struct snapshot_job {
+  zookeeper::image image;
+  std::size_t chunk_bytes = 0;
+};
+
+struct converted_snapshot {
+  translator loaded;
+  std::deque<zab::snap_chunk> chunks;
+  std::string problem;  ///< why the snapshot cannot be used
+};
+
+/// May take longer than ZooKeeper waits for the answer to a ping. It shares nothing, so another thread can run it.
+converted_snapshot convert_snapshot(snapshot_job);
+
 }  // namespace troupe::mirror

@@ -76,6 +76,9 @@ void advise_on_members(const member_list& members, advice& to) {
   const auto is_wildcard = [](const auto& one) { return one.second.address.host == "0.0.0.0"; };
   if (std::ranges::any_of(voters, is_wildcard))
     to.settings.emplace_back("in `mirror`, replace 0.0.0.0 by the name of the server that answered");
+  if (members.servers.contains(255))
+    to.obstacles.emplace_back(
+        "the server id 255 makes session ids that read as TTLs. Give that server another id, and restart its clients");
   const auto may_clash = [](const auto& one) {
     return one.first > default_id_base && one.first < default_id_base + 255;
   };
@@ -140,9 +143,47 @@ void advise_on_tree(const tree_survey& tree, advice& to) {
                           "schemes are unknown: check again with --auth=super:PASSWORD");
 }
 
+/// At its peak a node has the snapshot and two trees, and the check `room` wants a quarter to be free.
+void advise_on_size(const tree_survey& tree, const std::optional<node_settings>& node, advice& to) {
+  constexpr std::uint64_t mib = 1 << 20;
+  constexpr std::uint64_t peak_bytes_per_znode = 800;
+  const auto peak_bytes = 96 * mib + tree.znodes * peak_bytes_per_znode + 4 * (tree.data_bytes + tree.path_bytes);
+  const auto needed_mib = peak_bytes * 4 / 3 / mib;
+  to.facts.push_back("memory: about " + std::to_string(needed_mib) + " MiB for each node while it mirrors");
+  if (!node) return;
+  if (node->memory_bytes != 0 && node->memory_bytes / mib < needed_mib)
+    to.obstacles.push_back("the node has " + std::to_string(node->memory_bytes / mib) + " MiB: raise `memory` to " +
+                           std::to_string(needed_mib) + " MiB");
+  if (static_cast<std::uint64_t>(tree.largest_bytes) > node->max_request_bytes)
+    to.obstacles.push_back("the node would refuse to write " + tree.largest_path + ": raise `max-request-size`");
+}
+
+void advise_on_settings(const ensemble_survey& survey, const std::optional<node_settings>& node, advice& to) {
+  if (survey.has_local_sessions.value_or(true))
+    to.settings.push_back(std::string(survey.has_local_sessions
+                                          ? "ZooKeeper has local sessions"
+                                          : "look for localSessionsEnabled in zoo.cfg, because `mntr` does not tell") +
+                          ": a local session expires when its client moves to Troupe");
+  if (!survey.limits) {
+    to.settings.emplace_back(
+        "ZooKeeper's settings are unknown: allow `conf` in 4lw.commands.whitelist, or compare them yourself");
+    return;
+  }
+  const auto compare = [&](const std::string& key, std::int64_t client_limits::*field, const char* unit) {
+    const auto theirs = (*survey.limits).*field;
+    if (node && node->limits.*field == theirs) return;
+    auto line = "set " + key + " = " + std::to_string(theirs) + unit + ", as in ZooKeeper";
+    if (node) line += "; the node has " + std::to_string(node->limits.*field) + unit;
+    to.settings.push_back(std::move(line));
+  };
+  compare("min-session-timeout", &client_limits::min_session_timeout_ms, "ms");
+  compare("max-session-timeout", &client_limits::max_session_timeout_ms, "ms");
+  compare("max-client-connections", &client_limits::connections_per_address, "");
+}
+
 }  // namespace
 
-advice advise(const ensemble_survey& survey) {
+advice advise(const ensemble_survey& survey, const std::optional<node_settings>& node) {
   advice out;
   advise_on_servers(survey.servers, out);
   if (!survey.problem.empty()) out.obstacles.push_back(survey.problem);
@@ -152,7 +193,10 @@ advice advise(const ensemble_survey& survey) {
     advise_on_members(survey.members, out);
     out.facts.emplace_back(cut_over_text(*survey.reconfig));
   }
-  if (survey.tree) advise_on_tree(*survey.tree, out);
+  advise_on_settings(survey, node, out);
+  if (!survey.tree) return out;
+  advise_on_tree(*survey.tree, out);
+  advise_on_size(*survey.tree, node, out);
   return out;
 }
 

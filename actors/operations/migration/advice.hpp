@@ -14,6 +14,13 @@ struct advice {
   std::vector<std::string> obstacles;  ///< none: the mirror can start
 };
 
-advice advise(const ensemble_survey&);
+/// From the configuration of a Troupe node.
+struct node_settings {
+  client_limits limits;
+  std::uint64_t memory_bytes = 0;  ///< 0: unknown
+  std::uint64_t max_request_bytes = 0;
+};
+
+advice advise(const ensemble_survey&, const std::optional<node_settings>& = {});
 
 }  // namespace troupe::migration

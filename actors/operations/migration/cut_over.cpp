@@ -53,8 +53,11 @@ void await_take_over(const mirror_nodes& nodes, const cut_over_options& options)
   };
   for (waiting wait(options);;) {
     const auto view = nodes.ask_all();
+    std::string failure = "no node has taken over";
     for (const auto& node : view.nodes) {
-      if (!node.is_in(mirror::phase::taken_over) || !nodes.accepts_writes(node.address)) continue;
+      if (!node.is_in(mirror::phase::taken_over)) continue;
+      failure = nodes.try_write(node.address);
+      if (!failure.empty()) continue;
       for (const auto& other : view.nodes)
         if (!other.status) options.report(other.problem + "; that node joins the ensemble when it runs again");
       if (std::ranges::any_of(view.nodes, has_seen_zookeeper_again))
@@ -63,9 +66,9 @@ void await_take_over(const mirror_nodes& nodes, const cut_over_options& options)
       return;
     }
     wait.because(
-        "Troupe has no leader yet",
+        "Troupe has no leader yet, or refuses writes (" + failure + ")",
         "ZooKeeper's history has ended, so do not go back to it. Start the nodes that are down, look at `troupe "
-        "migrate status`, and run this command again. An interrupted guided cut-over needs --guided and "
+        "status`, and run this command again. An interrupted guided cut-over needs --guided and "
         "--zookeeper-data again.");
   }
 }
@@ -88,9 +91,16 @@ void confirm_earlier_take_over(const mirror_nodes& nodes, zookeeper_access& zook
 }
 
 std::string delay_or_refuse(const ensemble_view& view, const cut_over_options& options) {
-  const auto found = check_readiness(view, options.ignores_digest);
+  const auto found = check_readiness(view, options.ignores_digest, options.skipped_checks);
   if (!found.refusal.empty()) throw refused(found.refusal);
   return found.delay;
+}
+
+ensemble_view ask_as_superuser(const mirror_nodes& nodes) {
+  auto view = nodes.ask_all({.checks_credentials = true});
+  for (const auto& node : view.nodes)
+    if (node.status && !node.problem.empty()) throw refused(node.name() + ": " + node.problem);
+  return view;
 }
 
 void require_no_delay(const std::string& reason) {

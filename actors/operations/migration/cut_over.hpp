@@ -24,6 +24,7 @@ struct cut_over_options {
   std::chrono::seconds timeout{60};
   bool ignores_digest = false;
   std::function<void(const std::string&)> report;  ///< gets one line for each step
+  check_names skipped_checks{};
 };
 
 /// Paces a loop that waits, and ends it at the timeout.
@@ -81,6 +82,9 @@ std::vector<delivery> plan_finish_guided(const mirror_nodes&, zookeeper_files&, 
 
 /// Runs check_readiness, throws its refusal, and returns its delay.
 std::string delay_or_refuse(const ensemble_view&, const cut_over_options&);
+
+/// The status for a dry run. Throws `refused` if a node would not accept the orders of the cut-over.
+ensemble_view ask_as_superuser(const mirror_nodes&);
 
 /// Ends a dry run if there is a reason to wait.
 void require_no_delay(const std::string& reason);

@@ -21,8 +21,8 @@ class mirror_nodes {
   /// Asks the nodes at the same time.
   virtual std::vector<node_answer> ask_each(const std::vector<addressed_order>&) const = 0;
   virtual std::vector<std::string> addresses() const = 0;
-  /// Opens and closes a session, which takes a leader and a quorum.
-  virtual bool accepts_writes(const std::string& address) const = 0;
+  /// Creates and deletes a znode in one multi. Returns why that has failed, or nothing.
+  virtual std::string try_write(const std::string& address) const = 0;
 
   ensemble_view ask_all(const mirror::order& = {}) const;
 };
@@ -35,6 +35,8 @@ class zookeeper_access {
   virtual reconfig_state probe() = 0;
   /// The server that has answered the probe.
   virtual std::string probed_server() = 0;
+  /// The session of the probe, which stays open.
+  virtual session_id probed_session() = 0;
   /// Of the member list. Throws unreachable.
   virtual std::int64_t config_version() = 0;
   /// Throws unreachable; ZooKeeper may have the request all the same.

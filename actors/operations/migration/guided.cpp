@@ -148,7 +148,7 @@ class guide {
   }
 
   std::vector<delivery> dry_run() {
-    const auto view = nodes_.ask_all();
+    const auto view = ask_as_superuser(nodes_);
     if (is_majority(view, &node_answer::has_left_zookeeper))
       throw std::runtime_error("the nodes have taken over already: see `troupe migrate status`");
     has_clients_ = std::ranges::any_of(view.nodes, has_sessions);
@@ -193,7 +193,8 @@ class guide {
     if (!is_majority(view, is_served))
       throw std::runtime_error(std::string("the transaction log does not reach a majority of the nodes\n") +
                                consequence_);
-    return {};
+    // Until a node takes over, the operator can still start ZooKeeper again.
+    return view.has_left_zookeeper() ? "" : why_no_able_majority(view, options_.skipped_checks);
   }
 
   /// Returns what is to be waited for; nothing once a majority has taken over.
@@ -307,13 +308,14 @@ std::string delay_of_hold(const ensemble_view& view, const cut_over_options& opt
     return is_holding(node) || node.is_in(mirror::phase::in_doubt);
   };
   const auto delay = delay_or_refuse(view, options);
-  return std::ranges::any_of(view.nodes, has_begun) && !view.has_left_zookeeper() ? "" : delay;
+  const bool may_be_gone = std::ranges::any_of(view.nodes, has_begun) && !view.why_not_in_sync().empty();
+  return may_be_gone && !view.has_left_zookeeper() ? "" : delay;
 }
 
 }  // namespace
 
 void check_begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
-  require_no_delay(delay_of_hold(nodes.ask_all(), options));
+  require_no_delay(delay_of_hold(ask_as_superuser(nodes), options));
 }
 
 std::vector<delivery> plan_finish_guided(const mirror_nodes& nodes, zookeeper_files& files,

@@ -51,8 +51,9 @@ std::string ensemble_view::contradiction(bool ignores_digest) const {
     if (node.status->digest == mirror::digest_check::differs && !ignores_digest)
       return "the tree of " + node.name() + " differs from ZooKeeper's digest since " +
              to_hex(node.status->digest_zxid) +
-             ": create the file `recopy` in its data directory, and restart the node. If ZooKeeper's own servers log "
-             "digest mismatches too, you may cut over with --ignore-digest";
+             ": create the file `recopy` in its data directory, and restart the node. If `troupe migrate verify` finds "
+             "no "
+             "difference, you may cut over with --ignore-digest";
   }
   return {};
 }

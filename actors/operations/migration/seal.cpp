@@ -97,9 +97,14 @@ class sealer {
   }
 
   seal_plan plan() {
-    const auto view = nodes_.ask_all();
+    const auto view = ask_as_superuser(nodes_);
     require_no_delay(delay_or_refuse(view, options_));
     check_seal(view);
+    for (waiting wait(options_);;) {
+      const auto reason = why_not_their_source(view);
+      if (reason.empty()) break;
+      wait.because(reason, seal_not_sent);
+    }
     seal_plan out;
     for (const auto& voter : view.voters()) out.voters.push_back(view.find(voter.id)->address);
     return out;
@@ -114,6 +119,20 @@ class sealer {
     sealing_list(view, unused_port_);  // Refuses unusable addresses before any node is prepared.
     if (!is_probed_) require_reconfig(zookeeper_);
     is_probed_ = true;
+  }
+
+  /// ZooKeeper has no ensemble id, but only its own mirrors get its sessions.
+  std::string why_not_their_source(const ensemble_view& view) {
+    if (options_.skipped_checks.contains("source") || is_their_source_) return {};
+    for (const auto& voter : view.voters()) {
+      const auto node = nodes_.ask(view.find(voter.id)->address, {.session = zookeeper_.probed_session()});
+      if (!node.status) return node.problem;
+      if (node.status->lacks_session)
+        return node.name() + " has not received the session that this command has opened at " +
+               zookeeper_.probed_server() + "; is --zookeeper the ensemble that it mirrors? [check: source]";
+    }
+    is_their_source_ = true;
+    return {};
   }
 
   std::string endure_doubt(const node_answer& node) {
@@ -131,6 +150,7 @@ class sealer {
   std::string try_to_seal(ensemble_view view) try {
     was_sent_ = false;  // With every voter in sync, ZooKeeper has a leader that has no seal in progress.
     check_seal(view);
+    if (auto why = why_not_their_source(view); !why.empty()) return why;
     if (auto why = prepare(view); !why.empty()) return why;
     if (!has_reported_ && std::ranges::any_of(view.nodes, is_of_earlier_release))
       options_.report(
@@ -191,6 +211,7 @@ class sealer {
   std::uint16_t unused_port_;
   const cut_over_options& options_;
   bool is_probed_ = false;
+  bool is_their_source_ = false;
   std::optional<std::chrono::milliseconds> doubt_since_;
   bool was_sent_ = false;   ///< ZooKeeper may have the reconfig
   bool is_sealed_ = false;  ///< ZooKeeper has confirmed it

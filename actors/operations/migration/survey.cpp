@@ -36,6 +36,7 @@ void note_znode(const zkclient::walked_znode& znode, tree_survey& to) {
   const auto& path = znode.line.path;
   const auto& stat = znode.stat;
   ++to.znodes;
+  to.path_bytes += path.size();
   if (znode.error != zk::err::ok) {
     ++to.unreadable;
     note_acl(path, znode.line.acl, to);  // The ACL may be readable although the children are not.
@@ -71,6 +72,21 @@ server_report ask_server(zookeeper_ports& ports, const std::string& address) {
   out.znodes = parse_java_number(srvr_field(answer, "Node count: ")).value_or(0);
   out.connections = std::max<std::int64_t>(parse_java_number(srvr_field(answer, "Connections: ")).value_or(0) - 1, 0);
   return out;
+}
+
+/// Where local sessions are enabled, the survey's own session is one.
+void survey_settings(zookeeper_ports& ports, ensemble_survey& to) {
+  for (const auto& server : to.servers) {
+    if (!server.problem.empty()) continue;
+    const auto conf = ports.ask_word(server.address, "conf");
+    const auto least = parse_java_number(srvr_field(conf, "minSessionTimeout="));
+    const auto most = parse_java_number(srvr_field(conf, "maxSessionTimeout="));
+    const auto connections = parse_java_number(srvr_field(conf, "maxClientCnxns="));
+    if (least && most && connections) to.limits = {*least, *most, std::max<std::int64_t>(*connections, 0)};
+    const auto local = parse_java_number(srvr_field(ports.ask_word(server.address, "mntr"), "zk_local_sessions\t"));
+    if (local || server.version.starts_with("3.4."))
+      to.has_local_sessions = to.has_local_sessions.value_or(false) || local.value_or(0) > 0;
+  }
 }
 
 }  // namespace
@@ -142,6 +158,7 @@ ensemble_survey survey_ensemble(zookeeper_ports& ports, bool reads_znodes, const
   out.servers = survey_servers(ports);
   try {
     out.members = read_members(ports.session());
+    survey_settings(ports, out);
     out.reconfig = probe_reconfig(ports, out.members);
     if (reads_znodes) out.tree = survey_tree(ports.session(), report);
   } catch (const std::runtime_error& e) {

@@ -31,6 +31,7 @@ struct tree_survey {
   std::uint64_t znodes = 0;
   std::uint64_t ephemerals = 0;
   std::uint64_t data_bytes = 0;
+  std::uint64_t path_bytes = 0;
   std::uint64_t unreadable = 0;  ///< znodes whose ACL or children we may not read
   std::int32_t largest_bytes = 0;
   std::string largest_path;
@@ -38,12 +39,21 @@ struct tree_survey {
   std::set<std::size_t> digest_lengths;        ///< of the hashes in digest ACLs, in base64
 };
 
+/// What clients notice if it differs between the two sides.
+struct client_limits {
+  std::int64_t min_session_timeout_ms = 0;
+  std::int64_t max_session_timeout_ms = 0;
+  std::int64_t connections_per_address = 0;  ///< 0: unlimited
+};
+
 struct ensemble_survey {
   std::vector<server_report> servers;
   member_list members;
   std::optional<reconfig_state> reconfig;  ///< nothing: unknown, and so are the members
   std::optional<tree_survey> tree;
-  std::string problem;  ///< why the survey is incomplete
+  std::optional<client_limits> limits;     ///< nothing: no server answers `conf`
+  std::optional<bool> has_local_sessions;  ///< nothing: `mntr` does not tell
+  std::string problem;                     ///< why the survey is incomplete
 };
 
 struct client_report {

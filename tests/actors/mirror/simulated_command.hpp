@@ -15,6 +15,8 @@ class simulated_command final : public migration::mirror_nodes,
   using courier = std::function<std::optional<answer>(node_id, const order&)>;
 
   courier deliver;  ///< nothing: the node does not answer
+  std::function<bool(node_id)> has_written;
+  session_id own_session = 0;
   std::function<void(std::int64_t)> run_world_for;
   std::vector<std::string> node_addresses{"t:1", "t:2", "t:3"};  ///< the port is the node id
   std::vector<std::int64_t> copied_servers{1, 2};
@@ -43,8 +45,8 @@ class simulated_command final : public migration::mirror_nodes,
     return answers;
   }
   std::vector<std::string> addresses() const override { return node_addresses; }
-  bool accepts_writes(const std::string&) const override {
-    return std::ranges::count_if(ask_all().nodes, [](const auto& node) { return node.is_in(phase::taken_over); }) >= 2;
+  std::string try_write(const std::string& address) const override {
+    return has_written(static_cast<node_id>(address.back() - '0')) ? "" : "no write";
   }
 
   std::vector<migration::server_report> servers() override {
@@ -55,6 +57,7 @@ class simulated_command final : public migration::mirror_nodes,
     return permission;
   }
   std::string probed_server() override { return "zk1:2181"; }
+  session_id probed_session() override { return own_session; }
   std::int64_t config_version() override {
     if (loses_session_before_seal) throw migration::unreachable("connection lost");
     return 0;

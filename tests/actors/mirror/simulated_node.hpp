@@ -51,6 +51,7 @@ struct process {
   std::uint64_t synced = 0;  ///< the token of a write that is on disk, but not yet reported
   std::optional<zab::read_log> log_read{};
   std::optional<zab::snap_chunk> chunk{};
+  std::optional<snapshot_job> conversion{};
   std::optional<std::size_t> connecting{};
   bool is_connected = false;
 
@@ -65,6 +66,8 @@ struct process {
 struct simulated_node {
   disk stored;
   std::optional<process> running;
+  node_condition condition{{{1, true}, {2, true}, {3, true}}};
+  std::vector<std::string> mirror_key{"zk1:2888", "zk2:2888"};
   zxid_t delivered = 0;  ///< the most that its clients may have seen, in all its lives
 };
 

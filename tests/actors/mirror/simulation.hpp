@@ -6,6 +6,7 @@
 /// - A node acknowledges the seal only with all earlier transactions on its disk.
 /// - Whichever majority elects Troupe's first leader, that leader has every write that either side has acknowledged, and all that any
 ///   node has shown to clients.
+/// - The real ZAB commits a write on what the mirrors hand over.
 /// - A node shows only what ZooKeeper has committed, all nodes have the same tree at the same zxid, and a resent write is done once.
 
 #include <array>
@@ -14,7 +15,7 @@
 #include "cluster/commit/preparation.hpp"
 #include "cluster/tree/walk.hpp"
 #include "tests/actors/mirror/simulated_command.hpp"
-#include "tests/actors/mirror/simulated_node.hpp"
+#include "tests/actors/mirror/simulated_zab.hpp"
 
 namespace troupe::mirror::model {
 
@@ -31,6 +32,8 @@ class simulation {
   bool uses_random_seal_ids = true;  ///< false: the command is of an earlier release
   node_id stalled_disk = 0;
   std::int64_t now_ms = 1;
+  node_id stalled_conversion = 0;
+  simulated_zab ensemble{nodes, now_ms};
   std::vector<std::string> alarms;
   std::vector<std::string> warnings;
   std::set<std::string> acknowledged;  ///< paths that clients of the nodes have created
@@ -44,6 +47,7 @@ class simulation {
               "the seal is acknowledged before the history is on disk");
       require(stored.note && stored.note->seal == seal, "the seal is acknowledged before it is noted");
     };
+    ensemble.on_write = [this](node_id id, zxid_t zxid) { check_own_write(id, zxid); };
     for (const auto id : ids) start(id);
   }
 
@@ -58,6 +62,7 @@ class simulation {
     answer result{"not running", {}};
     const auto sent = decode_order(encode(given)).value();
     call(id, [&](machine& mirror, effects& fx) { result = mirror.on_order(sent, from_superuser, now_ms, fx); });
+    result.status.condition = nodes[id].condition;
     return decode_answer(encode(result)).value();
   }
 
@@ -71,7 +76,9 @@ class simulation {
         throw std::logic_error(e.what());  // The failure of a node must not pass for a refusal.
       }
     };
-    return {zookeeper, to_nodes};
+    simulated_command made(zookeeper, to_nodes);
+    made.has_written = [this](node_id id) { return ensemble.has_written(id); };
+    return made;
   }
 
   void prepare_all() {
@@ -91,6 +98,7 @@ class simulation {
   }
 
   void crash(node_id id) {
+    ensemble.crash(id);
     nodes[id].running.reset();
     // What the node has sent may still arrive.
     if (zookeeper.connections.contains(id) && random() % 2 == 0) zookeeper.read_from(id);
@@ -104,6 +112,7 @@ class simulation {
   }
 
   void step() {
+    ensemble.step();
     const auto id = ids.at(random() % ids.size());
     const auto choice = random() % 32;
     if (choice < 10) return move_bytes(id);
@@ -138,7 +147,7 @@ class simulation {
     auto& node = nodes[id];
     node.stored.settle_install();
     const auto log = node.stored.log.state();
-    settings config{id, {ids.begin(), ids.end()}, {"zk1:2888", "zk2:2888"}};
+    settings config{id, {ids.begin(), ids.end()}, node.mirror_key};
     const auto found = note_at_start("data", node.stored.note, log, config.servers).value();
     config.seed = random();
     config.seal_seed = config.seed;
@@ -147,7 +156,9 @@ class simulation {
     node.running =
         process{std::make_unique<machine>(config, found, log, found.taken_over ? nullptr : node.stored.state.load()),
                 node.stored.state.load()};
-    if (found.taken_over) check_take_over();
+    if (!found.taken_over) return;
+    check_take_over();
+    ensemble.start(id, log, node.running->tree->zxid());
   }
 
   void carry_out(node_id id, effects& fx) {
@@ -163,6 +174,7 @@ class simulation {
     if (fx.connect) self.connecting = fx.connect;
     if (!fx.persist.empty()) self.writes.emplace_back(fx.persist_token, std::move(fx.persist));
     if (fx.log_read) self.log_read = fx.log_read;
+    if (fx.convert) self.conversion = std::move(fx.convert);
     if (fx.install) self.chunk = fx.install;
     alarms.insert(alarms.end(), fx.alarms.begin(), fx.alarms.end());
     warnings.insert(warnings.end(), fx.warnings.begin(), fx.warnings.end());
@@ -175,6 +187,7 @@ class simulation {
       require(fx.take_over->applied == self.tree->zxid(), "ZAB would not deliver from where the tree stands");
       check_take_over();
       check_tail_answers(id, fx.take_over->answers);
+      ensemble.start(id, fx.take_over->log, fx.take_over->applied);
     }
     if (begins_to_serve) resend(id);
   }
@@ -288,6 +301,12 @@ class simulation {
     auto& node = nodes[id];
     if (!node.running || id == stalled_disk) return;
     auto& self = *node.running;
+    if (self.conversion && id != stalled_conversion) {
+      auto job = std::exchange(self.conversion, {});
+      return call(id, [&](machine& mirror, effects& fx) {
+        mirror.on_converted(convert_snapshot(std::move(*job)), now_ms, fx);
+      });
+    }
     if (const auto token = std::exchange(self.synced, 0))
       return call(id, [&](machine& mirror, effects& fx) { mirror.on_durable(token, now_ms, fx); });
     if (const auto read = std::exchange(self.log_read, {})) {
@@ -313,6 +332,7 @@ class simulation {
 
   void pass_time() {
     now_ms += 50;
+    ensemble.tick();
     if (random() % 8 == 0) zookeeper.ping();
     if (random() % 4 == 0) zookeeper.elect();
     const auto seal = std::exchange(announced_seal_, 0);
@@ -348,19 +368,24 @@ class simulation {
     using state = zookeeper_ensemble::state;
     require(zookeeper.now == state::sealed || zookeeper.now == state::stopped,
             "a node takes over while ZooKeeper may go on");
-    if (founding_ != 0) return;  // From here on ZAB's own invariants hold.
+    if (has_majority_) return;  // From here on ZAB's own invariants hold.
     const auto vote_of = [&](node_id id) {
       const auto log = nodes[id].stored.log.state();
       return std::pair(log.current_epoch, log.last);
     };
-    epoch_t elected_in = 0;
     for (const auto one : ids)
       for (const auto other : ids) {
         if (one >= other || vote_of(one).first == 0 || vote_of(other).first == 0) continue;
         check_leader(vote_of(one) > vote_of(other) ? one : other);
-        elected_in = std::max(vote_of(one).first, vote_of(other).first) + 1;
+        has_majority_ = true;
       }
-    if (elected_in != 0) founding_ = make_zxid(elected_in, 1);
+  }
+
+  void check_own_write(node_id id, zxid_t zxid) {
+    const auto& tree = *nodes[id].running->tree;
+    require(sums_.try_emplace(zxid, tree.sum()).first->second == tree.sum(), "the trees differ after the cut-over");
+    for (const auto& path : acknowledged) require(tree.find(path) != nullptr, path + " is lost after the cut-over");
+    if (founding_ == 0) founding_ = zxid;
   }
 
   /// A write in the tail that no record answers would cost its client the connection.
@@ -413,7 +438,8 @@ class simulation {
   std::uint64_t requests_ = 0;
   std::map<zxid_t, std::uint64_t> sums_;
   zxid_t announced_seal_ = 0;
-  zxid_t founding_ = 0;  ///< the first zxid of Troupe's own; 0: no majority has taken over yet
+  zxid_t founding_ = 0;        ///< the first zxid of Troupe's own; 0: none is committed yet
+  bool has_majority_ = false;  ///< that has taken over
 };
 
 }  // namespace troupe::mirror::model

@@ -18,6 +18,7 @@ void mirror_under_load(simulation& world) {
 
 void finish_migration(simulation& world) {
   world.run_until([&] { return world.all_are(phase::taken_over); });
+  for (const auto id : simulation::ids) world.run_until([&] { return world.ensemble.has_written(id); });
   require(world.alarms.empty(), world.alarms.empty() ? "" : world.alarms.front());
 }
 
@@ -192,9 +193,36 @@ TEST_CASE("A node reports a digest that differs, and refuses the cut-over unless
   mirror_under_load(world);
   world.zookeeper.digest_error = 1;
   world.run_until([&] { return world.status_of(1).digest == digest_check::differs; });
+  mirror_under_load(world);  // The second copy has differed too.
   CHECK(!world.alarms.empty());
   CHECK(world.give(1, {.what = order::kind::prepare}).refusal.find("digest") != std::string::npos);
   CHECK(world.give(1, {.what = order::kind::prepare, .ignores_digest = true}).refusal.empty());
+}
+
+TEST_CASE("A node whose digest differs stops serving, and copies the data again") {
+  simulation world(21);
+  mirror_under_load(world);
+  world.zookeeper.digest_error = 1;
+  world.zookeeper.write_of_own_client();
+  world.zookeeper.digest_error = 0;
+  const auto wrong = world.zookeeper.proposals.back().zxid;
+  world.run_until([&] { return world.nodes[1].running->serving == 0; });
+  CHECK(world.nodes[1].delivered < wrong);
+  world.run_until([&] { return world.all_are(phase::mirroring) && world.status_of(1).digest == digest_check::agrees; });
+  CHECK(world.nodes[1].stored.state.zxid() >= wrong);
+}
+
+TEST_CASE("A node answers pings while it converts a snapshot, and needs no second one") {
+  simulation world(22);
+  world.stalled_conversion = 1;
+  world.run_until([&] { return world.nodes[1].running->conversion.has_value(); });
+  const auto snapshot = world.nodes[1].running->conversion->image.zxid;
+  world.run_until([&] { return world.zookeeper.connections.at(1).pongs > 20; });
+  CHECK(world.status_of(1).phase == phase::copying);
+  world.stalled_conversion = 0;
+  mirror_under_load(world);
+  CHECK(world.nodes[1].stored.state.zxid() == snapshot);
+  CHECK(world.status_of(1).digest == digest_check::agrees);
 }
 
 TEST_CASE("A node never becomes a follower of ZooKeeper 3.4") {
@@ -362,7 +390,7 @@ TEST_CASE("The key mirror must have an address of the ZooKeeper that the data co
 
 TEST_CASE("Orders and answers of the release without seal ids are understood") {
   auto bytes = encode(order{.wants_random_seal_id = true});
-  bytes.pop_back();
+  bytes.resize(bytes.size() - sizeof(session_id) - 2);
   CHECK(!decode_order(bytes).value().wants_random_seal_id);
   bytes = encode(answer{});
   CHECK(!decode_answer(bytes).value().status.is_earlier_release);

@@ -41,6 +41,7 @@ struct connection {
   std::int64_t server_id = 0;
   bool is_follower = false;
   bool is_closed = false;  ///< by the leader; `to_learner` is still on its way
+  std::size_t pongs = 0;
   std::set<session_id> owned;
 };
 
@@ -246,6 +247,7 @@ class zookeeper_ensemble {
       link.at = stage::serving;
       return send(link, 12, -1, {});
     }
+    if (type == 5) ++link.pongs;
     if (type == 3) on_ack(node, link, zxid);
     if (type == 1) on_request(node, link, data);
     if (type != 6) return;

@@ -18,12 +18,16 @@ struct mirrored {
     world.run_until([&] { return world.all_are(phase::mirroring) && !world.acknowledged.empty(); });
   }
 
-  void change_voters_of_first_node(const std::function<void(std::vector<mirror::voter>&)>& change) {
+  void change_status_of_first_node(const std::function<void(mirror::status&)>& change) {
     run.deliver = [change, deliver = run.deliver](node_id id, const order& given) {
       auto reply = deliver(id, given);
-      if (id == 1) change(reply->status.voters);
-      return reply;
+      if (id == 1) change(reply->status);
+      return mirror::decode_answer(encode(*reply));
     };
+  }
+
+  void change_voters_of_first_node(const std::function<void(std::vector<mirror::voter>&)>& change) {
+    change_status_of_first_node([change](auto& now) { change(now.voters); });
   }
 
   void prepare_nodes() {
@@ -205,6 +209,79 @@ TEST_CASE_FIXTURE(mirrored, "Only a seal that ZooKeeper may have leaves doubt") 
   CHECK_THROWS_WITH(run.seal(), doctest::Contains("may accept no writes"));
   run.seal_reply.reset();
   CHECK_THROWS_WITH(run.seal(), doctest::Contains("may accept no writes"));
+}
+
+TEST_CASE_FIXTURE(mirrored, "Each check of readiness keeps ZooKeeper unsealed, unless it is skipped") {
+  prepare_nodes();
+  std::string check;
+  SUBCASE("a peer is not reached") {
+    check = "peers";
+    world.nodes[2].condition.peers[2] = {3, false, "connection refused"};
+  }
+  SUBCASE("a disk hangs") {
+    check = "disk";
+    world.stalled_disk = 3;
+    world.run_for(7'000);
+  }
+  SUBCASE("memory is short") {
+    check = "room";
+    world.nodes[3].condition.shortages = {"node 3 uses 60 MiB of its 64 MiB"};
+  }
+  SUBCASE("a finding is critical") {
+    check = "findings";
+    world.nodes[1].condition.critical = {"a certificate of node 1 expired"};
+  }
+  SUBCASE("a node mirrors another ZooKeeper") {
+    check = "source";
+    change_status_of_first_node([](auto& now) {
+      now.leader = "staging:2888";
+      now.zookeeper_servers = {now.leader};
+      now.member_list = "server.1=staging:2888:3888";
+    });
+  }
+  SUBCASE("a voter of ZooKeeper is misspelled") {
+    check = "election";
+    world.nodes[2].mirror_key[0] = "zk1:2889";
+    world.crash(2);
+    world.run_until([&] { return world.status_of(2).phase == phase::mirroring; });
+  }
+  SUBCASE("a session id reads as a TTL") {
+    check = "sessions";
+    change_status_of_first_node([](auto& now) { now.ttl_like_session = 1; });
+  }
+  check_nodes_are_unready(("[check: " + check + "]").c_str());
+  once.skipped_checks = {check};
+  CHECK_NOTHROW(plan_seal(run, run, 225, once));
+}
+
+TEST_CASE_FIXTURE(mirrored, "A node whose condition is unknown is not ready") {
+  change_status_of_first_node([](auto& now) { now.condition.reset(); });
+  check_nodes_are_unready("has not measured");
+  change_status_of_first_node([](auto& now) { now.reports_condition = false; });
+  check_nodes_are_unready("runs an earlier release");
+  CHECK(problem_of(run.ask_all(), {"peers", "disk", "room", "findings"}).empty());
+}
+
+TEST_CASE_FIXTURE(mirrored, "The dry run finds another ZooKeeper, and credentials that the nodes refuse") {
+  run.own_session = 0x999999;
+  check_seal_fails("is --zookeeper the ensemble that it mirrors");
+  run.own_session = 0;
+  run.deliver = [&](node_id id, const order& given) { return world.give(id, given, false); };
+  check_seal_fails("only a superuser");
+}
+
+TEST_CASE_FIXTURE(mirrored, "Nodes that cannot form a quorum do not take over from a stopped ZooKeeper") {
+  stop_zookeeper();
+  world.nodes[1].condition.peers.clear();
+  CHECK_NOTHROW(plan_finish_guided(run, run, once));
+  world.nodes[2].condition.peers.clear();
+  check_finish_fails("[check: peers]");
+}
+
+TEST_CASE_FIXTURE(mirrored, "A cut-over succeeds only after a write") {
+  run.run_world_for = [&](std::int64_t) { world.run_for(50); };
+  run.has_written = [](node_id) { return false; };
+  CHECK_THROWS_WITH(run.seal(), doctest::Contains("refuses writes"));
 }
 
 }  // namespace troupe::migration

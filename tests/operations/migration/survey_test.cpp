@@ -105,4 +105,20 @@ TEST_CASE("The survey finds large znodes, unreadable znodes and unknown schemes 
   CHECK(has_line_with(found.obstacles, "/locked has the scheme custom"));
 }
 
+TEST_CASE("The advice compares settings and memory, and warns of local sessions and of the server id 255") {
+  auto survey = surveyed();
+  CHECK(has_line_with(advise(survey).settings, "settings are unknown"));
+  CHECK(has_line_with(advise(survey).settings, "look for localSessionsEnabled"));
+  survey.limits = client_limits{4'000, 90'000, 60};
+  survey.has_local_sessions = true;
+  survey.members = parse_member_list("server.255=a:1:2");
+  survey.tree.emplace().znodes = 1'000'000;
+  const auto found = advise(survey, node_settings{{4'000, 40'000, 60}, 256 << 20, 1 << 20});
+  CHECK(has_line_with(found.settings, "max-session-timeout = 90000ms, as in ZooKeeper; the node has 40000ms"));
+  CHECK(!has_line_with(found.settings, "min-session-timeout"));
+  CHECK(has_line_with(found.settings, "has local sessions"));
+  CHECK(has_line_with(found.obstacles, "raise `memory`"));
+  CHECK(has_line_with(found.obstacles, "server id 255"));
+}
+
 }  // namespace troupe::migration

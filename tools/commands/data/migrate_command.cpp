@@ -30,6 +30,7 @@ struct migrate_options {
   bool is_dry_run = false;
   bool cancels = false;
   bool ignores_digest = false;
+  std::vector<std::string> skipped_checks;
   int status_wait_s = 0;
   int cut_over_wait_s = 60;
   std::uint16_t unused_port = 225;  ///< IANA reserves 225 to 241.
@@ -65,10 +66,47 @@ void print_section(const char* heading, const std::vector<std::string>& lines) {
   for (const auto& line : lines) std::cout << "  - " << line << "\n";
 }
 
+migration::check_names skipped_checks_of(const migrate_options& o) {
+  return {o.skipped_checks.begin(), o.skipped_checks.end()};
+}
+
+std::optional<migration::node_settings> node_settings_of(const migrate_options& o) {
+  if (o.nodes.node.empty()) return {};
+  const auto config = config_of(o.nodes.node);
+  return migration::node_settings{{config.min_session_timeout_ms, config.max_session_timeout_ms,
+                                   static_cast<std::int64_t>(config.max_client_connections)},
+                                  config.memory_bytes,
+                                  config.max_request_bytes};
+}
+
+int verify_mirror(const migrate_options& o) {
+  const auto nodes = mirror_nodes_of(o);
+  migration::remote_ports zookeeper(zookeeper_of(o));
+  for (const auto& server : migration::survey_servers(zookeeper))
+    if (server.is_troupe)
+      throw usage_error(server.address + " is a Troupe node. Name ZooKeeper's client ports in --zookeeper");
+  bool has_failed = false;
+  for (const auto& node : nodes.ask_all().nodes) {
+    if (!node.is_in_sync())
+      throw std::runtime_error(node.name() + " is not in sync with ZooKeeper: see `troupe migrate status`");
+    migration::remote_ports copy(nodes.options_for(node.address));
+    const auto compare = [&](const auto& report) {
+      return migration::compare_trees(zookeeper.session(), copy.session(), report);
+    };
+    const auto found = while_reading("comparing znodes", compare);
+    std::cout << migration::describe_comparison(node.address, found);
+    has_failed = has_failed || found.has_failed();
+  }
+  std::cout << (has_failed ? "Not verified. Run `troupe migrate recopy` for a node that differs.\n"
+                           : "No difference was found.\n");
+  return has_failed ? 1 : 0;
+}
+
 int check_zookeeper(const migrate_options& o) {
+  const auto node = node_settings_of(o);
   migration::remote_ports ports(zookeeper_of(o));
   const auto survey = [&](const auto& report) { return migration::survey_ensemble(ports, !o.skips_znodes, report); };
-  const auto advice = migration::advise(while_reading("reading znodes", survey));
+  const auto advice = migration::advise(while_reading("reading znodes", survey), node);
   for (const auto& fact : advice.facts) std::cout << fact << "\n";
   print_section("For the Troupe nodes:", advice.settings);
   print_section("In the way:", advice.obstacles);
@@ -79,13 +117,14 @@ int check_zookeeper(const migrate_options& o) {
 int show_migration(const migrate_options& o) {
   const auto nodes = mirror_nodes_of(o);
   migration::system_timer clock;
-  const auto view = migration::await_readiness(nodes, clock, std::chrono::seconds(o.status_wait_s));
+  const auto view =
+      migration::await_readiness(nodes, clock, std::chrono::seconds(o.status_wait_s), skipped_checks_of(o));
   std::cout << migration::describe_nodes(view);
   if (!o.zookeeper.servers.empty()) {
     migration::remote_ports ports(zookeeper_of(o));
     std::cout << migration::describe_zookeeper(ports);
   }
-  const auto problem = migration::problem_of(view);
+  const auto problem = migration::problem_of(view, skipped_checks_of(o));
   if (view.has_left_zookeeper())
     std::cout << (problem.empty() ? "Troupe has taken over." : "After the cut-over: " + problem) << "\n";
   else
@@ -116,7 +155,8 @@ int cut_over(const migrate_options& o) try {
   const auto nodes = mirror_nodes_of(o);
   migration::system_timer clock;
   const auto print = [](const std::string& line) { std::cout << line << std::endl; };
-  const migration::cut_over_options options{clock, std::chrono::seconds(o.cut_over_wait_s), o.ignores_digest, print};
+  const migration::cut_over_options options{clock, std::chrono::seconds(o.cut_over_wait_s), o.ignores_digest, print,
+                                            skipped_checks_of(o)};
   migration::remote_zookeeper zookeeper(o.zookeeper.servers.empty() ? client_options{} : zookeeper_of(o));
   if (o.is_dry_run) {
     print_cut_over_plan(o, nodes, zookeeper, options);
@@ -174,6 +214,29 @@ CLI::Option* add_zookeeper_options(CLI::App& command, server_options& to) {
   return servers;
 }
 
+void add_zookeeper_auth(CLI::App& command, migrate_options& o) {
+  command.add_option("--zookeeper-auth", o.zookeeper.identities, "ZooKeeper's superuser, if it differs from --auth")
+      ->type_name("USER:PASSWORD")
+      ->envname("TROUPE_ZOOKEEPER_AUTH")
+      ->allow_extra_args(false);
+}
+
+void add_skip_check(CLI::App& command, migrate_options& o) {
+  command.add_option("--skip-check", o.skipped_checks, "leaves out these checks of readiness")
+      ->type_name("NAME,...")
+      ->delimiter(',')
+      ->check(CLI::IsMember(migration::skippable_checks()).description(""));
+}
+
+CLI::App* add_migrate_verify(CLI::App& parent, migrate_options& o) {
+  auto* command = parent.add_subcommand(
+      "verify", "Compares each node's tree with ZooKeeper's: data, Stats and ACLs. Changes nothing.");
+  o.nodes.add_to(*command);
+  add_zookeeper_options(*command, o.zookeeper)->required();
+  add_zookeeper_auth(*command, o);
+  return command;
+}
+
 CLI::App* add_migrate_check(CLI::App& parent, migrate_options& o) {
   auto* command = parent.add_subcommand(
       "check",
@@ -185,6 +248,7 @@ CLI::App* add_migrate_check(CLI::App& parent, migrate_options& o) {
       ->allow_extra_args(false);
   command->add_option("--jaas", o.nodes.jaas, "logs in by SASL with the Client section of this JAAS file")
       ->type_name("FILE");
+  add_node_source_options(*command, o.nodes.node, "the configuration of a node, to compare with ZooKeeper's");
   command->add_flag("--skip-znodes", o.skips_znodes, "does not read every znode's ACL and children");
   return command;
 }
@@ -196,6 +260,7 @@ CLI::App* add_migrate_status(CLI::App& parent, migrate_options& o) {
                             "ZooKeeper. The exit code is 0 if the nodes are ready, or have taken over.");
   o.nodes.add_to(*command);
   add_zookeeper_options(*command, o.zookeeper);
+  add_skip_check(*command, o);
   command->add_option("--wait", o.status_wait_s, "maximum time to wait until the nodes are ready")
       ->type_name("SECONDS");
   return command;
@@ -208,10 +273,8 @@ void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
                             "run again. --server names every node, as clients reach it.");
   o.nodes.add_to(*command);
   add_zookeeper_options(*command, o.zookeeper);
-  command->add_option("--zookeeper-auth", o.zookeeper.identities, "ZooKeeper's superuser, if it differs from --auth")
-      ->type_name("USER:PASSWORD")
-      ->envname("TROUPE_ZOOKEEPER_AUTH")
-      ->allow_extra_args(false);
+  add_zookeeper_auth(*command, o);
+  add_skip_check(*command, o);
   auto* guided = command->add_flag(
       "--guided", o.guided, "without reconfig: run it before you stop ZooKeeper, and then with --zookeeper-data");
   add_zookeeper_directories(*command, o.stopped, "--zookeeper-data");
@@ -242,12 +305,14 @@ run_command add_migrate(CLI::App& app) {
   command->require_subcommand(1);
   auto* checking = add_migrate_check(*command, *options);
   auto* showing = add_migrate_status(*command, *options);
+  auto* verifying = add_migrate_verify(*command, *options);
   add_migrate_cutover(*command, *options);
   auto* recopying = command->add_subcommand("recopy", "Makes a node copy ZooKeeper's data again at its next start.");
   add_node_source_options(*recopying, options->nodes.node, "the configuration of the node");
   recopying->add_flag("--dry-run", options->is_dry_run, "makes the checks, and changes nothing");
   return [=] {
     if (*recopying) return request_recopy(*options);
+    if (*verifying) return verify_mirror(*options);
     if (*checking) return check_zookeeper(*options);
     return *showing ? show_migration(*options) : cut_over(*options);
   };

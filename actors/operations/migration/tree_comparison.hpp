@@ -1,0 +1,26 @@
+#pragma once
+/// Compares ZooKeeper's tree with that of a mirror while both are written to. Changes nothing.
+
+#include "actors/zkclient/typed_client.hpp"
+#include "base/progress.hpp"
+
+namespace troupe::migration {
+
+struct tree_comparison {
+  struct difference {
+    std::string path;
+    std::string what;  ///< "data, pzxid", or on which side the znode is
+  };
+  std::uint64_t equal = 0;
+  std::vector<difference> differences;
+  std::vector<std::string> unreadable;  ///< on either side, so their subtrees are unknown too
+  std::vector<std::string> busy;        ///< changed during nearly every attempt to compare them
+
+  bool has_failed() const { return !differences.empty() || !unreadable.empty(); }
+};
+
+/// A znode differs only if ZooKeeper has repeatedly shown the same state before and after the node showed another one.
+tree_comparison compare_trees(zkclient::znode_client& zookeeper, zkclient::znode_client& node,
+                              const persistence::progress& report);
+
+}  // namespace troupe::migration
