@@ -294,8 +294,14 @@ class BadPeers(harness.EnsembleTest):
 
     def peer_ports(self, node):
         """Where the node listens, but for clients."""
-        inodes = {os.readlink(f.path)[8:-1] for f in os.scandir("/proc/%d/fd" % self.ensemble.pid(node))
-                  if os.readlink(f.path).startswith("socket:")}
+        inodes = set()
+        for descriptor in os.scandir("/proc/%d/fd" % self.ensemble.pid(node)):
+            try:
+                target = os.readlink(descriptor.path)
+            except FileNotFoundError:  # The node has closed it meanwhile.
+                continue
+            if target.startswith("socket:"):
+                inodes.add(target[8:-1])
         ports = set()
         with open("/proc/net/tcp") as table:
             for line in list(table)[1:]:
