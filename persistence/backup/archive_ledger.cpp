@@ -138,7 +138,11 @@ const manifest* archive_ledger::newest_base() const {
 
 // ---- the log archive and base backups
 
-void archive_ledger::on_archived(const log_archiving::result& done) {
+void archive_ledger::on_archived(const log_archiving::result& done, zxid_t in_base) {
+  if (done.trimmed && now_.kept < in_base) {
+    now_.kept = in_base;
+    return;
+  }
   if (!done.more_waits) now_.log_ms = now_.now_ms;
   if (done.trimmed) now_.base_wanted = true;
   if (!done.file) return;

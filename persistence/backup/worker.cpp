@@ -89,7 +89,7 @@ void worker::schedule_work() {
       if (unchecked_ms >= std::min(when.log_every_ms, when.check_every_ms())) start_listing_check();
       return;
     }
-    const bool test_starts = next == step::prove && !awaits_digest && is_ready(lane::background);
+    const bool test_starts = next == step::prove && !awaits_digest && !pruning_wanted_ && is_ready(lane::background);
     const bool check_is_due = unchecked_ms >= (is_idle() ? idle_interval_ms : when.check_every_ms());
     if (!admitted_ || listing_wanted_ || (!just_listed_ && (check_is_due || test_starts))) return start_listing_check();
     just_listed_ = false;
@@ -225,7 +225,9 @@ void worker::on_ended(const log_archiving& archiving) {
     log(severity::warning, "gap in the log archive: transactions after " + persistence::zxid_text(now().kept) +
                                " were trimmed before they were archived; taking a new base backup. If this recurs, "
                                "raise log-retain-bytes");
-  ledger_.on_archived(result);
+  const auto& background = at(lane::background).running;
+  const bool takes_base = background && std::holds_alternative<base_backup>(*background);
+  ledger_.on_archived(result, takes_base ? background_begun_at_ : 0);
   at(lane::archive).failures = 0;
   if (order_.node_stopped) {
     admitted_ = result.more_waits;

@@ -41,7 +41,7 @@ TEST_CASE_FIXTURE(two_ensembles, "a foreign ensemble with later zxids and a trim
 TEST_CASE_FIXTURE(two_ensembles, "a repository whose manifest is unreadable or corrupted is not empty") {
   fill_store();
   auto failing = by_commands("", "case %f in 0*.json) exit 1;; esac; ");
-  CHECK_THROWS_AS(work_as_staging(failing), unreadable_file);
+  CHECK_THROWS_WITH(work_as_staging(failing), doctest::Contains("the newest manifest cannot be read"));
   cut_off(kept.list().bases.back().name + ".json");
   CHECK_THROWS_WITH(work_as_staging(kept), doctest::Contains("another ensemble"));
 }

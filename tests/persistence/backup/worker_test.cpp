@@ -104,7 +104,7 @@ TEST_CASE_FIXTURE(kept_node,
     if (kept.list().bases.empty()) CHECK_FALSE(state.restorable());
   };
   const auto end_of_base = last();
-  keep_writing(5);
+  keep_writing(2);
   driven_worker(kept, data.path, settings, around).work(last());
   REQUIRE(told.size() > 2);
   CHECK(told.front() == end_of_base);
@@ -175,7 +175,8 @@ TEST_CASE_FIXTURE(kept_node, "a gap that the base backup under way closes is war
   record_proof();
   std::string told;
   around.log = [&](const notice& line) { told += line.text + "\n"; };
-  around.pause = [this, base_end = last()](workload) {
+  around.pause = [this, base_end = last()](workload load) {
+    if (load != workload::paced) return;
     node.log->trim(base_end);
     node.log->write({});
   };
@@ -559,6 +560,7 @@ TEST_CASE_FIXTURE(kept_node, "an idle ensemble keeps its lease with fewer than 2
     REQUIRE(check_foreign_lease(kept, data.path, now_ms, false, true).remaining_ms > 0);
     k.work(last());
   }
+  MESSAGE(requests, " requests");
   CHECK(requests < 2300);
 }
 
