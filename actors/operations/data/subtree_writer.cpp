@@ -165,6 +165,35 @@ class write_planner {
   write_plan result_;
 };
 
+std::runtime_error taken_by_ephemeral(const std::string& path) {
+  return std::runtime_error(path +
+                            ": exists already as an ephemeral znode; nothing was changed. End its session first");
+}
+
+void require_free_names(const write_plan& plan, zkclient::znode_client& to) {
+  for (const auto& write : plan.writes) {
+    if (plan.present.znodes.contains(write.first)) continue;
+    to.exists(write.first, [path = write.first](zk::err error, const zk::stat& stat) {
+      if (error == zk::err::ok && stat.ephemeral_owner != 0) throw taken_by_ephemeral(path);
+    });
+  }
+  to.wait();
+}
+
+/// A child that the plan does not delete would stop the work after some deletes, and before anything is restored.
+void require_removable(const write_plan& plan, zkclient::znode_client& to) {
+  std::map<std::string, std::int32_t> removed_children;
+  for (const auto& path : plan.removals) ++removed_children[std::string(tree::parent_of(path))];
+  for (const auto& path : plan.removals)
+    to.exists(path, [path, removed = removed_children[path]](zk::err error, const zk::stat& stat) {
+      if (error == zk::err::ok && stat.num_children > removed)
+        throw std::runtime_error(path +
+                                 ": cannot be deleted: it has ephemeral descendants, or new ones; nothing was changed. "
+                                 "Stop the clients that use it, or leave --delete out");
+    });
+  to.wait();
+}
+
 /// An operator may take long to confirm a plan, and a version alone does not reveal a recreated znode.
 void require_current(const write_plan& plan, zkclient::znode_client& to) {
   const auto check = [&](const std::string& path, bool is_removal) {
@@ -175,10 +204,8 @@ void require_current(const write_plan& plan, zkclient::znode_client& to) {
       if (error == zk::err::ok && was_present && stat.czxid == plan.present.czxids.at(path) &&
           std::pair(stat.version, stat.aversion) == plan.present.versions.at(path))
         return;
-      throw std::runtime_error(
-          path + (stat.ephemeral_owner != 0
-                      ? ": exists already as an ephemeral znode; nothing was changed. End its session first"
-                      : ": was written or deleted meanwhile; nothing was changed. Run the command again"));
+      if (stat.ephemeral_owner != 0) throw taken_by_ephemeral(path);
+      throw std::runtime_error(path + ": was written or deleted meanwhile; nothing was changed. Run the command again");
     });
   };
   for (const auto& write : plan.writes) check(write.first, false);
@@ -216,11 +243,18 @@ std::vector<std::string> write_plan::name_conflicts(zxid_t zxid) const {
 
 write_plan plan_write(zkclient::znode_client& to, zkclient::permission_check& permissions,
                       const write_request& request) {
-  return write_planner(to, permissions).plan(request);
+  auto plan = write_planner(to, permissions).plan(request);
+  // The plan leaves ephemeral znodes out, but a dry run must report those that are in the way.
+  if (plan.present.ephemerals != 0) {
+    require_free_names(plan, to);
+    require_removable(plan, to);
+  }
+  return plan;
 }
 
 void execute(const write_plan& plan, zkclient::znode_client& to) {
   require_current(plan, to);
+  require_removable(plan, to);
   for (const auto& path : plan.removals)
     if (!plan.late_removals.contains(path)) send_removal(plan, path, to);
   set_acls(plan, plan.early_acls, to);
