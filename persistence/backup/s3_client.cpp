@@ -25,6 +25,11 @@ void add_content_md5(http_request& request) {
     request.headers["content-md5"] = to_base64({reinterpret_cast<const char*>(digest.data()), size});
 }
 
+/// Amazon sends these with status 400 or 409, although the same request may succeed later. KMS has a rate limit of its own.
+bool is_transient_s3_error(const std::string& code) {
+  return code == "RequestTimeout" || code == "OperationAborted" || code.ends_with("ThrottlingException");
+}
+
 std::string s3_remedy(const http_response& response, const std::string& code) {
   if (response.bad_certificate) return "; check s3-ca";
   if (response.status == 0) return "; check s3-endpoint and the network";
@@ -91,8 +96,9 @@ void s3_client::require_success(const s3_request& request, const http_response& 
   const auto code = reply.error_code();
   const auto why =
       (response.status == 0 ? response.error : reply.error_text(response.status)) + s3_remedy(response, code);
-  const bool stale_keys = code == "ExpiredToken" || code == "InvalidToken" || code == "InvalidAccessKeyId";
-  if (success || response.is_outage() || code == "RequestTimeout" || (stale_keys && credentials_.discard()))
+  const bool stale_keys = code == "ExpiredToken" || code == "InvalidToken" || code == "InvalidAccessKeyId" ||
+                          code == "TokenRefreshRequired";
+  if (success || response.is_outage() || is_transient_s3_error(code) || (stale_keys && credentials_.discard()))
     throw s3_outage(why);
   throw storage_error(describe(request) + ": " + why);
 }
