@@ -60,6 +60,31 @@ class ByHand(OneNode):
         self.assert_fails((*restore, into, "--timeline=typo"), "original", mark)
         self.assert_fails((*restore, into, "--timeline=original", f"--to-zxid=0x{newest[9:]}"), f"--timeline={mark}")
 
+    def test_a_dry_run_refuses_what_the_real_run_refuses_and_neither_changes_anything(self):
+        self.client.create("/a/lost")
+        self.client.create("/leader")
+        self.back_up()
+        self.client.delete("/a/lost")
+        self.client.delete("/leader")
+        self.client.create("/leader", ephemeral=True)
+        self.client.create("/a/locks/mine", ephemeral=True, makepath=True)
+        self.client.create("/a/newer")
+        restore = ("restore", f"--repository={self.store}")
+        now = ("backup", "now", f"--data={self.data}")
+        before = files_in(self.store)
+        for command, word in (((*restore, *self.server, "--path=/a", "--delete"), "/a/locks: cannot be deleted"),
+                              ((*restore, *self.server, "--path=/leader"), "as an ephemeral znode"),
+                              ((*restore, f"--into={self.dir}/new", f"--into={self.dir}/./new/"), "twice"),
+                              ((*restore, f"--into={self.dir}/new", "--timeline", ""), "the value is empty"),
+                              ((*now, f"--repository={self.write('', 'file')}/store"), "Not a directory"),
+                              ((*now, restore[1], "--s3-kms-key=k"), "--key-file")):
+            with self.subTest(word):
+                self.assert_fails((*command, "--dry-run"), word)
+                self.assert_fails(command, word)
+        self.assertCountEqual(self.client.get_children("/a"), ["locks", "newer"])
+        self.assertEqual(files_in(self.store), before)
+        self.assertFalse((self.dir / "new").exists())
+
 
 class Drill(harness.CommandTest):
     def test_no_node_of_a_drill_writes_to_the_repository_even_without_a_lease(self):
@@ -89,7 +114,8 @@ class Drill(harness.CommandTest):
         write()
         for node in (1, 2):
             harness.wait_until(lambda: "the key `backup` is ignored" in ensemble.log(node), "the node reports the drill")
-        self.assertIn("restore drill", harness.run("backup", "now", "--take-over", f"--config-file={ensemble.path(3, 'node.conf')}")[2])
+        for command in (("now", "--take-over"), ("prune", "--keep=1"), ("init",)):
+            self.assertIn("restore drill", harness.run("backup", *command, f"--config-file={ensemble.path(3, 'node.conf')}")[2])
         ensemble.down()
         self.assertEqual(files_in(store), before)
         ensemble.tool("recover", *(f"--data={ensemble.data(node)}" for node in (1, 2, 3)), f"--into={self.dir}/recovered")

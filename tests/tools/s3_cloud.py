@@ -56,10 +56,10 @@ class Roles(CloudTest):
     def test_a_busy_container_agent_is_asked_again_and_rejected_keys_are_replaced(self):
         self.set_environment(AWS_CONTAINER_CREDENTIALS_FULL_URI=self.aws.endpoint + "/container",
                              AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=self.write(aws_mock.IDENTITY + "\n", "token"))
-        answers = iter([(503, ""), None, aws_mock.error(400, "ExpiredToken")])
+        answers = iter([(503, ""), None, aws_mock.error(400, "ExpiredToken"), None, aws_mock.error(400, "TokenRefreshRequired")])
         self.aws.instead = lambda _: next(answers, None)
         self.output_of("backup", "list", PLACE)
-        self.assertEqual(self.aws.count("/container"), 3)
+        self.assertEqual(self.aws.count("/container"), 4)
 
     def test_the_instance_is_asked_only_on_request_and_a_node_renews_its_keys(self):
         self.assertIn("s3-instance-role", self.error_of("backup", "list", PLACE))
@@ -106,6 +106,16 @@ class Bucket(CloudTest):
         self.output_of("restore", PLACE, f"--s3-as-of={before}", f"--into={self.dir}/new")
         self.assertIn('/a "saved"', self.output_of("tree", f"--data={self.dir}/new", "--path=/a"))
         self.assertIn("read-only", self.error_of("backup", "prune", "--keep=1", PLACE, f"--s3-as-of={before}"))
+
+    def test_throttling_by_kms_and_a_conflicting_operation_are_retried(self):
+        answers = iter([aws_mock.error(400, "KMS.ThrottlingException"), aws_mock.error(409, "OperationAborted")])
+        self.aws.instead = lambda request: next(answers, None) if request.command == "PUT" else None
+        self.assertIn("created", self.output_of("backup", "init", PLACE))
+
+    def test_a_dry_run_refuses_options_that_cannot_write(self):
+        init = ("backup", "init", PLACE, "--dry-run")
+        self.assertIn("read-only", self.error_of(*init, "--s3-as-of=1 minute ago"))
+        self.assert_refused(harness.run(*init, "--s3-encryption=AES256", "--s3-kms-key=k"), "s3-kms-key")
 
     def test_old_leases_are_removed_and_a_missing_lifecycle_rule_is_reported(self):
         self.start_backups()

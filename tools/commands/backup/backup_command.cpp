@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <iostream>
 #include <memory>
 
@@ -17,6 +18,7 @@
 #include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/timelines.hpp"
 #include "persistence/backup/verify_all.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/backup/command_environment.hpp"
@@ -83,6 +85,32 @@ void find_repository(backup_options& o) {
   if (recorded.repository_id != 0 && recorded.location != env.repository_location())
     throw usage_error("the node uses another repository than " + o.place.source.file().string() +
                       " names; give --repository=WHERE");
+}
+
+/// A dry run writes nothing, so it would not notice by itself that the real run cannot.
+void require_writable_repository(const backup_options& o) {
+  const auto& config = o.place.config;
+  if (config.s3_as_of_ms != 0)
+    throw std::runtime_error("the repository is read-only with --s3-as-of; leave that option out");
+  if (!o.dry_run || config.to.empty() || config.in_s3()) return;
+  // A missing directory would be created in its nearest ancestor.
+  for (auto path = std::filesystem::absolute(config.to); ::access(path.c_str(), W_OK) != 0; path = path.parent_path())
+    if (const int error = errno; error != ENOENT) persistence::fail_file(config.to, "write", error);
+}
+
+/// A drill may run the cron jobs of the production ensemble. `backup now` is refused by the repository's admission rules.
+void require_no_drill(const backup_place& place) {
+  const auto data = place.configured_data();
+  if (data.empty()) return;
+  try {
+    if (!backup::is_drill(persistence::read_mark(data))) return;
+  } catch (const std::runtime_error& e) {
+    complain(std::string("cannot tell whether this node belongs to a restore drill: ") + e.what());
+    return;
+  }
+  throw std::runtime_error(data.string() +
+                           " belongs to a restore drill, which must not change the backups; use the configuration of a "
+                           "production node, or --repository=WHERE");
 }
 
 int take_now(backup_options& o) {
@@ -251,6 +279,8 @@ run_command add_backup(CLI::App& app) {
   return [=] {
     if (*serving) backup_service::run(*service);
     find_repository(*options);
+    if (*now || *initializing || *pruning) require_writable_repository(*options);
+    if (*initializing || *pruning) require_no_drill(options->place);
     if (*now) return take_now(*options);
     if (*initializing) return init_repository(*options);
     if (*listing) return list(*options);

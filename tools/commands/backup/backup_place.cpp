@@ -32,6 +32,15 @@ void override_access(backup_config& configured, const backup_config& given) {
   if (!given.s3_credentials_file.empty()) configured.s3_credentials_file = given.s3_credentials_file;
 }
 
+void check_s3_options(const backup_config& config) {
+  if (config.s3_encryption == "AES256" && !config.s3_kms_key.empty())
+    throw usage_error("s3-encryption is AES256, which uses no s3-kms-key; give --s3-encryption=aws:kms, or no key");
+  if (config.in_s3()) return;
+  if (config.s3_as_of_ms != 0) throw usage_error("--s3-as-of needs a repository in S3");
+  if (!config.s3_encryption.empty() || !config.s3_kms_key.empty())
+    throw usage_error("--s3-encryption and --s3-kms-key need a repository in S3; encrypt any other with --key-file");
+}
+
 /// Empty for the default. In a container with a read-only root file system, only the data directory can be written.
 std::filesystem::path scratch_of(const backup_place& place) {
   const bool is_directory = !place.config.to.empty() && !place.config.in_s3();
@@ -130,7 +139,7 @@ void complete(backup_place& place, ensemble_options& ensemble) {
 }
 
 backup::store open_store(const backup_place& place, bool read_only) {
-  if (place.config.s3_as_of_ms != 0 && !place.config.in_s3()) throw usage_error("--s3-as-of needs a repository in S3");
+  check_s3_options(place.config);
   try {
     return backup_service::open_repository(place.config, scratch_of(place), was_told_to_stop, read_only);
   } catch (const std::invalid_argument& e) {

@@ -2,6 +2,7 @@
 
 #include <iostream>
 #include <memory>
+#include <set>
 
 #include "base/clock.hpp"
 #include "persistence/backup/ensemble_restore.hpp"
@@ -91,7 +92,19 @@ void restore_subtree(const restore_options& o, backup::restore_plan plan) {
   earlier.write(o.ensemble.connection(), o.remove, o.dry_run);
 }
 
+/// Otherwise the restore would fail after it has written the first directory, and before it prints the mark.
+void require_distinct_directories(const std::vector<fs::path>& into) {
+  std::set<fs::path> seen;
+  for (const auto& directory : into) {
+    std::error_code failed;  // The restore itself reports a directory that it cannot use.
+    const auto resolved = fs::weakly_canonical(fs::absolute(directory, failed), failed) / "";
+    if (!failed && !seen.insert(resolved).second)
+      throw usage_error("--into names " + directory.string() + " twice; give each node its own data directory");
+  }
+}
+
 int restore_command(restore_options& o) {
+  require_distinct_directories(o.into);
   complete(o.place, o.ensemble);
   const bool is_subtree = !o.ensemble.servers.empty() || (o.ensemble.is_named() && !o.path.empty());
   if (o.into.empty() != is_subtree)
@@ -147,6 +160,7 @@ run_command add_restore(CLI::App& app) {
       ->add_option("--timeline", options->timeline,
                    "the timeline, as `troupe backup list` prints it (the newest that reaches the moment)")
       ->type_name("NAME")
+      ->check([](const std::string& name) { return std::string(name.empty() ? "the value is empty" : ""); })
       ->excludes("--backup");
   command->add_flag("--drill", options->drill, "with --into: the restored ensemble never writes backups")->needs(into);
   auto* zxid = command->add_option("--to-zxid", options->to_zxid, "restores the state right after this transaction")
