@@ -49,9 +49,12 @@ class Runbooks(ScheduledBackups):
         client.create("/app/config", b"good", makepath=True)
         self.follow("List, verify and take backups by hand")
 
-        bad = client.set("/app/config", b"bad").mzxid
+        undo_deletion, undo_write = self.blocks.pop("Undo a deletion or a bad write")
         client.delete("/app", recursive=True)
-        self.follow("Undo a deletion or a bad write", zxid=bad)
+        self.run_line(undo_deletion, 0, 0)
+        self.assert_every_node_has(b"good")
+        bad = client.set("/app/config", b"bad").mzxid
+        self.run_line(undo_write, 0, bad)
         self.archive(client)
         harness.close_client(client)
         self.assert_every_node_has(b"good")
