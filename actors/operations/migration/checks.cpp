@@ -101,7 +101,7 @@ std::string check_election(const checked_voter& node) {
   if (missing.size() <= (is_leader_listed ? 0U : 1U)) return {};
   auto text = "`mirror` of " + node.name + " lacks";
   for (const auto& address : missing) text += " " + address;
-  return text + consequence;
+  return text + consequence + ". If `mirror` has them by other names, add --skip-check=election";
 }
 
 struct voter_check {

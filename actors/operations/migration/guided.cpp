@@ -304,11 +304,10 @@ class guide {
 
 std::string delay_of_hold(const ensemble_view& view, const cut_over_options& options) {
   // After an earlier run, or after a seal in doubt, ZooKeeper may be gone already.
-  const auto has_begun = [](const node_answer& node) {
-    return is_holding(node) || node.is_in(mirror::phase::in_doubt);
-  };
+  const bool may_be_stopped =
+      std::ranges::any_of(view.nodes, is_holding) && std::ranges::none_of(view.nodes, &node_answer::is_in_sync);
+  const bool may_be_gone = may_be_stopped || view.first_in(mirror::phase::in_doubt) != nullptr;
   const auto delay = delay_or_refuse(view, options);
-  const bool may_be_gone = std::ranges::any_of(view.nodes, has_begun) && !view.why_not_in_sync().empty();
   return may_be_gone && !view.has_left_zookeeper() ? "" : delay;
 }
 

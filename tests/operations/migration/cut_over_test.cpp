@@ -254,6 +254,14 @@ TEST_CASE_FIXTURE(mirrored, "Each check of readiness keeps ZooKeeper unsealed, u
   CHECK_NOTHROW(plan_seal(run, run, 225, once));
 }
 
+TEST_CASE_FIXTURE(mirrored, "An earlier hold excuses no node while ZooKeeper runs") {
+  CHECK(begin_guided(run, once));
+  change_status_of_first_node([](auto& now) { now.phase = phase::copying; });
+  check_nodes_are_unready("node 1 is copying");
+  stop_zookeeper();
+  CHECK(begin_guided(run, once));
+}
+
 TEST_CASE_FIXTURE(mirrored, "A node whose condition is unknown is not ready") {
   change_status_of_first_node([](auto& now) { now.condition.reset(); });
   check_nodes_are_unready("has not measured");
