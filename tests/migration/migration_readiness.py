@@ -72,6 +72,9 @@ class Readiness(MigrationCase):
         self.troupe.start()
         self.troupe.wait_until_ready()
         self.troupe.migrate("verify", self.source)
+        code, _, err = harness.run("migrate", "verify", self.source, "--server=" + self.troupe.host(1), "--auth=" + SUPERUSER)
+        self.assertEqual(code, 1, err)
+        self.assertIn("not every voter was compared", err)
         self.writer.create("/data", b"intact")
         self.writer.create("/acl", acl=[make_acl("digest", "intact:hash", all=True)])
         self.writer.create("/intact")
@@ -95,8 +98,9 @@ class Readiness(MigrationCase):
         self.assertNotIn(b";", early.get("/zookeeper/config")[0])
         self.troupe.migrate("cutover", self.source)
         self.troupe.wait_for_all()
-        self.assertIn(";" + self.troupe.host(1), early.retry(early.get, "/zookeeper/config")[0].decode())
-        self.assertEqual(early.get_acls("/zookeeper/config")[0], acl)
+        harness.wait_until(lambda: ";" + self.troupe.host(1) in early.retry(early.get, "/zookeeper/config")[0].decode(),
+                           "the member list has client addresses")
+        self.assertEqual(early.retry(early.get_acls, "/zookeeper/config")[0], acl)
         self.passed = True
 
     def test_a_restored_ensemble_serves_although_it_still_has_the_key_mirror(self):

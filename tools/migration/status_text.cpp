@@ -95,7 +95,9 @@ std::string describe_comparison(const std::string& address, const tree_compariso
               std::to_string(found.differences.size()) + " differ\n";
   for (const auto& one : found.differences) text += "  " + one.path + ": " + one.what + "\n";
   for (const auto& path : found.unreadable) text += "  " + path + ": cannot be read; give a superuser of both sides\n";
-  for (const auto& path : found.busy) text += "  " + path + ": changes too often to be compared\n";
+  for (const auto& path : found.masked)
+    text += "  " + path + ": its ACL shows a password hash as x; give a superuser of both sides, or repair the ACL\n";
+  for (const auto& path : found.busy) text += "  " + path + ": changes too often to be compared in full\n";
   return text;
 }
 

@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "actors/zkclient/client.hpp"
+#include "actors/zkclient/permissions.hpp"
 #include "cluster/members/members_record.hpp"
 #include "cluster/tree/acl.hpp"
 
@@ -26,7 +27,7 @@ struct compared_znode {
 struct znode_state {
   zk::err error = zk::err::ok;
   zkclient::znode_data content;
-  std::string acl;
+  zk::acl_list acl;
 
   bool is_unreadable() const { return error != zk::err::ok && error != zk::err::no_node; }
 };
@@ -50,7 +51,7 @@ std::vector<znode_state> read_states(zkclient::znode_client& from, const std::ve
     });
     from.get_acl(znodes[i].path, [&state = states[i]](zk::err error, const zk::acl_list& acl) {
       if (state.error == zk::err::ok) state.error = error;
-      state.acl = tree::canonical(acl);
+      state.acl = acl;
     });
   }
   from.wait();
@@ -69,12 +70,44 @@ void list_children(zkclient::znode_client& from, std::vector<compared_znode>& zn
   from.wait();
 }
 
+bool is_masked(const znode_state& theirs, const znode_state& ours) {
+  return zkclient::has_masked_digest(theirs.acl) || zkclient::has_masked_digest(ours.acl);
+}
+
+/// Takes the fields that ZooKeeper has changed meanwhile from `after`, so that a busy znode cannot hide a difference in the others.
+znode_state without_changed_fields(znode_state ours, const znode_state& before, const znode_state& after) {
+  const auto& old = before.content.stat;
+  const auto& now = after.content.stat;
+  if (before.error != after.error || old.czxid != now.czxid) return after;
+  auto& stat = ours.content.stat;
+  if (old.mzxid != now.mzxid) {
+    ours.content.data = after.content.data;
+    stat.mzxid = now.mzxid;
+    stat.mtime = now.mtime;
+    stat.version = now.version;
+  }
+  if (old.cversion != now.cversion || old.pzxid != now.pzxid) {
+    stat.pzxid = now.pzxid;
+    stat.cversion = now.cversion;
+    stat.num_children = now.num_children;
+  }
+  if (old.aversion != now.aversion || tree::canonical(before.acl) != tree::canonical(after.acl)) {
+    ours.acl = after.acl;
+    stat.aversion = now.aversion;
+  }
+  return ours;
+}
+
 std::string difference_of(const std::string& path, znode_state theirs, znode_state ours) {
   if (theirs.error != zk::err::ok)
     return ours.error == theirs.error || path == members::config_path ? "" : "only at Troupe";
   if (ours.error != zk::err::ok) return "only at ZooKeeper";
   drop_local_parts(path, theirs);
   drop_local_parts(path, ours);
+  if (is_masked(theirs, ours)) {
+    theirs.acl = zkclient::with_masked_digests(theirs.acl);
+    ours.acl = zkclient::with_masked_digests(ours.acl);
+  }
   std::string fields;
   const auto note = [&](const char* name, bool differs) {
     if (differs) fields.append(fields.empty() ? "" : ", ").append(name);
@@ -83,7 +116,7 @@ std::string difference_of(const std::string& path, znode_state theirs, znode_sta
     note(name, theirs.content.stat.*field != ours.content.stat.*field);
   };
   note("data", theirs.content.data != ours.content.data);
-  note("ACL", theirs.acl != ours.acl);
+  note("ACL", tree::canonical(theirs.acl) != tree::canonical(ours.acl));
   note_stat("czxid", &zk::stat::czxid);
   note_stat("mzxid", &zk::stat::mzxid);
   note_stat("pzxid", &zk::stat::pzxid);
@@ -141,9 +174,10 @@ class tree_comparer {
     for (std::size_t i = 0; i < batch.size(); ++i) {
       auto& znode = batch[i];
       if (settle(znode.path, before[i], ours[i]) || settle(znode.path, after[i], ours[i])) continue;
-      if (difference_of(znode.path, before[i], after[i]).empty()) ++znode.confirmations;
+      const auto what = difference_of(znode.path, after[i], without_changed_fields(ours[i], before[i], after[i]));
+      if (!what.empty()) ++znode.confirmations;
       if (znode.confirmations == needed_confirmations)
-        result_.differences.push_back({znode.path, difference_of(znode.path, after[i], ours[i])});
+        result_.differences.push_back({znode.path, what});
       else
         suspects.push_back(std::move(znode));
     }
@@ -157,7 +191,10 @@ class tree_comparer {
       return true;
     }
     if (!difference_of(path, theirs, ours).empty()) return false;
-    if (theirs.error == zk::err::ok) ++result_.equal;
+    if (is_masked(theirs, ours))
+      result_.masked.push_back(path);
+    else if (theirs.error == zk::err::ok)
+      ++result_.equal;
     return true;
   }
 

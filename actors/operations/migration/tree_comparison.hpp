@@ -14,9 +14,10 @@ struct tree_comparison {
   std::uint64_t equal = 0;
   std::vector<difference> differences;
   std::vector<std::string> unreadable;  ///< on either side, so their subtrees are unknown too
-  std::vector<std::string> busy;        ///< changed during nearly every attempt to compare them
+  std::vector<std::string> masked;      ///< equal, but a side hides the password hashes in their ACLs
+  std::vector<std::string> busy;        ///< kept changing; only the fields that stood still were compared
 
-  bool has_failed() const { return !differences.empty() || !unreadable.empty(); }
+  bool has_failed() const { return !differences.empty() || !unreadable.empty() || !masked.empty(); }
 };
 
 /// A znode differs only if ZooKeeper has repeatedly shown the same state before and after the node showed another one.

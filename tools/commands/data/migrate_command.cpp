@@ -51,9 +51,10 @@ migration::remote_nodes mirror_nodes_of(const migrate_options& o) {
   if (!o.nodes.servers.empty() || !o.nodes.directory.empty()) return migration::remote_nodes(std::move(options));
   const auto config = config_of(o.nodes.node);
   if (config.members.size() > 1) {
+    const auto own_port = config.client_port != 0 ? config.client_port : config.secure_client_port;
     options.servers.clear();
     for (const auto& member : config.members) {
-      const auto port = member.clients.port != 0 ? member.clients.port : config.client_port;
+      const auto port = member.clients.port != 0 ? member.clients.port : own_port;
       const bool has_host = member.clients.port != 0 && member.clients.host != "0.0.0.0" && member.clients.host != "::";
       options.servers += endpoint{has_host ? member.clients.host : member.address.host, port}.text() + ",";
     }
@@ -86,7 +87,9 @@ int verify_mirror(const migrate_options& o) {
     if (server.is_troupe)
       throw usage_error(server.address + " is a Troupe node. Name ZooKeeper's client ports in --zookeeper");
   bool has_failed = false;
-  for (const auto& node : nodes.ask_all().nodes) {
+  const auto view = nodes.ask_all();
+  for (const auto& node : view.nodes) {
+    if (!node.status) throw std::runtime_error("not verified: " + node.problem);
     if (!node.is_in_sync())
       throw std::runtime_error(node.name() + " is not in sync with ZooKeeper: see `troupe migrate status`");
     migration::remote_ports copy(nodes.options_for(node.address));
@@ -97,6 +100,8 @@ int verify_mirror(const migrate_options& o) {
     std::cout << migration::describe_comparison(node.address, found);
     has_failed = has_failed || found.has_failed();
   }
+  if (const auto why = view.why_not_in_sync(); !why.empty())
+    throw std::runtime_error("not every voter was compared: " + why);
   std::cout << (has_failed ? "Not verified. Run `troupe migrate recopy` for a node that differs.\n"
                            : "No difference was found.\n");
   return has_failed ? 1 : 0;
