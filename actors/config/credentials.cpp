@@ -35,11 +35,8 @@ sasl_credentials read_server_section(const std::filesystem::path& file, const st
 
 std::vector<std::string> secrets_of_section(const sasl_credentials& server) {
   const std::string prefix = "troupe quorum.auth";
-  if (!server.keytab.empty()) {
-    auto keys = kerberos::key_versions(server.keytab, server.principal);
-    for (auto& key : keys) key.insert(0, prefix);
-    return keys;
-  }
+  // A keytab keeps retired keys, which may have leaked.
+  if (!server.keytab.empty()) return {prefix + kerberos::newest_key(server.keytab, server.principal)};
   // Earlier releases know only the secret of all users together. As in ZooKeeper, one user in common is enough.
   std::vector<std::string> secrets{prefix};
   for (const auto& [user, password] : server.users) {
@@ -47,6 +44,24 @@ std::vector<std::string> secrets_of_section(const sasl_credentials& server) {
     secrets.front() += account;
     if (server.users.size() > 1 && !password.empty()) secrets.push_back(prefix + account);
   }
+  return secrets;
+}
+
+bool is_section_of_clients(const node_config& config) {
+  std::error_code absent;
+  return config.link_secret_section == config.sasl_section &&
+         std::filesystem::equivalent(config.link_secret, config.sasl_users, absent);
+}
+
+std::vector<std::string> read_link_secrets(const node_config& config, bool admits_single_users) {
+  if (config.link_secret.empty()) return {};
+  const auto& section = config.link_secret_section;
+  auto secrets = section.empty() ? peer::read_secrets(config.link_secret)
+                                 : secrets_of_section(read_server_section(config.link_secret, section, config));
+  if (!section.empty() && !admits_single_users) secrets.resize(1);
+  if (config.second_link_secret.empty()) return secrets;
+  const auto second = peer::read_secrets(config.second_link_secret);
+  secrets.insert(secrets.begin() + 1, second.begin(), second.end());
   return secrets;
 }
 
@@ -73,15 +88,11 @@ std::string link_secret_of(const node_config& config) {
 }
 
 std::vector<std::string> link_secrets_of(const node_config& config) {
-  if (config.link_secret.empty()) return {};
-  auto secrets = config.link_secret_section.empty()
-                     ? peer::read_secrets(config.link_secret)
-                     : secrets_of_section(read_server_section(config.link_secret, config.link_secret_section, config));
-  if (config.second_link_secret.empty()) return secrets;
-  const auto second = peer::read_secrets(config.second_link_secret);
-  secrets.insert(secrets.begin() + 1, second.begin(), second.end());
-  return secrets;
+  // One application's password must not admit a peer, which reads and writes past all ACLs.
+  return read_link_secrets(config, !is_section_of_clients(config));
 }
+
+std::vector<std::string> operator_secrets_of(const node_config& config) { return read_link_secrets(config, false); }
 
 const std::string& http_operator_token() {
   static const auto token = peer::new_secret();

@@ -23,8 +23,10 @@ kerberos::identity_rules identity_rules_of(const node_config&, const sasl_creden
 
 /// The secret that the nodes share. Empty if the configuration has none.
 std::string link_secret_of(const node_config&);
-/// That secret first, then the others that admit a peer or an operator.
+/// That secret first, then the others that admit a peer.
 std::vector<std::string> link_secrets_of(const node_config&);
+/// The secrets that admit an operator at the client port. A single user of a section does not.
+std::vector<std::string> operator_secrets_of(const node_config&);
 
 /// The operator's token by which the HTTP port vouches for a superuser. It is random, and never leaves the process.
 const std::string& http_operator_token();

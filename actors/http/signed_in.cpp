@@ -1,5 +1,7 @@
 #include "actors/http/signed_in.hpp"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <vector>
 
@@ -12,6 +14,19 @@ namespace {
 constexpr std::int32_t session_timeout_ms =
     30'000;  ///< longer than an unused one is kept: they are closed, and do not expire
 
+bool enforces_sasl(const node_config& config) {
+  return std::ranges::find(config.enforced_schemes, "sasl") != config.enforced_schemes.end();
+}
+
+/// The users may have been reloaded since the start. A broken file must not lock out the superuser's digest, and its error is
+/// not for anonymous callers.
+sasl_credentials current_sasl_credentials(const node_config& config) try {
+  return sasl_credentials_of(config);
+} catch (const std::runtime_error& error) {
+  spdlog::warn(std::string("SASL users cannot log in over HTTP: ") + error.what());
+  return {};
+}
+
 }  // namespace
 
 signed_in::signed_in(gateway_inbox gateway, const node_config& config)
@@ -19,8 +34,8 @@ signed_in::signed_in(gateway_inbox gateway, const node_config& config)
 
 /// Empty unless the password is right: the same name may belong to a digest with another password.
 zkclient::sasl_login signed_in::sasl_login_of(const identity& who) const {
-  if (config_.enforced_schemes.empty() || who.digest.empty()) return {};
-  const auto users = sasl_credentials_of(config_).users;  // They may have been reloaded since the start.
+  if (!enforces_sasl(config_) || who.digest.empty()) return {};
+  const auto users = current_sasl_credentials(config_).users;
   const auto user = users.find(who.digest.substr(0, who.digest.find(':')));
   if (user == users.end()) return {};
   // Hashes are compared, so that the time reveals nothing of the password.
@@ -35,8 +50,8 @@ std::unique_ptr<own_client> signed_in::open(const identity& who) const {
   if (!sasl.user.empty() && !config_.digest_auth) return client;
   if (!who.digest.empty() && !client->add_identity({"digest", who.digest}))
     throw wrong_credentials("the node does not accept this identity: write it as user:password");
-  // HTTP has no Kerberos, so a superuser may have no other way to satisfy the enforced schemes.
-  if (!config_.enforced_schemes.empty() && !client->add_identity({"operator-if-super", http_operator_token()}))
+  // HTTP has no Kerberos, so a superuser may have no other way to satisfy SASL. HTTP can satisfy all other schemes.
+  if (enforces_sasl(config_) && !client->add_identity({"operator-if-super", http_operator_token()}))
     throw no_answer("the node has refused the token of its own HTTP port");
   return client;
 }

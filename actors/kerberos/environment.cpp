@@ -44,8 +44,6 @@ void for_each_entry(krb5_context context, const std::filesystem::path& file,
   krb5_kt_close(context, keytab);
 }
 
-std::string bytes_of_key(const krb5_keyblock& key) { return {reinterpret_cast<const char*>(key.contents), key.length}; }
-
 }  // namespace
 
 void use_configuration(const std::filesystem::path& file) {
@@ -69,7 +67,7 @@ std::string only_realm(const std::filesystem::path& keytab) {
   return realms.size() == 1 ? *realms.begin() : "";
 }
 
-std::vector<std::string> key_versions(const std::filesystem::path& keytab, const std::string& principal) {
+std::string newest_key(const std::filesystem::path& keytab, const std::string& principal) {
   const auto library = open_library();
   auto* context = library.get();
   auto file = "FILE:" + keytab.string();
@@ -77,20 +75,13 @@ std::vector<std::string> key_versions(const std::filesystem::path& keytab, const
   krb5_keyblock* key = nullptr;
   auto failed = krb5_parse_name(context, principal.c_str(), &name);
   if (failed == 0) failed = krb5_kt_read_service_key(context, file.data(), name, 0, 0, &key);
-  std::vector<std::string> versions;
-  if (failed == 0) {
-    versions.push_back(bytes_of_key(*key));
-    for_each_entry(context, keytab, [&](const krb5_keytab_entry& entry) {
-      if (entry.key.enctype != key->enctype || !krb5_principal_compare(context, entry.principal, name)) return;
-      if (bytes_of_key(entry.key) != versions.front()) versions.insert(versions.begin() + 1, bytes_of_key(entry.key));
-    });
-    krb5_free_keyblock(context, key);
-  }
   krb5_free_principal(context, name);
   if (failed != 0)
     throw std::runtime_error("cannot read the key of " + principal + " from " + keytab.string() + ": " +
                              error_text(context, failed));
-  return versions;
+  std::string bytes(reinterpret_cast<const char*>(key->contents), key->length);
+  krb5_free_keyblock(context, key);
+  return bytes;
 }
 
 }  // namespace troupe::kerberos

@@ -3,7 +3,6 @@
 
 #include <filesystem>
 #include <string>
-#include <vector>
 
 namespace troupe::kerberos {
 
@@ -16,7 +15,7 @@ std::string default_realm();
 /// The realm of all principals in the keytab. Empty if they have several, or if the keytab cannot be read, which the acceptor reports.
 std::string only_realm(const std::filesystem::path& keytab);
 
-/// The bytes of the principal's newest key, then of its older keys of that type. Throws std::runtime_error if the keytab has none.
-std::vector<std::string> key_versions(const std::filesystem::path& keytab, const std::string& principal);
+/// The bytes of the principal's newest key. Throws std::runtime_error if the keytab has none.
+std::string newest_key(const std::filesystem::path& keytab, const std::string& principal);
 
 }  // namespace troupe::kerberos

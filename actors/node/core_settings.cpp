@@ -109,7 +109,8 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   fit_to_memory(s, c.memory_bytes);
   s.alone = c.alone();
   s.takes_mirror_orders = c.mirrors();
-  for (const auto& secret : link_secrets_of(c)) s.operator_tokens.push_back(peer::operator_token(secret, c.ensemble));
+  for (const auto& secret : operator_secrets_of(c))
+    s.operator_tokens.push_back(peer::operator_token(secret, c.ensemble));
   if (c.http_port != 0) s.operator_tokens.push_back(http_operator_token());
   return s;
 }

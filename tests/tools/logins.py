@@ -3,6 +3,7 @@ import base64
 import ctypes
 import glob
 import hashlib
+import hmac
 import os
 import shutil
 import signal
@@ -101,14 +102,19 @@ class Kerberos(ZooCfgTest):
                         environment={"KRB5_CONFIG": "/dev/null"})
         self.assertIn("sasl: ann\n", self.as_ann("whoami")[1])
 
-    def test_a_node_with_a_newer_key_joins_a_node_that_has_the_old_one(self):
+    def test_a_retired_key_admits_no_peer_and_the_alternative_secret_does(self):
         lines = self.server_lines(1, 2) + "quorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true\n"
         flag = f"{JAAS_FLAG}{self.jaas('QuorumServer', 'zkquorum/localhost')}"
-        nodes = self.ensemble(lines, flag)
+        alternative = f"--set=peer-secret-alternative={self.write('a1' * 32, 'alternative')}"
+        nodes = self.ensemble(lines, flag, alternative)
         nodes[2].terminate()
         nodes[2].wait()
         self.kdc.add_key("zkquorum/localhost")
-        self.wait_until_serving(self.start_node(2, self.ports[2], lines, flag), self.ports[2])
+        rotated = self.start_node(2, self.ports[2], lines, flag)
+        harness.wait_for_log(lambda: nodes[1].log.read_text() + rotated.log.read_text(), "has a different secret")
+        rotated.terminate()
+        rotated.wait()
+        self.wait_until_serving(self.start_node(2, self.ports[2], lines, flag, alternative), self.ports[2])
 
     def test_a_ticket_for_another_service_is_refused_and_logged(self):
         node = self.start("")
@@ -187,10 +193,45 @@ class Passwords(ZooCfgTest):
                 return False
 
         self.assertEqual(list(filter(sees_tree, ("super:s", "super:x", "ann:a", "ann:x", "bob:b", "eve:e"))), ["super:s", "ann:a", "bob:b"])
-        for login, is_abridged in ("--auth=super:s", False), ("--sasl=ann:a", False), ("--sasl=bob:b", True):
+        for login, is_abridged in ("--auth=super:s", False), ("--auth=ann:a", False), ("--auth=bob:b", True), ("--sasl=ann:a", True):
             code, out, err = harness.run("top", f"--zoo-cfg={self.port}.cfg", login, cwd=self.dir)
             self.assertEqual((code, "A superuser" in out), (0, is_abridged), out + err)
         self.assertNotEqual(self.shell("--auth=super:s", "ls", "/")[0], 0, "the client port still requires SASL")
+
+    def start_with_http(self, lines, *flags):
+        self.standalone(f"{lines}\nDigestAuthenticationProvider.superDigest={digest('super:s')}\nadmin.enableServer=true\n"
+                        f"admin.serverAddress=127.0.0.1\nadmin.serverPort={harness.free_ports(1)}", *flags)
+
+    def is_superuser_in_top(self, login):
+        code, out, err = harness.run("top", f"--zoo-cfg={self.port}.cfg", "--auth=" + login, cwd=self.dir)
+        self.assertEqual(code, 0, err)
+        return "A superuser" not in out
+
+    def test_a_password_does_not_replace_an_enforced_certificate_over_http(self):
+        self.start_with_http("", '--set=enforce-auth-schemes=["x509"]')
+        self.assertFalse(self.is_superuser_in_top("super:s"))
+
+    def test_a_missing_jaas_file_does_not_lock_the_superuser_out_of_http(self):
+        users = self.users('user_ann="a"')
+        self.start_with_http("sessionRequireClientSASLAuth=true", JAAS_FLAG + str(users))
+        os.remove(users)
+        self.assertTrue(self.is_superuser_in_top("super:s"))
+
+    def test_one_quorum_user_is_not_an_operator(self):
+        users = self.write('QuorumServer { x.DigestLoginModule required user_ann="a" user_bob="b"; };', "quorum")
+        self.standalone("", f"--set=peer-secret={users}", "--set=peer-secret-section=QuorumServer", "--set=ensemble=e")
+        for accounts, is_accepted in (b"\0ann\0a\0bob\0b", True), (b"\0ann\0a", False):
+            token = hmac.new(b"troupe quorum.auth" + accounts, b"troupe operator of e", "sha256").hexdigest()
+            self.assertEqual(self.shell("addauth", "operator", token)[0] == 0, is_accepted)
+
+    def test_one_user_of_the_clients_section_is_not_a_peer(self):
+        lines = self.server_lines(1, 2) + ("quorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true\n"
+                                           "quorum.auth.server.saslLoginContext=Server\n")
+        nodes = []
+        for node, users in (1, 'user_app="a" user_zk="z"'), (2, 'user_app="a"'):
+            jaas = self.write(f"Server {{ x.DigestLoginModule required {users}; }};", f"jaas-{node}")
+            nodes.append(self.start_node(node, self.ports[node], lines, JAAS_FLAG + str(jaas)))
+        harness.wait_for_log(lambda: "".join(node.log.read_text() for node in nodes), "has a different secret")
 
     def test_sighup_reloads_the_users(self):
         node = self.standalone("", JAAS_FLAG + str(self.users('user_ann="a"')))

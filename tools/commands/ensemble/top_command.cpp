@@ -54,8 +54,9 @@ int top_command(const top_options& options) {
   bool is_abridged = false;
   for (const auto& node : find_http_ports(options.ensemble, options.http_addresses)) {
     nlohmann::json top;
-    if (const auto wrong =
-            get_json(node, "/top", digests.empty() ? options.ensemble.sasl : digests.front(), "clients", top);
+    // SASL never sends the password itself, and HTTP does.
+    const auto sasl = node.tls ? options.ensemble.sasl : "";
+    if (const auto wrong = get_json(node, "/top", digests.empty() ? sasl : digests.front(), "clients", top);
         !wrong.empty()) {
       complain(wrong);
       all_answered = false;
