@@ -273,7 +273,10 @@ zxid_t last_committed_on_disk(const std::filesystem::path& data, zxid_t applied)
   backup::node_log log(data);
   if (log.record_at(applied)) return applied;
   const auto last = log.last();
-  return epoch_of(last) == epoch_of(applied) ? std::min(last, applied) : persistence::read_commit_point(data);
+  if (epoch_of(last) == epoch_of(applied)) return std::min(last, applied);
+  // Only the record itself proves that the log before it is the committed history.
+  const auto point = persistence::read_commit_point(data);
+  return log.record_at(point) ? point : 0;
 }
 
 void serve(const options& o) {

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
+#include <random>
 #include <stdexcept>
 
 #include "persistence/backup/lease.hpp"
@@ -38,6 +39,13 @@ void copy_durably(const fs::path& made, const fs::path& to) {
   copy.finish();
 }
 
+/// Nodes that stop together archive the same log file. With a common temporary name, one would publish another's incomplete copy.
+void copy_beside_other_writers(const fs::path& made, const fs::path& to) {
+  const fs::path own = to.string() + "~" + std::to_string(std::random_device()()) + ".unfinished";
+  copy_durably(made, own);
+  if (::rename(own.c_str(), to.c_str()) != 0) fail_file(to, "write", errno);
+}
+
 class directory_target : public target {
  public:
   explicit directory_target(const target_options& o)
@@ -53,7 +61,10 @@ class directory_target : public target {
     const auto to = directory_ / name;
     if (::rename(made.c_str(), to.c_str()) != 0) {
       if (errno != EXDEV) fail_file(to, "write", errno);
-      copy_durably(made, to);
+      if (parse_log_name(name))
+        copy_beside_other_writers(made, to);
+      else
+        copy_durably(made, to);
       fs::remove(made);
     }
     give_to_owner(to);
@@ -81,7 +92,8 @@ class directory_target : public target {
     constexpr std::string_view suffix = ".unfinished";
     const auto long_ago = fs::file_time_type::clock::now() - std::chrono::hours(24);
     for (const auto& name : list()) {
-      if (!name.ends_with(suffix) || !is_repository_file(name.substr(0, name.size() - suffix.size()))) continue;
+      if (!name.ends_with(suffix)) continue;
+      if (!is_repository_file(name.substr(0, std::min(name.find('~'), name.size() - suffix.size())))) continue;
       std::error_code gone;
       const auto changed = fs::last_write_time(directory_ / name, gone);
       if (!gone && changed < long_ago) remove(name);
