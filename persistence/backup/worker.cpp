@@ -8,6 +8,26 @@
 
 namespace troupe::backup {
 
+namespace {
+
+/// Leaves the scheme and the host of each URL. An endpoint may have a password, and the path of a container's credentials is a secret.
+std::string without_url_secrets(std::string text) {
+  constexpr std::string_view separator = "://";
+  for (auto begin = text.find(separator); begin != std::string::npos; begin = text.find(separator, begin)) {
+    const bool names_object = std::string_view(text).substr(0, begin).ends_with("s3");
+    begin += separator.size();
+    if (names_object) continue;
+    auto rest = text.substr(begin, text.find(' ', begin) - begin);
+    if (rest.ends_with(':')) rest.pop_back();
+    const auto login_end = rest.rfind('@');
+    const auto address = login_end == std::string::npos ? rest : rest.substr(login_end + 1);
+    text.replace(begin, rest.size(), address.substr(0, address.find_first_of("/?#")));
+  }
+  return text;
+}
+
+}  // namespace
+
 worker::worker(node_files node, const worker_settings& settings, const archive_state& known)
     : node_(std::move(node)),
       settings_(settings),
@@ -282,8 +302,8 @@ void worker::fail(lane which, const task_failure& failure) {
 void worker::note_problem(const task_failure& failure) {
   constexpr std::uint64_t repeat_every = 10;
   ++failures_;
-  problem_ = failure;
   // The status shows the problem without a login.
+  problem_ = {failure.kind, without_url_secrets(failure.text)};
   if (settings_.uses_commands && failure.kind == problem_kind::repository_access)
     problem_.text = "a repository command has failed; the server log has its output";
   if (failure.text == last_warning_ && failures_ % repeat_every != 0) return;
