@@ -46,7 +46,9 @@ bool log_merge::step(task_host& host) {
   try {
     if (files_.size() >= 2) repository.merge(files_);
   } catch (const damaged_file&) {
-    for (const auto& base : all.bases) mark_corrupted_files(repository, all, base);
+    repository.forget_manifests();  // A backup by hand may have replaced a base backup, and its checksum.
+    const auto current = repository.list();
+    for (const auto& base : current.bases) mark_corrupted_files(repository, current, base);
     throw;
   }
   return true;

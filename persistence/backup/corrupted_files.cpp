@@ -4,10 +4,14 @@
 
 namespace troupe::backup {
 
-std::string mark_corrupted_files(store& repository, const contents& all, const manifest& base) {
+namespace {
+
+template <class Filter>
+std::string update_marks(store& repository, const contents& all, const manifest& base, const Filter& is_wanted) {
   std::string first_problem;
   if (!repository.can_read(base)) return first_problem;
   const auto check = [&](const std::string& name, const auto& read) {
+    if (!is_wanted(name)) return;
     bool corrupted = false;
     try {
       read();
@@ -26,6 +30,18 @@ std::string mark_corrupted_files(store& repository, const contents& all, const m
   for (const auto& file : pieces_after(base.last, all.log))
     check(file.name(), [&] { repository.open(file).read(read_through, no_progress); });
   return first_problem;
+}
+
+}  // namespace
+
+std::string mark_corrupted_files(store& repository, const contents& all, const manifest& base) {
+  return update_marks(repository, all, base, [](const std::string&) { return true; });
+}
+
+void recheck_marked_files(store& repository, const contents& all) {
+  auto unchecked = all.corrupted;
+  for (const auto& base : all.bases)
+    update_marks(repository, all, base, [&](const std::string& name) { return unchecked.erase(name) != 0; });
 }
 
 void clear_corruption_marks(store& repository, const contents& all, const manifest& base) {

@@ -9,6 +9,8 @@ namespace troupe::backup {
 
 /// Reads a base backup and its log without building a tree, and updates their marks. Returns the first problem, or an empty text.
 std::string mark_corrupted_files(store&, const contents&, const manifest&);
+/// Reads only the marked files, and removes the marks of those that are intact.
+void recheck_marked_files(store&, const contents&);
 /// For a base backup that has passed a restore test.
 void clear_corruption_marks(store&, const contents&, const manifest&);
 /// As coverage_of, with the marked files counted as lost.

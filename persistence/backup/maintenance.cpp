@@ -35,7 +35,9 @@ retention override_retention(retention configured, std::size_t keep, std::option
 
 std::vector<manifest> expired_bases(const contents& all, const retention& rule, std::int64_t now_ms) {
   auto old = all.bases;
-  old.resize(old.size() - std::min(rule.keep, old.size()));
+  // A corrupted backup must not drive out an intact one.
+  for (std::size_t intact = 0; intact < rule.keep && !old.empty(); old.pop_back())
+    if (!all.corrupted.contains(old.back().file_name())) ++intact;
   std::erase_if(old, [&](const manifest& m) { return now_ms - m.taken_ms < rule.younger_than_ms; });
   const auto firsts = firsts_of_periods(all.bases, rule.period_ms, rule.keep);
   std::erase_if(old, [&](const manifest& m) { return firsts.contains(m.name); });

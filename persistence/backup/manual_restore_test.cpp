@@ -26,13 +26,19 @@ void record_corruption(environment& env, const contents& all, const manifest& ba
   }
 }
 
+/// Unlike a restore, a test must not pass over a backup that is marked as corrupted.
+manifest base_to_test(contents all, const std::string& name) {
+  all.corrupted.clear();
+  return choose_base(all, name, {});
+}
+
 }  // namespace
 
 tested_backup run_restore_test(environment& env, const std::filesystem::path& data, const std::string& name,
                                const progress& told, const std::function<bool()>& was_cancelled) {
   const auto known_archived = known_archived_zxid(env, data);
   const auto all = list_known_repository(env, data, !name.empty());
-  const auto base = choose_base(all, name, {});
+  const auto base = base_to_test(all, name);
   for (const auto& gap : coverage_of(all, known_archived).gaps) {
     if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
     if (gap.after == all.end_of(base) && gap.cuts_off_log())

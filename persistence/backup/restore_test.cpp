@@ -61,10 +61,19 @@ void restore_test::record(task_host& host) {
   if (request_.digest.zxid != 0)
     text += "; it matches the ensemble's digest at " + persistence::zxid_text(request_.digest.zxid);
   log(severity::info, text);
-  if (restored_.problem.empty()) return;
-  log(severity::warning, restored_.problem);
-  for (const auto& base : all.bases)
-    if (base.name != newest().name) mark_corrupted_files(repository, all, base);
+  if (!restored_.problem.empty()) log(severity::warning, restored_.problem);
+  try {
+    if (!restored_.problem.empty()) {
+      for (const auto& base : all.bases)
+        if (base.name != newest().name) mark_corrupted_files(repository, all, base);
+    } else if (!all.corrupted.empty()) {
+      // A failed test is followed by a new base backup, so no later test would read the files that it has marked.
+      repository.forget_manifests();
+      recheck_marked_files(repository, repository.list());
+    }
+  } catch (const unreadable_file& e) {
+    log(severity::warning, std::string("earlier backups were not checked for corruption: ") + e.what());
+  }
 }
 
 }  // namespace troupe::backup

@@ -5,6 +5,7 @@ import os
 import pathlib
 import shutil
 import signal
+import tempfile
 import unittest
 
 from kazoo.client import KazooClient
@@ -205,6 +206,25 @@ class CorruptedLog(ScheduledBackups):
         self.assertNotIn("gap", self.ensemble.tool("backup", "list", config))
 
 
+class CorruptedBase(ScheduledBackups):
+    def test_verify_tests_the_newest_backup_although_it_is_marked(self):
+        self.start()
+        client = self.client()
+        self.wait_for_restore_test()
+        self.archive(client)
+        self.ensemble.kill(1)
+        config = f"--config-file={self.ensemble.path(1, 'node.conf')}"
+        self.ensemble.tool("backup", "now", config)
+        newest = self.files("*.backup")[-1]
+        intact = newest.read_bytes()
+        newest.write_bytes(b"corrupted")
+        for _ in range(2):
+            self.assertEqual(harness.run("backup", "verify", config)[0], 1)
+        newest.write_bytes(intact)
+        self.ensemble.tool("backup", "verify", config)
+        self.assertEqual(self.files("*.corrupted"), [])
+
+
 class GracefulStop(ScheduledBackups):
     def start_with_rare_archiving(self):
         self.start(3, {"backup": f'{{to = "{self.repository}", archive-every = 1h}}'})
@@ -225,6 +245,18 @@ class GracefulStop(ScheduledBackups):
         self.start_with_rare_archiving().create("/last")
         self.stop(1, 2, 3)
         self.assert_archived("/last")
+
+    def test_on_another_file_system_leaves_the_copies_of_other_nodes_alone(self):
+        self.repository = pathlib.Path(tempfile.mkdtemp(dir="/dev/shm"))
+        self.addCleanup(shutil.rmtree, self.repository)
+        client = self.start_with_rare_archiving()
+        last = client.create("/last", include_data=True)[1].czxid
+        copies = [self.repository / f"{after:016x}-{last:016x}.log.unfinished" for after in range(last >> 32 << 32, last)]
+        for copy in copies:
+            copy.touch()
+        self.stop(1, 2, 3)
+        self.assert_archived("/last")
+        self.assertLessEqual(set(copies), set(self.files("*.unfinished")))
 
     def test_of_one_node_after_another(self):
         client = self.start_with_rare_archiving()

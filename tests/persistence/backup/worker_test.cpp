@@ -494,6 +494,41 @@ TEST_CASE_FIXTURE(kept_node,
   CHECK(kept.list().corrupted.empty());
 }
 
+TEST_CASE_FIXTURE(kept_node, "a restore test removes the marks of intact files before the newest base backup") {
+  fill_store();
+  const auto earlier = kept.list();
+  for (int i = 0; i < 2; ++i) {
+    create();
+    node.state->write(node.database->take_delta());
+    kept.take(data.path, last(), now_ms);
+  }
+  kept.mark_corrupted(earlier.bases.at(0).file_name(), true);
+  for (const auto& file : earlier.log) kept.mark_corrupted(file.name(), true);
+  cut_off(earlier.log.at(0).name());
+  now_ms += settings.when.prove_every_ms;
+  driven_worker k(kept, data.path, settings, around);
+  k.work(last());
+  REQUIRE(k.state().verified_ms == now_ms);
+  CHECK(kept.list().corrupted == std::set{earlier.log.at(0).name()});
+}
+
+TEST_CASE_FIXTURE(kept_node, "a corrupted base backup does not count for retention") {
+  fill_store();
+  kept.mark_corrupted(kept.take(data.path, last(), now_ms).file_name(), true);
+  CHECK(kept.prune(1, 0, now_ms).empty());
+  CHECK(kept.list().log.size() == 2);
+  create();
+  kept.take(data.path, last(), now_ms);
+  CHECK(kept.prune(1, 0, now_ms).size() == 2);
+}
+
+TEST_CASE_FIXTURE(kept_node, "the reported problem has neither the login nor the path of a URL") {
+  auto failing = by_commands("echo 'GET http://user:secret@localhost:1/secret?secret: refused' >&2; exit 1; ", "");
+  driven_worker k(failing, data.path, settings, around);
+  CHECK_THROWS(k.work(last()));
+  CHECK(k.state().problem.ends_with("GET http://localhost:1: refused"));
+}
+
 TEST_CASE_FIXTURE(kept_node, "without spare disk space the log is archived but not merged, and the disk is blamed") {
   fill_store();
   settings.pieces_to_merge = 2;
