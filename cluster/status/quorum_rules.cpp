@@ -95,12 +95,17 @@ void add_copy_remedies(const ensemble_view& view, const electorate& voters, std:
 }
 
 /// An observer may have more transactions than the voters that are left, and so may the backup repository.
-void add_recovery(const ensemble_view& view, std::vector<remedy>& to) {
+/// A node that has lost its data has an empty log, but `recover` also reads the files that the node has set aside.
+void add_recovery(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
   const node_report* newest = nullptr;
   std::string all_data;
+  std::vector<node_id> set_aside;
   for (const auto& member : view.members.members) {
     const auto* report = view.report_of(member.id);
-    if (report == nullptr || report->last_logged == 0) continue;
+    const auto forgetful = voters.forgetful.find(member.id);
+    const bool is_lost = forgetful != voters.forgetful.end() && forgetful->second == voter_data::lost;
+    if (report == nullptr || (report->last_logged == 0 && !is_lost)) continue;
+    if (is_lost) set_aside.push_back(member.id);
     if (newest == nullptr || report->last_logged > newest->last_logged) newest = report;
     all_data += " --data=" + node_commands(view, member.id).data_dir();
   }
@@ -118,9 +123,16 @@ void add_recovery(const ensemble_view& view, std::vector<remedy>& to) {
                   node.for_ensemble("down") + " && troupe recover" + all_data + options + " && " + node.start(), true});
     return;
   }
-  to.push_back({condition + "stop all nodes, run this for " + node_text(newest->id) +
+  std::erase(set_aside, newest->id);
+  std::string copying;
+  std::string copies;
+  if (!set_aside.empty())
+    copying = "copy the folder `damaged` from the data directory of " + nodes_text(set_aside) +
+              " to the paths that the command names, ";
+  for (const auto id : set_aside) copies += " --data=" + node.data_dir() + "/damaged-" + std::to_string(id);
+  to.push_back({condition + "stop all nodes, " + copying + "run this for " + node_text(newest->id) +
                     ", and start the other nodes with empty data directories." + loss,
-                "troupe recover --data=" + node.data_dir() + options, true});
+                "troupe recover --data=" + node.data_dir() + copies + options, true});
 }
 
 finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
@@ -129,7 +141,7 @@ finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
   found.summary = view.self != 0 ? node_text(view.self) + " is in contact with only " + count : count + " answer";
   found.summary += "; " + missing_text(view, voters);
   add_start_remedies(view, voters.missing, found.remedies);
-  add_recovery(view, found.remedies);
+  add_recovery(view, voters, found.remedies);
   return found;
 }
 
@@ -146,7 +158,7 @@ finding lack_of_intact_data(const ensemble_view& view, const electorate& voters)
   add_start_remedies(view, voters.missing, found.remedies);
   add_copy_remedies(view, voters, found.remedies);
   if (voters.missing.empty()) found.remedies.push_back({"Restart these nodes with their original data directories."});
-  add_recovery(view, found.remedies);
+  add_recovery(view, voters, found.remedies);
   return found;
 }
 

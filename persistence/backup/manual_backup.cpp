@@ -115,6 +115,15 @@ manifest manual_backup::execute(const progress& told) {
   const auto all = store_.list();
   require_no_new_owner(listing_, all, plan_.admitted.writer);
   store_.upload_base(base, all, replace);
+  // The worker may have backed up the same transaction meanwhile. If its file has replaced ours, our manifest would spoil it.
+  const auto after = store_.list();
+  const auto& own = base.described;
+  const auto other = std::ranges::find(after.bases, own.name, &manifest::name);
+  if (other != after.bases.end() && other->sha256 != own.sha256 && other->key == own.key &&
+      !repeats_corrupted_backup(store_, after, own.name, told)) {
+    require_no_new_owner(listing_, after, plan_.admitted.writer);
+    return *other;
+  }
   store_.publish_base(base);
   return base.described;
 }

@@ -41,8 +41,10 @@ tested_backup run_restore_test(environment& env, const std::filesystem::path& da
   const auto base = base_to_test(all, name);
   for (const auto& gap : coverage_of(all, known_archived).gaps) {
     if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
-    if (gap.after == all.end_of(base) && gap.cuts_off_log())
+    if (gap.after == all.end_of(base) && gap.cuts_off_log()) {
+      record_corruption(env, all, base);  // The moments before the gap stay listed.
       throw archive_gap(gap.text() + "; put the missing files back, or take a new base backup");
+    }
     env.warn(gap.text());
   }
   const bool is_newest = base.name == all.bases.back().name;

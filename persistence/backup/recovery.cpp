@@ -43,6 +43,37 @@ void require_no_backups_expected(environment& env, const std::filesystem::path& 
                                    name + "; check its location, and that it is mounted");
 }
 
+/// A node that finds corruption moves its files to DIR/damaged, which may then have the only copy of acknowledged writes.
+/// A node that has given way to another ensemble does the same, so files with another ensemble id are left out.
+std::unique_ptr<persistence::survivors> open_with_damaged(environment& env,
+                                                          const std::vector<std::filesystem::path>& named,
+                                                          const progress& told) {
+  auto directories = named;
+  const auto has_files = [&](const std::filesystem::path& data) {
+    const auto& files = env.medium_of(data);
+    return files.exists(data / "log" / "data.mdb") || files.exists(data / "state" / "data.mdb");
+  };
+  for (const auto& directory : named) {
+    const auto damaged = directory / "damaged";
+    const auto is_same = [&](const auto& other) {
+      return has_files(other) && env.canonical(other) == env.canonical(damaged);
+    };
+    if (has_files(damaged) && std::ranges::none_of(directories, is_same)) directories.push_back(damaged);
+  }
+  auto all = env.open_survivors(directories, told);
+  const auto& found = all->list();
+  const auto added = found.begin() + static_cast<std::ptrdiff_t>(named.size());
+  const auto identified = std::find_if(found.begin(), added, [](const auto& one) { return one.ensemble_id != 0; });
+  for (auto one = added; one != found.end() && identified != added; ++one) {
+    if (one->ensemble_id == 0 || one->ensemble_id == identified->ensemble_id) continue;
+    env.warn(one->directory.string() + " is not used, because it belongs to another ensemble");
+    std::erase(directories, one->directory);
+  }
+  if (directories.size() == found.size()) return all;
+  all.reset();
+  return env.open_survivors(directories, told);
+}
+
 /// With --in-place: those of --data, except for copies inside another one, such as DIR/damaged.
 std::vector<std::filesystem::path> directories_to_fill(environment& env, const recovery_request& request) {
   if (!request.in_place) return request.into;
@@ -73,7 +104,8 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
       if (one.has_log && one.last > newest.last) data_.superseded.push_back(one);
     const auto identified = std::ranges::find_if(all.list(), [](const auto& one) { return one.ensemble_id != 0; });
     if (identified != all.list().end()) data_.origin.history = identified->history;
-    data_.origin.mark = persistence::read_mark(newest.directory, env_.medium_of(newest.directory));
+    const auto home = newest.directory.filename() == "damaged" ? newest.directory.parent_path() : newest.directory;
+    data_.origin.mark = persistence::read_mark(home, env_.medium_of(home));
     data_.parent = data_.origin.history.id != 0 ? data_.origin.history : newest.history;
     auto rows = std::make_unique<persistence::memory_state>();
     const auto made = all.rebuild(*rows, told);
@@ -88,7 +120,7 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
 
 void recovery::survey(const progress& told) {
   const std::size_t steps = env_.has_repository() ? 3 : 2;
-  survey_data(*env_.open_survivors(request_.data, persistence::part_of(told, 0, steps)),
+  survey_data(*open_with_damaged(env_, request_.data, persistence::part_of(told, 0, steps)),
               persistence::part_of(told, 1, steps));
   if (!env_.has_repository()) {
     if (!data_.rows) throw storage_error(data_.problem);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/hand_over.hpp"
+#include "persistence/backup/time_limit.hpp"
 
 namespace troupe::backup {
 
@@ -71,10 +72,12 @@ class restoration {
     persistence::hand_over<unpacked>(much && copy != nullptr, build, [&](const unpacked& next) { rows.add(next); });
     rows.finish();
   }
-  void read_log(container_reader& parts, const manifest& base) {
+  void read_log(container_reader& parts, const manifest& base, zxid_t last) {
+    last_listed_ = last;
     for (auto next = parts.next(); next; next = parts.next()) add_records(next->second);
     require_log_of(base, parts.label());
   }
+  const time_limit& limit() const { return limit_; }
   bool done() const { return done_; }
 
  private:
@@ -100,9 +103,11 @@ class restoration {
     throw storage_error("the restored tree differs from the running ensemble's digest at " + zxid_text(expected.zxid));
   }
   void add_records(std::string_view records) {
-    if (done_) return;
+    if (done_ && !when_.time_ms) return;
     for_each_record(records, [&](const log_record& r) {
+      if (r.zxid <= to_.tree().zxid() || r.zxid > last_listed_) return;
       done_ = done_ || is_later(r, when_);
+      if (done_) limit_.add_left_out(r);
       if (!done_) to_.apply(r);
       compare_digest();
       if (++records_ % records_in_a_step == 0) from_.step_done();
@@ -112,9 +117,25 @@ class restoration {
   const store& from_;
   replay& to_;
   const moment& when_;
+  time_limit limit_{when_.zxid ? std::nullopt : when_.time_ms};
+  zxid_t last_listed_ = INT64_MAX;  ///< a merged file may go beyond the listing
   std::size_t records_ = 0;
   bool rows_ended_ = false, done_ = false;
 };
+
+/// The worker may have merged the file into a larger one since the listing.
+saved_file open_or_merged(const store& from, const log_piece& piece) {
+  try {
+    return from.open(piece);
+  } catch (const storage_error&) {
+    for (const auto& name : from.file_names()) {
+      const auto merged = parse_log_name(name);
+      if (merged && *merged != piece && merged->after <= piece.after && merged->last >= piece.last)
+        return from.open(*merged);
+    }
+    throw;
+  }
+}
 
 std::string hint_of(const manifest& m, zxid_t good) {
   return "; the state before this file can be restored: --backup=" + m.name + " --to-zxid=" + zxid_text(good);
@@ -178,11 +199,14 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
   for (const auto& piece : log) {
     told(bytes_done, all_bytes);
     bytes_done += bytes_of_a_piece;
-    if (to.done() || (when.zxid && piece.after >= *when.zxid)) break;
+    if (when.zxid && (to.done() || piece.after >= *when.zxid)) break;
+    const bool only_for_times = to.done();
     const auto good = out->tree().zxid();
     try {
-      from.open(piece).read([&](container_reader& parts) { to.read_log(parts, m); }, no_progress);
+      open_or_merged(from, piece)
+          .read([&](container_reader& parts) { to.read_log(parts, m, piece.last); }, no_progress);
     } catch (const damaged_file& e) {
+      if (only_for_times) break;  // Nothing after this file could be restored.
       throw damaged_file(e.what() + hint_of(m, good));
     } catch (const unreadable_file& e) {
       throw unreadable_file(e.what() + hint_of(m, good), e.kind());
@@ -192,6 +216,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
     if (!to.done() && out->tree().zxid() != piece.last)
       throw damaged_file(piece.name() + ": ends at " + zxid_text(out->tree().zxid()) + hint_of(m, good));
   }
+  to.limit().require_unambiguous(out->tree().zxid());
   if (when.time_ms && !to.done()) require_nothing_later(all, m, when);
   if (out->tree().zxid() == 0) throw storage_error("the backup " + m.name + " is empty");
   return out;
@@ -218,7 +243,7 @@ void for_each_record(const store& from, const contents& all, zxid_t first,
     };
     if (m.last > last && wanted) from.open(m).read(take, no_progress);
     for (const auto& piece : pieces_after(std::max(m.last, last), all.log))
-      if (wanted) from.open(piece).read(take_log, no_progress);
+      if (wanted && piece.last > last) open_or_merged(from, piece).read(take_log, no_progress);
   }
 }
 

@@ -5,6 +5,7 @@
 #include "base/clock.hpp"
 #include "base/hex.hpp"
 #include "persistence/backup/new_timeline.hpp"
+#include "persistence/backup/time_limit.hpp"
 
 namespace troupe::backup {
 
@@ -97,12 +98,18 @@ undelete_plan undelete_history::state_at(const moment& when, const progress& tol
   require_related_to_newest(all_, base);
   if (live_end_ != 0 && all_.end_of(base) == archived()) in_archive.allow_gap = true;
   auto restored = restore(store_, all_, base, in_archive, nullptr, told);
-  if (restored->tree().zxid() == archived())
+  bool done = restored->tree().zxid() != archived();
+  time_limit limit(when.time_ms);
+  if (!done || when.time_ms)
     read_node_log([&](const log_record& record) {
-      if (when.zxid ? record.zxid > *when.zxid : time_of(record) > when.time_ms) return false;
-      restored->apply(record);
-      return true;
+      done = done || (when.zxid ? record.zxid > *when.zxid : time_of(record) > when.time_ms);
+      if (done)
+        limit.add_left_out(record);
+      else
+        restored->apply(record);
+      return !done || when.time_ms;
     });
+  limit.require_unambiguous(restored->tree().zxid());
   return {std::nullopt, base, std::move(restored)};
 }
 

@@ -11,6 +11,7 @@
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/founded_files.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/directory/set_aside.hpp"
@@ -39,28 +40,6 @@ void require_empty(const fs::path& directory) {
                         "'; use an empty data directory, or move its contents away, as `restore --replace` does");
   }
   if (ec) fail_file(directory, "read", ec.value());
-}
-
-/// Returns the level of the checkpoint.
-level_t write_stores(const fs::path& where, epoch_t epoch, epoch_t accepted_epoch,
-                     const std::function<void(state_store&)>& fill) {
-  for (const auto* part : {"log", "state"}) make_directory(where / part);
-  const storage_settings usual;
-  zxid_t checkpoint = 0;
-  level_t level = first_level;
-  {
-    lmdb_state state(where / "state", usual.map_size_bytes);
-    fill(state);
-    checkpoint = state.zxid();
-    if (checkpoint == 0) throw storage_error("cannot create a data directory from a source that has no transaction");
-    // All of it is read, and verified.
-    state.for_each_row([&](const stored_entry& row) { level = level_in(row).value_or(level); });
-  }
-  journaled_log log({.directory = where / "log", .map_size_bytes = usual.map_size_bytes});
-  const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{std::max(epoch, accepted_epoch)},
-                                             zab::reset_log{checkpoint}, zab::set_current_epoch{epoch}};
-  log.write(begin);
-  return level;
 }
 
 /// An identity without a node, which releases refuse that do not know it. The first form has no level: it is for rows that all can read.
@@ -109,6 +88,34 @@ void remove_leftovers(const fs::path& directory) {
 
 }  // namespace
 
+level_t write_founded_files(const storage_settings& where, medium& on, epoch_t epoch,
+                            const std::function<lineage(state_store&)>& fill, bool among_others,
+                            epoch_t accepted_epoch) {
+  zxid_t checkpoint = 0;
+  level_t level = first_level;
+  lineage founded;
+  {
+    lmdb_state state(where.directory / "state", where.map_size_bytes, on);
+    founded = fill(state);
+    checkpoint = state.zxid();
+    if (checkpoint == 0) throw storage_error("cannot create a data directory from a source that has no transaction");
+    // All of it is read, and verified.
+    state.for_each_row([&](const stored_entry& row) { level = level_in(row).value_or(level); });
+  }
+  journaled_log log({.directory = where.directory / "log",
+                     .map_size_bytes = where.map_size_bytes,
+                     .journal_bytes = where.journal_bytes,
+                     .flush_bytes = where.flush_bytes},
+                    on);
+  const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{std::max(epoch, accepted_epoch)},
+                                             zab::reset_log{checkpoint}, zab::set_current_epoch{epoch}};
+  log.write(begin);
+  if (among_others) establish_origin(where.directory, false, checkpoint, on);
+  write_mark(where.directory, founded.mark, on);
+  write_history_file(where.directory, founded.history, on);
+  return level;
+}
+
 void refuse_unfinished(const fs::path& directory) {
   std::error_code ignored;
   if (!fs::exists(directory / unfinished, ignored)) return;
@@ -151,15 +158,10 @@ void found_marked_directory(const fs::path& directory, epoch_t epoch, const std:
     remove_leftovers(directory);
     const auto made = directory / unfinished;
     make_directory(made);
-    zxid_t checkpoint = 0;
-    lineage founded;
-    const auto level = write_stores(made, epoch, accepted_epoch, [&](state_store& state) {
-      founded = fill(state);
-      checkpoint = state.zxid();
-    });
-    if (among_others) establish_origin(made, false, checkpoint);
-    write_mark(made, founded.mark);
-    write_history_file(made, founded.history);
+    for (const auto* part : {"log", "state"}) make_directory(made / part);
+    storage_settings where;
+    where.directory = made;
+    const auto level = write_founded_files(where, system_medium(), epoch, fill, among_others, accepted_epoch);
     {
       slot_file identity(made / "identity");
       identity.write(nobody(level), true);  // twice: both slots

@@ -1,6 +1,8 @@
 #include "persistence/directory/known_members.hpp"
 
+#include "base/hex.hpp"
 #include "cluster/members/member_lines.hpp"
+#include "persistence/directory/known_ensemble_id.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::persistence {
@@ -22,6 +24,14 @@ std::optional<zab::membership> read_known_members(const std::filesystem::path& d
   if (!list.error.empty())
     throw storage_error(name.string() + ": " + list.error + "; correct it, or copy it from another node");
   return zab::membership{std::move(list.members), {}, list.version};
+}
+
+zab::history_identity history_without_log(const std::filesystem::path& directory, medium& on) {
+  constexpr std::size_t id_digits = 16;
+  const auto from = on.open(directory / members_file, medium::mode::read);
+  const auto line = from ? from->read_at(id_key.size() + id_digits, 0) : std::string();
+  const auto id = line.starts_with(id_key) ? parse_hex_digits(line.substr(id_key.size())) : std::nullopt;
+  return id ? zab::history_identity{*id} : read_history_file(directory, on);
 }
 
 void write_known_members(const std::filesystem::path& directory, const zab::membership& now, medium& on) {

@@ -54,17 +54,20 @@ void apply_record(tree::database& to, const log_record& record, std::vector<tree
   to.apply(record.zxid, message.get<wire::Transaction>(), changes);
 }
 
-stopped_directory::stopped_directory(std::filesystem::path directory)
-    : directory_(require_data(std::move(directory))),
-      lock_(lock_for_reading(directory_)),
-      owner_(describe_owner(directory_)),
-      log_({.directory = directory_ / "log", .map_size_bytes = map_size, .journaled = true}, read_only_medium()),
-      state_(directory_ / "state", map_size, read_only_medium()),
+stopped_directory::stopped_directory(const std::filesystem::path& directory)
+    : stopped_directory(directory, read_only_medium(), lock_for_reading(require_data(directory))) {}
+
+stopped_directory::stopped_directory(std::filesystem::path directory, medium& on, std::shared_ptr<void> lock)
+    : directory_(std::move(directory)),
+      lock_(std::move(lock)),
+      owner_(describe_owner(directory_, on)),
+      log_({.directory = directory_ / "log", .map_size_bytes = map_size, .journaled = true}, on),
+      state_(directory_ / "state", map_size, on),
       log_state_(log_.state()),
       last_(log_state_.last) {
   auto place = (directory_ / "log" / "data.mdb").string();
   if (log_.journal().id != 0) {
-    journal newest(directory_ / "log" / "journal", log_.journal(), read_only_medium());
+    journal newest(directory_ / "log" / "journal", log_.journal(), on);
     journal_ = newest.recover();
     place = newest.place();
   }

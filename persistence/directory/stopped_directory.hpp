@@ -18,12 +18,18 @@ class stopped_directory {
  public:
   /// Throws storage_error: it is no data directory, a node uses it, or a part of it is damaged. No node starts on it as
   /// long as this lives.
-  explicit stopped_directory(std::filesystem::path);
+  explicit stopped_directory(const std::filesystem::path&);
+  /// For a directory that the caller has checked. The medium must ignore writes.
+  stopped_directory(std::filesystem::path, medium&, std::shared_ptr<void> lock);
 
   const std::string& owner() const { return owner_; }  ///< "node 1 of ensemble 'troupe'"
   zxid_t first() const;                                ///< the log has what is behind it
   zxid_t last() const { return last_; }
   zxid_t checkpoint() const { return state_.zxid(); }
+  /// A leader's checkpoint has arrived, and the next start discards the transaction log.
+  bool log_is_superseded() const {
+    return log_.unfinished_install() != 0 && log_.unfinished_install() == state_.zxid() && state_.installed();
+  }
   const zab::log_state& log_state() const { return log_state_; }
 
   /// Every transaction behind `after`, oldest first, until `f` returns false.

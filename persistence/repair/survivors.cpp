@@ -10,6 +10,7 @@
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/history_file.hpp"
+#include "persistence/directory/known_ensemble_id.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
@@ -28,6 +29,12 @@ constexpr std::size_t piece_bytes = std::size_t{1} << 20;
 std::string what_of(const std::exception& e) {
   auto* damage = dynamic_cast<const data_damage*>(&e);
   return damage != nullptr ? damage->found() : e.what();
+}
+
+/// A learner logs the history of an epoch before it enters that epoch, so its last record counts too.
+auto rank_of(const survivor& one) {
+  return std::tuple(one.has_log, std::max(one.current_epoch, epoch_of(one.last)), one.last, one.trouble.empty(),
+                    one.has_log ? 0 : one.checkpoint);
 }
 
 }  // namespace
@@ -104,7 +111,11 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     if (!on.exists(directory / origin_file) || about.history != read_history_file(directory, on))
       about.ensemble_id = about.history.id;
   });
-  if (!from.log) return;
+  if (!from.log) {
+    // A recovery from the checkpoint alone still descends from this ensemble, and so may use its backup repository.
+    attempt([&] { about.history = history_without_log(directory, on); });
+    return;
+  }
   attempt([&] {
     if (from.log->journal().id == 0) return;
     journal newest(directory / "log" / "journal", from.log->journal(), on);
@@ -132,11 +143,28 @@ survivors::~survivors() = default;
 const std::vector<survivor>& survivors::list() const { return list_; }
 
 const survivor& survivors::newest() const {
-  auto rank = [](const survivor& s) { return std::tuple(s.has_log, s.current_epoch, s.last, s.trouble.empty()); };
-  auto found = std::max_element(list_.begin(), list_.end(), [&](auto& a, auto& b) { return rank(a) < rank(b); });
-  if (found == list_.end() || !found->has_log)
-    throw storage_error("none of these directories has a readable transaction log");
+  const auto found = std::ranges::max_element(list_, {}, rank_of);
+  if (found == list_.end() || (!found->has_log && found->checkpoint == 0))
+    throw storage_error("none of these directories has a readable transaction log or checkpoint");
   return *found;
+}
+
+std::optional<survivors::stretch> survivors::next_stretch(zxid_t after, bool is_committed,
+                                                          const std::vector<bool>& used_up) const {
+  std::optional<stretch> next;
+  for (std::size_t index = 0; index < list_.size(); ++index) {
+    const auto& one = list_[index];
+    if (!one.has_log || after < one.first || after > one.last) continue;
+    if (used_up[index]) continue;
+    // Every log that goes beyond a committed transaction has that transaction in its history.
+    if (!is_committed && after != one.first && !opened_[index]->find(after)) continue;
+    if (!next || rank_of(one) > rank_of(list_[next->index])) next = stretch{index, one.last, false};
+  }
+  if (!next) return next;
+  for (const auto& newer : list_)
+    if (rank_of(newer) > rank_of(list_[next->index]) && newer.first > after && opened_[next->index]->find(newer.first))
+      return stretch{next->index, newer.first, true};
+  return next;
 }
 
 survivors::result survivors::rebuild(state_store& into, const progress& told) const {
@@ -144,19 +172,17 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
   const auto& from = *opened_[static_cast<std::size_t>(&best - list_.data())];
   // Checkpoints hold only what was committed, which is in every later history: that of another node does as well.
   const opened* base = nullptr;
-  for (const auto& one : opened_) {
-    if (!one->state) continue;
-    const auto zxid = one->state->zxid();
-    if (zxid < best.first || zxid > best.last) continue;
-    if (base == nullptr || zxid > base->state->zxid() || one.get() == &from) base = one.get();
-    if (one.get() == &from) break;
-  }
+  for (const auto& one : opened_)
+    if (one->state && (base == nullptr || one->state->zxid() > base->state->zxid())) base = one.get();
+  const bool own_fits = from.state && best.first <= best.checkpoint && base->state->zxid() <= best.last;
+  if (own_fits && (best.trouble.empty() || best.checkpoint == base->state->zxid())) base = &from;
   if (base == nullptr)
     throw storage_error(best.directory.string() +
                         ": its checkpoint cannot be read, and no other checkpoint matches its transaction log");
   result out;
   if (base != &from)
-    out.notes.push_back("the checkpoint of " + best.directory.string() + " is corrupt: taken from another directory");
+    out.notes.push_back("the checkpoint of " + best.directory.string() + (from.state ? " is older" : " is corrupt") +
+                        ": taken from another directory");
   const auto copied = part_of(told, 0, 2);
   const auto applied = part_of(told, 1, 2);
   if (base->state->zxid() != 0)
@@ -173,7 +199,7 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
   std::uint64_t records = 0;
   auto apply = [&](zxid_t zxid, std::optional<shared_bytes> payload) {
     applied(++records, records_between(base->state->zxid(), best.last));
-    if (out.lost_from != 0) return;
+    if (out.lost_from != 0 || zxid <= out.tree->zxid()) return;
     for (auto other = opened_.begin(); !payload && other != opened_.end(); ++other)
       if (payload = (*other)->find(zxid); payload) ++mended;
     if (!payload) {
@@ -183,11 +209,29 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
     apply_record(*out.tree, {zxid, *payload}, changes);
     out.time_ms = wire::flat_message(*payload).get<wire::Transaction>().getTimeMs();
   };
-  from.log->visit(base->state->zxid(), [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
-    apply(zxid, payload ? std::optional(shared_bytes::copy_of(*payload)) : std::nullopt);
-  });
-  for (const auto& r : from.journal)
-    if (r.zxid > out.tree->zxid()) apply(r.zxid, r.payload);
+  std::vector<bool> used_up(list_.size());
+  bool is_committed = true;
+  while (const auto next = next_stretch(out.tree->zxid(), is_committed, used_up)) {
+    const auto before = out.tree->zxid();
+    const auto& source = *opened_[next->index];
+    try {
+      source.log->visit(before, [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
+        if (zxid <= next->last) apply(zxid, payload ? std::optional(shared_bytes::copy_of(*payload)) : std::nullopt);
+      });
+      for (const auto& record : source.journal)
+        if (record.zxid <= next->last) apply(record.zxid, record.payload);
+    } catch (const data_damage& e) {
+      out.notes.push_back(e.found());
+    }
+    if (out.tree->zxid() == before || !next->leads_to_newer_log) used_up[next->index] = true;
+    if (&source != &from && out.tree->zxid() != before)
+      out.notes.push_back("the transactions after " + zxid_text(before) + " up to " + zxid_text(out.tree->zxid()) +
+                          " were taken from " + list_[next->index].directory.string());
+    if (out.tree->zxid() != before) is_committed = next->leads_to_newer_log;
+    // A corrupt log may have lost its end, which an older log may still have.
+    if (out.lost_from != 0 || (!next->leads_to_newer_log && list_[next->index].trouble.empty())) break;
+  }
+  if (out.lost_from == 0 && out.tree->zxid() < best.last) out.lost_from = out.tree->zxid() + 1;
   if (mended != 0)
     out.notes.push_back(std::to_string(mended) + (mended == 1 ? " corrupt record was" : " corrupt records were") +
                         " taken from the other directories");

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,14 @@ class survivors {
 
  private:
   struct opened;
+  /// A part of one directory's log.
+  struct stretch {
+    std::size_t index;
+    zxid_t last;
+    bool leads_to_newer_log;
+  };
+  /// From the newest log that continues a tree at this transaction.
+  std::optional<stretch> next_stretch(zxid_t after, bool is_committed, const std::vector<bool>& used_up) const;
   void add(const std::filesystem::path&, medium&, std::shared_ptr<void> lock, const progress&);
 
   std::vector<survivor> list_;

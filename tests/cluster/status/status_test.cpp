@@ -198,6 +198,15 @@ TEST_CASE("a recovery starts from an observer that has more than the voters, and
   CHECK(recovery.command == "troupe recover --data=/var/lib/troupe --in-place --config-file=/etc/troupe/node.conf");
 }
 
+TEST_CASE("a recovery includes the files that nodes have set aside") {
+  scene s;
+  s.lose_leader();
+  s.stop(3);
+  s.report(2).last_logged = 0;
+  s.report(2).data = voter_data::lost;
+  CHECK(s.first().remedies.back().command.find("--data=/var/lib/troupe/damaged-2") != std::string::npos);
+}
+
 TEST_CASE("a file with the former host of a moved node differs from the membership") {
   auto listed = scene().view.members;
   auto actual = listed;

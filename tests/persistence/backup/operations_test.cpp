@@ -11,6 +11,7 @@
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/log/commit_point.hpp"
+#include "persistence/repair/directory_check.hpp"
 #include "persistence/store/new_file.hpp"
 #include "simulator/disk/disk.hpp"
 #include "tests/persistence/backup/kept_node.hpp"
@@ -84,6 +85,52 @@ TEST_CASE_FIXTURE(operated_node, "a later restore has a higher epoch and another
   CHECK(persistence::read_history_file(second.path).id != history.id);
   CHECK(node_log(beside.path).epoch() == node_log(first.path).epoch());
   CHECK(node_log(second.path).epoch() > node_log(first.path).epoch());
+}
+
+TEST_CASE_FIXTURE(operated_node, "a recovery uses the intact parts of what a node has set aside") {
+  copy_to_survivor();
+  const auto damaged = survivor.path / "damaged";
+  const char* intact = "log";
+  create();
+  SUBCASE("its log") {}
+  SUBCASE("its checkpoint") {
+    node.state->write(node.database->take_delta());
+    intact = "state";
+  }
+  std::filesystem::create_directory(damaged);
+  std::filesystem::copy(data.path / intact, damaged / intact, std::filesystem::copy_options::recursive);
+  CHECK(surveyed(recovery_choice::data).data().zxid == last());
+}
+
+TEST_CASE_FIXTURE(operated_node, "a restore to a time that the clock has passed twice names both transactions") {
+  const auto time_ms = now_ms + 1000;
+  now_ms += 7'200'000;
+  create();
+  now_ms = time_ms;
+  create();
+  kept.take(data.path, last(), now_ms);
+  const auto option = "--to-zxid=" + persistence::zxid_text(last());
+  CHECK_THROWS_WITH(point_for({.when = {.time_ms = time_ms}}), Contains(option.c_str()));
+  CHECK(point_for({.when = {.time_ms = time_ms - 1}}).zxid == last() - 2);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a restore goes on when log files are merged after its listing") {
+  fill_store();
+  const ensemble_restore operation(env, {});
+  const auto files = kept.list().log;
+  kept.merge(files);
+  for (const auto& file : files) std::filesystem::remove(backups.path / file.name());
+  CHECK(operation.plan().point.zxid == last());
+}
+
+TEST_CASE_FIXTURE(operated_node, "check finds a corrupt file that would stop the start of a node") {
+  copy_to_survivor();
+  persistence::directory_check check(survivor.path, persistence::read_only_medium());
+  check.check_log();
+  check.check_other_files();
+  SUBCASE("members") { std::ofstream(survivor.path / "members") << "server.x"; }
+  SUBCASE("history") { std::ofstream(survivor.path / persistence::history_file) << "x"; }
+  CHECK_THROWS_AS(check.check_other_files(), persistence::storage_error);
 }
 
 TEST_CASE("the first epoch is above every source whatever the clock says, and leaves zxids positive") {

@@ -1,10 +1,8 @@
 /// `troupe check`: whether the files of a stopped node are whole.
 
-#include <algorithm>
 #include <functional>
 #include <iostream>
 #include <memory>
-#include <optional>
 
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/instance_file.hpp"
@@ -12,6 +10,7 @@
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/directory/storage.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
+#include "persistence/repair/directory_check.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
@@ -46,32 +45,26 @@ int check_command(const std::filesystem::path& data) {
   if (!std::filesystem::exists(data / "identity", ignored)) persistence::require_data(data);
   persistence::require_known_level(data);
   const auto lock = persistence::lock_for_reading(data);
+  persistence::directory_check check(data, persistence::read_only_medium());
   bool whole = report("checkpoint", [&](const auto& told) {
-    persistence::lmdb_state state(data / "state", persistence::storage_settings().map_size_bytes,
-                                  persistence::read_only_medium());
-    const auto tree = state.load(told);
-    return "intact, " + counted(tree->node_count(), "znode") + " as of " + zxid_text(state.zxid());
+    const auto tree = check.check_checkpoint(told);
+    return "intact, " + counted(tree.znodes, "znode") + " as of " + zxid_text(tree.zxid);
   });
-  std::optional<persistence::stopped_directory> directory;
   whole &= report("log", [&](const auto& told) {
-    directory.emplace(data);
-    const auto expected = persistence::records_between(directory->first(), directory->last());
-    std::size_t records = 0;
-    directory->for_each_record(0, [&](const log_record&) {
-      told(std::min<std::uint64_t>(++records, expected), expected);
-      return true;
-    });
-    return "intact, " + counted(records, "transaction") + " after " + zxid_text(directory->first()) + " up to " +
-           zxid_text(directory->last());
+    persistence::require_data(data);
+    const auto log = check.check_log(told);
+    return "intact, " + counted(log.transactions, "transaction") + " after " + zxid_text(log.after) + " up to " +
+           zxid_text(log.last);
   });
   if (whole)
     whole = report("together", [&](const auto& told) {
       if (const auto foreign = persistence::foreign_part(data); !foreign.empty())
         throw persistence::data_damage(foreign);
-      const auto tree = directory->tree_at(directory->last(), told);
-      return "the transaction log matches the checkpoint, " + counted(tree->node_count(), "znode") + ", " +
-             counted(tree->session_count(), "session") + "; the data of " + directory->owner();
+      const auto tree = check.check_together(told);
+      return "the transaction log matches the checkpoint, " + counted(tree.znodes, "znode") + ", " +
+             counted(tree.sessions, "session") + "; the data of " + persistence::describe_owner(data);
     });
+  check.check_other_files();
   if (whole) persistence::refuse_retired(data);
   if (whole && persistence::is_copy(data))
     std::cout << "These files are a copy: their node serves once every other voter of its ensemble is present.\n";
