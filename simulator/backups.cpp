@@ -288,6 +288,16 @@ void backups::take_over(agent& a) {
   }
 }
 
+void backups::set_record(node_id id, const backup::archive_state& state) {
+  saved_[id] = {};
+  saved_[id].record.state = state;
+}
+
+void backups::restart_workers() {
+  for (const auto id : nodes_.ids())
+    if (auto* running = agent_of(id)) start_worker(*running);
+}
+
 void backups::end_faults() {
   calm_ = true;
   repository_.end_faults();

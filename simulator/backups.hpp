@@ -30,6 +30,13 @@ class backups {
   bool settled(std::string* why) const;
   void judge();
 
+  // ---- for the operator's commands
+  memory_repository& repository() { return repository_; }
+  backup::archive_state recorded_by(node_id id) { return saved_[id].record.state; }
+  void set_record(node_id, const backup::archive_state&);
+  /// As after a change of the key file.
+  void restart_workers();
+
  private:
   struct agent;
   agent* agent_of(node_id) const;

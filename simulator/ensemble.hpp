@@ -40,9 +40,15 @@ class ensemble {
   void put_copy_back(node_id);
 
   // ---- other ensembles than the first (lineages.cpp)
-  /// `troupe recover`: the directories of `into` get what the stopped `survivor` holds, and begin the ensemble that counts from
+  /// `troupe recover`: the directories of `into` get what the stopped `survivors` hold, and begin the ensemble that counts from
   /// now on. Nodes that are not wiped afterwards stay with the old one.
-  void recover(node_id survivor, const std::vector<node_id>& into, const std::vector<zab::member>& members);
+  void recover(const std::vector<node_id>& survivors, const std::vector<node_id>& into,
+               const std::vector<zab::member>& members);
+  /// These nodes get the directories that a restore or recovery has made of `history`.
+  void begin_lineage(log_records history, const std::map<node_id, std::unique_ptr<disk>>&,
+                     const std::vector<zab::member>&);
+  /// As observer::history_up_to, in the newest ensemble that knows the transaction.
+  log_records history_up_to(zxid_t) const;
   /// The wiped node is going to bootstrap an ensemble of its own. No client reaches it until it has rejoined.
   void expect_stray(node_id);
   std::size_t lineage() const { return current_; }
@@ -71,6 +77,7 @@ class ensemble {
   node& at(node_id id) { return *nodes_.at(id); }
   node_id any_node(random_stream& chance) const { return ids_[chance.draw(ids_.size())]; }
   const std::vector<node_id>& ids() const { return ids_; }
+  node_config config_of(node_id) const;
   node_id leader() const;  ///< established, of the highest epoch; 0
   const zab::membership& membership() const { return membership_; }
   bool votes(node_id id) const { return membership_.votes(id); }
@@ -99,7 +106,6 @@ class ensemble {
   class observed_state;
   class virtual_environment;
 
-  node_config config_of(node_id) const;
   observer& observer_of(const node& n) { return observers_[n.lineage]; }
   void on_emptied(node&);
   void note_retired_instances(const zab::membership&);

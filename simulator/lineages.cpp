@@ -3,80 +3,55 @@
 
 #include <algorithm>
 
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/new_history.hpp"
-#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/backup/recovery.hpp"
 #include "simulator/ensemble.hpp"
+#include "simulator/recovery/oracle.hpp"
 
 namespace troupe::sim {
 
-namespace {
-
-/// What persistence::survivors reads from a real directory.
-struct salvage {
-  std::vector<zab::snap_chunk> checkpoint;
-  zxid_t checkpoint_zxid = 0;
-  log_records records;  ///< after the checkpoint, committed or not
-  epoch_t accepted_epoch = 0;
-  zab::history_identity history;
-};
-
-persistence::storage open_stopped(node& n) {
-  auto settings = small_storage(n.id);
-  settings.decides_alone = !n.on_disk.medium().exists(settings.directory / "not-alone");
-  n.on_disk.heal();
-  return open_storage(n.on_disk, settings);
+void ensemble::recover(const std::vector<node_id>& survivors, const std::vector<node_id>& into,
+                       const std::vector<zab::member>& members) {
+  command_machine host(world_, world_.set.seed + observers_.size());
+  backup::recovery_request request;
+  std::vector<remains> left;
+  left.reserve(survivors.size());
+  for (const auto id : survivors) {
+    request.data.push_back(host.directory_for(id));
+    host.mount(request.data.back(), at(id).on_disk);
+    const auto& held = at(id).on_disk.durable();
+    left.push_back({held.checkpoint(), held.state().base, held.state().last, true, true});
+  }
+  for (const auto id : into) request.into.push_back(host.directory_for(id));
+  backup::recovery operation(host, request);
+  operation.survey();
+  const auto plan = operation.plan();
+  operation.execute(plan);
+  const auto zxid = plan.source->zxid;
+  const oracle judge(world_, *this);
+  judge.require_recovered(zxid, judge.recoverable_from(left));
+  world_.count(zxid < watch().last_committed() ? "recovered with a loss" : "recovered without a loss");
+  begin_lineage(judge.require_created(host, zxid), host.created(), members);
 }
 
-salvage salvage_from(node& survivor) {
-  const auto opened = open_stopped(survivor);
-  salvage out;
-  out.checkpoint_zxid = opened.state->zxid();
-  for (std::uint32_t index = 0; out.checkpoint_zxid != 0 && (index == 0 || !out.checkpoint.back().last); ++index)
-    out.checkpoint.push_back(opened.state->read_chunk(index, std::size_t{1} << 20));
-  out.records = opened.log->read(out.checkpoint_zxid, SIZE_MAX).records;
-  out.accepted_epoch = opened.log->state().accepted_epoch;
-  out.history = persistence::history_of(small_storage(survivor.id).directory, opened.log->state().members,
-                                        opened.log->state().last, survivor.on_disk.medium());
-  return out;
-}
-
-/// What persistence::found_directory writes into a real one. Returns the transaction that begins the new history.
-log_record found(node& n, const salvage& from, epoch_t epoch, std::uint64_t id) {
-  const auto opened = open_stopped(n);
-  for (const auto& chunk : from.checkpoint) opened.state->install_chunk(chunk);
-  const auto tree = opened.state->load();
-  std::vector<tree::applied_change> changes;
-  for (const auto& record : from.records) persistence::apply_record(*tree, record, changes);
-  const auto history = from.history.child(id, tree->zxid());
-  auto beginning = persistence::begin_new_history(*tree, epoch, *opened.state);
-  const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{epoch}, zab::reset_log{tree->zxid()},
-                                             zab::set_current_epoch{epoch}};
-  opened.log->write(begin);
-  persistence::write_mark(small_storage(n.id).directory, std::to_string(id), n.on_disk.medium());
-  persistence::write_history_file(small_storage(n.id).directory, history, n.on_disk.medium());
-  return beginning;
-}
-
-}  // namespace
-
-void ensemble::recover(node_id survivor, const std::vector<node_id>& into, const std::vector<zab::member>& members) {
-  const auto saved = salvage_from(at(survivor));
-  auto inherited = watch().committed();
-  std::erase_if(inherited, [&](const auto& record) { return record.zxid > saved.checkpoint_zxid; });
-  inherited.insert(inherited.end(), saved.records.begin(), saved.records.end());
-  world_.count(inherited.back().zxid < watch().last_committed() ? "recovered with a loss" : "recovered without a loss");
-  world_.trace([&] { return "a new ensemble is recovered from node " + std::to_string(survivor); });
-
+void ensemble::begin_lineage(log_records history, const std::map<node_id, std::unique_ptr<disk>>& directories,
+                             const std::vector<zab::member>& members) {
+  world_.trace([&] { return "a new ensemble begins at " + persistence::zxid_text(history.back().zxid); });
   membership_ = {members};
   current_ = observers_.size();
-  observers_.emplace_back(world_, membership_, ids_, std::move(inherited));
-  const auto epoch = saved.accepted_epoch + persistence::epochs_between_histories;
-  for (auto id : into) {
+  observers_.emplace_back(world_, membership_, ids_, std::move(history));
+  upgraded_ = true;  // This release has written the directories.
+  for (const auto& [id, directory] : directories) {
     wipe(id);
-    watch().on_recovered(id, found(at(id), saved, epoch, current_));
+    at(id).on_disk.heal();
+    at(id).on_disk.restore(directory->snapshot());
+    watch().on_recovered(at(id));
   }
+}
+
+log_records ensemble::history_up_to(zxid_t zxid) const {
+  for (auto count = current_ + 1; count != 0; --count)
+    if (auto history = observers_[count - 1].history_up_to(zxid); !history.empty()) return history;
+  return {};
 }
 
 void ensemble::expect_stray(node_id id) {

@@ -47,6 +47,24 @@ void add_operator(options& o, random_stream& r) {
   o.link_timeout_ms = std::max<std::int64_t>(o.link_timeout_ms, 600 + 4 * o.slow_us / 1000);
 }
 
+void add_recovery(options& o, random_stream& r) {
+  o.recovery = r.between<int>(3000, 10'000);
+  o.backups = true;
+  o.faults_ms = r.between(6000, 10'000);
+  o.clients = 3;
+  o.think_us = r.between(30'000, 100'000);
+  o.zab_tick_ms = std::max<std::int64_t>(o.zab_tick_ms, 30);
+  // These clients and faults follow one ensemble over several seconds.
+  o.readers = o.subscribers = o.watchers = 0;
+  o.rot_apart = o.wipe_behind = o.older_copy = o.maroon = 0;
+  o.read_only_mode = false;
+  const auto drawn = o;
+  divide_rates(o, r.between<int>(1, 4));
+  o.wall_jump = 3 * drawn.wall_jump;
+  o.rot = drawn.rot;
+  o.change_members = drawn.change_members;
+}
+
 }  // namespace
 
 options random_options(std::uint64_t seed) {
@@ -134,6 +152,7 @@ options random_options(std::uint64_t seed) {
   if (o.voters < 3) o.wipe_behind = o.older_copy = o.change_members = 0;
   if (o.voters < 3) o.rot = o.wipe = o.lost_commit = 0;  // what one disk loses, the others must have
   if (seed % 6 == 0) add_operator(o, of("operator"));
+  if (seed % 12 == 3) add_recovery(o, of("recovery"));
   return o;
 }
 

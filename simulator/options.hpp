@@ -89,6 +89,8 @@ struct options {
   int operate = 0;  ///< how often a procedure begins
   int spares = 0;   ///< machines beside the first members
 
+  int recovery = 0;  ///< how often a command for backups or disasters is run (recovery_operator.hpp)
+
   // ---- disks
   std::int64_t sync_us = 200, slow_sync_us = 0;
   int stall = 0, io_error = 0, disk_full = 0, rot = 0, wipe = 0, lost_commit = 0;

@@ -20,6 +20,7 @@
 #include "simulator/history/transaction_reader.hpp"
 #include "simulator/history/wgl.hpp"
 #include "simulator/operator/ensemble_operator.hpp"
+#include "simulator/recovery/recovery_operator.hpp"
 
 namespace troupe::sim {
 
@@ -107,13 +108,20 @@ class run_of_one_seed {
     auto& o = world_.set;
     faults faults(world_, nodes_, clients_);
     if (o.operate) operator_.emplace(world_, nodes_, faults, [this] { begin_new_history(); });
+    std::optional<recovery_operator> commands;
+    if (o.recovery != 0 && backups_)
+      commands.emplace(
+          world_, nodes_, *backups_, [this] { step(); }, [this] { begin_new_history(); });
     for (auto id : nodes_.ids()) nodes_.start(id);
     for (auto& c : clients_) c->start();
     for (auto& s : subscribers_) s->start();
     for (auto& w : watchers_) w->start();
     faults.start();
     if (backups_) backups_->start();
-    for (auto end = world_.now_ms() + o.faults_ms; world_.now_ms() < end;) step();
+    for (auto end = world_.now_ms() + o.faults_ms; world_.now_ms() < end;) {
+      step();
+      if (commands) commands->poll();
+    }
 
     world_.trace([] { return std::string("---- no more faults"); });
     if (operator_) operator_->finish();

@@ -6,6 +6,7 @@
 #include "persistence/backup/restoring.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "simulator/checks/tree_hash.hpp"
+#include "simulator/recovery/oracle.hpp"
 
 namespace troupe::sim {
 
@@ -76,6 +77,7 @@ void backup_check::restore(const backup::store& store, const backup::contents& a
   }
   const auto& tree = restored->tree();
   if (tree.zxid() != zxid) return breach(moment + "ends at " + persistence::zxid_text(tree.zxid()));
+  if (world_.set.recovery != 0) oracle(world_, nodes_).require_tree(tree, zxid);
   restored_.emplace(zxid, tree_hash(tree));
   world_.count("moment restored");
 }
@@ -104,6 +106,9 @@ void backup_check::judge() {
       breach("a backup restored to " + persistence::zxid_text(record.zxid) + " is not the tree of the history");
     restored_.erase(first, last);
   }
+  // The oracle has judged the moments that a restore has undone since.
+  if (nodes_.lineage() != 0)
+    std::erase_if(restored_, [&](const auto& entry) { return nodes_.watch().history_up_to(entry.first).empty(); });
   if (!restored_.empty())
     breach("a backup leads to " + persistence::zxid_text(restored_.begin()->first) + ", which was never committed");
 }

@@ -86,6 +86,12 @@ constexpr std::array list{
     check_info{"backups_current",
                "The leader replaces a dead backup worker in time, no node understates the lag, a lost file is reported "
                "at the next listing, and without faults every node comes to report healthy, complete backups."},
+    check_info{"loss_as_announced", "A command that reports success has lost exactly what its plan announced."},
+    check_info{"listed_is_restorable",
+               "Every moment that is listed as restorable restores to the tree of that moment."},
+    check_info{"intact_inputs_suffice", "A command neither fails nor gives up data while its inputs are intact."},
+    check_info{"check_agrees_with_start",
+               "A node starts without a repair on files that `troupe check` passes, and intact files pass."},
     check_info{"status_is_true",
                "While no node serves, every node reports that there is no quorum. A leader never does, and a converged "
                "node names its leader."},

@@ -159,6 +159,31 @@ void observer::on_boot(const node& n, persistence::log_store& log, zxid_t checkp
 
 void observer::on_writing(const node& n, std::span<const zab::persist_op> ops) {
   nodes_.at(n.id).writing.assign(ops.begin(), ops.end());
+  auto last = nodes_.at(n.id).disk.last();
+  for (const auto& op : ops) {
+    if (const auto* truncation = std::get_if<zab::truncate_after>(&op)) last = truncation->last;
+    if (const auto* reset = std::get_if<zab::reset_log>(&op)) last = reset->base;
+    if (const auto* append = std::get_if<zab::append_records>(&op))
+      for (const auto& record : append->records)
+        proposals_.try_emplace(record.zxid, proposal{std::exchange(last, record.zxid), record.payload});
+  }
+}
+
+bool observer::is_committed(zxid_t zxid) const {
+  return std::ranges::binary_search(committed_, zxid, {}, &log_record::zxid);
+}
+
+log_records observer::history_up_to(zxid_t zxid) const {
+  log_records uncommitted;
+  while (zxid != 0 && !is_committed(zxid)) {
+    const auto found = proposals_.find(zxid);
+    if (found == proposals_.end()) return {};
+    uncommitted.push_back({zxid, found->second.payload});
+    zxid = found->second.previous;
+  }
+  log_records history(committed_.begin(), committed_.begin() + static_cast<std::ptrdiff_t>(position_after(zxid)));
+  history.insert(history.end(), uncommitted.rbegin(), uncommitted.rend());
+  return history;
 }
 
 void observer::on_written(const node& n) {
@@ -322,10 +347,9 @@ void observer::on_wipe(node_id id) {
   v.before_wipe = std::move(before);
 }
 
-void observer::on_recovered(node_id id, const log_record& beginning) {
-  if (last_committed() < beginning.zxid) committed_.push_back(beginning);
-  const auto epoch = epoch_of(beginning.zxid);
-  nodes_.at(id).disk = {{}, beginning.zxid, epoch, epoch};
+void observer::on_recovered(const node& n) {
+  const auto& log = n.on_disk.durable().state();
+  nodes_.at(n.id).disk = {{}, last_committed(), log.accepted_epoch, log.current_epoch};
 }
 
 void observer::on_copy(node_id id) { copies_[id] = nodes_.at(id); }

@@ -48,8 +48,8 @@ class observer {
   void on_crash(const node&, bool power);
   void on_damage(node_id);  ///< rot or a lost commit: what is missing after the next start must have been noticed
   void on_wipe(node_id);
-  /// Its directory was made of the inherited transactions and `beginning`, which ends their sessions.
-  void on_recovered(node_id, const log_record& beginning);
+  /// Its directory was made of the inherited transactions.
+  void on_recovered(const node&);
   void on_copy(node_id);
   void on_copy_put_back(node_id);
   saved_view view_of(node_id) const;
@@ -74,6 +74,9 @@ class observer {
   /// What was committed is on the disk of one voter beside this one, and of those `behind` says who lacks some of it.
   bool survives_wipe(node_id, std::vector<node_id>& behind) const;
   const log_records& committed() const { return committed_; }
+  bool is_committed(zxid_t) const;
+  /// Ends with this transaction, committed or not. Empty if no node has begun to log it.
+  log_records history_up_to(zxid_t) const;
   zxid_t last_committed() const { return committed_.empty() ? 0 : committed_.back().zxid; }
 
  private:
@@ -148,6 +151,11 @@ class observer {
   std::map<node_id, node_view> nodes_;
   std::map<node_id, node_view> copies_;      ///< as they were when their files were copied
   std::map<zxid_t, shared_bytes> contents_;  ///< of every record that was ever on a disk
+  struct proposal {
+    zxid_t previous;
+    shared_bytes payload;
+  };
+  std::map<zxid_t, proposal> proposals_;  ///< also those whose write a crash cut off
   log_records committed_;
   std::map<epoch_t, node_id> established_, announced_;  ///< announced: to whom a quorum has promised the epoch
   std::map<epoch_t, epoch_history> histories_;

@@ -138,6 +138,14 @@ std::string disk::rot(rot_place place, rot_kind kind) {
   return hit;
 }
 
+std::string disk::rot_any_file() {
+  const auto& files = state_->content.files;
+  if (files.empty()) return {};
+  const auto victim = std::next(files.begin(), static_cast<std::ptrdiff_t>(state_->below(files.size())));
+  state_->durable = {};
+  return rot_file(*state_, victim->first, static_cast<rot_kind>(state_->below(3)));
+}
+
 std::string disk::rot_record(zxid_t zxid) {
   auto& d = *state_;
   auto found = d.content.tables.find("log");
@@ -188,6 +196,17 @@ std::shared_ptr<const disk::image> disk::snapshot() const {
   state_->require_unused("a snapshot is taken");
   return std::make_shared<image>(image{state_->content});
 }
+
+std::shared_ptr<const disk::image> disk::live_snapshot() const {
+  auto out = std::make_shared<image>(image{state_->content});
+  for (auto& [name, tables] : out->content.tables) {
+    if (tables.writing) tables.rollback();
+    tables.writing = false;
+  }
+  return out;
+}
+
+std::shared_ptr<const disk::image> disk::set_aside() const { return state_->content.set_aside; }
 
 void disk::roll_back(const std::shared_ptr<const image>& to) {
   state_->require_unused("it is rolled back");

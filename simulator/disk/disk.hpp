@@ -115,6 +115,8 @@ class disk {
   /// Anywhere. Rows are lost or outdated in the checkpoint only, and while no node uses the disk.
   std::string rot();
   std::string rot(rot_place, rot_kind);
+  /// Any file outside LMDB, while no node uses the disk.
+  std::string rot_any_file();
   /// One record of the log, in LMDB.
   std::string rot_record(zxid_t);
   /// The newest meta page is lost: LMDB opens one commit back and does not say so. Twice in a row hits nothing.
@@ -125,6 +127,8 @@ class disk {
   std::shared_ptr<const image> backup() const;          ///< what is durable
   void restore(const std::shared_ptr<const image>&);    ///< as new files
   std::shared_ptr<const image> snapshot() const;        ///< the disk as it is, while no node uses it
+  std::shared_ptr<const image> live_snapshot() const;   ///< what kill -9 would leave
+  std::shared_ptr<const image> set_aside() const;       ///< DIR/damaged, or null
   void roll_back(const std::shared_ptr<const image>&);  ///< the very same files
 
   // ---- for who watches

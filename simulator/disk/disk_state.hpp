@@ -21,6 +21,7 @@ struct named_file {
 struct disk_content {
   std::map<std::string, named_file> files;
   std::map<std::string, sim_tables> tables;
+  std::shared_ptr<const disk::image> set_aside;  ///< DIR/damaged, which takes no space here
 };
 
 struct disk::image {

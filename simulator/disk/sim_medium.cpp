@@ -261,13 +261,22 @@ class disk_medium : public persistence::medium {
       if (f.directory == directory) f.content.sync_name();
   }
 
-  /// What is moved away is gone from here: nobody looks into it.
-  void move(const std::filesystem::path& from, const std::filesystem::path&) override {
+  /// What is moved away is gone from here, but disk::set_aside shows DIR/damaged.
+  void move(const std::filesystem::path& from, const std::filesystem::path& to) override {
     auto v = disk_.next(state::op::sync);
     if (v.crash && disk_.coin()) disk_.crash_now();
     if (v.error) fail_file(from, "move away", v.error);
     auto& c = disk_.content;
     auto below = [&](auto& f) { return f.second.directory == from || f.second.directory / f.first == from; };
+    if (from.filename() == "damaged") c.set_aside.reset();
+    if (to.parent_path().filename() == "damaged") {
+      auto aside = std::make_shared<disk::image>(c.set_aside ? *c.set_aside : disk::image{});
+      for (const auto& file : c.files)
+        if (below(file)) aside->content.files[file.first] = file.second;
+      if (const auto tables = c.tables.find(from.filename().string()); tables != c.tables.end())
+        aside->content.tables[tables->first] = tables->second;
+      c.set_aside = std::move(aside);
+    }
     std::erase_if(c.files, below);
     c.tables.erase(from.filename().string());
     disk_.durable = {};

@@ -53,6 +53,7 @@ constexpr kind kinds[] = {
     {"change-members", &options::change_members, 800},
     {"hand-over", &options::hand_over, 800},
     {"operator", &options::operate, 0},
+    {"recovery", &options::recovery, 0},
 };
 
 constexpr std::pair<const char*, std::int64_t options::*> delays[] = {

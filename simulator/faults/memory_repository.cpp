@@ -8,6 +8,7 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
+#include "persistence/backup/coverage.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::sim {
@@ -40,7 +41,9 @@ zxid_t last_zxid_in(const std::string& name) {
 
 class memory_repository::connection final : public backup::target {
  public:
-  connection(memory_repository& repository, bool reliable) : repository_(repository), reliable_(reliable) {}
+  connection(
+      memory_repository& repository, bool reliable, std::function<void()> before_request = [] {})
+      : repository_(repository), reliable_(reliable), before_request_(std::move(before_request)) {}
 
   const std::filesystem::path& scratch() const override { return repository_.scratch_; }
   std::string place(const std::string& name) const override { return name; }
@@ -49,6 +52,7 @@ class memory_repository::connection final : public backup::target {
     std::string bytes(std::filesystem::file_size(made), '\0');
     std::ifstream(made, std::ios::binary).read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
     std::filesystem::remove(made);
+    before_request_();
     if (reliable_)
       repository_.store_object(name, std::move(bytes));
     else
@@ -56,6 +60,7 @@ class memory_repository::connection final : public backup::target {
   }
 
   backup::fetched get(const std::string& name) const override {
+    before_request_();
     repository_.require_own_name(name);
     const auto found = repository_.objects_.find(name);
     if (!reaches_objects("get of " + name) || found == repository_.objects_.end())
@@ -66,6 +71,7 @@ class memory_repository::connection final : public backup::target {
   }
 
   std::vector<std::string> list() const override {
+    before_request_();
     std::vector<std::string> names;
     if (!reaches_objects("list")) return names;
     names.reserve(repository_.objects_.size());
@@ -74,8 +80,11 @@ class memory_repository::connection final : public backup::target {
   }
 
   void remove(const std::string& name) override {
+    before_request_();
     repository_.require_own_name(name);
-    if (reaches_objects("remove of " + name)) repository_.objects_.erase(name);
+    if (!reaches_objects("remove of " + name)) return;
+    repository_.world_.trace([&] { return "  the repository removes " + name; });
+    if (repository_.objects_.erase(name) != 0 && name.ends_with(".json")) ++repository_.bases_removed_;
   }
 
  private:
@@ -87,6 +96,7 @@ class memory_repository::connection final : public backup::target {
 
   memory_repository& repository_;
   bool reliable_;
+  std::function<void()> before_request_;
 };
 
 memory_repository::memory_repository(world& w)
@@ -97,9 +107,20 @@ memory_repository::~memory_repository() {
   std::filesystem::remove_all(scratch_, ignored);
 }
 
-backup::store memory_repository::open() { return {std::make_unique<connection>(*this, false), {}}; }
+backup::store memory_repository::open() { return {std::make_unique<connection>(*this, false), keys_}; }
 
-backup::store memory_repository::inspect() { return {std::make_unique<connection>(*this, true), {}}; }
+backup::store memory_repository::inspect() { return {std::make_unique<connection>(*this, true), keys_}; }
+
+backup::store memory_repository::open_for_command(std::function<void()> before_request) {
+  return {std::make_unique<connection>(*this, false, std::move(before_request)), keys_};
+}
+
+bool memory_repository::add_key() {
+  if (keys_ && keys_->keys().size() == backup::max_keys) return false;
+  key_file_.insert(0, std::string(48, '0') + to_hex_digits(chance_(), 16) + "\n");
+  keys_.emplace(key_file_);
+  return true;
+}
 
 void memory_repository::inject_fault() {
   disturbed_ = true;
@@ -172,7 +193,16 @@ void memory_repository::upload(const std::string& name, std::string bytes) {
 }
 
 void memory_repository::store_object(const std::string& name, std::string bytes) {
+  world_.trace([&] { return "  the repository stores " + name; });
+  if (world_.set.recovery != 0 && name.ends_with(".backup") && objects_.contains(name)) {
+    // A known fault (README.md): a base backup and its manifest are not replaced in one step.
+    world_.count("base backup overwritten");
+    disturbed_ = true;
+  }
   objects_[name] = std::move(bytes);
+  const auto piece = backup::parse_log_name(name);
+  if (piece && world_.set.recovery != 0 && is_intact() && !had_open_gap_)
+    had_open_gap_ = backup::coverage_of(inspect().list_readable()).open_gap() != nullptr;
   highest_ever_ = std::max(highest_ever_, last_zxid_in(name));
   if (name == "proof.json") ++proofs_;
 }

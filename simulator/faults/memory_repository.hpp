@@ -22,6 +22,10 @@ class memory_repository {
   backup::store open();
   /// As the checks see it: the same objects, and no request fails.
   backup::store inspect();
+  /// As a worker sees it. `before_request` may let time pass, and may throw.
+  backup::store open_for_command(std::function<void()> before_request);
+  /// Stores that are opened from now on encrypt with a new key, and keep the old keys. False: the key file is full.
+  bool add_key();
 
   /// One fault: an object is lost, truncated or corrupted, a foreign one appears, or the repository is unreachable or unmounted
   /// for a while. From the first one on, single requests fail too.
@@ -29,6 +33,10 @@ class memory_repository {
   void end_faults();
 
   bool ever_disturbed() const { return disturbed_; }
+  bool is_intact() const { return !disturbed_; }
+  std::uint64_t bases_removed() const { return bases_removed_; }
+  /// The worker archives the log while the base backup that it follows is still in progress.
+  bool ever_had_open_gap() const { return had_open_gap_; }
   zxid_t highest_ever_stored() const { return highest_ever_; }
   zxid_t end_of_last_log_file() const;
   std::uint64_t proofs_written() const { return proofs_; }
@@ -47,6 +55,10 @@ class memory_repository {
   random_stream chance_;
   std::filesystem::path scratch_;
   std::map<std::string, std::string> objects_;
+  std::optional<backup::secret> keys_;
+  std::string key_file_;
+  std::uint64_t bases_removed_ = 0;
+  bool had_open_gap_ = false;
   bool disturbed_ = false;
   bool faulty_ = false;
   std::int64_t unreachable_until_ms_ = 0;

@@ -404,7 +404,7 @@ void ensemble_operator::recover() {
   member_list members;
   for (auto id : machines) members.push_back(entry_of(id));
   const auto into = chance_.one_in(2) ? machines : std::vector{machines[chance_.draw(machines.size())]};
-  nodes_.recover(best_survivor(named), into, members);
+  nodes_.recover(named, into, members);
   has_served_ = false;
   quorum_seen_ms_ = world_.now_ms();
 

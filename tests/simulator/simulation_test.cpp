@@ -170,6 +170,17 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "members in groups",
                                 "backups taken over",
                                 "repository loses an object",
+                                "command: backup now",
+                                "command: verify",
+                                "command: prune",
+                                "command: undelete",
+                                "command: check",
+                                "command: restore",
+                                "command: recover",
+                                "command killed",
+                                "backup key changed",
+                                "backup of another ensemble refused",
+                                "ensemble replaced again",
                                 "moment restored"};
   campaign c;
   for (c.first = 1; c.first <= 400 && !not_yet.empty(); c.first += 50) {
@@ -311,6 +322,7 @@ TEST_CASE("a persistent watch loses nothing while nodes fail and its client goes
     auto o = random_options(seed);
     o.watchers = 2;
     switch_off(o, "operator");  // no watch outlives a recovery
+    switch_off(o, "recovery");
     auto r = run(the_stage(), o);
     CAPTURE(seed);
     CHECK_MESSAGE(r.good, r.what);

@@ -1,0 +1,219 @@
+/// `check`, `restore` and `recover`. They work on copies of the disks, so that a seed can try many disasters and go on after each.
+/// A copy of a running node's disk is what kill -9 would leave.
+
+#include <algorithm>
+
+#include "actors/node/startup.hpp"
+#include "persistence/backup/recovery.hpp"
+#include "persistence/repair/directory_check.hpp"
+#include "simulator/recovery/recovery_operator.hpp"
+
+namespace troupe::sim {
+
+/// Returns why the node refuses its files or repairs them; empty if it does neither.
+std::string recovery_operator::start_on(node_id id, disk& device) try {
+  const auto file = nodes_.config_of(id);
+  const auto config = actors::with_known_members(file, device.medium());
+  const auto opened = open_storage(device, shrunk(actors::storage_of(config)));
+  actors::links_of(file, config, opened, device.medium());
+  return opened.healing;
+} catch (const persistence::storage_error& e) {
+  return e.what();
+}
+
+void recovery_operator::check() {
+  auto& n = nodes_.at(nodes_.any_node(chance_));
+  command_machine machine(world_, chance_());
+  const auto data = machine.directory_for(n.id);
+  auto& copy = machine.mount_copy(data, n.on_disk.live_snapshot());
+  if (chance_.one_in(2)) copy.power_cut();
+  if (!n.damaged && copy.durable().state().accepted_epoch == 0) return;
+  std::string hit;
+  if (!chance_.one_in(3)) hit = chance_.one_in(2) ? copy.rot() : copy.rot_any_file();
+  if (hit.empty() && chance_.one_in(4)) hit = copy.lose_newest_checkpoint_commit();
+  world_.trace([&] { return "the operator checks a copy of " + data.string() + " " + hit; });
+  std::string error;
+  try {
+    persistence::directory_check checked(data, machine.medium_of(data));
+    checked.check_checkpoint();
+    checked.check_log();
+    checked.check_together();
+    checked.check_other_files();
+  } catch (const std::exception& e) {
+    error = e.what();
+  }
+  oracle_.require_agreement(error, start_on(n.id, copy), n.damaged || !hit.empty());
+  world_.count(error.empty() ? "command: check" : "command failed: check");
+}
+
+void recovery_operator::restore() {
+  if (listing().bases.empty()) return;
+  const bool replaces = stops_ensemble();
+  const auto before = listing();
+  const auto ranges = backup::coverage_of(before).ranges;
+  if (ranges.empty()) return start_ensemble();
+  const auto range = ranges[chance_.draw(ranges.size())];
+  auto moments = nodes_.history_up_to(range.last);
+  std::erase_if(moments, [&](const auto& record) { return record.zxid < range.first; });
+  if (moments.empty()) return start_ensemble();
+  const auto& moment = moments[chance_.draw(moments.size())];
+
+  command_machine machine(world_, chance_());
+  machine.store = repository_.inspect();
+  backup::restore_request request{.into = new_directories(machine), .replace = true};
+  auto& when = request.when;
+  const auto kind = chance_.draw(3);
+  if (kind == 0) when.zxid = moment.zxid;
+  if (kind == 1) when.time_ms = std::max(range.first_ms, backup::time_of(moment));
+  when.allow_gap = kind != 0;
+  backup::restore_result result;
+  log_records history;
+  const auto removed = repository_.bases_removed();
+  const auto command = [&] {
+    if (!replaces) machine.pass_time = [](std::int64_t) {};  // The wait for a new epoch would use up the seed.
+    const backup::ensemble_restore operation(machine, request);
+    const auto announced = operation.plan().point;
+    if (repository_.is_intact()) oracle_.require_point(when, announced, before);
+    result = operation.execute();
+    history = oracle_.require_created(machine, announced.zxid);
+  };
+  const auto is_excused = [&](const std::string& error) {
+    const bool names_clock = error.find("clock") != std::string::npos;
+    return repository_.bases_removed() != removed ||
+           (when.time_ms && names_clock && world_.times("wall clock jump") != 0);
+  };
+  if (run("restore", machine, command, is_excused) && replaces)
+    replace_ensemble(machine, std::move(history), result.mark);
+  start_ensemble();
+}
+
+remains recovery_operator::strike(node& n, disk& copy) {
+  if (n.damaged) return {};
+  const auto& held = copy.durable();
+  const bool has_data = held.state().last != 0;
+  remains left{held.checkpoint(), held.state().base, held.state().last, has_data, has_data};
+  const auto how = chance_.one_of({rot_kind::flip_bit, rot_kind::zero_sector, rot_kind::truncate});
+  std::string hit;
+  switch (chance_.draw(5)) {
+    case 0:
+      hit = copy.rot(rot_place::checkpoint, how);
+      left.checkpoint_intact = false;
+      break;
+    case 1:
+      hit = copy.rot(chance_.one_of({rot_place::journal, rot_place::log_record, rot_place::log_epochs}), how);
+      left.log_intact = false;
+      break;
+    case 2:
+      hit = copy.rot_any_file();
+      left.log_intact &= !hit.starts_with("journal") && !hit.starts_with("high-water");
+      break;
+    default:
+      break;
+  }
+  // A supervisor restarts the node, which sets corrupt files aside.
+  if (chance_.one_in(2) && n.on_disk.durable().state().current_epoch != 0) hit += "; started: " + start_on(n.id, copy);
+  world_.trace([&] {
+    return "a copy of node " + std::to_string(n.id) + " has the checkpoint " + persistence::zxid_text(left.checkpoint) +
+           " and the log from " + persistence::zxid_text(left.log_after) + " to " +
+           persistence::zxid_text(left.log_last) + " " + hit;
+  });
+  return left;
+}
+
+void recovery_operator::recover() {
+  const bool replaces = stops_ensemble();
+  command_machine machine(world_, chance_());
+  backup::recovery_request request{.data = {}, .into = new_directories(machine)};
+  auto survivors = nodes_.ids();
+  chance_.shuffle(survivors);
+  survivors.resize(1 + chance_.draw(survivors.size()));
+  std::vector<remains> left;
+  left.reserve(survivors.size());
+  for (const auto id : survivors) {
+    request.data.push_back(mount_node(machine, id));
+    left.push_back(
+        strike(nodes_.at(id), machine.mount_copy(request.data.back(), nodes_.at(id).on_disk.live_snapshot())));
+  }
+  const auto recoverable = oracle_.recoverable_from(left);
+  if (replaces || chance_.one_in(2)) {
+    machine.store = repository_.inspect();
+    const bool uses_archive = chance_.one_in(3) && !listing().bases.empty();
+    request.choice = uses_archive ? backup::recovery_choice::repository : backup::recovery_choice::data;
+  }
+  const auto archived = listing().last_listed();
+  log_records history;
+  std::string mark;
+  bool knows_parent = false;
+  const auto command = [&] {
+    if (!replaces) machine.pass_time = [](std::int64_t) {};
+    backup::recovery operation(machine, request);
+    operation.survey();
+    for (const auto& problem : {operation.data().problem, operation.archive().problem})
+      if (!problem.empty()) machine.warn(problem);
+    oracle_.require_recovered(operation.data().zxid, recoverable);
+    const auto plan = operation.plan();
+    if (plan.loss == backup::recovery_loss::nothing && repository_.is_intact() &&
+        plan.source->zxid < std::max(archived, recoverable))
+      world_.breach("loss_as_announced", "recover announces no loss, although the other source has more");
+    operation.execute(plan);
+    history = oracle_.require_created(machine, plan.source->zxid);
+    mark = plan.founded.mark;
+    const auto bases = listing().bases;
+    // Otherwise the new ensemble's worker is refused until `backup now --take-over`.
+    knows_parent = bases.empty() || bases.back().history.id == 0 ||
+                   backup::are_related(plan.founded.history, bases.back().history);
+    if (!knows_parent) world_.count("recovered without the ensemble id");
+  };
+  const auto is_excused = [&](const std::string&) {
+    return request.choice != backup::recovery_choice::repository && recoverable == 0;
+  };
+  if (run("recover", machine, command, is_excused) && replaces && knows_parent)
+    replace_ensemble(machine, std::move(history), mark);
+  start_ensemble();
+}
+
+std::vector<std::filesystem::path> recovery_operator::new_directories(command_machine& machine) {
+  std::vector<std::filesystem::path> all;
+  all.reserve(nodes_.ids().size());
+  for (const auto id : nodes_.ids()) all.push_back(machine.directory_for(id));
+  // A known fault (README.md): a single voter refuses data that `recover` has also given to its observers.
+  if (!chance_.one_in(3) || world_.set.voters == 1) all.resize(1);
+  return all;
+}
+
+/// False: the command is only a drill beside the running ensemble.
+bool recovery_operator::stops_ensemble() {
+  constexpr std::int64_t shortest_life_ms = 1500;
+  if (world_.now_ms() - founded_ms_ < shortest_life_ms || !chance_.one_in(3)) return false;
+  for (const auto id : nodes_.ids()) {
+    nodes_.at(id).in_service = false;
+    if (chance_.one_in(2))
+      nodes_.stop(id);
+    else
+      nodes_.crash(id, chance_.one_in(2));
+  }
+  return true;
+}
+
+void recovery_operator::replace_ensemble(command_machine& machine, log_records history, const std::string& mark) {
+  // The oracle names a transaction by its zxid. Without a trace of the present ensemble, a command may reuse its epochs.
+  if (history.back().zxid <= nodes_.watch().last_committed()) return world_.count("new ensemble reuses epochs");
+  before_new_ensemble_();
+  former_node_ = nodes_.at(1).on_disk.live_snapshot();
+  world_.count(timeline_.empty() ? "ensemble replaced" : "ensemble replaced again");
+  nodes_.begin_lineage(std::move(history), machine.created(), nodes_.at(1).file.members);
+  for (const auto id : nodes_.ids()) {
+    const bool has_data = machine.created().contains(id);
+    if (!has_data) nodes_.wipe(id);
+    backups_.set_record(id, has_data ? machine.records[machine.directory_for(id)] : backup::archive_state{});
+  }
+  timeline_ = mark;
+  founded_ms_ = world_.now_ms();
+}
+
+void recovery_operator::start_ensemble() {
+  for (const auto id : nodes_.ids())
+    if (!std::exchange(nodes_.at(id).in_service, true)) nodes_.start(id);
+}
+
+}  // namespace troupe::sim

@@ -1,0 +1,120 @@
+#include "simulator/recovery/oracle.hpp"
+
+#include <algorithm>
+
+#include "base/hex.hpp"
+#include "persistence/backup/corrupted_files.hpp"
+#include "persistence/directory/new_history.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/store/memory_store.hpp"
+#include "simulator/checks/tree_hash.hpp"
+
+namespace troupe::sim {
+
+std::unique_ptr<tree::database> oracle::tree_at(zxid_t zxid) const {
+  auto tree = std::make_unique<tree::database>();
+  std::vector<tree::applied_change> changes;
+  for (const auto& record : nodes_.history_up_to(zxid)) persistence::apply_record(*tree, record, changes);
+  if (tree->zxid() != zxid) wrong_loss("no node has ever logged " + to_hex(zxid));
+  return tree;
+}
+
+void oracle::require_tree(const tree::database& tree, zxid_t announced) const {
+  if (tree.zxid() != announced || tree_hash(tree) != tree_hash(*tree_at(announced)))
+    wrong_loss("the tree at " + to_hex(tree.zxid()) + " is not that of the history at " + to_hex(announced));
+}
+
+void oracle::require_point(const backup::moment& asked, const backup::restore_point& point,
+                           const backup::contents& before) const {
+  const auto ends = "a restore ends at " + to_hex(point.zxid);
+  if (point.zxid < before.last_listed() && point.left_out_until < before.last_listed())
+    wrong_loss(ends + ", and does not announce the loss up to " + to_hex(before.last_listed()));
+  if (asked.zxid && point.zxid != *asked.zxid) wrong_loss(ends + " instead of " + to_hex(*asked.zxid));
+  if (asked.zxid) return;
+  for (const auto& range : backup::coverage_of(before).ranges) {
+    if (point.zxid < range.first || point.zxid > range.last) continue;
+    for (const auto& record : nodes_.history_up_to(range.last)) {
+      const auto time_ms = backup::time_of(record);
+      if (record.zxid > point.zxid && time_ms != 0 && time_ms <= asked.time_ms.value_or(INT64_MAX))
+        wrong_loss(ends + ", without " + to_hex(record.zxid) + " from before the requested time");
+    }
+  }
+}
+
+log_records oracle::require_created(const command_machine& machine, zxid_t announced) const {
+  const auto expected = tree_at(announced);
+  const auto epoch = machine.created().begin()->second->durable().state().current_epoch;
+  persistence::memory_state unused;
+  auto history = nodes_.history_up_to(announced);
+  history.push_back(persistence::begin_new_history(*expected, epoch, unused));
+  for (const auto& [id, device] : machine.created()) {
+    const auto settings = small_storage(id);
+    persistence::lmdb_state state(settings.directory / "state", settings.map_size_bytes, device->medium());
+    if (state.zxid() != expected->zxid() || tree_hash(*state.load()) != tree_hash(*expected))
+      wrong_loss("the new directory of node " + std::to_string(id) + " does not have the tree of " + to_hex(announced));
+  }
+  return history;
+}
+
+void oracle::require_deletion(const backup::undelete_plan& plan, const std::string& path, zxid_t last_deleted) const {
+  const auto& found = plan.undone.value();
+  if (found.last < last_deleted)
+    wrong_loss("undelete undoes " + to_hex(found.last) + ", but " + path + " was deleted again at " +
+               to_hex(last_deleted));
+  const auto history = nodes_.history_up_to(found.first);
+  require_tree(plan.earlier->tree(), history.size() < 2 ? 0 : history[history.size() - 2].zxid);
+}
+
+void oracle::require_restorable(backup::store store, bool intact, random_stream& chance) const {
+  const auto all = store.list_readable();
+  for (const auto& range : backup::intact_coverage_of(all).ranges) {
+    auto moments = nodes_.history_up_to(range.last);
+    std::erase_if(moments, [&](const auto& record) { return record.zxid < range.first; });
+    if (moments.empty()) continue;
+    for (const auto zxid : {moments.front().zxid, moments[chance.draw(moments.size())].zxid, range.last}) {
+      try {
+        const backup::moment when{.zxid = zxid};
+        require_tree(backup::restore(store, all, backup::choose_base(all, "", when), when)->tree(), zxid);
+      } catch (const persistence::storage_error& e) {
+        if (intact) world_.breach("listed_is_restorable", to_hex(zxid) + " is listed as restorable: " + e.what());
+      }
+    }
+  }
+}
+
+void oracle::on_failure(const std::string& command, const std::string& error, bool inputs_intact) const {
+  if (inputs_intact) world_.breach("intact_inputs_suffice", command + " fails: " + error);
+}
+
+zxid_t oracle::recoverable_from(const std::vector<remains>& all) const {
+  zxid_t reached = 0;
+  for (const auto& one : all)
+    if (one.checkpoint_intact) reached = std::max(reached, one.checkpoint);
+  if (std::ranges::none_of(all, &remains::checkpoint_intact)) return 0;
+  auto logs = all;
+  std::ranges::sort(logs, {}, &remains::log_after);
+  for (const auto& one : logs) {
+    if (!one.log_intact || one.log_after > reached) continue;
+    for (const auto& record : nodes_.history_up_to(one.log_last))
+      if (nodes_.watch().is_committed(record.zxid)) reached = std::max(reached, record.zxid);
+  }
+  return reached;
+}
+
+void oracle::require_recovered(zxid_t recovered, zxid_t recoverable) const {
+  if (recoverable == 0 ||
+      std::ranges::binary_search(nodes_.history_up_to(recovered), recoverable, {}, &log_record::zxid))
+    return;
+  world_.breach("intact_inputs_suffice",
+                "recover ends at " + to_hex(recovered) + ", but intact files lead to " + to_hex(recoverable));
+}
+
+void oracle::require_agreement(const std::string& check_error, const std::string& start_error, bool corrupted) const {
+  if (check_error.empty() && !start_error.empty())
+    world_.breach("check_agrees_with_start", "check passes, but the start reports: " + start_error);
+  // A start does not read the records before the checkpoint, so `check` may find more.
+  if (!check_error.empty() && start_error.empty() && !corrupted)
+    world_.breach("check_agrees_with_start", "a node starts on intact files, but check reports: " + check_error);
+}
+
+}  // namespace troupe::sim

@@ -1,0 +1,231 @@
+#include "simulator/recovery/recovery_operator.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "persistence/backup/maintenance.hpp"
+#include "persistence/backup/manual_backup.hpp"
+#include "persistence/backup/verify_all.hpp"
+#include "schema/flat_message.hpp"
+
+namespace troupe::sim {
+
+namespace {
+
+/// Not a std::exception, because a command cannot handle SIGKILL.
+struct command_killed {};
+
+/// Stands in for the session of `undelete`, with the last transaction of any client.
+class observed_ensemble final : public backup::running_ensemble {
+ public:
+  observed_ensemble(const observer& seen, command_machine& machine) : seen_(seen), machine_(machine) {}
+  zxid_t committed_zxid() override { return seen_.last_committed(); }
+  backup::own_transaction log_own_transaction() override {
+    const auto& all = seen_.committed();
+    const auto session = wire::flat_message(all.back().payload).get<wire::Transaction>().getSession();
+    if (session == 0) return {0, all.back().zxid, all.back().zxid};  // as for a client that may not write
+    return {session, all[all.size() - 2].zxid, all.back().zxid};
+  }
+  void idle_ms(std::int64_t duration) override { machine_.sleep_ms(duration); }
+  std::int64_t monotonic_ms() override { return machine_.now_ms(); }
+
+ private:
+  const observer& seen_;
+  command_machine& machine_;
+};
+
+std::map<std::string, zxid_t> last_deletions(const log_records& history) {
+  std::map<std::string, zxid_t> found;
+  for (const auto& record : history) {
+    wire::flat_message message(record.payload);
+    const auto transaction = message.get<wire::Transaction>();
+    if (transaction.getTimeMs() == 0) continue;  // No log has the transaction that begins a restored ensemble.
+    for (const auto change : transaction.getChanges())
+      if (change.isDelete()) found[std::string(wire::view(change.getPath()))] = record.zxid;
+  }
+  return found;
+}
+
+bool mentions(const std::string& error, std::initializer_list<const char*> phrases) {
+  return std::ranges::any_of(phrases, [&](const char* phrase) { return error.find(phrase) != std::string::npos; });
+}
+
+}  // namespace
+
+recovery_operator::recovery_operator(world& w, ensemble& e, backups& b, std::function<void()> step,
+                                     std::function<void()> before_new_ensemble)
+    : world_(w),
+      nodes_(e),
+      backups_(b),
+      repository_(b.repository()),
+      step_(std::move(step)),
+      before_new_ensemble_(std::move(before_new_ensemble)),
+      chance_(w.chance_of("recovery")),
+      // A backup without a history id is identified by its checksum, which encryption would make differ from run to run.
+      encrypts_(chance_.one_in(2) && w.set.upgrade == 0),
+      founded_ms_(w.now_ms()) {
+  change_key();
+}
+
+void recovery_operator::poll() {
+  if (world_.now_ms() < due_ms_ || nodes_.watch().committed().empty()) return;
+  using self = recovery_operator;
+  static constexpr std::array commands{&self::back_up,    &self::back_up, &self::back_up_other_ensemble,
+                                       &self::verify,     &self::prune,   &self::undelete,
+                                       &self::change_key, &self::check,   &self::check,
+                                       &self::restore,    &self::restore, &self::recover,
+                                       &self::recover};
+  (this->*commands[chance_.draw(commands.size())])();
+  repository_.take_stray_upload();
+  if (chance_.one_in(4)) oracle_.require_restorable(repository_.inspect(), repository_.is_intact(), chance_);
+  due_ms_ = world_.now_ms() + chance_.between(0, 2'000'000 / world_.set.recovery);
+}
+
+void recovery_operator::pass_time(std::int64_t ms) {
+  for (const auto end_ms = world_.now_ms() + ms; world_.now_ms() < end_ms;) step_();
+}
+
+bool recovery_operator::run(const std::string& name, command_machine& machine, const std::function<void()>& command,
+                            const excuse& is_excused) {
+  world_.trace([&] { return "the operator runs " + name; });
+  const auto request_ms = chance_.one_of({0, 0, 5, 40});
+  auto requests_left = chance_.one_in(5) ? chance_.between(0, 12) : INT64_MAX;
+  machine.pass_time = [this](std::int64_t ms) { pass_time(ms); };
+  if (machine.store)
+    machine.store = repository_.open_for_command([this, request_ms, requests_left]() mutable {
+      repository_.take_stray_upload();  // A mount can vanish during a command, which is not the worker's fault.
+      if (--requests_left < 0) throw command_killed{};
+      pass_time(chance_.between(0, request_ms));
+    });
+  const auto removed = repository_.bases_removed();
+  try {
+    command();
+    world_.count("command: " + name);
+    return true;
+  } catch (const command_killed&) {
+    world_.count("command killed");
+    return !chance_.one_in(4) && run(name, machine, command, is_excused);
+  } catch (const std::runtime_error& e) {
+    if (world_.broken()) throw *world_.broken();
+    world_.trace([&] { return "  " + name + " fails: " + e.what(); });
+    world_.count("command failed: " + name);
+    const bool intact = !machine.store || (repository_.is_intact() && repository_.bases_removed() == removed);
+    oracle_.on_failure(name, e.what(), intact && !is_excused(e.what()));
+    return false;
+  }
+}
+
+bool recovery_operator::owns_repository() const {
+  const auto all = listing();
+  return !all.bases.empty() && all.bases.back().timeline == timeline_ && all.bases.back().history.id != 0;
+}
+
+std::filesystem::path recovery_operator::mount_node(command_machine& machine, node_id id) {
+  auto data = machine.directory_for(id);
+  machine.mount(data, nodes_.at(id).on_disk);
+  machine.records[data] = backups_.recorded_by(id);
+  return data;
+}
+
+void recovery_operator::back_up() {
+  auto& n = nodes_.at(nodes_.any_node(chance_));
+  command_machine machine(world_, chance_());
+  machine.store = repository_.inspect();
+  const auto data = mount_node(machine, n.id);
+  const auto is_sound = [&] { return !n.damaged && n.on_disk.durable().state().current_epoch != 0; };
+  const bool was_ready = is_sound() && owns_repository();
+  const auto instance = n.instance;
+  const auto command = [&] {
+    backup::manual_backup operation(machine, {data});
+    const auto taken = operation.execute();
+    if (taken.last < operation.plan().committed)
+      world_.breach("loss_as_announced",
+                    "the backup " + taken.name + " ends before " + persistence::zxid_text(operation.plan().committed));
+  };
+  run("backup now", machine, command, [&](const std::string& error) {
+    const bool lags = mentions(error, {"back up a node that serves", "back up another node"});
+    return lags || !was_ready || !is_sound() || n.instance != instance;
+  });
+}
+
+/// A machine of the replaced ensemble still runs its cron job.
+void recovery_operator::back_up_other_ensemble() {
+  if (!former_node_ || !owns_repository()) return;
+  command_machine machine(world_, chance_());
+  machine.store = repository_.inspect();
+  const auto data = machine.directory_for(1);
+  machine.mount_copy(data, former_node_);
+  try {
+    const auto taken = backup::manual_backup(machine, {data}).execute();
+    world_.breach("listed_is_restorable", "another ensemble has added the backup " + taken.name);
+  } catch (const persistence::storage_error&) {
+    world_.count("backup of another ensemble refused");
+  }
+}
+
+void recovery_operator::verify() {
+  if (listing().bases.empty()) return;
+  command_machine machine(world_, chance_());
+  machine.store = repository_.inspect();
+  if (!repository_.is_intact() && chance_.one_in(2)) {
+    // No time passes, so no corruption can be unknown afterwards.
+    backup::verify_all(machine, {}, backup::no_progress, [] { return false; });
+    return oracle_.require_restorable(repository_.inspect(), true, chance_);
+  }
+  run(
+      "verify", machine, [&] { backup::run_restore_test(machine, {}, ""); },
+      [&](const std::string& error) {
+        return mentions(error, {"gap in the log archive"}) && repository_.ever_had_open_gap();
+      });
+}
+
+void recovery_operator::prune() {
+  const auto end = [&] {
+    const auto all = listing();
+    return all.bases.empty() ? 0 : all.end_of(all.bases.back());
+  };
+  const auto before = end();
+  command_machine machine(world_, chance_());
+  machine.store = repository_.inspect();
+  const backup::retention rule{.keep = chance_.between<std::size_t>(1, 3)};
+  run(
+      "prune", machine, [&] { backup::prune_repository(machine, rule, false); },
+      [](const std::string&) { return false; });
+  if (repository_.is_intact() && end() < before)
+    world_.breach("loss_as_announced", "after prune, a restore no longer reaches " + persistence::zxid_text(before));
+}
+
+void recovery_operator::undelete() {
+  const auto deletions = last_deletions(nodes_.watch().committed());
+  if (deletions.empty() || nodes_.leader() == 0 || !owns_repository()) return;
+  const auto deleted = *std::next(deletions.begin(), static_cast<std::ptrdiff_t>(chance_.draw(deletions.size())));
+  command_machine machine(world_, chance_());
+  machine.store = repository_.inspect();
+  const auto& leader = nodes_.at(nodes_.leader());
+  backup::undelete_request request;
+  request.path = deleted.first;
+  request.wait_ms = 500;
+  if (chance_.one_in(2) && !leader.damaged) request.data = mount_node(machine, leader.id);
+  const auto boot = leader.boot;
+  const auto command = [&] {
+    backup::undelete_history history(machine, request);
+    observed_ensemble running(nodes_.watch(), machine);
+    history.catch_up(running);
+    oracle_.require_deletion(history.plan(), deleted.first, deleted.second);
+  };
+  run("undelete", machine, command, [&](const std::string& error) {
+    const auto covered = backup::coverage_of(listing());
+    const bool incomplete =
+        !covered.gaps.empty() || repository_.ever_had_open_gap() || deleted.second <= covered.ranges.back().first;
+    return incomplete || !leader.up || leader.boot != boot ||
+           mentions(error, {"the repository ends at", "trimmed meanwhile"});
+  });
+}
+
+void recovery_operator::change_key() {
+  if (!encrypts_ || !repository_.add_key()) return;
+  backups_.restart_workers();
+  world_.count("backup key changed");
+}
+
+}  // namespace troupe::sim

@@ -1,0 +1,62 @@
+#pragma once
+/// The operator of docs/backup.md and docs/disaster.md, who runs the product's own operations, one at a time. The ensemble, its
+/// faults and the backup worker go on during each request of a command to the repository.
+
+#include "simulator/backups.hpp"
+#include "simulator/faults/faults.hpp"
+#include "simulator/recovery/oracle.hpp"
+
+namespace troupe::sim {
+
+class recovery_operator {
+ public:
+  /// `step` advances the world. `before_new_ensemble` is called while the old ensemble still counts.
+  recovery_operator(world&, ensemble&, backups&, std::function<void()> step, std::function<void()> before_new_ensemble);
+
+  /// Runs a command if one is due. Must be called between steps.
+  void poll();
+
+ private:
+  using excuse = std::function<bool(const std::string& error)>;
+
+  // ---- recovery_operator.cpp: commands that leave the ensemble as it is
+  /// May kill the command, and then mostly repeats it. False: the command has not succeeded.
+  bool run(const std::string& name, command_machine&, const std::function<void()>& command, const excuse&);
+  void pass_time(std::int64_t ms);
+  backup::contents listing() const { return repository_.inspect().list_readable(); }
+  bool owns_repository() const;
+  std::filesystem::path mount_node(command_machine&, node_id);
+  void back_up();
+  void back_up_other_ensemble();
+  void verify();
+  void prune();
+  void undelete();
+  void change_key();
+
+  // ---- disasters.cpp
+  void check();
+  void restore();
+  void recover();
+  remains strike(node&, disk& copy);
+  std::string start_on(node_id, disk&);
+  std::vector<std::filesystem::path> new_directories(command_machine&);
+  bool stops_ensemble();
+  void replace_ensemble(command_machine&, log_records history, const std::string& mark);
+  void start_ensemble();
+
+  world& world_;
+  ensemble& nodes_;
+  backups& backups_;
+  memory_repository& repository_;
+  std::function<void()> step_;
+  std::function<void()> before_new_ensemble_;
+  oracle oracle_{world_, nodes_};
+  random_stream chance_;
+  bool encrypts_;
+  std::int64_t due_ms_ = 0;
+  std::int64_t founded_ms_;
+  std::string timeline_;
+  std::shared_ptr<const disk::image> former_node_;  ///< node 1 of the ensemble that was replaced last
+};
+
+}  // namespace troupe::sim
