@@ -19,7 +19,10 @@ bool base_backup::step(task_host& host) {
     phase_ = phase::publish;
     return false;
   }
-  list_own_repository(repository);  // The upload may have taken minutes.
+  const auto all = list_own_repository(repository);  // The upload may have taken minutes.
+  // Once a later backup is listed, `prune` takes our file for abandoned.
+  const auto& own = prepared_.described;
+  if (!all.bases.empty() && own.name < all.bases.back().name && !repository.has(own.file_name())) return true;
   repository.publish_base(prepared_);
   result_.listing = list_own_repository(repository);
   const auto& taken = result_.taken.emplace(prepared_.described);

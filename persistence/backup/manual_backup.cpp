@@ -124,6 +124,11 @@ manifest manual_backup::execute(const progress& told) {
     require_no_new_owner(listing_, after, plan_.admitted.writer);
     return *other;
   }
+  // Once a later backup is listed, pruning takes our file for abandoned.
+  if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name())) {
+    require_no_new_owner(listing_, after, plan_.admitted.writer);
+    return after.bases.back();
+  }
   store_.publish_base(base);
   return base.described;
 }

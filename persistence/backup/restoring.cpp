@@ -124,14 +124,16 @@ class restoration {
 };
 
 /// The worker may have merged the file into a larger one since the listing.
-saved_file open_or_merged(const store& from, const log_piece& piece) {
+void read_or_merged(const store& from, const log_piece& piece, const std::function<void(container_reader&)>& read) {
   try {
-    return from.open(piece);
+    from.open(piece).read(read, no_progress);
   } catch (const storage_error&) {
-    for (const auto& name : from.file_names()) {
+    const auto names = from.file_names();
+    if (std::ranges::find(names, piece.name()) != names.end()) throw;
+    for (const auto& name : names) {
       const auto merged = parse_log_name(name);
-      if (merged && *merged != piece && merged->after <= piece.after && merged->last >= piece.last)
-        return from.open(*merged);
+      if (merged && merged->after <= piece.after && merged->last >= piece.last)
+        return from.open(*merged).read(read, no_progress);
     }
     throw;
   }
@@ -203,8 +205,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
     const bool only_for_times = to.done();
     const auto good = out->tree().zxid();
     try {
-      open_or_merged(from, piece)
-          .read([&](container_reader& parts) { to.read_log(parts, m, piece.last); }, no_progress);
+      read_or_merged(from, piece, [&](container_reader& parts) { to.read_log(parts, m, piece.last); });
     } catch (const damaged_file& e) {
       if (only_for_times) break;  // Nothing after this file could be restored.
       throw damaged_file(e.what() + hint_of(m, good));
@@ -243,7 +244,7 @@ void for_each_record(const store& from, const contents& all, zxid_t first,
     };
     if (m.last > last && wanted) from.open(m).read(take, no_progress);
     for (const auto& piece : pieces_after(std::max(m.last, last), all.log))
-      if (wanted && piece.last > last) open_or_merged(from, piece).read(take_log, no_progress);
+      if (wanted && piece.last > last) read_or_merged(from, piece, take_log);
   }
 }
 

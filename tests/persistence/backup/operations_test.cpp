@@ -268,6 +268,7 @@ struct simulated_directories : test_environment {
 
   persistence::medium& medium_of(const std::filesystem::path&) override { return disk.medium(); }
   node_files open_node(const std::filesystem::path& data) override { return {data, disk.medium()}; }
+  std::filesystem::path canonical(const std::filesystem::path& data) override { return data; }
   void sync_journal(const std::filesystem::path&) override {}
   void require_usable(const std::filesystem::path&, bool) override {}
   std::unique_ptr<persistence::survivors> open_survivors(const std::vector<std::filesystem::path>& data,
