@@ -16,6 +16,7 @@ namespace {
 /// A running node records its commit point with a delay.
 constexpr int commit_point_attempts = 150;
 constexpr std::int64_t commit_point_pause_ms = 20;
+constexpr int listing_attempts = 10;
 
 zxid_t recorded_commit_point(const node_files& node) {
   const auto point = persistence::read_commit_point(node.data, *node.on);
@@ -60,10 +61,18 @@ manual_backup::manual_backup(environment& env, const manual_backup_request& requ
       store_(env.repository()) {
   require_known_repository(env, request.data);
   request_.recorded = recorded_backups(env, request.data);
-  listing_ = store_.list();
-  find_commit_point();
-  request_.committed = plan_.committed;
-  plan_.admitted = admit(store_, listing_, read_repository_id(store_), request_);
+  for (int attempt = 1;; ++attempt) {
+    listing_ = store_.list();
+    find_commit_point();
+    request_.committed = plan_.committed;
+    try {
+      plan_.admitted = admit(store_, listing_, read_repository_id(store_), request_);
+      break;
+    } catch (const unreadable_file&) {
+      // The worker may have merged or pruned the file since the listing.
+      if (attempt == listing_attempts || store_.list().log == listing_.log) throw;
+    }
+  }
   if (plan_.admitted.new_timeline || (request_.take_over && !plan_.admitted.proven)) check_take_over();
   plan_.owner_unknown = !plan_.admitted.proven && !request.take_over;
   require_no_step_back(listing_, request_.node, plan_.committed);

@@ -1,15 +1,29 @@
 #include "persistence/backup/restore_test.hpp"
 
+#include <algorithm>
+
 #include "persistence/backup/corrupted_files.hpp"
 #include "persistence/backup/repository_id.hpp"
 
 namespace troupe::backup {
 
+namespace {
+
+bool was_pruned(const store& repository, const contents& listed) try {
+  const auto names = repository.file_names();
+  return std::ranges::any_of(listed.bases,
+                             [&](const manifest& base) { return std::ranges::count(names, base.name + ".json") == 0; });
+} catch (const unreadable_file&) {
+  return false;
+}
+
+}  // namespace
+
 bool restore_test::step(task_host& host) {
   require_repository_id(host.repository(), request_.repository_id);
   if (phase_ == phase::restore) {
     restore_newest(host);
-    return false;
+    return !outcome_ && reason_.empty();
   }
   if (phase_ == phase::check_files)
     check_files(host.repository());
@@ -30,6 +44,8 @@ void restore_test::restore_newest(task_host& host) {
   } catch (const memory_shortage& e) {
     reason_ = e.what();
   } catch (const unreadable_file& e) {
+    // After a `prune` the worker lists the repository again, and repeats the test.
+    if (was_pruned(host.repository(), request_.listing)) return;
     throw unreadable_file(std::string(e.what()) + "; the restore test will be repeated", e.kind());
   } catch (const std::exception& e) {  // Cap'n Proto has its own exceptions for corrupted data.
     reason_ = e.what();

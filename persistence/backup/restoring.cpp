@@ -201,7 +201,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
   for (const auto& piece : log) {
     told(bytes_done, all_bytes);
     bytes_done += bytes_of_a_piece;
-    if (when.zxid && (to.done() || piece.after >= *when.zxid)) break;
+    if (when.zxid && (to.done() || out->tree().zxid() >= *when.zxid)) break;
     const bool only_for_times = to.done();
     const auto good = out->tree().zxid();
     try {
@@ -254,9 +254,12 @@ std::int64_t end_time_ms(const store& from, const contents& all, const restorabl
   if (range.last_ms != 0 || piece == all.log.end()) return range.last_ms;
   log_record last;
   const auto read_through = [&](container_reader& parts) {
-    while (const auto next = parts.next()) for_each_record(next->second, [&](log_record r) { last = std::move(r); });
+    while (const auto next = parts.next())
+      for_each_record(next->second, [&](log_record r) {
+        if (r.zxid <= range.last) last = std::move(r);
+      });
   };
-  from.open(*piece).read(read_through, no_progress);
+  read_or_merged(from, *piece, read_through);
   if (last.zxid != range.last) throw damaged_file(piece->name() + ": ends at " + zxid_text(last.zxid));
   return time_of(last);
 }

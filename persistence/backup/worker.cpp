@@ -280,7 +280,7 @@ void worker::on_ended(const pruning&) { listing_wanted_ = true; }
 
 void worker::on_ended(const restore_test& test) {
   ledger_.on_test_ended(test.outcome(), test.passed_ms());
-  listing_wanted_ = !test.restored().problem.empty() || !ledger_.listing().corrupted.empty();
+  listing_wanted_ = !test.outcome() || !test.restored().problem.empty() || !ledger_.listing().corrupted.empty();
 }
 
 void worker::on_ended(const lease_renewal& renewal) {
