@@ -309,6 +309,13 @@ void store::publish_base(const prepared_base& base) {
   if (base.is_listed) return;
   put_text(described_by(base.described), to_json(base.described));
   known_.erase(described_by(base.described));
+  // Once a later backup is listed, `prune` takes a file without a manifest for abandoned. Both sides check after their own step.
+  const auto names = file_names();
+  const auto is_later = [&](const std::string& name) {
+    return is_backup_name(name, ".json") && name > described_by(base.described);
+  };
+  if (std::ranges::count(names, base.described.file_name()) == 0 && std::ranges::any_of(names, is_later))
+    remove_file(described_by(base.described));
 }
 
 manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told) {
@@ -432,8 +439,12 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
   for (const auto& piece : all.log)
     if (piece.last <= needed) remove(piece);
   // One that stands behind the newest may be on its way.
-  for (const auto& name : all.unfinished)
-    if (!all.bases.empty() && name < all.bases.back().name) remove_file(name);
+  for (const auto& name : all.unfinished) {
+    if (all.bases.empty() || name >= all.bases.back().name) continue;
+    remove_file(name);
+    const auto published_meanwhile = fs::path(name).replace_extension(".json").string();
+    if (has(published_meanwhile)) remove_file(published_meanwhile);
+  }
   for (const auto& name : all.corrupted)
     if (!has(name)) mark_corrupted(name, false);
   target_->remove_unfinished();

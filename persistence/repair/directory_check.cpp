@@ -39,7 +39,7 @@ directory_check::tree_summary directory_check::check_together(const progress& to
 
 void directory_check::check_other_files() const {
   read_known_members(directory_, on_);
-  if (opened_ && opened_->last() != 0) history_of(directory_, opened_->log_state().members, opened_->checkpoint(), on_);
+  read_history_file(directory_, on_);
 }
 
 }  // namespace troupe::persistence
