@@ -40,10 +40,12 @@ class actor_thread final : private caf::execution_unit {
         : Actor(config, std::forward<Arguments>(arguments)...), unit_(unit) {}
 
     using Actor::enqueue;
+    // NOLINTBEGIN(bugprone-parent-virtual-call): a pinned actor would put its own unit in the place of ours.
     void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override {
       event_based_actor::enqueue(std::move(element), unit_);
     }
     void launch(caf::execution_unit*, bool lazy, bool hide) override { event_based_actor::launch(unit_, lazy, hide); }
+    // NOLINTEND(bugprone-parent-virtual-call)
 
    private:
     caf::execution_unit* const unit_;
