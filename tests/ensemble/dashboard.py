@@ -24,8 +24,12 @@ class Dashboard(harness.EnsembleTest):
 
     def test_a_write_is_counted_at_each_stage(self):
         e = self.ensemble
-        follower = e.followers()[0]
+        follower, other = e.followers()
         leader = e.leader()
+        # Without the third node, a commit proves that these two have synced, so no earlier transaction is counted late.
+        e.kill(other)
+        self.addCleanup(e.wait_for_all)
+        self.addCleanup(e.restart, other)
         client = self.client(follower)
         client.sync("/")
         before = {node: self.metrics(node) for node in (leader, follower)}
