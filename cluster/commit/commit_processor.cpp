@@ -79,14 +79,14 @@ struct commit_processor::impl {
   session_opener opener{config, service, state, connections, sessions, writes};
   read_barrier barrier{config, service, connections, writes};
   proposal_wait proposals{connections, preparer.budget};
+  throttle tenants{config, clock, state, connections, sessions, meters, preparer.budget};
   request_router router{service,
                         state,
                         connections,
                         sessions,
                         audit,
                         preparer.budget,
-                        {opener, authentication, reads, replies, writes, questions, barrier, proposals}};
-  throttle tenants{config, clock, state, connections, sessions, meters, router};
+                        {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants}};
   write_completer completer{state, connections, pending, audit, opener, replies, router, barrier};
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
@@ -112,7 +112,8 @@ void commit_processor::begin_step(std::uint64_t work) { impl_->preparer.budget.b
 bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.is_spent(); }
 
 bool commit_processor::wants_turn() const {
-  return is_budget_spent() || impl_->connections.any_scheduled() || impl_->barrier.is_round_due();
+  return is_budget_spent() || impl_->connections.any_scheduled() || impl_->barrier.is_round_due() ||
+         impl_->tenants.is_round_due();
 }
 
 void commit_processor::resume(std::int64_t now_ms, effects& fx) {
@@ -135,7 +136,7 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
   auto& parts = *impl_;
   parts.reads.begin_step();
   parts.clock.set_wall_ms(now_ms);
-  parts.tenants.release(fx);
+  parts.tenants.release(parts.router, fx);
   constexpr std::size_t header_bytes = 8;  // xid and opcode
   for (const auto& item : batch.items) {
     look_ahead(parts.state.db(), batch.items, item,
@@ -157,9 +158,10 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
         parts.tenants.on_closed(item.conn);
         break;
       case request_batch::kind::frame:
-        if (auto* client = parts.connections.find(item.conn);
-            client && parts.tenants.admit(*client, batch.view(item), fx))
+        if (auto* client = parts.connections.find(item.conn)) {
+          if (client->phase == connection::state::open) parts.meters.top.on_request(*client->creds, batch.view(item));
           parts.router.on_frame(*client, batch.view(item), fx);
+        }
         break;
       case request_batch::kind::alive:
         if (auto* client = parts.connections.find(item.conn)) parts.sessions.touch(*client);
@@ -224,6 +226,7 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.sessions.expire_local(fx);
   parts.reads.begin_step();
   parts.tenants.on_tick(fx);
+  parts.tenants.release(parts.router, fx);
   parts.writes.on_tick();
   parts.proposals.on_tick();
   if (parts.service.leads()) {

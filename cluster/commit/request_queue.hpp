@@ -28,8 +28,9 @@ struct waiting {
   bool text = false;  ///< such a call: its request is text
   /// What its connection had when it came. What is added behind it is not for it.
   std::shared_ptr<const tree::credentials> creds{};
-  std::string request{};   ///< of a write: its body, for the next leader if this one dies
-  std::uint64_t work = 0;  ///< of a local request: estimated
+  std::string request{};             ///< of a write: its body, for the next leader if this one dies
+  std::uint32_t work = 0;            ///< of a local request: estimated
+  std::uint32_t reserved_bytes = 0;  ///< of a local request: what its tenants were charged for the expected reply
 };
 
 /// A queue in one vector: no allocation as long as few wait. Every entry has a number of its own, from 0.

@@ -68,8 +68,11 @@ void request_router::refuse_linearizable_read(connection& client, std::int32_t x
 void request_router::on_frame(connection& client, std::string_view frame, effects& fx) {
   const bool overtakes = !client.deferred_frames.empty();
   if (client.phase == connection::state::closing) return;
-  if (!overtakes && !budget_.is_spent() && !is_blocked(client) && !hold_read(client, frame, arrival_now()))
-    return route(client, frame, fx);
+  if (!overtakes && !budget_.is_spent() && !is_blocked(client) && !hold_read(client, frame, arrival_now())) {
+    const auto verdict = to_.tenants.admit(client, frame, fx);
+    if (verdict == throttle::verdict::pass) return route(client, frame, fx);
+    if (verdict == throttle::verdict::closed) return;
+  }
   if (client.phase == connection::state::fresh && !overtakes && to_.authentication.take_mirror_order(client, frame, fx))
     return;  // it does not wait for a leader
   if (client.phase != connection::state::open) return defer(client, frame, fx);
@@ -154,11 +157,25 @@ void request_router::defer(connection& client, std::string_view frame, effects& 
       client.deferred_bytes + count * deferred_frame_overhead_bytes > max_waiting_bytes)
     return connections_.close(client, fx);
   client.deferred_frames.push_back({std::string(frame), arrival_now()});
+  if (client.is_throttled) return to_.tenants.count_delay(client, frame);
   if (!is_blocked(client)) connections_.schedule(client);
+}
+
+bool request_router::may_route_first(connection& client) {
+  const auto& first = client.deferred_frames.front();
+  return !is_blocked(client) && !hold_read(client, first.bytes, first.arrival);
+}
+
+void request_router::route_first(connection& client, effects& fx) {
+  const auto frame = std::move(client.deferred_frames.front().bytes);
+  client.deferred_frames.pop_front();
+  client.deferred_bytes -= frame.size();
+  route(client, frame, fx);
 }
 
 void request_router::resume(connection& client, effects& fx) {
   const auto id = client.id;
+  if (client.is_throttled) return to_.tenants.on_resumed(id);
   const auto work_before = work_done();
   // Each frame may close the connection.
   for (auto* open = &client; open && !open->deferred_frames.empty() && !is_blocked(*open);
@@ -167,16 +184,15 @@ void request_router::resume(connection& client, effects& fx) {
     if (had_its_turn || budget_.is_spent()) return connections_.schedule(*open);
     auto& next = open->deferred_frames.front();
     if (hold_read(*open, next.bytes, next.arrival)) return;
-    const auto frame = std::move(next.bytes);
-    open->deferred_frames.pop_front();
-    open->deferred_bytes -= frame.size();
-    route(*open, frame, fx);
+    if (to_.tenants.admit(*open, next.bytes, fx) != throttle::verdict::pass) return;
+    route_first(*open, fx);
   }
 }
 
 void request_router::resume_scheduled(effects& fx) {
   while (connections_.any_scheduled() && !budget_.is_spent())
     if (auto* client = connections_.take_scheduled()) resume(*client, fx);
+  if (to_.tenants.is_round_due()) to_.tenants.run_round(*this, fx);
 }
 
 }  // namespace troupe::commit

@@ -5,6 +5,7 @@
 /// the step's budget of work is spent, and while many reads wait behind a write of that connection. Such reads must all
 /// be answered in the step that applies the write, because they must not see the next one. Pings overtake.
 /// A read that needs a fresher tree is deferred too, so that no later write of its connection can be applied before it.
+/// A frame that waits for none of these may still wait for a tenant's rate (tenants/throttle.hpp).
 
 #include <cstdint>
 #include <string_view>
@@ -17,6 +18,7 @@
 #include "cluster/commit/pipeline/read_barrier.hpp"
 #include "cluster/commit/pipeline/reply_sequencer.hpp"
 #include "cluster/commit/pipeline/write_submitter.hpp"
+#include "cluster/commit/tenants/throttle.hpp"
 
 namespace troupe::commit {
 
@@ -31,6 +33,7 @@ class request_router {
     actor_questions& questions;
     read_barrier& barrier;
     proposal_wait& proposals;
+    throttle& tenants;
   };
 
   request_router(const service_state& service, const replica& state, connection_table& connections,
@@ -48,6 +51,9 @@ class request_router {
   void resume(connection&, effects&);
   /// Resumes the scheduled connections in turn, until the budget is spent.
   void resume_scheduled(effects&);
+  /// Whether the first deferred frame waits for nothing but a turn or a rate. Holds a read that needs a fresher tree.
+  bool may_route_first(connection&);
+  void route_first(connection&, effects&);
 
  private:
   /// Whether its next frame has to wait for another event, and not only for a turn.

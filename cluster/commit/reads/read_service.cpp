@@ -30,6 +30,37 @@ std::uint64_t read_service::estimate_work(const connection& client, zk::op op, s
   return is_call(client, op, body) ? unknown : of_any_read + body.size() / 16;
 }
 
+/// Reads of unknown work need no estimate: the router defers all that follows such a read until it is answered.
+std::size_t read_service::estimate_reply_bytes(const connection& client, zk::op op, std::string_view body) const {
+  constexpr std::size_t header_and_stat_bytes = 88;
+  const bool lists = op == zk::op::get_children || op == zk::op::get_children2;
+  if (!lists && op != zk::op::get_data && op != zk::op::get_acl) return header_and_stat_bytes;
+  // The writes before the read may create or enlarge the znode.
+  const auto bytes = header_and_stat_bytes + client.largest_write_bytes;
+  const auto& db = replica_.db();
+  const auto* node = db.find(jute::reader(body).ustring());
+  if (!node) return bytes;
+  if (op == zk::op::get_data) return bytes + db.data_of(*node).size();
+  std::string encoded;
+  jute::writer out(encoded);
+  if (lists) {
+    db.write_children(*node, out);
+  } else if (const auto& acl = db.acl_of(*node)) {
+    zk::write(out, static_cast<const zk::acl_list&>(*acl));
+  }
+  count_work(work_of_bytes(encoded.size()));
+  return bytes + encoded.size();
+}
+
+std::uint32_t read_service::reserve_limited_reply(const connection& client, zk::op op, std::string_view body) {
+  auto& accounts = meters_.accounts;
+  const auto& tenants = accounts.tenants_of(client, op, body);
+  if (!accounts.limits_bytes(tenants)) return 0;
+  const auto bytes = std::min(estimate_reply_bytes(client, op, body), settings_.max_step_bytes);
+  accounts.take(tenants, 0, bytes);
+  return static_cast<std::uint32_t>(bytes);
+}
+
 bool read_service::has_budget(connection& client, const stream_batch& stream) const {
   if (std::exchange(client.step, step_) != step_) client.step_bytes = 0;
   const auto max_per_connection = std::min(max_step_bytes_per_connection, settings_.max_step_bytes / 2);
@@ -94,7 +125,11 @@ bool read_service::answer_other(connection& client, std::int32_t xid, zk::op op,
     return false;
   }
   if (op == zk::op::subscribe) {
-    if (subscriptions_.subscribe(client, xid, body, fx.stream)) return true;
+    const auto state_bytes_before = fx.stream.state_bytes;
+    if (subscriptions_.subscribe(client, xid, body, fx.stream)) {
+      meters_.on_read_reply(client, op, body, fx.stream.state_bytes - state_bytes_before);
+      return true;
+    }
     connections_.close(client, fx);
     return false;
   }

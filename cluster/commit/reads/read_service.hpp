@@ -41,10 +41,21 @@ class read_service {
   bool is_read_only(const call_request&) const;
   /// What `answer` will cost (base/work.hpp). Very high if only the answer can tell.
   std::uint64_t estimate_work(const connection&, zk::op, std::string_view body) const;
+  /// A read behind a write is answered when that write is applied, whatever the rates allow by then. Its tenants are
+  /// therefore charged for the expected reply in advance. Returns those bytes.
+  std::uint32_t reserve_reply(const connection& client, zk::op op, std::string_view body) {
+    return meters_.accounts.empty() ? 0 : reserve_limited_reply(client, op, body);
+  }
+  /// Call it before `answer`, which charges the real size.
+  void cancel_reservation(const connection& client, const waiting& read) {
+    meters_.accounts.refund(client, read.op, read.bytes, read.reserved_bytes);
+  }
   /// `creds`: those that the connection had when the request arrived. False if the connection was closed.
   bool answer(connection&, const credentials_pointer& creds, std::int32_t xid, zk::op, std::string_view body, effects&);
 
  private:
+  std::uint32_t reserve_limited_reply(const connection&, zk::op, std::string_view body);
+  std::size_t estimate_reply_bytes(const connection&, zk::op, std::string_view body) const;
   bool has_budget(connection&, const stream_batch&) const;
   void answer_call(const connection&, const tree::credentials&, std::int32_t xid, zk::op, std::string_view body,
                    stream_batch&);

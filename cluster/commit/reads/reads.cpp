@@ -213,8 +213,11 @@ void answer_read(const tree::database& db, const reader_of_znodes& who, std::int
   }
   asked.out.end_frame(begin);
   const bool restores_watches = op == zk::op::set_watches || op == zk::op::set_watches2;
-  if (auto* last = stream.items.empty() || restores_watches ? nullptr : &stream.items.back())
-    if (last->what == stream_item::kind::watch && last->conn == who.conn) last->refusable = true;
+  // The reply of each earlier read ends this loop. A multiRead may have left several watches.
+  for (auto item = stream.items.rbegin(); !restores_watches && item != stream.items.rend(); ++item) {
+    if (item->what != stream_item::kind::watch) break;
+    item->refusable = true;
+  }
   push_reply(stream, who.conn, begin);
 }
 

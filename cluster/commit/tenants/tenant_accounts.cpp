@@ -72,6 +72,15 @@ void tenant_accounts::charge(const connection& client, zk::op op, std::string_vi
   take(tenants_of(client, op, body), requests, bytes);
 }
 
+void tenant_accounts::refund(const connection& client, zk::op op, std::string_view body, std::uint64_t bytes) {
+  for (const auto tenant : tenants_of(client, op, body)) accounts_[tenant].bytes.give_back(bytes);
+}
+
+bool tenant_accounts::limits_bytes(const tenant_numbers& tenants) const {
+  const auto has_limit = [&](std::uint16_t tenant) { return accounts_[tenant].status.limit.bytes != 0; };
+  return std::any_of(tenants.begin(), tenants.end(), has_limit);
+}
+
 void tenant_accounts::charge_available(tenant_numbers& unpaid, std::uint64_t bytes, std::int64_t now_ms) {
   std::erase_if(unpaid, [&](std::uint16_t tenant) {
     auto& payer = accounts_[tenant];

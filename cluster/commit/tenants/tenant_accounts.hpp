@@ -29,6 +29,8 @@ class tenant_accounts {
   /// Charges the request to all its tenants, unless one of them is over a rate.
   bool try_charge(const connection&, zk::op, std::string_view body, std::int64_t now_ms);
   void charge(const connection&, zk::op, std::string_view body, std::uint64_t requests, std::uint64_t bytes);
+  void refund(const connection&, zk::op, std::string_view body, std::uint64_t bytes);
+  bool limits_bytes(const tenant_numbers&) const;
   /// The result is valid until the next call, and its numbers until set_limits.
   const tenant_numbers& tenants_of(const connection&, zk::op, std::string_view body);
   void take(const tenant_numbers&, std::uint64_t requests, std::uint64_t bytes);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/hex.hpp"
+#include "cluster/commit/pipeline/request_router.hpp"
 
 namespace troupe::commit {
 
@@ -11,7 +12,6 @@ namespace {
 
 /// A round looks at every throttled connection, so not each batch of requests starts one.
 constexpr std::int64_t release_interval_ms = 10;
-constexpr std::size_t max_released_frames = 2'048;  ///< in one round
 
 /// The gateway does not read the keep-alives of an actor client with many requests outstanding. Such a client gets a
 /// reply after this fraction of its session timeout at the latest, or it would take the node for dead.
@@ -30,32 +30,45 @@ framed_request request_in(std::string_view frame) {
   return in.ok() ? framed_request{op, in.rest()} : framed_request{zk::op::error, {}};
 }
 
-}  // namespace
-
-bool throttle::admit_limited(connection& client, std::string_view frame, effects& fx) {
-  const bool is_throttled = held_.contains(client.id);
-  if (is_throttled && request_in(frame).op == zk::op::ping) return true;
-  const auto result = is_throttled ? verdict::wait : judge(client, frame, nullptr, fx);
-  if (result == verdict::wait) hold(client, frame, fx);
-  return result == verdict::pass;
+bool owns_ephemerals(const tree::database& db, session_id session) {
+  bool found = false;
+  db.for_each_ephemeral(session, [&](const tree::znode&) {
+    found = true;
+    return false;
+  });
+  return found;
 }
 
-throttle::verdict throttle::judge(connection& client, std::string_view frame, held_frames* held, effects& fx) {
+}  // namespace
+
+throttle::verdict throttle::admit_limited(connection& client, std::string_view frame, effects& fx) {
+  const auto result = judge(client, frame, nullptr, fx);
+  if (result != verdict::wait) return result;
+  client.is_throttled = true;
+  held_[client.id].waits_since_ms = clock_.uptime_ms();
+  turns_.push_back(client.id);
+  fx.throttled.push_back({client.id, true});
+  for (const auto& deferred : client.deferred_frames) count_delay(client, deferred.bytes);
+  return result;
+}
+
+throttle::verdict throttle::judge(connection& client, std::string_view frame, held_frame* held, effects& fx) {
+  if (client.phase != connection::state::open) return verdict::pass;
   auto& accounts = meters_.accounts;
   const auto [op, body] = request_in(frame);
   // A client logs in before it is judged, so that a superuser gets in from an address that is at its limit.
   if (accounts.empty() || op == zk::op::auth || op == zk::op::sasl || op == zk::op::close_session) return verdict::pass;
   if (!enroll(client, fx)) return verdict::closed;
   if (op == zk::op::ping) return verdict::pass;
-  const bool is_charged = held ? charge_held(client, *held) : accounts.try_charge(client, op, body, clock_.wall_ms());
+  const bool is_charged =
+      held ? charge_held(client, op, body, *held) : accounts.try_charge(client, op, body, clock_.wall_ms());
   return is_charged ? verdict::pass : verdict::wait;
 }
 
 /// Each tenant is charged as soon as its rate allows, because two busy tenants may never have tokens at the same time.
 /// The list also saves parsing a large multi again in every round.
-bool throttle::charge_held(const connection& client, held_frames& held) {
+bool throttle::charge_held(const connection& client, zk::op op, std::string_view body, held_frame& held) {
   auto& accounts = meters_.accounts;
-  const auto [op, body] = request_in(held.frames.front());
   auto& unpaid = held.unpaid ? *held.unpaid : held.unpaid.emplace(accounts.tenants_of(client, op, body));
   accounts.charge_available(unpaid, body.size(), clock_.wall_ms());
   const bool is_overdue = on_actor_port(client.id) && clock_.uptime_ms() - held.waits_since_ms >=
@@ -67,7 +80,8 @@ bool throttle::charge_held(const connection& client, held_frames& held) {
 
 bool throttle::enroll(connection& client, effects& fx) {
   const auto* exceeded = meters_.accounts.enroll(client);
-  if (!exceeded) return true;
+  // Such a session was admitted before. Each reconnect would renew it, so its client would keep locks that it cannot release.
+  if (!exceeded || owns_ephemerals(replica_.db(), client.session)) return true;
   fx.log.push_back("closed the connection of session " + to_hex(client.session) + ": tenant " + exceeded->tenant +
                    " is at its limit of " + std::to_string(exceeded->connections) +
                    " connections to this node; see `troupe limit`");
@@ -77,62 +91,60 @@ bool throttle::enroll(connection& client, effects& fx) {
   return false;
 }
 
-void throttle::hold(connection& client, std::string_view frame, effects& fx) {
-  sessions_.touch(client);
-  const auto [entry, is_first] = held_.try_emplace(client.id);
-  auto& held = entry->second;
-  if (is_first) {
-    held.waits_since_ms = clock_.uptime_ms();
-    turns_.push_back(client.id);
-    fx.throttled.push_back({client.id, true});
-  }
-  held.bytes += frame.size();
-  if (held.frames.size() == max_waiting_requests || held.bytes > max_waiting_bytes)
-    return connections_.close(client, fx);
-  held.frames.emplace_back(frame);
+void throttle::count_delay(const connection& client, std::string_view frame) {
   ++delayed_requests_;
   const auto [op, body] = request_in(frame);
   meters_.accounts.count_delay(client, op, body, clock_.wall_ms());
 }
 
-void throttle::release_due(effects& fx) {
-  if (std::abs(clock_.wall_ms() - released_ms_) < release_interval_ms) return;  // the wall clock may go back
+void throttle::release_if_time(request_router& router, effects& fx) {
+  if (std::abs(clock_.wall_ms() - released_ms_) >= release_interval_ms) run_round(router, fx);  // the clock may go back
+}
+
+void throttle::run_round(request_router& router, effects& fx) {
   released_ms_ = clock_.wall_ms();
+  is_round_due_ = budget_.is_spent();
   std::deque<conn_id> blocked;
-  for (std::size_t released = 0; !turns_.empty() && released < max_released_frames;) {
+  while (!turns_.empty() && !is_round_due_) {
     const auto id = turns_.front();
     turns_.pop_front();
-    const auto result = release_one(id, fx);
+    const auto result = release_one(id, router, fx);
     if (result == verdict::wait) blocked.push_back(id);
     if (result != verdict::pass) continue;
-    ++released;
     if (held_.contains(id)) turns_.push_back(id);
+    is_round_due_ = budget_.is_spent();
   }
   turns_.insert(turns_.begin(), blocked.begin(), blocked.end());
 }
 
-throttle::verdict throttle::release_one(conn_id id, effects& fx) {
-  const auto entry = held_.find(id);
-  if (entry == held_.end()) return verdict::closed;
-  auto& held = entry->second;
+throttle::verdict throttle::release_one(conn_id id, request_router& router, effects& fx) {
   auto* client = connections_.find(id);
-  const auto result = client ? judge(*client, held.frames.front(), &held, fx) : verdict::closed;
-  if (result == verdict::closed) held_.erase(entry);
+  if (!client || !client->is_throttled) {
+    held_.erase(id);
+    return verdict::closed;
+  }
+  auto& held = held_.at(id);
+  held.missed_turn = !router.may_route_first(*client);
+  if (held.missed_turn) return verdict::wait;
+  const auto result = judge(*client, client->deferred_frames.front().bytes, &held, fx);
+  if (result == verdict::closed) held_.erase(id);
   if (result != verdict::pass) return result;
-  const auto frame = std::move(held.frames.front());
-  held.frames.pop_front();
   held.unpaid.reset();
-  held.bytes -= frame.size();
   held.waits_since_ms = clock_.uptime_ms();
-  if (held.frames.empty()) {
-    held_.erase(entry);
+  if (client->deferred_frames.size() == 1) {
+    client->is_throttled = false;
+    held_.erase(id);
     fx.throttled.push_back({id, false});
   }
   // The router takes a frame for a sign of life, but this one is old. Failover must know when the client last spoke.
   const auto last_heard_ms = client->last_heard_ms;
-  router_.on_frame(*client, frame, fx);
+  router.route_first(*client, fx);
   if (auto* still_open = connections_.find(id)) still_open->last_heard_ms = last_heard_ms;
   return verdict::pass;
+}
+
+void throttle::on_resumed(conn_id id) {
+  if (std::exchange(held_.at(id).missed_turn, false)) is_round_due_ = true;
 }
 
 void throttle::on_closed(conn_id id) {
@@ -144,7 +156,6 @@ void throttle::on_closed(conn_id id) {
 void throttle::on_tick(effects& fx) {
   meters_.top.on_tick(clock_.uptime_ms());
   update_limits(fx);
-  release(fx);
 }
 
 void throttle::set_configured_limits(tenant_limits limits, effects& fx) {

@@ -1,7 +1,7 @@
 #pragma once
-/// Stands before the request router. It holds the frames of a connection while one of its tenants is over a rate, and routes
-/// them later in their order. Pings pass, so a throttled client keeps its connection and its session. Throttled
-/// connections take turns, one frame each.
+/// Applies the tenants' rates and their limits on connections. The request router asks it last, when a frame waits for
+/// nothing else, so that the reply to one read is charged before the next read is admitted. The frames of a throttled
+/// connection stay among its deferred frames. Throttled connections take turns, one frame each.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,35 +12,46 @@
 #include <unordered_map>
 #include <vector>
 
-#include "cluster/commit/pipeline/request_router.hpp"
+#include "base/work.hpp"
+#include "cluster/commit/clients/connection_table.hpp"
+#include "cluster/commit/clients/session_table.hpp"
 #include "cluster/commit/tenants/limit_source.hpp"
 #include "cluster/commit/tenants/tenant_meters.hpp"
 
 namespace troupe::commit {
 
+class request_router;
+
 class throttle {
  public:
+  enum class verdict : std::uint8_t { pass, wait, closed };
+
   throttle(const settings& config, const node_clock& clock, const replica& state, connection_table& connections,
-           session_table& sessions, tenant_meters& meters, request_router& router)
+           session_table& sessions, tenant_meters& meters, const work_budget& budget)
       : settings_(config),
         clock_(clock),
         replica_(state),
         connections_(connections),
         sessions_(sessions),
         meters_(meters),
-        router_(router),
+        budget_(budget),
         source_(config.limits) {}
 
-  /// True: the caller routes the frame now. False: the frame is held, or the connection was closed.
-  bool admit(connection& client, std::string_view frame, effects& fx) {
-    if (client.phase != connection::state::open) return true;
-    meters_.top.on_request(*client.creds, frame);
-    return (meters_.accounts.empty() && held_.empty()) || admit_limited(client, frame, fx);
+  /// For the next frame of a connection that is not throttled. After `wait` it is throttled, and the frame must be deferred.
+  verdict admit(connection& client, std::string_view frame, effects& fx) {
+    return meters_.accounts.empty() ? verdict::pass : admit_limited(client, frame, fx);
   }
-  /// Routes the held frames whose tenants have tokens again.
-  void release(effects& fx) {
-    if (!held_.empty()) release_due(fx);
+  /// For each frame that is deferred while its connection is throttled.
+  void count_delay(const connection&, std::string_view frame);
+  /// Routes the frames whose tenants have tokens again, unless the last round was a moment ago.
+  void release(request_router& router, effects& fx) {
+    if (!held_.empty()) release_if_time(router, fx);
   }
+  /// Whether the last round has left frames that may not lack tokens.
+  bool is_round_due() const { return is_round_due_; }
+  void run_round(request_router&, effects&);
+  /// Something else that a throttled connection has waited for may be over.
+  void on_resumed(conn_id);
   /// The gateway reports this for every connection, also for one that the commit processor has closed.
   void on_closed(conn_id);
   void on_tick(effects&);
@@ -51,23 +62,21 @@ class throttle {
   tenant_report report() const;
 
  private:
-  enum class verdict : std::uint8_t { pass, wait, closed };
-  struct held_frames {
-    std::deque<std::string> frames;
-    std::size_t bytes = 0;
-    std::int64_t waits_since_ms = 0;       ///< uptime, for the first frame
-    std::optional<tenant_numbers> unpaid;  ///< tenants not yet charged for the first frame; unset before its first turn
+  /// About the first deferred frame of a throttled connection.
+  struct held_frame {
+    std::int64_t waits_since_ms = 0;       ///< uptime
+    std::optional<tenant_numbers> unpaid;  ///< tenants not yet charged; unset before its first turn
+    bool missed_turn = false;              ///< it waited for something else than a rate
   };
 
-  bool admit_limited(connection&, std::string_view frame, effects&);
-  /// `held` is null for a frame that has just arrived.
-  verdict judge(connection&, std::string_view frame, held_frames* held, effects&);
-  /// True if all tenants of the first held frame have now been charged.
-  bool charge_held(const connection&, held_frames&);
+  verdict admit_limited(connection&, std::string_view frame, effects&);
+  /// `held` is null if the connection is not throttled.
+  verdict judge(connection&, std::string_view frame, held_frame* held, effects&);
+  /// True if all tenants of the request have now been charged.
+  bool charge_held(const connection&, zk::op, std::string_view body, held_frame&);
   bool enroll(connection&, effects&);
-  void hold(connection&, std::string_view frame, effects&);
-  void release_due(effects&);
-  verdict release_one(conn_id, effects&);
+  void release_if_time(request_router&, effects&);
+  verdict release_one(conn_id, request_router&, effects&);
 
   const settings& settings_;
   const node_clock& clock_;
@@ -75,11 +84,12 @@ class throttle {
   connection_table& connections_;
   session_table& sessions_;
   tenant_meters& meters_;
-  request_router& router_;
+  const work_budget& budget_;
   limit_source source_;
-  std::unordered_map<conn_id, held_frames> held_;
+  std::unordered_map<conn_id, held_frame> held_;
   std::deque<conn_id> turns_;     ///< the keys of `held_`, the longest wait first; may contain closed connections
   std::int64_t released_ms_ = 0;  ///< wall clock
+  bool is_round_due_ = false;
   std::uint64_t delayed_requests_ = 0;
   std::uint64_t closed_connections_ = 0;
 };

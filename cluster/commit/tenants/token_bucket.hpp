@@ -26,6 +26,11 @@ class token_bucket {
     if (rate_ != 0) millitokens_ -= static_cast<std::int64_t>(tokens) * second_ms;
   }
 
+  /// Only `has_token` caps the bucket, so giving back and taking the same amount changes nothing.
+  void give_back(std::uint64_t tokens) {
+    if (rate_ != 0) millitokens_ += static_cast<std::int64_t>(tokens) * second_ms;
+  }
+
  private:
   static constexpr std::int64_t second_ms = 1'000;
   static constexpr std::int64_t max_gap_ms = 3'600'000;  ///< times max_limit_value, this fits 63 bits

@@ -120,6 +120,99 @@ TEST_CASE("a subtree's rate counts the bytes of replies, covers every part of a 
   CHECK(e.db().find("/a/c") != nullptr);
 }
 
+TEST_CASE("pipelined reads keep to a rate of bytes, whatever else they wait for") {
+  auto config = with_limits({{"ip:127.0.0.1", 0, 100'000}});
+  config.patience_without_leader_ms = 2'500;
+  ensemble e(1, config);
+  client flooder(e), other(e);
+  other.connect().call(op::create, create_body("/large", std::string(10'000, 'x')));
+  e.tick(1'000);
+  SUBCASE("a write") {
+    flooder.connect().send(op::set_data, set_body("/", ""));
+    send_reads(flooder, 300, "/large");
+  }
+  SUBCASE("the write that creates the znode") {
+    flooder.connect().send(op::create, create_body("/new", std::string(10'000, 'x')));
+    send_reads(flooder, 300, "/new");
+  }
+  SUBCASE("a write, before lists of children") {
+    other.call(op::create, create_body("/large/" + std::string(10'000, 'x')));
+    flooder.connect().send(op::set_data, set_body("/", ""));
+    for (int i = 0; i < 300; ++i) flooder.send(op::get_children, path_watch("/large"));
+  }
+  SUBCASE("the handshake") {
+    flooder.ask_session();
+    send_reads(flooder, 300, "/large");
+  }
+  SUBCASE("the round of linearizable reads") {
+    flooder.connect().send(op::auth, body().i32(0).str("troupe").str("linearizable-reads"), zk::xid_auth);
+    send_reads(flooder, 300, "/large");
+  }
+  SUBCASE("an election") {
+    flooder.connect();
+    e.role(1, commit::role::looking);
+    send_reads(flooder, 301, "/large");
+    e.role(1, commit::role::leading);
+  }
+  for (int round = 0; round < 3; ++round) {
+    e.commit();
+    e.take_turn(1);
+  }
+  const auto burst = count_replies(flooder);
+  CHECK(burst >= 9);
+  CHECK(burst <= 12);
+  send_reads(other, 1);
+  for (int i = 0; i < 3; ++i) e.tick(100);
+  CHECK(count_replies(other) == 1);
+  for (int i = 0; i < 30; ++i) e.tick(1'000);
+  CHECK(burst + count_replies(flooder) == 301);
+}
+
+TEST_CASE("reads within a rate of bytes do not stall the writes after them, and pay only for their real size") {
+  ensemble e(1, with_limits({{"/", 0, 100'000}}));
+  client user(e);
+  user.connect();
+  e.tick(100);
+  for (int round = 0; round < 3; ++round) {
+    for (int i = 0; i < 20; ++i) {
+      user.send(op::set_data, set_body("/", std::string(1'000, 'x')));
+      send_reads(user, 1, "/absent");
+    }
+    CHECK(e.in_flight() == 20);
+    e.commit();
+  }
+  CHECK(e.at(1).report_tenants().delayed_requests == 0);
+}
+
+TEST_CASE("throttled requests that a step has no budget for go on in the next steps") {
+  ensemble e(1, with_limits({{"/", 100}}));
+  client user(e);
+  user.connect();
+  e.tick(100);
+  send_reads(user, 300);
+  CHECK(count_replies(user) == 100);
+  e.now_ms += 1'000;
+  auto last = e.step(1, 10, [&](auto& node, auto& fx) { node.on_tick(e.now_ms, fx); });
+  CHECK(last.wants_turn);
+  while (last.wants_turn) last = e.step(1, 10, [&](auto& node, auto& fx) { node.resume(e.now_ms, fx); });
+  CHECK(count_replies(user) == 100);
+}
+
+TEST_CASE("only a session with ephemeral znodes may move to a node where its tenant has all its connections") {
+  for (const bool has_lock : {false, true}) {
+    ensemble e(2, with_limits({{.tenant = "ip:127.0.0.1", .connections = 1}}));
+    client resident(e), before(e, 2), after(e);
+    resident.connect().call(op::exists, path_watch("/"));
+    before.connect().call(op::create, create_body("/lock", "", has_lock ? 1 : 0));
+    before.lost();
+    after.ask_again(before.session);
+    e.commit();
+    REQUIRE(after.take_session());
+    after.send(op::exists, path_watch("/"));
+    CHECK(after.ended() != has_lock);
+  }
+}
+
 TEST_CASE("an actor client over a rate still gets a reply in each quarter of its session timeout") {
   ensemble e(1, with_limits({{"/", 0, 1}}));
   client actor(e, 1, actor_port_bit);
