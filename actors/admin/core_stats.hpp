@@ -33,7 +33,7 @@ struct tracker_stats {
 
 struct notifier_stats {
   relaxed<std::uint64_t> watch_count, watched_paths, watching_connections, watch_bytes, event_bytes, watches_refused;
-  relaxed<std::uint64_t> closed_for_watches;   ///< connections, by the limit of a tenant
+  relaxed<std::uint64_t> tenant_watches_refused;
   std::array<running_total, 4> fired_watches;  ///< by zk::event, less 1
 };
 

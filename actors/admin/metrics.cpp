@@ -325,11 +325,10 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.tenants.get()->delayed_requests); }, "[limits](limits.md)"},
       {"throttled_connections", kind::gauge, troupe, all, "Connections whose requests wait for a tenant's rate",
        [](input in) { return value_of(in.stats.tenants.get()->throttled_connections); }},
-      {"tenant_disconnects_total", kind::counter, troupe, all,
-       "Connections closed for a tenant's limit on connections or watches",
-       [](input in) {
-         return value_of(in.stats.tenants.get()->closed_connections + in.stats.closed_for_watches.load());
-       }},
+      {"tenant_disconnects_total", kind::counter, troupe, all, "Connections closed for a tenant's limit on connections",
+       [](input in) { return value_of(in.stats.tenants.get()->closed_connections); }},
+      {"tenant_watches_refused_total", kind::counter, troupe, all, "Watches refused for a tenant's limit",
+       [](input in) { return value_of(in.stats.tenant_watches_refused); }},
       {"queued_writes", kind::gauge, troupe, all, "Writes that wait in the leader's fair queue",
        [](input in) { return value_of(in.stats.tenants.get()->queued_writes); }},
       {"auth_failed_count", kind::counter, zookeeper, all, "Failed authentication attempts",

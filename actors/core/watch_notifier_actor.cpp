@@ -17,7 +17,7 @@ watch_notifier_actor::watch_notifier_actor(caf::actor_config& cfg, caf::executio
       env_(env),
       stats_(stats),
       events_(events),
-      notifier_({}, settings.subscriptions) {}
+      notifier_(settings.subscriptions) {}
 
 caf::behavior watch_notifier_actor::make_behavior() {
   return inbox::receive(
@@ -126,10 +126,13 @@ void watch_notifier_actor::dispatch(delivery_batch&& out) {
 }
 
 void watch_notifier_actor::report_tenant_refusals() {
-  for (const auto& line : notifier_.take_tenant_refusals()) {
-    ++stats_.closed_for_watches;
-    if (tenant_warnings_.is_due(env_.monotonic_ms())) spdlog::warn(line);
-  }
+  const auto& refused = notifier_.refused_for_tenants();
+  if (std::exchange(reported_tenant_refusals_, refused.count) == refused.count) return;
+  stats_.tenant_watches_refused = refused.count;
+  if (!tenant_warnings_.is_due(env_.monotonic_ms())) return;
+  spdlog::warn(fmt::format(
+      "refused a watch (SYSTEMERROR): tenant {} is at its limit of {} watches on this node; see `troupe limit`",
+      refused.last_tenant, refused.last_limit));
 }
 
 void watch_notifier_actor::log_refused_watches() {

@@ -62,6 +62,7 @@ class watch_notifier_actor : public isolated_actor<notifier_inbox, notifier_reci
   io::rate_limit tenant_warnings_;
   io::rate_limit memory_warnings_{10'000};
   std::uint64_t logged_refusals_ = 0;
+  std::uint64_t reported_tenant_refusals_ = 0;
   memory_reporter watch_memory_{&health::memory_use::watches};
   memory_reporter event_memory_{&health::memory_use::events};
   watch::watch_notifier notifier_;

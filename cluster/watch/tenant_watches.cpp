@@ -26,9 +26,23 @@ tenant_watches::membership tenant_watches::membership_of(const tree::credentials
 
 const commit::tenant_limit* tenant_watches::exceeded_by(const membership& who, std::string_view path) {
   for (const auto tenant : tenants_of(who, path)) {
-    if (std::cmp_greater_equal(counts_[tenant], limits_[tenant].watches)) return &limits_[tenant];
+    if (std::cmp_less(counts_[tenant], limits_[tenant].watches)) continue;
+    const auto renewable = who.renewable.find(tenant);
+    if (renewable == who.renewable.end() || renewable->second == 0) return &limits_[tenant];
   }
   return nullptr;
+}
+
+void tenant_watches::on_added(membership& who, std::string_view path) {
+  for (const auto tenant : tenants_of(who, path)) {
+    ++counts_[tenant];
+    const auto renewable = who.renewable.find(tenant);
+    if (renewable != who.renewable.end() && renewable->second != 0) --renewable->second;
+  }
+}
+
+void tenant_watches::allow_renewal(membership& who, std::string_view path) {
+  for (const auto tenant : tenants_of(who, path)) ++who.renewable[tenant];
 }
 
 const commit::tenant_numbers& tenant_watches::tenants_of(const membership& who, std::string_view path) {

@@ -1,7 +1,11 @@
 #pragma once
 /// Counts the watches of the tenants that have a limit on them.
+///
+/// A limit stops growth only. Clients restore their watches after a reconnect and renew those that have fired, and
+/// cannot do without either. Both may therefore take a tenant past its limit.
 
 #include <cstdint>
+#include <map>
 #include <string_view>
 #include <vector>
 
@@ -14,7 +18,8 @@ class tenant_watches {
   /// The tenants of one connection.
   struct membership {
     commit::tenant_numbers tenants;
-    bool is_exempt = false;  ///< its watches count for no subtree either
+    bool is_exempt = false;                            ///< its watches count for no subtree either
+    std::map<std::uint16_t, std::uint64_t> renewable;  ///< by tenant: watches that have ended and were not replaced
   };
 
   bool empty() const { return limits_.empty(); }
@@ -26,6 +31,9 @@ class tenant_watches {
 
   /// The limit that one more watch would exceed, or null.
   const commit::tenant_limit* exceeded_by(const membership&, std::string_view path);
+  void on_added(membership&, std::string_view path);
+  /// A watch has fired or was removed, so the connection may set another one.
+  void allow_renewal(membership&, std::string_view path);
   /// With an empty path, only the connection's tenants are counted.
   void count(const membership& who, std::string_view path, std::int64_t difference) {
     if (empty()) return;

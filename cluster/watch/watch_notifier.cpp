@@ -53,7 +53,7 @@ bool may_list_down_from(std::string_view watched, std::span<const commit::path_a
 }  // namespace
 
 struct watch_notifier::impl {
-  impl(watch_limits l, subscription_limits s) : limits(s), registry(l), subs(s, budget), bursts(s) {}
+  explicit impl(subscription_limits s) : limits(s), subs(s, budget), bursts(s) {}
 
   const subscription_limits limits;
   work_budget budget;
@@ -163,18 +163,15 @@ struct watch_notifier::impl {
 
   void on_watch(const stream_item& watch, std::string_view path, delivery_batch& out) {
     const auto conn = watch.conn;
-    const auto outcome =
-        registry.add(conn, watch.table, path, watch.refusable ? memory.new_bytes : memory.restored_bytes);
-    if (outcome == watch_registry::added::no_memory) {
-      ++watches_refused;
-      if (watch.refusable) {
-        fails_reply_of = conn;
-        return;
-      }
-      registry.refuse(conn);
-    } else if (outcome != watch_registry::added::refused) {
+    const auto from = watch.refusable ? watch_registry::origin::read : watch_registry::origin::set_watches;
+    const auto outcome = registry.add(conn, watch.table, path, from, memory);
+    if (outcome == watch_registry::added::yes || outcome == watch_registry::added::ignored) return;
+    if (outcome == watch_registry::added::no_memory) ++watches_refused;
+    if (watch.refusable) {
+      fails_reply_of = conn;
       return;
     }
+    registry.refuse(conn);
     subs.drop(conn);
     out.items.push_back({.conn = conn, .close = true, .exceeded = delivery_batch::limit::watches});
   }
@@ -245,7 +242,7 @@ struct watch_notifier::impl {
   }
 };
 
-watch_notifier::watch_notifier(watch_limits l, subscription_limits s) : impl_(std::make_unique<impl>(l, s)) {}
+watch_notifier::watch_notifier(subscription_limits s) : impl_(std::make_unique<impl>(s)) {}
 watch_notifier::~watch_notifier() = default;
 
 void watch_notifier::begin_step(std::uint64_t work) { impl_->budget.begin_step(work); }
@@ -274,6 +271,7 @@ void watch_notifier::impl::consume(stream_batch& in, const stream_item& i, reply
       on_question(i, in.path(i), i.index + replies.shift, replies.bytes);
       break;
     case stream_item::kind::event:
+      registry.on_fired_while_away(i.conn, in.path(i));
       if (!silenced(i.conn)) event_frame(*this, out, i.event, i.zxid, in.path(i)).deliver_to(i.conn);
       break;
     case stream_item::kind::change:
@@ -347,12 +345,13 @@ void watch_notifier::on_drained(conn_id conn, delivery_batch& out) {
 void watch_notifier::take_turns(delivery_batch& out) {
   auto& m = *impl_;
   // Any of the tasks can spend the whole budget, so each is first in turn.
-  constexpr std::size_t tasks = 3;
+  const std::size_t tasks = m.registry.needs_sweep() ? 4 : 3;
   m.first_task = (m.first_task + 1) % tasks;
   for (std::size_t i = 0; i < tasks; ++i) {
     const auto task = (m.first_task + i) % tasks;
     if (task == 0 && !m.backlog.empty()) m.consume_backlog(out);
     if (task == 1) m.bursts.send(m.budget, out);
+    if (task == 3) m.registry.sweep(m.budget);
     if (task == 2) {
       const auto first = out.items.size();
       m.subs.take_turns(out);
@@ -363,7 +362,7 @@ void watch_notifier::take_turns(delivery_batch& out) {
 
 subscriptions::wants watch_notifier::take_wants() {
   auto wanted = impl_->subs.take_wants();
-  wanted.turn |= !impl_->backlog.empty() || impl_->bursts.can_send();
+  wanted.turn |= !impl_->backlog.empty() || impl_->bursts.can_send() || impl_->registry.needs_sweep();
   return wanted;
 }
 
@@ -388,7 +387,7 @@ const fired_counts& watch_notifier::fired() const { return impl_->fired; }
 void watch_notifier::set_tenant_limits(const commit::tenant_limits& limits) {
   impl_->registry.set_tenant_limits(limits);
 }
-std::vector<std::string> watch_notifier::take_tenant_refusals() { return impl_->registry.take_tenant_refusals(); }
+const tenant_refusals& watch_notifier::refused_for_tenants() const { return impl_->registry.refused_for_tenants(); }
 
 std::size_t watch_notifier::watch_count() const { return impl_->registry.count(); }
 std::size_t watch_notifier::watched_paths() const { return impl_->registry.paths(); }

@@ -22,7 +22,7 @@
 /// When a step's budget is spent, the rest of the stream waits for take_turns, in order. Only replies overtake it, and only
 /// those that no event can be due before: to pings, and to connections without watches and subscriptions.
 ///
-/// A connection that passes a limit (watch_limits.hpp) is closed. Nothing more is delivered to a connection after
+/// A read whose watch would pass a limit (watch_limits.hpp) fails. Nothing more is delivered to a connection after
 /// `close` or `last_reply`; its watches are dropped there, and again (harmless) at `closed`. The stream holds nothing
 /// for a connection after its `closed`: a watch left then would stay.
 
@@ -51,7 +51,7 @@ using fired_counts = std::array<fired_count, 4>;
 
 class watch_notifier {
  public:
-  explicit watch_notifier(watch_limits = {}, subscription_limits = {});
+  explicit watch_notifier(subscription_limits = {});
   ~watch_notifier();
 
   /// The calls from here to the next `begin_step` do about so much work (base/work.hpp). Before the first call, there is
@@ -71,7 +71,7 @@ class watch_notifier {
 
   // ---- limits of tenants: as in watch_registry.hpp
   void set_tenant_limits(const commit::tenant_limits&);
-  std::vector<std::string> take_tenant_refusals();
+  const tenant_refusals& refused_for_tenants() const;
 
   /// What getData and exists have left for one connection (ZooKeeper's data table), in no order.
   void for_each_data_watch(conn_id, const std::function<void(std::string_view path)>&) const;

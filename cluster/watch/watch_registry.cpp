@@ -31,8 +31,8 @@ std::uint32_t watch_registry::number_of(conn_id id) {
   return i->second;
 }
 
-watch_registry::added watch_registry::add(conn_id id, watch_table table, std::string_view path,
-                                          std::size_t memory_limit_bytes) {
+watch_registry::added watch_registry::add(conn_id id, watch_table table, std::string_view path, origin from,
+                                          const watch_memory_limits& memory) {
   auto number = number_of(id);
   auto& c = connections_[number];
   if (c.refused) return added::ignored;
@@ -40,16 +40,16 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
   auto side = side_of(table);
   auto& paths = paths_[kind];
   auto at = paths.intern(path);
-  if (at != path_table::none && c.watches[kind].contains(key(at, side))) return added::yes;
+  if (at == path_table::none) return added::no_memory;
+  if (c.watches[kind].contains(key(at, side))) return added::yes;
   auto watches = std::size_t{c.watches[0].size()} + c.watches[lasting].size();
-  if (at == path_table::none || watches >= limits_.watches_per_connection ||
-      c.path_bytes + path.size() > limits_.path_bytes_per_connection || !fits_tenants(c, path)) {
-    if (at != path_table::none) paths.release_if_unwatched(at);
-    refuse(id);
-    return added::refused;
+  if (from == origin::read && !fits_tenants(c, path)) {
+    paths.release_if_unwatched(at);
+    return added::over_tenant_limit;
   }
   const auto own_bytes = (watches + 1) * unshared_watch_cost_bytes + c.path_bytes + path.size();
   if (own_bytes > c.peak_bytes) {
+    const auto memory_limit_bytes = from == origin::read ? memory.new_bytes : memory.restored_bytes;
     if (own_bytes > guaranteed_watch_bytes && memory_bytes() > memory_limit_bytes) {
       paths.release_if_unwatched(at);
       return added::no_memory;
@@ -64,10 +64,14 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
   }
   c.watches[kind].insert(key(at, side));
   c.path_bytes += path.size();
-  tenants_.count(c.tenants, path, 1);
+  if (!tenants_.empty()) tenants_.on_added(c.tenants, path);
   paths[at].watchers[side].insert(number);
   ++counts_[static_cast<std::size_t>(table)];
   return added::yes;
+}
+
+void watch_registry::on_fired_while_away(conn_id id, std::string_view path) {
+  if (!tenants_.empty()) tenants_.allow_renewal(connections_[number_of(id)].tenants, path);
 }
 
 bool watch_registry::has(conn_id id, watch_table_set tables, std::string_view path) const {
@@ -110,6 +114,7 @@ void watch_registry::identify(conn_id id, std::shared_ptr<const tree::credential
     tenants_.count(c.tenants, {}, sign * watches);
   };
   count_watches(-1);
+  next.renewable = std::move(c.tenants.renewable);
   c.tenants = std::move(next);
   count_watches(1);
 }
@@ -137,8 +142,9 @@ void watch_registry::count_for_tenants(const connection& c, std::int64_t sign) {
 bool watch_registry::fits_tenants(const connection& c, std::string_view path) {
   const auto* exceeded = tenants_.empty() ? nullptr : tenants_.exceeded_by(c.tenants, path);
   if (!exceeded) return true;
-  tenant_refusals_.push_back("closed a client's connection: tenant " + exceeded->tenant + " is at its limit of " +
-                             std::to_string(exceeded->watches) + " watches on this node; see `troupe limit`");
+  ++tenant_refusals_.count;
+  tenant_refusals_.last_tenant = exceeded->tenant;
+  tenant_refusals_.last_limit = exceeded->watches;
   return false;
 }
 
@@ -148,10 +154,8 @@ std::shared_ptr<const tree::credentials> watch_registry::credentials_of(conn_id 
 }
 
 void watch_registry::refuse(conn_id id) {
-  auto number = number_of(id);
-  if (connections_[number].refused) return;
-  forget_watches(number);
-  connections_[number].refused = true;
+  drop(id);
+  connections_[number_of(id)].refused = true;
   ++refused_;
 }
 
@@ -163,12 +167,44 @@ bool watch_registry::refused(conn_id id) const {
 void watch_registry::drop(conn_id id) {
   auto i = numbers_.find(id);
   if (i == numbers_.end()) return;
-  forget_watches(i->second);
-  auto& c = connections_[i->second];
-  if (c.refused) --refused_;
-  c = {};
-  unused_.push_back(i->second);
+  const auto number = i->second;
   numbers_.erase(i);
+  auto& c = connections_[number];
+  if (c.refused) --refused_;
+  if (std::size_t{c.watches[0].size()} + c.watches[lasting].size() > max_dropped_at_once) {
+    c.is_dropped = true;
+    dropped_.push_back(number);
+    return;
+  }
+  forget_watches(number);
+  free_number(number);
+}
+
+void watch_registry::free_number(std::uint32_t conn) {
+  connections_[conn] = {};
+  unused_.push_back(conn);
+}
+
+/// It tries every key in ascending order, because an iterator would not survive the watches that fire between two steps.
+void watch_registry::sweep(const work_budget& budget) {
+  constexpr std::uint32_t keys_per_work_unit = 4;
+  while (!dropped_.empty() && !budget.is_spent()) {
+    const auto number = dropped_.front();
+    const auto& c = connections_[number];
+    const auto swept = next_swept_key_++;
+    if (swept % keys_per_work_unit == 0) count_work(1);
+    for (std::size_t kind = 0; kind < 2; ++kind) {
+      if (!c.watches[kind].contains(swept)) continue;
+      count_work(2);
+      const auto table = static_cast<watch_table>(kind * 2 + swept % 2);
+      forget(number, table, swept / 2);
+      remove_watcher(number, table, swept / 2);
+    }
+    if (!c.watches[0].empty() || !c.watches[lasting].empty()) continue;
+    free_number(number);
+    dropped_.pop_front();
+    next_swept_key_ = 0;
+  }
 }
 
 void watch_registry::forget_watches(std::uint32_t conn) {
@@ -193,7 +229,10 @@ void watch_registry::forget(std::uint32_t conn, watch_table table, std::uint32_t
   auto kind = kind_of(table);
   c.watches[kind].erase(key(path, side_of(table)));
   c.path_bytes -= paths_[kind][path].size;
-  tenants_.count(c.tenants, paths_[kind][path].path(), -1);
+  if (!tenants_.empty()) {
+    tenants_.count(c.tenants, paths_[kind][path].path(), -1);
+    tenants_.allow_renewal(c.tenants, paths_[kind][path].path());
+  }
   --counts_[static_cast<std::size_t>(table)];
   if (c.watches[0].empty() && c.watches[lasting].empty()) --watching_;
   if (table == watch_table::child || watches_data(c, table, path)) return;

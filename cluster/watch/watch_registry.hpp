@@ -33,19 +33,24 @@ class watch_registry {
     std::size_t peak_bytes = 0;  ///< the most that its watches have taken, if it shared no path
     std::uint64_t last_event = 0;
     tenant_watches::membership tenants;
-    bool refused = false;  ///< passed a limit: stays without watches until it is dropped
+    bool refused = false;     ///< passed a limit: stays without watches until it is dropped
+    bool is_dropped = false;  ///< its watches wait for `sweep`, and notify nobody
   };
   enum class added : std::uint8_t {
-    yes,        ///< it is there now, or was already
-    refused,    ///< a limit is passed: the caller closes the connection. Said once
-    ignored,    ///< the connection was refused before
-    no_memory,  ///< this watch was not added; the connection keeps its others
+    yes,                ///< it is there now, or was already
+    ignored,            ///< the connection was refused before
+    no_memory,          ///< this watch was not added; the connection keeps its others
+    over_tenant_limit,  ///< likewise
   };
 
-  explicit watch_registry(watch_limits l) : limits_(l) {}
+  enum class origin : bool { read, set_watches };
 
-  /// `memory_limit_bytes`: one of watch_memory_limits.
-  added add(conn_id, watch_table, std::string_view path, std::size_t memory_limit_bytes = SIZE_MAX);
+  /// A connection with more watches than this leaves them to `sweep` when it is dropped.
+  static constexpr std::size_t max_dropped_at_once = 16'384;
+
+  added add(conn_id, watch_table, std::string_view path, origin = origin::read, const watch_memory_limits& = {});
+  /// setWatches has sent an event instead of restoring this watch.
+  void on_fired_while_away(conn_id, std::string_view path);
   /// Whether the connection has a watch on `path` in any of the tables.
   bool has(conn_id, watch_table_set, std::string_view path) const;
   /// Takes them away. False: there was none.
@@ -53,6 +58,9 @@ class watch_registry {
   void identify(conn_id, std::shared_ptr<const tree::credentials>);
   std::shared_ptr<const tree::credentials> credentials_of(conn_id) const;
   void drop(conn_id);
+  bool needs_sweep() const { return !dropped_.empty(); }
+  /// Removes watches of dropped connections until the budget is spent. They count as watches until then.
+  void sweep(const work_budget&);
   /// As after a limit: it stays without watches until it is dropped.
   void refuse(conn_id);
   bool refused(conn_id) const;
@@ -60,8 +68,7 @@ class watch_registry {
 
   /// Counts all watches again if the limits on watches have changed. Watches beyond a new limit stay.
   void set_tenant_limits(const commit::tenant_limits&);
-  /// For the server log: one line for each connection that a tenant's limit has refused since the last call.
-  std::vector<std::string> take_tenant_refusals() { return std::exchange(tenant_refusals_, {}); }
+  const tenant_refusals& refused_for_tenants() const { return tenant_refusals_; }
 
   bool any(watch_table t) const { return counts_[static_cast<int>(t)] > 0; }
   bool any_lasting() const { return paths_[lasting].size() > 0; }
@@ -96,7 +103,9 @@ class watch_registry {
       const auto& paths = paths_[kind_of(table)];
       const auto at = paths.find(watched);
       if (at == path_table::none) return;
-      paths[at].watchers[side_of(table)].for_each([&](std::uint32_t c) { f(connections_[c].id, table, watched); });
+      paths[at].watchers[side_of(table)].for_each([&](std::uint32_t c) {
+        if (!connections_[c].is_dropped) f(connections_[c].id, table, watched);
+      });
     };
     for (const auto table : {watch_table::data, watch_table::child, watch_table::persistent}) tell(table, path);
     for (auto above = path; !above.empty(); above = parent_of(above)) tell(watch_table::persistent_recursive, above);
@@ -113,7 +122,7 @@ class watch_registry {
     auto tell = [&](std::uint32_t number) {
       count_work(1);
       auto& c = connections_[number];
-      if (std::exchange(c.last_event, last_event_) != last_event_) fired(std::as_const(c), watched);
+      if (std::exchange(c.last_event, last_event_) != last_event_ && !c.is_dropped) fired(std::as_const(c), watched);
     };
     fire_once(path, data, child, tell);
     if (!any_lasting()) return;
@@ -173,15 +182,17 @@ class watch_registry {
   void forget(std::uint32_t conn, watch_table, std::uint32_t path);
   std::uint32_t number_of(conn_id);  ///< known or new
   void forget_watches(std::uint32_t conn);
+  void free_number(std::uint32_t conn);
   bool fits_tenants(const connection&, std::string_view path);
   void count_for_tenants(const connection&, std::int64_t sign);
 
-  watch_limits limits_;
   tenant_watches tenants_;
-  std::vector<std::string> tenant_refusals_;
+  tenant_refusals tenant_refusals_;
   path_table paths_[2];  ///< of one-shot watches, of lasting ones
   std::deque<connection> connections_;
   std::vector<std::uint32_t> unused_;
+  std::deque<std::uint32_t> dropped_;  ///< connections that `sweep` has not finished
+  std::uint32_t next_swept_key_ = 0;   ///< of the first of them
   std::unordered_map<conn_id, std::uint32_t> numbers_;
   std::size_t counts_[watch_tables] = {};
   std::size_t watching_ = 0, refused_ = 0;

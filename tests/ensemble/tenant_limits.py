@@ -12,6 +12,8 @@ from raw_client import (
     create_body, path_and_watch, string, strings)
 
 SUPERUSER = "super:secret"
+SYSTEM_ERROR = -1
+NO_NODE = -101
 NO_AUTH = -102
 EPHEMERAL = 1
 
@@ -133,7 +135,7 @@ class TenantLimits(harness.EnsembleTest):
             client.request(AUTH, bytes(4) + string("digest") + string(login), AUTH_XID)
         client.request(EXISTS, path_and_watch("/last", True))
         self.assertLess(self.metric("largest_step_work"), len(paths))
-        self.assertRaises(Closed, client.request, EXISTS, path_and_watch("/too-many", True))
+        self.assertEqual(client.request(EXISTS, path_and_watch("/too-many", True))[0], SYSTEM_ERROR)
 
     def test_throttled_requests_do_not_fill_max_outstanding(self):
         self.set_limit("/throttled", "--requests=1")
@@ -163,14 +165,16 @@ class TenantLimits(harness.EnsembleTest):
         self.assertRaises(Closed, self.connect(node=3).request, EXISTS, path_and_watch("/"))
         self.assertEqual(self.connect(SUPERUSER, node=3).request(EXISTS, path_and_watch("/"))[0], 0)
 
-    def test_the_connection_that_sets_a_watch_past_a_limit_is_closed(self):
+    def test_a_read_that_sets_a_watch_past_a_limit_fails(self):
         first, second = self.connect(), self.connect()
         first.request(EXISTS, path_and_watch("/watched/1", True))
         self.set_limit("/watched", "--watches=2")
         second.request(EXISTS, path_and_watch("/watched/2", True))
         second.request(EXISTS, path_and_watch("/watched-not", True))
-        self.assertRaises(Closed, second.request, EXISTS, path_and_watch("/watched/3", True))
-        first.request(EXISTS, path_and_watch("/watched/3", True))
+        refused = self.metric("tenant_watches_refused_total")
+        self.assertEqual(second.request(EXISTS, path_and_watch("/watched/3", True))[0], SYSTEM_ERROR)
+        self.assertEqual(second.request(EXISTS, path_and_watch("/watched/3"))[0], NO_NODE)
+        self.assertEqual(self.metric("tenant_watches_refused_total"), refused + 1)
         harness.wait_for_log(lambda: self.ensemble.log(1), "tenant /watched is at its limit of 2 watches")
 
     def test_sighup_reloads_the_limits_of_the_file_and_those_set_at_run_time_replace_them(self):

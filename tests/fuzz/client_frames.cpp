@@ -24,9 +24,11 @@ constexpr std::size_t slots = 4;
 class machine {
  public:
   explicit machine(std::uint8_t modes)
-      : commit_at_once_(!(modes & 1)),
-        node_({.self = 1}, std::make_unique<tree::database>(), boot_ms),
-        notifier_(modes & 2 ? watch::watch_limits{3, 64} : watch::watch_limits{}) {
+      : commit_at_once_(!(modes & 1)), node_({.self = 1}, std::make_unique<tree::database>(), boot_ms) {
+    if (modes & 2) {
+      notifier_.set_tenant_limits({{.tenant = "/", .watches = 3}});
+      notifier_.limit_memory({0, 0});
+    }
     commit::effects fx;
     node_.on_role(commit::role::leading, fx);
     take(fx);

@@ -32,7 +32,7 @@ using strings = std::vector<std::string>;
 inline const zk::acl_list secret = {{zk::perm::all & ~zk::perm::read, {"world", "anyone"}}};
 
 struct rig {
-  explicit rig(watch::subscription_limits l = {}, commit::settings settings = {}) : notifier({}, l), e(1, settings) {
+  explicit rig(watch::subscription_limits l = {}, commit::settings settings = {}) : notifier(l), e(1, settings) {
     e.on_stream = [this](node_id, stream_batch&& s) {
       delivery_batch out;
       notifier.step(std::move(s), out);

@@ -434,7 +434,7 @@ TEST_CASE("a connection for which too much waits is closed, and it alone") {
   SUBCASE("replies to many") {
     r.notifier.~watch_notifier();
     l.held_bytes_per_connection = 1'000'000, l.held_bytes = 5'000;
-    new (&r.notifier) watch::watch_notifier({}, l);
+    new (&r.notifier) watch::watch_notifier(l);
     a.send(op::subscribe, subscribe_body(1, "/a", scope::node, since));
     for (int i = 0; i < 5; ++i) a.send(op::get_data, path_watch("/a"));
   }

@@ -12,7 +12,7 @@ struct limited_registry {
   bool accepts(conn_id conn, std::string_view path) {
     return registry.add(conn, watch_table::data, path) == watch_registry::added::yes;
   }
-  watch_registry registry{watch_limits{}};
+  watch_registry registry;
 };
 
 }  // namespace
@@ -25,7 +25,7 @@ TEST_CASE_FIXTURE(limited_registry,
   CHECK(accepts(2, "/a"));
   CHECK(accepts(2, "/a"));
   CHECK_FALSE(accepts(3, "/b"));
-  CHECK(registry.take_tenant_refusals().size() == 1);
+  CHECK(registry.refused_for_tenants().count == 1);
   CHECK(accepts(4, "/of-another-tenant"));
   registry.fire("/a", true, false, [](const watch_registry::connection&, std::string_view) {});
   CHECK(accepts(2, "/b"));
@@ -45,8 +45,24 @@ TEST_CASE_FIXTURE(limited_registry, "a new limit on a subtree counts the watches
   CHECK(accepts(2, "/ab"));
   CHECK(accepts(3, "/a/2"));
   CHECK_FALSE(accepts(2, "/a/2"));
+  registry.drop(2);
   CHECK(accepts(1, "/a/2"));
   CHECK_FALSE(accepts(4, "/a/3"));
+}
+
+TEST_CASE_FIXTURE(limited_registry, "past a tenant's limit, watches are restored and renewed, but none is added") {
+  registry.set_tenant_limits({{.tenant = "/a", .watches = 1}});
+  CHECK(accepts(1, "/a/1"));
+  CHECK(registry.add(2, watch_table::data, "/a/1", watch_registry::origin::set_watches) == watch_registry::added::yes);
+  registry.on_fired_while_away(2, "/a/2");
+  registry.on_fired_while_away(2, "/elsewhere");
+  CHECK(accepts(2, "/a/2"));
+  registry.fire("/a/1", true, false, [](const watch_registry::connection&, std::string_view) {});
+  for (conn_id conn = 1; conn <= 2; ++conn) {
+    CHECK(accepts(conn, "/a/1"));
+    CHECK_FALSE(accepts(conn, "/a/3"));
+  }
+  CHECK(registry.count() == 3);
 }
 
 }  // namespace troupe::watch

@@ -177,31 +177,52 @@ TEST_CASE("ten thousand watchers of a path share one frame") {
   CHECK(n.watched_paths() == 0);
 }
 
-TEST_CASE("a connection may leave as many watches as the limit; one more closes it, and it alone") {
-  watch_notifier n({.watches_per_connection = 3});
+TEST_CASE("a restored watch without memory closes its connection, and no other") {
+  watch_notifier n;
+  n.limit_memory({0, 0});
   script s;
   s.data(1, "/a").child(1, "/a").data(1, "/b").data(1, "/b").data(2, "/a").reply(1, "ok");
   CHECK(step(n, s) == lines{"1: ok"});
   CHECK(n.watch_count() == 4);
-  s.data(1, "/c").reply(1, "never").data(1, "/d").event(1, zk::event::node_created, 1, "/d").of(kind::close, 1);
+  s.data(1, "/" + std::string(10'000, 'c'))
+      .reply(1, "never")
+      .data(1, "/d")
+      .event(1, zk::event::node_created, 1, "/d")
+      .of(kind::close, 1);
   CHECK(step(n, s.changed(4, "/a").changed(4, "/c")) == lines{"1: closed", "2: changed /a @4"});
   CHECK(n.watch_count() == 0);
   CHECK(n.watched_paths() == 0);
 }
 
 TEST_CASE("a refused connection stays silent until it is gone") {
-  watch_notifier n({.watches_per_connection = 1});
+  watch_notifier n;
+  n.limit_memory({0, 0});
+  const auto long_path = "/" + std::string(10'000, 'b');
   script s;
-  CHECK(step(n, s.data(1, "/a").data(1, "/b").reply(1, "x").reply(2, "y")) == lines{"1: closed", "2: y"});
+  CHECK(step(n, s.data(1, "/a").data(1, long_path).reply(1, "x").reply(2, "y")) == lines{"1: closed", "2: y"});
   CHECK(step(n, s.reply(1, "x").reply(1, "x", kind::last_reply).of(kind::closed, 1).reply(2, "y")) == lines{"2: y"});
 }
 
-TEST_CASE("the bytes of watched paths are limited too, and given back when a watch is used up") {
-  watch_notifier n({.path_bytes_per_connection = 10});
+TEST_CASE("a connection may have 280,000 watches, which are removed in small steps when it closes") {
+  constexpr std::uint64_t budget = 10'000;
+  watch_notifier n;
   script s;
-  for (int i = 0; i < 20; ++i) CHECK(step(n, s.data(1, "/abcd").child(1, "/abcd").deleted(3, "/abcd")).size() == 1);
-  CHECK(step(n, s.data(1, "/abcd").child(1, "/abcd").data(1, "/")) == lines{"1: closed"});
-  CHECK(n.watched_paths() == 0);
+  for (int i = 0; i < 140'000; ++i) s.data(1, "/" + std::to_string(i)).child(1, "/" + std::to_string(i));
+  s.watch(1, watch_table::persistent_recursive, "/").data(2, "/7").data(2, "/8");
+  CHECK(step(n, s.reply(1, "ok")) == lines{"1: ok"});
+  n.begin_step(budget);
+  CHECK(step(n, s.of(kind::closed, 1).changed(4, "/7")) == lines{"2: changed /7 @4"});
+  while (n.take_wants().turn) {
+    delivery_batch out;
+    const auto before = work_done();
+    n.begin_step(budget);
+    n.take_turns(out);
+    REQUIRE(work_done() - before < 2 * budget);
+  }
+  CHECK(n.watch_count() == 1);
+  CHECK(n.watched_paths() == 1);
+  CHECK(n.watching_connections() == 1);
+  CHECK(n.data_watches().watches == 1);
 }
 
 TEST_CASE("paths that come and go by the thousand are found, and forgotten") {

@@ -15,7 +15,7 @@ struct budgeted_notifier {
   static constexpr conn_id watchers = 30;
   static constexpr std::size_t deletions = 2'000;
 
-  explicit budgeted_notifier(subscription_limits limits = small_limits()) : notifier({}, limits) {}
+  explicit budgeted_notifier(subscription_limits limits = small_limits()) : notifier(limits) {}
   static subscription_limits small_limits() { return {.steps_before_burst = 2, .outbox_pace_bytes = 1'000}; }
 
   watch_notifier notifier;
