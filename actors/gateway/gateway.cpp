@@ -12,7 +12,6 @@
 #include "actors/gateway/reply_writer.hpp"
 #include "actors/gateway/request_reader.hpp"
 #include "actors/memory_reporter.hpp"
-#include "cluster/commit/reply.hpp"
 
 namespace troupe::gateway {
 
@@ -62,7 +61,10 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         [this](boxed<msg::tick>& tick) { on_tick(tick->now_ms); },
         [this](boxed<msg::role>& role) { on_role(role->what); },
         [this](boxed<msg::throttled>& changes) {
-          for (const auto& change : changes->list) reader_.set_throttled(change.conn, change.is_throttled);
+          for (const auto& change : changes->list) {
+            reader_.set_throttled(change.conn, change.is_throttled);
+            if (change.is_throttled) writer_.on_throttled(change.conn);
+          }
         },
         [this](boxed<reloaded>& fresh) { on_reloaded(*fresh); }, [this](boxed<adopted>& conn) { adopt(*conn); },
         [this](boxed<io::listener>& next) { acceptor_.replace_listener(std::move(*next)); },
@@ -115,24 +117,12 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   void on_tick(std::int64_t now_ms) {
     acceptor_.on_tick();
     connections_.expire(now_ms);
-    answer_unread_pings(reader_.keep_paused_sessions_alive());
+    reader_.keep_paused_sessions_alive();
+    writer_.send_keep_alives();
     connections_.release_idle_buffers();
     flow_.fit_to_free_memory(free_memory_bytes_);
     buffer_memory_.on_tick(resources_, flow_.buffered_bytes());
     writer_.close_stalled_readers();
-  }
-
-  /// A throttled connection may get no reply for a long time, and its client would take the node for dead. ZooKeeper's
-  /// clients accept the reply to a ping at any time.
-  void answer_unread_pings(const std::vector<conn_id>& throttled) {
-    if (throttled.empty() || port_.opts.spoken != protocol::zookeeper) return;
-    std::string reply;
-    commit::append_frame(reply,
-                         [](jute::writer& out) { commit::write_reply_header(out, zk::xid_ping, 0, zk::err::ok); });
-    reply_writer::items items;
-    items.reserve(throttled.size());
-    for (const auto id : throttled) items.push_back({.conn = id, .size = static_cast<std::uint32_t>(reply.size())});
-    writer_.deliver(reply, items);
   }
 
   void on_reloaded(const reloaded& fresh) {

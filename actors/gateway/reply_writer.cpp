@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "cluster/commit/reply.hpp"
+
 namespace troupe::gateway {
 
 namespace {
@@ -18,7 +20,7 @@ constexpr std::int64_t stalled_after_ms = 2'000;
 
 const char* reason_to_close(delivery_batch::limit exceeded) {
   if (exceeded == delivery_batch::limit::watches)
-    return "its watches exceed the limit of a connection, of its tenant, or of the node's `memory`";
+    return "the node has no memory for the watches that it restores; raise `memory`";
   if (exceeded == delivery_batch::limit::unread_events)
     return "unread watch events exceed the node's limit, and this client lags most; check the client, or raise "
            "`memory`";
@@ -34,6 +36,23 @@ void reply_writer::deliver(const std::string& bytes, const items& delivered) {
     deliver_to_zookeeper_clients(bytes, delivered);
   }
   flow_.publish_outstanding();
+}
+
+void reply_writer::on_throttled(conn_id id) {
+  if (port_.opts.spoken == protocol::zookeeper) keep_alives_.on_delayed(id);
+}
+
+void reply_writer::send_keep_alives() {
+  const auto due = keep_alives_.take_due(connections_, port_.loop.now_ms());
+  if (due.empty()) return;
+  std::string reply;
+  commit::append_frame(reply, [](jute::writer& out) {
+    commit::write_reply_header(out, zk::xid_ping, commit::zxid_of_overtaking_ping, zk::err::ok);
+  });
+  items pings;
+  pings.reserve(due.size());
+  for (const auto id : due) pings.push_back({.conn = id, .size = static_cast<std::uint32_t>(reply.size())});
+  deliver(reply, pings);
 }
 
 inline void reply_writer::on_output_added(connection& conn, std::size_t bytes) {
@@ -54,6 +73,7 @@ void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const 
     if (!conn || conn->state != phase::open) continue;  // closed meanwhile
     if (item.held) {
       tracker_.on_reply_held(*conn, now_us);
+      if (conn->held == 1) keep_alives_.on_delayed(item.conn);
       continue;
     }
     const std::string_view frame{bytes.data() + item.at, item.size};

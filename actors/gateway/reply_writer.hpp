@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/gateway/connection_manager.hpp"
+#include "actors/gateway/keep_alives.hpp"
 #include "actors/gateway/output_backlogs.hpp"
 #include "actors/gateway/request_reader.hpp"
 #include "actors/gateway/request_tracker.hpp"
@@ -25,6 +26,9 @@ class reply_writer {
   void flush_scheduled();
   /// At each tick. Output can pass its limit without a reply on this thread: the limit shrinks, or another thread adds.
   void close_stalled_readers();
+  void on_throttled(conn_id);
+  /// At each tick.
+  void send_keep_alives();
 
  private:
   void deliver_to_zookeeper_clients(const std::string& bytes, const items&);
@@ -41,6 +45,7 @@ class reply_writer {
   connection_manager& connections_;
   request_reader& reader_;
   request_tracker tracker_;
+  keep_alives keep_alives_;
   output_backlogs backlogs_{flow_.negligible_output()};
   // These are members only to keep their capacity.
   std::vector<conn_id> flushing_;

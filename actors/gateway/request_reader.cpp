@@ -306,8 +306,7 @@ void request_reader::resume_waiting(std::deque<conn_id>& queue) {
 
 /// The pings of a paused connection stay unread for as long as a slow link needs for the replies, and the session must
 /// not expire meanwhile. A client is alive if it has taken bytes since the last tick, or has taken all and waits.
-std::vector<conn_id> request_reader::keep_paused_sessions_alive() {
-  std::vector<conn_id> throttled;
+void request_reader::keep_paused_sessions_alive() {
   std::erase_if(unheard_, [&](conn_id id) {
     auto* conn = connections_.find(id);
     if (!conn) return true;
@@ -316,10 +315,8 @@ std::vector<conn_id> request_reader::keep_paused_sessions_alive() {
       return true;
     }
     if (conn->poll_output_progress() || conn->all_output_taken()) batcher_.add_event(id, request_batch::kind::alive);
-    if (conn->throttled && conn->unsent() == 0) throttled.push_back(id);
     return false;
   });
-  return throttled;
 }
 
 }  // namespace troupe::gateway

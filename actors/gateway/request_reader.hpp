@@ -31,8 +31,7 @@ class request_reader {
   /// Once a turn.
   void serve_queued();
   void set_throttled(conn_id, bool throttled);
-  /// Returns the throttled connections whose pings are unread.
-  std::vector<conn_id> keep_paused_sessions_alive();
+  void keep_paused_sessions_alive();
 
  private:
   // These add the complete frames to the batch, and return how many bytes they consumed.

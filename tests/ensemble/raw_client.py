@@ -110,6 +110,8 @@ class RawClient:
         """(error, body, zxid) of the next reply; events before it go to `events` as (type, path)."""
         while True:
             xid, zxid, error, body = self.receive()
+            if (xid, zxid) == (PING_XID, 0) and expected_xid != PING_XID:
+                continue  # a node that delays replies shows that it is alive
             if xid != WATCH_EVENT_XID:
                 assert xid == expected_xid, "reply %d came where %d was due" % (xid, expected_xid)
                 return error, body, zxid
