@@ -121,6 +121,8 @@ bool log_writer::cleanup(caf::error&& reason, caf::execution_unit* host) {
 
 void log_writer::flush() {
   if (waiting_.empty()) return;
+  // A node writes its epoch before it serves, so it never serves with a disk that has not been measured.
+  if (!has_checked_space_) check_space();
   auto before = env_.monotonic_us();
   log_->write(waiting_);
   auto us = static_cast<std::uint64_t>(env_.monotonic_us() - before);
@@ -194,6 +196,7 @@ void log_writer::begin_reads() {
 void log_writer::check_space() {
   auto& c = settings_;
   stats_.log_size = log_->size_bytes();
+  has_checked_space_ = true;
   checked_at_ = marks_.bytes();
   auto free = env_.free_bytes();
   stats_.disk_free = free;

@@ -86,7 +86,8 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
   bool space_low_ = false, trim_all_ = false;
   bool takes_part_ = false;  ///< in an epoch: before that, known damage may be waiting for others to mend it
   std::int64_t scrubbed_us_ = 0;
-  zxid_t scrubbed_ = 0;                                     ///< up to here the log was read again
+  zxid_t scrubbed_ = 0;  ///< up to here the log was read again
+  bool has_checked_space_ = false;
   std::int64_t checked_at_ = 0;                             ///< bytes that were appended when the space was looked at
   zxid_t checkpoint_;                                       ///< what is older is not needed
   zxid_t keep_after_ = std::numeric_limits<zxid_t>::max();  ///< but by a learner that has a former checkpoint

@@ -1,8 +1,16 @@
 #include "cluster/health/ensemble_health.hpp"
 
+#include <algorithm>
+
 namespace troupe::health {
 
 namespace {
+
+/// A follower of a release that reports nothing has joined once it is in sync.
+bool has_joined(const ensemble_health& now, node_id id) {
+  const auto is_known = [&](const follower_health& one) { return one.id == id && (one.health || one.in_sync); };
+  return id == now.leader || std::any_of(now.followers.begin(), now.followers.end(), is_known);
+}
 
 bool lacks_space(const ensemble_health& now, const zab::membership& members) {
   const bool leader_is_low = now.of_leader.disk_space == state::critical;
@@ -11,12 +19,15 @@ bool lacks_space(const ensemble_health& now, const zab::membership& members) {
   std::vector<node_id> with_space;
   if (!leader_is_low) with_space.push_back(now.leader);
   for (const auto& follower : now.followers) {
+    if (now.expects_voters && !has_joined(now, follower.id)) continue;
     // Without a report, the best guess is that the follower's disk is like ours.
     if (follower.health ? follower.health->disk_space == state::critical : leader_is_low)
       any_is_low = true;
     else
       with_space.push_back(follower.id);
   }
+  for (const auto& member : members.members)
+    if (now.expects_voters && !has_joined(now, member.id)) with_space.push_back(member.id);
   return any_is_low && !members.quorum(with_space);
 }
 

@@ -18,6 +18,7 @@ struct follower_health {
 
 struct ensemble_health {
   node_id leader = 0;
+  bool expects_voters = false;  ///< the leadership is so new that more voters may be about to connect
   node_health of_leader;
   std::vector<follower_health> followers;  ///< the voters that are connected
   bool can_transfer = false;               ///< the feature level allows a transfer of leadership
@@ -25,6 +26,8 @@ struct ensemble_health {
 
 /// Disk space is low if the voters that have space are not a quorum: a minority may fill up and stop. Memory is different,
 /// because every node holds the whole tree and could not start again without it: the voter with the least room sets the limit.
+///
+/// A new leader serves with the first quorum that connects. While it expects more voters, it assumes that they have space.
 write_limits limits_of(const ensemble_health&, const zab::membership&);
 
 }  // namespace troupe::health

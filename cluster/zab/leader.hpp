@@ -166,6 +166,7 @@ class leader {
   std::int64_t told_reach_ms_ = 0;
   std::uint64_t ping_serial_ = 0;
   std::int64_t started_ms_, pinged_ms_;
+  bool expects_voters_ = true;  ///< as in health::ensemble_health
 };
 
 template <class Pick>

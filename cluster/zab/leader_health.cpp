@@ -10,6 +10,7 @@ namespace troupe::zab {
 health::ensemble_health leader::health_of_voters() const {
   health::ensemble_health now;
   now.leader = self_.id();
+  now.expects_voters = expects_voters_;
   now.of_leader = self_.own_health;
   now.can_transfer = self_.can_transfer;
   for (const auto& [id, learner] : learners_)
@@ -37,6 +38,7 @@ void leader::announce_write_limits(const health::ensemble_health& now, effects& 
 }
 
 void leader::review_health(std::int64_t now_ms, effects& fx) {
+  expects_voters_ = now_ms - started_ms_ < self_.settings.sync_timeout_ms;
   if (phase_ != phase::serving || self_.ended || heir_ != 0) return;
   const auto now = health_of_voters();
   announce_write_limits(now, fx);

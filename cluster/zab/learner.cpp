@@ -85,6 +85,9 @@ void learner::on_receiving(std::int64_t now_ms, effects& fx) {
 /// NewLeader (ZOOKEEPER-4685).
 void learner::on_durable(std::int64_t now_ms, effects& fx) {
   maybe_ack_epoch(now_ms, fx);
+  // The leader may accept writes as soon as it has AckNewLeader, so it must know of a nearly full disk before.
+  if (at_ == stage::persisting_history && self_.own_health.is_news_after(reported_health_))
+    send_pong(0, epoch_, now_ms, fx);
   if (at_ == stage::persisting_history && self_.durable(new_leader_token_)) send_ack_new_leader(fx);
   if (at_ == stage::installing) install_held_chunk(fx);
   send_ack(fx);

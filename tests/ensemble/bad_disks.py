@@ -146,6 +146,39 @@ class Disks(unittest.TestCase):
         wait_until(lambda: not is_refused(), "writes are accepted beside one nearly full follower")
         self.assertEqual(self.ensemble.leader(), self.leader)
 
+    def stop_and_make_nearly_full(self, nodes):
+        self.ensemble.down()
+        for node in nodes:
+            self.ensemble.configure(node, {"min-free-space": '"1000TiB"'})
+
+    def test_the_first_write_after_a_start_below_min_free_space_is_refused(self):
+        for size, nearly_full in ((1, [1]), (2, [1]), (2, [2])):
+            with self.subTest(size=size, nearly_full=nearly_full):
+                self.ensemble = harness.Ensemble(size, {"ballast": "false"})
+                self.addCleanup(self.ensemble.close)
+                self.stop_and_make_nearly_full(nearly_full)
+                self.ensemble.up()
+                self.assertRaises(SystemZookeeperError, self.create, self.client())
+
+    def test_a_new_leader_accepts_writes_while_it_expects_the_voter_that_completes_a_quorum_with_space(self):
+        self.start({"sync-timeout": "600s"})
+        self.stop_and_make_nearly_full([1])
+        for node in (1, 2):
+            self.start_node(node)
+        self.ensemble.wait_for_all([1, 2])
+        wait_until(lambda: self.metric(1, "disk_space_state") == 2, "node 1 has measured its disk")
+        client = self.client(2, timeout=40)
+        for _ in range(WRITES):
+            self.create(client)
+
+    def test_a_new_leader_refuses_writes_if_that_voter_stays_away(self):
+        self.start({})
+        self.stop_and_make_nearly_full([1])
+        for node in (1, 2):
+            self.start_node(node)
+        wait_until(lambda: self.times_logged("nearly full disks of nodes 1;"), "the leader stops waiting")
+        self.assertRaises(SystemZookeeperError, self.create, self.client(2, timeout=40))
+
 
 if __name__ == "__main__":
     Disks.shim = os.path.abspath(sys.argv.pop(1))

@@ -150,8 +150,8 @@ TEST_CASE("all that the checkpoint has is trimmed before the disk is low, and no
 
 TEST_CASE("the disk is looked at after so many bytes were written, too, without waiting for a tick") {
   log_writer_fixture f;
-  f.free = 0;
   f.append(1, 1, 2);
+  f.free = 0;
   auto half = [](std::uint32_t i) {
     return zab::append_records{{{make_zxid(1, i), shared_bytes::copy_of(std::string(8 << 20, 'x'))}}};
   };

@@ -133,6 +133,16 @@ TEST_CASE_FIXTURE(three_voters, "space is low only if the voters that have space
   CHECK(space_low());
 }
 
+TEST_CASE_FIXTURE(three_voters, "a new leader assumes that the voters which it still expects have space") {
+  report(2, &node_health::disk_space, state::critical);
+  now.followers.pop_back();
+  CHECK(space_low());
+  now.expects_voters = true;
+  CHECK_FALSE(space_low());
+  now.of_leader.disk_space = state::critical;
+  CHECK(space_low());
+}
+
 TEST_CASE_FIXTURE(three_voters, "the voter with the least room limits the tree") {
   CHECK(limits_of(now, members) == write_limits{});
   now.of_leader.tree_limit_bytes = 300;
