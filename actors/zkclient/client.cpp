@@ -242,6 +242,8 @@ void client::receive_some() {
     leave();  // nobody takes the answers that are still to come
     throw interrupted();
   }
+  // With TLS, the last reply and the close come in one `receive`. The next one reports the close.
+  if (n == 0 && has_frame()) return;
   if (n == 0) lose("closed the connection: the server is not serving, or refused a request");
   if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
   if (n < 0)
@@ -354,6 +356,9 @@ bool client::idle(std::chrono::milliseconds most, int other) {
 }
 
 std::string text_of(zk::err e) {
+  constexpr std::int32_t session_closed_require_auth = -124;
+  if (static_cast<std::int32_t>(e) == session_closed_require_auth)
+    return "the server enforces an authentication scheme with which this client has not logged in";
   switch (e) {
     case zk::err::no_auth:
       return "not allowed by its ACL (--auth=USER:PASSWORD gives an identity)";
