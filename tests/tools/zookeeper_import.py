@@ -121,11 +121,23 @@ class ZooKeeperImport(harness.CommandTest):
             self.put("snapshot.2", whole[:-14] + b"\xff" + whole[-13:])
             self.assert_failed(self.run_import("--without-log", "--dry-run"), "checksum is wrong")
 
+    def test_a_bad_later_directory_is_found_before_the_first_is_written(self):
+        self.put("snapshot.1", snapshot(b"/a"))
+        self.write("", "file")
+        (self.dir / "alias").symlink_to(self.dir)
+        (self.dir / "dangling").symlink_to(self.dir / "unmounted")
+        for later in "data", "data/", "data/inner", "alias/data", "file/data", "dangling", "zookeeper":
+            for options in [], ["--dry-run"]:
+                self.assert_failed(self.run_import("--without-log", f"--into={self.dir}/{later}", *options), later)
+                self.assertFalse(self.target.exists(), later)
+        self.assertEqual(self.run_import("--without-log", f"--into={self.target}2/deep/")[0], 0)
+
     def test_a_log_that_is_being_written_is_refused_unless_it_is_a_rehearsal(self):
         self.put("snapshot.1", snapshot(b"/a"))
         self.put("log.1", log((1, b"/a"), (2, b"/b"))[:-110])
         with open(self.source / "version-2" / "log.1", "ab"):
             self.assert_refused(self.run_import(), "ZooKeeper still runs", "log.1", "--rehearsal")
+            self.assert_refused(self.run_import("--dry-run"), "ZooKeeper still runs")
             self.assertFalse(self.target.exists())
             code, _, err = self.run_import("--rehearsal")
         self.assertEqual(code, 0, err)

@@ -21,6 +21,7 @@
 #include "tools/commands/data/subtree_restore.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/migration/import_directories.hpp"
 #include "tools/migration/stopped_servers.hpp"
 
 namespace troupe::tools {
@@ -69,7 +70,7 @@ class local_import final : public migration::import_environment {
 
   void begin_reading() override { stopped_.emplace(servers_); }
   void confirm_stopped(const std::vector<endpoint>& addresses) override { stopped_.value().confirm(addresses); }
-  void require_empty(const std::filesystem::path& directory) override { persistence::require_foundable(directory); }
+  void require_empty(const std::filesystem::path& directory) override { directories_.add(directory); }
 
   zookeeper::server_state read_newest(std::vector<zookeeper::server_history>& ranked) override {
     const auto& first = servers_.front();
@@ -92,24 +93,32 @@ class local_import final : public migration::import_environment {
     with_progress("converting", work);
   }
 
-  void create(const std::filesystem::path& directory, epoch_t epoch, const tree::state_delta& checkpoint) override {
+  void create(const std::filesystem::path& directory, epoch_t epoch, const tree::state_delta& checkpoint) override try {
     with_progress("writing", [&](progress_bar& bar) {
       persistence::found_directory(directory, epoch,
                                    [&](persistence::state_store& to) { write_checkpoint(checkpoint, to, bar); });
     });
     std::cout << directory.string() << ": imported; a node can now start with this data directory\n";
+    has_imported_ = true;
+  } catch (...) {
+    if (has_imported_)
+      complain("the earlier directories are complete; repeat the import for " + directory.string() +
+               " and those after it");
+    throw;
   }
 
  private:
   std::vector<zookeeper::server_files> servers_;
   std::optional<migration::stopped_servers> stopped_;
+  migration::import_directories directories_;
+  bool has_imported_ = false;
 };
 
 int import_zookeeper(const import_options& o) try {
   if (o.into.empty() && !o.dry_run)
     throw usage_error("import: --into=DATA-DIR is missing: name the empty data directory of a node");
   local_import env(o.from.servers());
-  const migration::directory_import operation(env, {o.into, o.rehearsal || o.dry_run});
+  const migration::directory_import operation(env, {o.into, o.rehearsal});
   const auto& plan = operation.plan();
   if (plan.servers.size() > 1) std::cout << migration::describe_histories(plan.servers);
   tell(plan.source, plan.converted);
@@ -146,7 +155,7 @@ int import_server(const import_options& o) {
     throw usage_error("import: --into copies the whole tree of the server, so it takes neither a file nor --path");
   connected_source source(o.ensemble.connection());
   local_import target(std::vector<zookeeper::server_files>{});
-  const migration::server_import operation(source, target, {o.into, o.rehearsal || o.dry_run});
+  const migration::server_import operation(source, target, {o.into, o.rehearsal});
   const auto& plan = operation.plan();
   std::cout << counted(plan.converted.znodes, "znode") << ", as of " << persistence::zxid_text(plan.tree.zxid) << "\n"
             << "containers and znodes with a TTL become persistent, unless the server's Stat marks them\n";
