@@ -38,11 +38,15 @@ void drop_local_parts(const std::string& path, znode_state& state) {
   if (is_usage || path == "/zookeeper" || path == members::config_path) state.content = {};
 }
 
-std::vector<znode_state> read_states(zkclient::znode_client& from, const std::vector<compared_znode>& znodes) {
+zkclient::znode_client& after_sync(zkclient::znode_client& from) {
   auto synced = zk::err::ok;
   from.sync("/", [&](zk::err error) { synced = error; });
   from.wait();
   if (synced != zk::err::ok) throw std::runtime_error("a sync has failed: " + zkclient::text_of(synced));
+  return from;
+}
+
+std::vector<znode_state> read_states(zkclient::znode_client& from, const std::vector<compared_znode>& znodes) {
   std::vector<znode_state> states(znodes.size());
   for (std::size_t i = 0; i < znodes.size(); ++i) {
     from.get_data(znodes[i].path, [&state = states[i]](zk::err error, zkclient::znode_data found) {
@@ -135,6 +139,9 @@ class tree_comparer {
   tree_comparer(zkclient::znode_client& zookeeper, zkclient::znode_client& node) : zookeeper_(zookeeper), node_(node) {}
 
   tree_comparison run(const persistence::progress& report) {
+    // A sync waits for the writes in flight, so only the znodes that seem to differ get further ones.
+    after_sync(zookeeper_);
+    after_sync(node_);
     while (!pending_.empty()) {
       auto suspects = compare_next_batch();
       for (int round = 0; round < max_comparisons && !suspects.empty(); ++round)
@@ -167,9 +174,9 @@ class tree_comparer {
   }
 
   std::vector<compared_znode> compare_again(std::vector<compared_znode> batch) {
-    const auto before = read_states(zookeeper_, batch);
-    const auto ours = read_states(node_, batch);
-    const auto after = read_states(zookeeper_, batch);
+    const auto before = read_states(after_sync(zookeeper_), batch);
+    const auto ours = read_states(after_sync(node_), batch);
+    const auto after = read_states(after_sync(zookeeper_), batch);
     std::vector<compared_znode> suspects;
     for (std::size_t i = 0; i < batch.size(); ++i) {
       auto& znode = batch[i];

@@ -6,7 +6,7 @@ namespace troupe::migration {
 
 namespace {
 
-/// A tree that has only its root.
+/// A tree that has its root, and leaves below it.
 struct compared_root : zkclient::znode_client {
   using path = const std::string&;
   using on_result = zkclient::on_result;
@@ -14,6 +14,7 @@ struct compared_root : zkclient::znode_client {
   zkclient::znode_data root{};
   std::string digest = "user:hash";
   bool is_busy = false;
+  int syncs = 0;
 
   void get_data(path, zkclient::on_reply<zkclient::znode_data> done) override {
     if (is_busy) root.data = std::to_string(++root.stat.mzxid);
@@ -22,8 +23,15 @@ struct compared_root : zkclient::znode_client {
   void get_acl(path, zkclient::on_reply<zk::acl_list> done) override {
     done(zk::err::ok, {{zk::perm::read, {"digest", digest}}});
   }
-  void get_children(path, zkclient::on_reply<zkclient::znode_children> done) override { done(zk::err::ok, {}); }
-  void sync(path, on_result done) override { done(zk::err::ok); }
+  void get_children(path parent, zkclient::on_reply<zkclient::znode_children> done) override {
+    zkclient::znode_children found{};
+    for (int i = 0; parent == "/" && i < root.stat.num_children; ++i) found.names.push_back(std::to_string(i));
+    done(zk::err::ok, found);
+  }
+  void sync(path, on_result done) override {
+    ++syncs;
+    done(zk::err::ok);
+  }
   void wait() override {}
 
   void exists(path, zkclient::on_reply<zk::stat>) override {}
@@ -51,6 +59,14 @@ TEST_CASE_FIXTURE(compared_roots, "A znode whose data keeps changing does not hi
   CHECK(!compare().has_failed());
   ours.digest = "user:other";
   CHECK(compare().differences.at(0).what == "ACL");
+}
+
+TEST_CASE_FIXTURE(compared_roots, "Equal trees of any size cost each side one sync") {
+  theirs.root.stat.num_children = 1'000;
+  ours.root = theirs.root;
+  CHECK(compare().equal == 1'001);
+  CHECK(theirs.syncs == 1);
+  CHECK(ours.syncs == 1);
 }
 
 TEST_CASE_FIXTURE(compared_roots, "A hidden password hash is neither equal nor different") {
