@@ -46,19 +46,35 @@ client_options zookeeper_of(const migrate_options& o) {
 }
 
 /// A configuration file names the peers' hosts. Unless it names their client ports too, they are taken to be like its own.
+std::string member_addresses(const node_config& config, const client_options& options) {
+  // Members that have both ports list the plain one.
+  const bool needs_other_port = !options.tls.authorities.empty() && config.client_port != 0 &&
+                                config.secure_client_port != 0 && !config.client_port_tls;
+  const auto own_port = config.client_port != 0 && !needs_other_port ? config.client_port : config.secure_client_port;
+  std::string addresses;
+  for (const auto& member : config.members) {
+    const auto port = member.clients.port != 0 && !needs_other_port ? member.clients.port : own_port;
+    const bool has_host = member.clients.port != 0 && member.clients.host != "0.0.0.0" && member.clients.host != "::";
+    addresses += endpoint{has_host ? member.clients.host : member.address.host, port}.text() + ",";
+  }
+  return addresses;
+}
+
+/// The addresses are names of one node, and its certificate may have only one of them.
+std::string first_answering(const client_options& options) {
+  const migration::remote_nodes node(options);
+  const auto names = node.addresses();
+  if (names.size() < 2) return options.servers;
+  for (const auto& name : names)
+    if (node.ask(name, {}).status) return name;
+  return names.front();
+}
+
 migration::remote_nodes mirror_nodes_of(const migrate_options& o) {
   auto options = o.nodes.connection();
   if (!o.nodes.servers.empty() || !o.nodes.directory.empty()) return migration::remote_nodes(std::move(options));
   const auto config = config_of(o.nodes.node);
-  if (config.members.size() > 1) {
-    const auto own_port = config.client_port != 0 ? config.client_port : config.secure_client_port;
-    options.servers.clear();
-    for (const auto& member : config.members) {
-      const auto port = member.clients.port != 0 ? member.clients.port : own_port;
-      const bool has_host = member.clients.port != 0 && member.clients.host != "0.0.0.0" && member.clients.host != "::";
-      options.servers += endpoint{has_host ? member.clients.host : member.address.host, port}.text() + ",";
-    }
-  }
+  options.servers = config.members.size() > 1 ? member_addresses(config, options) : first_answering(options);
   return migration::remote_nodes(std::move(options));
 }
 
