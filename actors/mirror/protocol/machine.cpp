@@ -20,6 +20,9 @@ constexpr std::int64_t disk_probe_interval_ms = 2'000;
 constexpr std::size_t max_local_sessions = 16'384;
 constexpr std::int64_t recopy_window_ms = 3'600'000;
 constexpr std::size_t max_recopies_in_window = 3;  ///< Each costs ZooKeeper's leader a snapshot.
+constexpr std::int64_t seal_arrival_ms = 5'000;    ///< from the last order `prepare` until the seal is proposed
+constexpr std::int64_t suspect_ack_delay_ms =
+    1'000;  ///< Nodes whose digests agree get this long to commit the seal alone.
 
 /// The leader answers a revalidation at once, but through its queue for this node. No client has this session.
 constexpr session_id probe_session = 0;
@@ -154,6 +157,7 @@ void machine::settle(effects& fx) {
   }
   if (link_ && copy_.backlog_bytes() + (converting_ ? converting_->bytes : 0) > settings_.max_backlog_bytes)
     fail_link("this node's disk or CPU cannot keep up with it", fx);
+  if (suspect_) resolve_suspect_history(fx);
   if (is_in_sync()) serve(fx);
   if (!is_in_sync() && !is_switching_ && !is_holding()) stop_serving(fx);
   if (!copy_.is_replaying() && !is_storing_snapshot() && copy_.backlog_bytes() <= settings_.max_backlog_bytes / 2)
@@ -195,6 +199,8 @@ void machine::close_link(effects& fx) {
   if (link_ || is_connecting_) fx.disconnect = true;
   fx.connect.reset();
   link_.reset();
+  if (withholds_transactions()) translator_.start_from(nullptr);  // Its tree is ahead of the log.
+  suspect_.reset();
   is_connecting_ = false;
   awaits_probe_ = false;
   has_lost_requests_ = has_lost_requests_ || requests_.has_in_flight();
@@ -215,7 +221,10 @@ void machine::on_event(leader_link::event& happened, effects& fx) {
     return on_committed(committed->transaction, fx);
   if (auto* history = std::get_if<leader_link::synchronized>(&happened)) return on_synchronized(*history, fx);
   if (std::holds_alternative<leader_link::found_leader>(happened)) return on_found_leader(fx);
-  if (std::holds_alternative<leader_link::sync_reply>(happened)) return requests_.on_sync_reply(copy_.last(), fx);
+  if (std::holds_alternative<leader_link::sync_reply>(happened)) {
+    if (!suspect_) requests_.on_sync_reply(copy_.last(), fx);
+    return;
+  }
   if (std::holds_alternative<leader_link::ping>(happened))
     return requests_.answer_ping(translator_.has_tree() ? &translator_.tree() : nullptr, fx);
   if (const auto* seal = std::get_if<leader_link::seal_proposed>(&happened)) return note_seal(seal->zxid, fx);
@@ -305,21 +314,45 @@ void machine::on_committed(const zookeeper::logged_transaction& transaction, eff
     local_sessions_.push_back(transaction.session);
   if (local_sessions_.size() > max_local_sessions) local_sessions_.pop_front();
   if (translator_.digest() == digest_check::agrees) is_recopy_unconfirmed_ = false;
-  if (!differed && translator_.digest() == digest_check::differs) on_digest_mismatch();
+  if (!suspect_ && !differed && translator_.digest() == digest_check::differs) on_digest_mismatch(fx);
+  if (suspect_) {
+    suspect_->withheld.push_back(std::move(records));
+    return;
+  }
   copy_.append(std::move(records), fx);
   if (failure) fx.local.emplace_back(zab::answer{{std::move(*failure)}});
   if (!differed && translator_.digest() == digest_check::differs) fx.alarms.push_back(problem());
 }
 
-/// Gives up the copy, and throws `misfit`. But ZooKeeper's own digests can be wrong, so the node goes on if copying does not help.
-void machine::on_digest_mismatch() {
+/// Gives up the copy, and throws `misfit`, unless a seal may come.
+/// ZooKeeper's own digests can be wrong, so the node goes on if copying does not help.
+void machine::on_digest_mismatch(effects& fx) {
   std::erase_if(recopies_ms_, [&](std::int64_t then_ms) { return now_ms_ - then_ms > recopy_window_ms; });
   if (is_recopy_unconfirmed_ || recopies_ms_.size() >= max_recopies_in_window) return;
   recopies_ms_.push_back(now_ms_);
   is_recopy_unconfirmed_ = true;
-  const auto zxid = translator_.digest_zxid();
+  const auto why = "its tree does not match ZooKeeper's digest at " + to_hex(translator_.digest_zxid());
+  if (is_in_sync() && link_->is_follower() && (wants_to_follow() || link_->has_seal())) {
+    fx.alarms.push_back("this node stops serving during the cut-over: " + why);
+    suspect_ = suspect_history{now_ms_, {}};
+    is_switching_ = false;
+    return stop_serving(fx);
+  }
   translator_.start_from(nullptr);
-  throw misfit("its tree does not match ZooKeeper's digest at " + to_hex(zxid));
+  throw misfit(why);
+}
+
+void machine::resolve_suspect_history(effects& fx) {
+  const auto waited_ms = now_ms_ - suspect_->since_ms;
+  if (!link_->has_seal() && waited_ms > seal_arrival_ms)
+    return on_misfit(misfit("its tree does not match ZooKeeper's digest, and no seal was proposed"), fx);
+  if (!link_->awaits_seal_ack() || waited_ms < suspect_ack_delay_ms) return;
+  if (withholds_transactions())
+    fx.alarms.emplace_back(
+        "this node acknowledges the seal although its tree does not match ZooKeeper's digest, because neither side "
+        "would accept writes otherwise. Keep ZooKeeper's files");
+  for (auto& records : std::exchange(suspect_->withheld, {})) copy_.append(std::move(records), fx);
+  if (copy_.is_settled()) link_->acknowledge_seal(fx.send);
 }
 
 machine::outcome machine::translate(const zookeeper::logged_transaction& transaction) {
@@ -385,6 +418,8 @@ std::string machine::problem() const {
     return "ZooKeeper's seal " + to_hex(foreign_seal_) +
            " does not name this node, so it takes over only if its peers do. If the cut-over was to another Troupe "
            "ensemble, move the clients there and stop this node";
+  if (suspect_)
+    return "its tree does not match ZooKeeper's digest, so it copies the data again unless the seal comes first";
   if (const auto errors = search_.errors(); !errors.empty() && !is_in_sync())
     return "not in sync with a leader of ZooKeeper (" + errors + ")";
   if (translator_.digest() != digest_check::differs) return {};
@@ -415,7 +450,7 @@ status machine::status() const {
   now.durable_zxid = copy_.durable();
   now.seal_zxid = note_.seal;
   now.lag_ms = is_in_sync() ? lag_ms_ : -1;
-  now.digest = translator_.digest();
+  now.digest = digest();
   now.digest_zxid = translator_.digest_zxid();
   if (translator_.has_tree()) {
     now.znodes = translator_.tree().node_count();

@@ -76,6 +76,13 @@ class machine {
     std::size_t bytes;
   };
 
+  /// A digest has differed while a seal may be on its way. If a majority of the nodes left now, that seal would stay in doubt. So
+  /// the node stops serving, but stays connected, and stores these transactions only if the seal needs its acknowledgement.
+  struct suspect_history {
+    std::int64_t since_ms;
+    std::vector<translator::translation> withheld;
+  };
+
   // ---- machine.cpp
   /// The end of every step: does what has become possible.
   void settle(effects&);
@@ -86,7 +93,11 @@ class machine {
   void on_found_leader(effects&);
   void on_synchronized(leader_link::synchronized&, effects&);
   void on_committed(const zookeeper::logged_transaction&, effects&);
-  void on_digest_mismatch();
+  void on_digest_mismatch(effects&);
+  void resolve_suspect_history(effects&);
+  bool withholds_transactions() const { return suspect_ && !suspect_->withheld.empty(); }
+  /// Of what the node has stored.
+  digest_check digest() const { return withholds_transactions() ? digest_check::none : translator_.digest(); }
   void on_misfit(const misfit&, effects&);
   outcome translate(const zookeeper::logged_transaction&);
   void close_link(effects&);
@@ -94,7 +105,7 @@ class machine {
   void serve(effects&);
   void stop_serving(effects&);
   bool is_storing_snapshot() const { return converting_ || copy_.is_installing(); }
-  bool is_in_sync() const { return link_ && link_->is_synchronized() && !is_storing_snapshot(); }
+  bool is_in_sync() const { return link_ && link_->is_synchronized() && !is_storing_snapshot() && !suspect_; }
   mirror::phase phase() const;
   std::string problem() const;
 
@@ -141,6 +152,7 @@ class machine {
 
   bool is_connecting_ = false;
   std::optional<leader_link> link_;
+  std::optional<suspect_history> suspect_;  ///< ends with `link_`
   std::uint64_t connections_ = 0;
   std::int64_t heard_ms_ = 0;
   std::int64_t probed_ms_ = 0;
