@@ -156,6 +156,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
     dispatch();
     if (const auto known = stats_.status.get(); known && now_ms() >= measured_ms_)
       answer.status.condition = mirror::condition_of(*known, answer.status);
+    if (answer.status.condition) answer.status.condition->enforced_schemes = config_.enforced_schemes;
     to_.commit.send(commit::mirror_order{received.conn, false, mirror::encode(answer)});
   }
 

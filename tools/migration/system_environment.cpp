@@ -11,6 +11,9 @@ namespace troupe::migration {
 
 constexpr int status_timeout_s = 5;
 
+/// Applications watch the children of their own znodes, and may rely on their sequence numbers.
+constexpr auto probe_path = "/zookeeper/cut-over-probe";
+
 constexpr std::size_t most_tail_bytes = std::size_t{256} << 20;
 
 remote_nodes::remote_nodes(zkclient::client_options options) : options_(std::move(options)) {
@@ -55,12 +58,36 @@ std::string remote_nodes::try_write(const std::string& address) const try {
   zkclient::client connection(std::move(options));
   zkclient::typed_client session(connection);
   auto result = zk::err::ok;
-  // Applications watch the children of their own znodes, and may rely on their sequence numbers.
-  session.create_and_remove("/zookeeper/cut-over-probe", 1, [&](zk::err error) { result = error; });
+  session.create_and_remove(probe_path, 1, [&](zk::err error) { result = error; });
   session.wait();
   return result == zk::err::ok ? "" : address + " answers a create with " + zkclient::text_of(result);
 } catch (const std::runtime_error& e) {
   return e.what();
+}
+
+std::string remote_nodes::try_login(const std::string& address) const try {
+  auto options = options_for(address);
+  options.reply_timeout_s = status_timeout_s;
+  zkclient::client connection(std::move(options));
+  zkclient::typed_client session(connection);
+  auto result = zk::err::ok;
+  session.get_data(probe_path, [&](zk::err error, const auto&) { result = error; });
+  session.wait();
+  if (result == zk::err::ok) return std::string(probe_path) + " exists, and must be deleted";
+  return result == zk::err::no_node ? "" : zkclient::text_of(result);
+} catch (const zkclient::connection_lost& e) {
+  throw unreachable(e.what());
+} catch (const zkclient::session_ended& e) {
+  throw unreachable(e.what());
+} catch (const std::runtime_error& e) {
+  return e.what();
+}
+
+bool remote_nodes::has_login_for(const std::string& scheme) const {
+  const auto suffices = [&](const auto& one) { return one.scheme == scheme || one.scheme == "operator"; };
+  if (std::ranges::any_of(options_.identities, suffices)) return true;
+  if (scheme == "sasl") return !options_.sasl.user.empty() || options_.sasl.kerberos.has_value();
+  return scheme == "x509" && !options_.tls.authorities.empty() && !options_.tls.certificate.empty();
 }
 
 std::vector<std::string> remote_nodes::addresses() const { return zoo::split_list(options_.servers); }

@@ -15,6 +15,8 @@ class remote_nodes final : public mirror_nodes {
   std::vector<node_answer> ask_each(const std::vector<addressed_order>&) const override;
   std::vector<std::string> addresses() const override;
   std::string try_write(const std::string& address) const override;
+  std::string try_login(const std::string& address) const override;
+  bool has_login_for(const std::string& scheme) const override;
   /// For a session at that node.
   zkclient::client_options options_for(const std::string& address) const;
 

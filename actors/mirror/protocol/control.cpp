@@ -47,6 +47,7 @@ void write_condition(jute::writer& out, const status& now) {
   }
   write_texts(out, now.condition->shortages);
   write_texts(out, now.condition->critical);
+  write_texts(out, now.condition->enforced_schemes);
 }
 
 void read_condition(jute::reader& in, status& now) {
@@ -63,6 +64,7 @@ void read_condition(jute::reader& in, status& now) {
   }
   condition.shortages = read_texts(in);
   condition.critical = read_texts(in);
+  if (!in.at_end()) condition.enforced_schemes = read_texts(in);
 }
 
 }  // namespace

@@ -53,6 +53,7 @@ struct node_condition {
   std::vector<peer> peers{};
   std::vector<std::string> shortages{};  ///< findings about its disk space and memory, each with a remedy
   std::vector<std::string> critical{};   ///< its other critical findings
+  std::vector<std::string> enforced_schemes{};
 };
 
 struct status {

@@ -154,7 +154,7 @@ std::string check_voters(const ensemble_view& view, std::size_t needed, bool zoo
 }  // namespace
 
 check_names skippable_checks() {
-  check_names names;
+  check_names names{"login"};
   for (const auto& check : voter_checks) names.emplace(check.name);
   return names;
 }

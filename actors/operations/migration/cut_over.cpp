@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "actors/mirror/protocol/seal.hpp"
+#include "base/hex.hpp"
 
 namespace troupe::migration {
 
@@ -21,6 +22,25 @@ std::string why_server_serves(zookeeper_access& zookeeper) {
       return "ZooKeeper still serves at " + server.address;
   }
   return {};
+}
+
+/// Only a node in sync with ZooKeeper can open a session. For the others the schemes must do.
+std::string why_login_fails(const mirror_nodes& nodes, const node_answer& node) {
+  if (node.is_in_sync()) return nodes.try_login(node.address);
+  if (!node.status || !node.status->condition) return {};
+  const auto& enforced = node.status->condition->enforced_schemes;
+  const auto has_login = [&](const std::string& scheme) { return nodes.has_login_for(scheme); };
+  if (enforced.empty() || std::ranges::any_of(enforced, has_login)) return {};
+  return "this command has no login for its `enforce-auth-schemes`";
+}
+
+void warn_of_late_mismatch(const ensemble_view& view, const cut_over_options& options) {
+  if (options.ignores_digest) return;
+  for (const auto& node : view.nodes)
+    if (node.status && node.status->digest == mirror::digest_check::differs)
+      options.report(
+          "warning: " + node.name() + " has taken over although its tree differs from ZooKeeper's digest since " +
+          to_hex(node.status->digest_zxid) + ". Keep ZooKeeper's files, and check the znodes of that transaction.");
 }
 
 }  // namespace
@@ -62,6 +82,7 @@ void await_take_over(const mirror_nodes& nodes, const cut_over_options& options)
         if (!other.status) options.report(other.problem + "; that node joins the ensemble when it runs again");
       if (std::ranges::any_of(view.nodes, has_seen_zookeeper_again))
         throw std::runtime_error("Troupe has taken over, but " + problem_of(view));
+      warn_of_late_mismatch(view, options);
       options.report("Troupe has taken over and accepts writes. Keep ZooKeeper's servers from ever starting again.");
       return;
     }
@@ -101,6 +122,18 @@ ensemble_view ask_as_superuser(const mirror_nodes& nodes) {
   for (const auto& node : view.nodes)
     if (node.status && !node.problem.empty()) throw refused(node.name() + ": " + node.problem);
   return view;
+}
+
+std::string check_login(const mirror_nodes& nodes, const ensemble_view& view, const cut_over_options& options) try {
+  if (options.skipped_checks.contains("login")) return {};
+  for (const auto& node : view.nodes)
+    if (const auto why = why_login_fails(nodes, node); !why.empty())
+      throw refused(node.name() + " would refuse the write that confirms the cut-over: " + why +
+                    ". Log in with --sasl, --jaas, --kerberos or --tls-certificate, or give a --config-file that has "
+                    "`peer-secret` [check: login]");
+  return {};
+} catch (const unreachable& e) {
+  return std::string("a node opens no session: ") + e.what() + " [check: login]";
 }
 
 void require_no_delay(const std::string& reason) {

@@ -86,6 +86,9 @@ std::string delay_or_refuse(const ensemble_view&, const cut_over_options&);
 /// The status for a dry run. Throws `refused` if a node would not accept the orders of the cut-over.
 ensemble_view ask_as_superuser(const mirror_nodes&);
 
+/// Throws `refused` if a node would refuse the session for the write that confirms the cut-over. Returns a reason to wait.
+std::string check_login(const mirror_nodes&, const ensemble_view&, const cut_over_options&);
+
 /// Ends a dry run if there is a reason to wait.
 void require_no_delay(const std::string& reason);
 

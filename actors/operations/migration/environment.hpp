@@ -23,6 +23,10 @@ class mirror_nodes {
   virtual std::vector<std::string> addresses() const = 0;
   /// Creates and deletes a znode in one multi. Returns why that has failed, or nothing.
   virtual std::string try_write(const std::string& address) const = 0;
+  /// Opens a session as try_write does, and only reads. Returns why the node refuses that, or nothing. Throws unreachable.
+  virtual std::string try_login(const std::string& address) const = 0;
+  /// Whether those sessions have credentials that a node accepts if it enforces this scheme.
+  virtual bool has_login_for(const std::string& scheme) const = 0;
 
   ensemble_view ask_all(const mirror::order& = {}) const;
 };

@@ -194,7 +194,9 @@ class guide {
       throw std::runtime_error(std::string("the transaction log does not reach a majority of the nodes\n") +
                                consequence_);
     // Until a node takes over, the operator can still start ZooKeeper again.
-    return view.has_left_zookeeper() ? "" : why_no_able_majority(view, options_.skipped_checks);
+    if (view.has_left_zookeeper()) return {};
+    const auto reason = why_no_able_majority(view, options_.skipped_checks);
+    return reason.empty() ? check_login(nodes_, view, options_) : reason;
   }
 
   /// Returns what is to be waited for; nothing once a majority has taken over.
@@ -302,19 +304,20 @@ class guide {
   bool has_clients_ = false;
 };
 
-std::string delay_of_hold(const ensemble_view& view, const cut_over_options& options) {
+std::string delay_of_hold(const mirror_nodes& nodes, const ensemble_view& view, const cut_over_options& options) {
   // After an earlier run, or after a seal in doubt, ZooKeeper may be gone already.
   const bool may_be_stopped =
       std::ranges::any_of(view.nodes, is_holding) && std::ranges::none_of(view.nodes, &node_answer::is_in_sync);
   const bool may_be_gone = may_be_stopped || view.first_in(mirror::phase::in_doubt) != nullptr;
   const auto delay = delay_or_refuse(view, options);
-  return may_be_gone && !view.has_left_zookeeper() ? "" : delay;
+  if (may_be_gone && !view.has_left_zookeeper()) return {};
+  return delay.empty() ? check_login(nodes, view, options) : delay;
 }
 
 }  // namespace
 
 void check_begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
-  require_no_delay(delay_of_hold(ask_as_superuser(nodes), options));
+  require_no_delay(delay_of_hold(nodes, ask_as_superuser(nodes), options));
 }
 
 std::vector<delivery> plan_finish_guided(const mirror_nodes& nodes, zookeeper_files& files,
@@ -326,7 +329,7 @@ bool begin_guided(const mirror_nodes& nodes, const cut_over_options& options) {
   for (waiting wait(options);;) {
     const auto view = nodes.ask_all();
     if (view.has_left_zookeeper()) return false;
-    auto reason = delay_of_hold(view, options);
+    auto reason = delay_of_hold(nodes, view, options);
     if (reason.empty()) {
       const auto held = hold_clients(nodes);
       for (const auto& node : held.nodes)

@@ -84,7 +84,6 @@ class sealer {
     for (waiting wait(options_);;) {
       const auto view = nodes_.ask_all();
       if (view.has_left_zookeeper()) return was_sent_;
-      const auto delay = delay_or_refuse(view, options_);
       const auto* in_doubt = view.first_in(mirror::phase::in_doubt);
       if (in_doubt == nullptr) doubt_since_.reset();
       if (in_doubt != nullptr)
@@ -92,7 +91,7 @@ class sealer {
       else if (is_sealed_ || view.first_in(mirror::phase::sealing) != nullptr)
         wait.because("the seal is proposed, and no node has seen its outcome yet", seal_in_doubt);
       else
-        wait_after(delay.empty() ? try_to_seal(view) : delay, wait);
+        wait_after(try_to_seal(view), wait);
     }
   }
 
@@ -105,6 +104,7 @@ class sealer {
       if (reason.empty()) break;
       wait.because(reason, seal_not_sent);
     }
+    require_no_delay(check_login(nodes_, view, options_));
     seal_plan out;
     for (const auto& voter : view.voters()) out.voters.push_back(view.find(voter.id)->address);
     return out;
@@ -148,9 +148,14 @@ class sealer {
 
   /// Returns what is to be waited for.
   std::string try_to_seal(ensemble_view view) try {
+    // The checks end with the proposal of the seal: a refusal after it would hide that ZooKeeper may be sealed.
+    if (auto delay = delay_or_refuse(view, options_); !delay.empty()) return delay;
     was_sent_ = false;  // With every voter in sync, ZooKeeper has a leader that has no seal in progress.
     check_seal(view);
     if (auto why = why_not_their_source(view); !why.empty()) return why;
+    if (!has_logged_in_)
+      if (auto why = check_login(nodes_, view, options_); !why.empty()) return why;
+    has_logged_in_ = true;
     if (auto why = prepare(view); !why.empty()) return why;
     if (!has_reported_ && std::ranges::any_of(view.nodes, is_of_earlier_release))
       options_.report(
@@ -212,6 +217,7 @@ class sealer {
   const cut_over_options& options_;
   bool is_probed_ = false;
   bool is_their_source_ = false;
+  bool has_logged_in_ = false;
   std::optional<std::chrono::milliseconds> doubt_since_;
   bool was_sent_ = false;   ///< ZooKeeper may have the reconfig
   bool is_sealed_ = false;  ///< ZooKeeper has confirmed it

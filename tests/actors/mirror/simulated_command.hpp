@@ -23,6 +23,7 @@ class simulated_command final : public migration::mirror_nodes,
   migration::reconfig_state permission = migration::reconfig_state::allowed;
   std::optional<zk::err> seal_reply;  ///< nothing: the model gets the seal
   bool loses_session_before_seal = false;
+  std::function<std::string()> log_in = [] { return std::string(); };
 
   simulated_command(zookeeper_ensemble& source, courier to_nodes) : deliver(std::move(to_nodes)), source_(source) {}
 
@@ -48,6 +49,8 @@ class simulated_command final : public migration::mirror_nodes,
   std::string try_write(const std::string& address) const override {
     return has_written(static_cast<node_id>(address.back() - '0')) ? "" : "no write";
   }
+  std::string try_login(const std::string&) const override { return log_in(); }
+  bool has_login_for(const std::string& scheme) const override { return scheme == "digest"; }
 
   std::vector<migration::server_report> servers() override {
     return {{"zk1:2181", "", "3.8.0", source_.now == state::leading ? "leader" : ""}};

@@ -35,6 +35,13 @@ struct mirrored {
     world.run_until([&] { return world.all_are(phase::prepared); });
   }
 
+  zxid_t write_with_wrong_digest() {
+    world.zookeeper.digest_error = 1;
+    world.zookeeper.write_of_own_client();
+    world.zookeeper.digest_error = 0;
+    return world.zookeeper.proposals.back().zxid;
+  }
+
   void stop_zookeeper() {
     world.zookeeper.stop();
     world.run_for(2'000);
@@ -284,6 +291,66 @@ TEST_CASE_FIXTURE(mirrored, "Nodes that cannot form a quorum do not take over fr
   CHECK_NOTHROW(plan_finish_guided(run, run, once));
   world.nodes[2].condition.peers.clear();
   check_finish_fails("[check: peers]");
+}
+
+TEST_CASE_FIXTURE(mirrored, "No cut-over begins without a login for its last write") {
+  prepare_nodes();
+  SUBCASE("the login is refused") {
+    run.log_in = [] { return "wrong password"; };
+  }
+  SUBCASE("no session is opened") {
+    run.log_in = []() -> std::string { throw unreachable("no reply"); };
+  }
+  check_seal_fails("[check: login]");
+  CHECK_THROWS_WITH(check_begin_guided(run, once), doctest::Contains("[check: login]"));
+  CHECK_THROWS_WITH(begin_guided(run, once), doctest::Contains("[check: login]"));
+  stop_zookeeper();
+  world.nodes[2].condition.enforced_schemes = {"sasl", "digest"};
+  CHECK_NOTHROW(plan_finish_guided(run, run, once));
+  world.nodes[2].condition.enforced_schemes = {"sasl"};
+  check_finish_fails("[check: login]");
+  once.skipped_checks = {"login"};
+  CHECK_NOTHROW(plan_finish_guided(run, run, once));
+}
+
+TEST_CASE_FIXTURE(mirrored, "A digest that first differs just before the seal leaves no doubt, and is reported") {
+  prepare_nodes();
+  write_with_wrong_digest();
+  world.zookeeper.digest_error = 1;
+  SUBCASE("the seal follows at once") {}
+  SUBCASE("the nodes see the mismatch first") {
+    world.run_until([&] { return world.all_are(phase::copying); });
+  }
+  REQUIRE(
+      world.zookeeper.reconfig({world.status_of(1).seal_id, world.status_of(2).seal_id, world.status_of(3).seal_id}));
+  world.run_until([&] { return world.all_are(phase::sealing); });
+  run.run_world_for = [&](std::int64_t ms) { world.run_for(ms); };
+  std::string reported;
+  auto options = run.options();
+  options.report = [&](const std::string& line) { reported += line; };
+  seal(run, run, 225, options);
+  CHECK(reported.find("differs from ZooKeeper's digest") != std::string::npos);
+  CHECK(reported.find("accepts writes") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(mirrored, "A prepared node whose digest differs copies again if no seal comes") {
+  prepare_nodes();
+  const auto wrong = write_with_wrong_digest();
+  world.run_until([&] { return world.all_are(phase::copying); });
+  CHECK(world.nodes[1].running->serving == 0);
+  CHECK(world.nodes[1].delivered < wrong);
+  check_nodes_are_unready("does not match ZooKeeper's digest");
+  run.run_world_for = [&](std::int64_t ms) { world.run_for(ms); };
+  run.seal();
+  CHECK(world.nodes[1].stored.state.zxid() >= wrong);
+}
+
+TEST_CASE_FIXTURE(mirrored, "No check refuses the cut-over once the seal is proposed") {
+  change_status_of_first_node([](auto& now) {
+    now.phase = phase::sealing;
+    now.digest = mirror::digest_check::differs;
+  });
+  CHECK_THROWS_WITH(run.seal(), doctest::Contains("the seal is proposed"));
 }
 
 TEST_CASE_FIXTURE(mirrored, "A cut-over succeeds only after a write") {
