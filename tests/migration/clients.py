@@ -33,7 +33,7 @@ def compiled_curator_clients():
     classes = tempfile.mkdtemp(prefix="curator-")
     atexit.register(shutil.rmtree, classes)
     subprocess.run(["javac", *("-J" + flag for flag in JAVA[1:]), "-nowarn", "-proc:none", "-d", classes, "-cp", ":".join(JARS),
-                    pathlib.Path(__file__).with_name("CuratorClients.java")], check=True)
+                    *pathlib.Path(__file__).parent.glob("*.java")], check=True)
     return classes
 
 

@@ -3,6 +3,7 @@
 import collections
 import os
 import re
+import subprocess
 import unittest
 
 import clients
@@ -27,6 +28,14 @@ class MigrationCase(harness.CommandTest):
         self.troupe = MirrorNodes(self.zookeeper.quorum_ports, settings)
         self.addCleanup(lambda: self.troupe.close(failed=not self.passed))
         self.zookeeper.wait_for_all()
+
+    def make_certificates(self):
+        """One for all servers and nodes, which is its own CA."""
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
+                        "-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost", "-keyout", "key.pem",
+                        "-out", "certificate.pem"], cwd=self.dir, check=True, capture_output=True)
+        key, certificate = self.dir / "key.pem", self.dir / "certificate.pem"
+        return key, certificate, self.write(key.read_text() + certificate.read_text(), "both.pem")
 
     def start_clients(self):
         self.recorder = Recorder()

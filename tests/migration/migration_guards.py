@@ -2,7 +2,6 @@
 
 import pathlib
 import shutil
-import subprocess
 import sys
 
 from kazoo.security import make_acl
@@ -166,14 +165,6 @@ class Guards(MigrationCase):
         harness.wait_for_log(lambda: self.troupe.log(2), "recopy: ignored and removed, because the cut-over has begun")
         self.assertFalse(late_request.exists() or any(late_request.parent.glob("before-*")))
         self.passed = True
-
-    def make_certificates(self):
-        """One for all servers and nodes, which is its own CA."""
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
-                        "-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost", "-keyout", "key.pem",
-                        "-out", "certificate.pem"], cwd=self.dir, check=True, capture_output=True)
-        key, certificate = self.dir / "key.pem", self.dir / "certificate.pem"
-        return key, certificate, self.write(key.read_text() + certificate.read_text(), "both.pem")
 
     def test_quorum_tls_and_digest_md5(self):
         key, certificate, both = self.make_certificates()

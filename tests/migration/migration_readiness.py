@@ -1,6 +1,8 @@
 """What must hold before the seal, at one real ZooKeeper server."""
 
+import select
 import shutil
+import subprocess
 import sys
 
 from kazoo.security import make_acl
@@ -8,15 +10,15 @@ from kazoo.security import make_acl
 import clients
 import harness
 from migration_case import MigrationCase
-from zookeeper_ensemble import SUPERUSER
+from zookeeper_ensemble import JAVA, SUPERUSER
 
 sys.path.append(str(harness.SOURCE / "tests/ensemble"))
 from slow_proxy import SlowProxy  # noqa: E402
 
 
 class Readiness(MigrationCase):
-    def start_one_server(self, lines=""):
-        self.start_zookeeper("standaloneEnabled=false\nreconfigEnabled=true\n" + lines, size=1)
+    def start_one_server(self, lines="", flags=()):
+        self.start_zookeeper("standaloneEnabled=false\nreconfigEnabled=true\n" + lines, flags, size=1)
         self.source = "--zookeeper=" + self.zookeeper.connect
         self.writer = self.client(self.zookeeper.connect)
         self.writer.add_auth("digest", SUPERUSER)
@@ -38,6 +40,10 @@ class Readiness(MigrationCase):
             self.assertEqual(code, 1, output)
             self.assertIn(text, output)
         self.writer.create("/unsealed-", sequence=True)
+
+    def assert_lacks_login(self, result):
+        self.assertEqual(result[0], 2, result[1])
+        self.assertIn("[check: login]", result[1])
 
     def test_nodes_without_peers_or_memory_get_no_seal(self):
         self.start_one_server("localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true")
@@ -102,6 +108,81 @@ class Readiness(MigrationCase):
                            "the member list has client addresses")
         self.assertEqual(early.retry(early.get_acls, "/zookeeper/config")[0], acl)
         self.passed = True
+
+    def test_curator_with_its_ensemble_tracker_moves_to_the_mirror_and_back(self):
+        self.start_one_server()
+        self.troupe.start()
+        self.troupe.wait_until_ready()
+        classes = ":".join([clients.compiled_curator_clients(), *clients.JARS])
+        curator = self.enterContext(subprocess.Popen([*JAVA, "-cp", classes, "TrackingCurator", self.zookeeper.connect],
+                                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        self.addCleanup(curator.kill)
+
+        def state(connect=""):
+            print(connect, file=curator.stdin, flush=True)
+            self.assertTrue(select.select([curator.stdout], [], [], 2 * harness.PATIENCE_S)[0], "Curator does not answer")
+            return curator.stdout.readline().split()
+
+        session, _ = state()
+        state(self.troupe.host(1))
+        self.troupe.wait_for_status("sessions: 1 at Troupe")
+        self.assertEqual(state(), [session, self.troupe.host(1)])
+        state(self.zookeeper.connect)
+        for node in self.troupe.nodes:
+            self.troupe.kill(node)
+        self.assertEqual(state(), [session, self.zookeeper.connect])
+        self.assertEqual(self.writer.exists("/tracking").ephemeralOwner, int(session))
+        self.passed = True
+
+    def test_nodes_that_enforce_sasl_get_no_seal_without_a_login(self):
+        users = self.write('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann="right"; };', "jaas.conf")
+        users.chmod(0o600)
+        self.start_one_server(flags=["-Djava.security.auth.login.config=%s" % users])
+        for node in self.troupe.nodes:
+            self.troupe.configure(node, {"sasl-users": '"%s"' % users, "enforce-auth-schemes": '["sasl"]'})
+        self.troupe.start()
+        self.troupe.wait_until_ready()
+        for options in ["--dry-run"], [], ["--guided"], ["--guided", "--dry-run", "--sasl=ann:wrong"]:
+            self.assert_lacks_login(self.troupe.attempt("cutover", self.source, *options))
+        self.writer.create("/unsealed")
+        self.troupe.migrate("verify", self.source, "--sasl=ann:right")
+        self.troupe.migrate("cutover", self.source, "--sasl=ann:right", "--dry-run")
+        self.assertIn("accepts writes", self.troupe.migrate("cutover", self.source, "--sasl=ann:right"))
+        self.passed = True
+
+    def test_a_single_node_that_enforces_x509_cuts_over_by_its_configuration_file(self):
+        self.start_one_server()
+        key, certificate, both = self.make_certificates()
+        port = self.troupe.address(1)[1]
+        self.troupe.configure(1, {
+            "members": '[{id = 1, address = "localhost:%d"}]' % (port + 500), "client-port": 0, "secure-client-port": port,
+            "secure-client-address": '"127.0.0.1"', "tls-certificate": '"%s"' % certificate, "tls-key": '"%s"' % key,
+            "tls-ca": '"%s"' % certificate, "tls-client-certificates": '"want"', "enforce-auth-schemes": '["x509"]'})
+        self.troupe.start(1)
+
+        def migrate(*arguments):
+            code, out, err = harness.run("migrate", *arguments, "--config-file=" + self.troupe.path(1, "node.conf"), "--auth=" + SUPERUSER)
+            return code, out + err
+
+        self.assertIn("Ready for the cut-over", migrate("status", "--wait=%d" % harness.PATIENCE_S)[1])
+        login = "--tls-certificate=%s" % both
+        self.assert_lacks_login(migrate("cutover", "--guided", "--dry-run"))
+        self.assertIn("For 10 minutes", migrate("cutover", "--guided", login)[1])
+        self.zookeeper.kill()
+        finish = ("cutover", "--guided", "--zookeeper-data=%s" % self.zookeeper.data(1))
+        self.assert_lacks_login(migrate(*finish))
+        self.assertIn("accepts writes", migrate(*finish, login)[1])
+        self.passed = True
+
+    def test_with_tls_the_configuration_file_leads_to_the_tls_ports(self):
+        _, certificate, both = self.make_certificates()
+        port = harness.free_ports(2)
+        members = ", ".join(f'{{id = {n}, address = "127.0.0.{n}:{port + 500}", clients = "127.0.0.{n}:{port}"}}' for n in (1, 2))
+        file = self.write(f'[troupe]\nid = 1\ndata-dir = "{self.dir}/data"\nclient-port = {port}\nsecure-client-port = {port + 1}\n'
+                          f'tls-certificate = "{both}"\nmembers = [{members}]\n')
+        for options, asked in ([], port), ([f"--tls-ca={certificate}"], port + 1):
+            _, out, err = harness.run("migrate", "status", f"--config-file={file}", *options)
+            self.assertIn(f"127.0.0.2:{asked}", out, err)
 
     def test_a_restored_ensemble_serves_although_it_still_has_the_key_mirror(self):
         self.start_one_server()
