@@ -68,7 +68,7 @@ ALLOWED = {
     "simulator": "cluster/* persistence/* actors/* simulator/disk simulator/history",
 
     "tools/shell": "cluster/tree actors/zkclient",
-    "tools/migration": "actors/operations/migration cluster/* persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config",
+    "tools/migration": "actors/operations/migration cluster/* persistence/directory persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config",
     "tools/simulate": "simulator/*",
     "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration",
     "tools": "tools/commands",
