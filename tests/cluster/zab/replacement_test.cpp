@@ -163,6 +163,9 @@ TEST_CASE("a leader accepts writes again as soon as a follower with disk space s
     });
   };
   leader.peer.tick(1, leader.fx);
+  CHECK_FALSE(announces(true));  // A new leader still expects node 3.
+  leader.now_ms = elected_node::settings(1, 3).sync_timeout_ms;
+  leader.peer.tick(leader.now_ms, leader.fx);
   REQUIRE(announces(true));
   leader.meet({{3, original(3)}});
   CHECK(announces(false));
