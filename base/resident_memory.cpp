@@ -1,6 +1,7 @@
 #include "base/resident_memory.hpp"
 
 #include <fcntl.h>
+#include <malloc.h>
 #include <unistd.h>
 
 #include <array>
@@ -10,7 +11,17 @@
 extern "C" __attribute__((weak)) void
 __sanitizer_print_stack_trace();  // NOLINT(*-reserved-identifier,cert-dcl*,*-naming)
 
+// Only jemalloc defines this function, and a program that embeds a node may use another allocator.
+extern "C" __attribute__((weak)) int mallctl(const char*, void*, std::size_t*, void*, std::size_t);
+
 namespace troupe {
+
+void release_free_memory() {
+  if (&mallctl != nullptr)
+    mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);  // 4096 is MALLCTL_ARENAS_ALL.
+  else
+    ::malloc_trim(0);
+}
 
 std::uint64_t resident_memory_bytes() {
   if (&__sanitizer_print_stack_trace != nullptr) return 0;

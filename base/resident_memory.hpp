@@ -9,4 +9,7 @@ namespace troupe {
 /// sanitizer, whose own memory would be most of it.
 std::uint64_t resident_memory_bytes();
 
+/// Returns the free pages that the allocator keeps for reuse to the kernel.
+void release_free_memory();
+
 }  // namespace troupe

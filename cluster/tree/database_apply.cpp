@@ -14,6 +14,7 @@ using wire::view;
 namespace {
 
 constexpr std::uint64_t work_of_change = 6;
+constexpr std::uint64_t work_of_move = 4;
 
 /// Why a change does not fit; `apply` adds where.
 struct diverged : std::logic_error {
@@ -212,6 +213,15 @@ void database::impl::raise_level(level_t to) {
   level = to;
 }
 
+void database::impl::compact() {
+  memory.compact([this](const void* old_place, void* new_place) {
+    const auto* from = static_cast<const znode*>(old_place);
+    const auto path = path_of(*from);
+    count_work(work_of_move + work_of_bytes(path.size() + from->data_size));
+    relocate(from, static_cast<znode*>(new_place), place(*this, path).entry);
+  });
+}
+
 void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<applied_change>& out) {
   if (zxid <= zxid_) throw std::logic_error("database: zxid " + to_hex(zxid) + " applied after " + to_hex(zxid_));
   if (impl_->loading) throw std::logic_error("database: zxid " + to_hex(zxid) + " applied while loading");
@@ -254,6 +264,7 @@ void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<app
       throw std::logic_error("the database and its log have diverged: zxid " + to_hex(zxid) + ", path '" +
                              std::string(done.path) + "': " + e.what());
     }
+    if (impl_->memory.is_compaction_due()) impl_->compact();
   }
   zxid_ = zxid;
 }

@@ -107,6 +107,7 @@ struct database::impl {
   void close_session(session_id, bool leaves_orphans, applied_change&);
   void forget_session(session_id);
   void raise_level(level_t);
+  void compact();  ///< may move any znode
 
   // ---- database_checkpoint.cpp
   static znode_fields fields_of(const znode&);

@@ -3,8 +3,12 @@
 #include <malloc.h>
 #include <sys/mman.h>
 
+#include <algorithm>
+#include <bitset>
 #include <cstdlib>
+#include <cstring>
 #include <new>
+#include <numeric>
 #include <utility>
 
 namespace troupe::tree {
@@ -23,6 +27,11 @@ constexpr bool all_by_malloc = false;
 constexpr bool all_by_malloc = false;
 #endif
 
+constexpr std::size_t tolerated_hole_bytes = std::size_t{1} << 20;
+constexpr std::size_t tolerated_hole_divisor = 64;
+/// The sparsest of so many slabs is emptied.
+constexpr std::size_t compaction_candidates = 16;
+
 bool is_small(std::size_t size) { return !all_by_malloc && size <= slabs::largest; }
 
 }  // namespace
@@ -33,9 +42,21 @@ struct slabs::slab {
   std::uint32_t slot_bytes;
   std::uint32_t taken;
   std::uint32_t untouched;  ///< where the slots begin that were never taken
+  std::uint32_t size_class;
 
   bool full() const { return !free && untouched + slot_bytes > slab_bytes; }
 };
+
+std::size_t slabs::class_of(std::size_t size) {
+  const auto steps = (size + step - 1) / step;
+  return size <= largest_stepped ? steps : largest_stepped / step + slab_bytes / step / steps;
+}
+
+std::uint32_t slabs::slot_bytes_for(std::size_t size) {
+  const auto steps = (size + step - 1) / step;
+  const auto slots = slab_bytes / step / steps;
+  return static_cast<std::uint32_t>(step * (size <= largest_stepped ? steps : slab_bytes / step / slots));
+}
 
 slabs::slab* slabs::slab_of(const void* p) {
   const auto at = reinterpret_cast<std::uintptr_t>(p);
@@ -59,16 +80,18 @@ void* slabs::take(std::size_t size) {
     if (!p) throw std::bad_alloc{};
     return p;
   }
-  const auto slot = (size + step - 1) / step;
-  auto* s = open_[slot];
+  const auto size_class = static_cast<std::uint32_t>(class_of(size));
+  auto* s = open_[size_class];
   if (!s) {
     s = fresh_slab();
-    *s = {nullptr, nullptr, nullptr, static_cast<std::uint32_t>(slot * step), 0, reserved_in(s)};
+    *s = {nullptr, nullptr, nullptr, slot_bytes_for(size), 0, reserved_in(s), size_class};
+    ++used_slabs_;
     link(s);
   }
   void* p = s->free;
   if (p) {
     s->free = *static_cast<void**>(p);
+    hole_bytes_[size_class] -= s->slot_bytes;
   } else {
     p = begin_of(s) + s->untouched;
     s->untouched += s->slot_bytes;
@@ -85,7 +108,43 @@ void slabs::give(void* p, std::size_t size) {
   *static_cast<void**>(p) = s->free;
   s->free = p;
   if (was_full) link(s);
-  if (--s->taken == 0) retire(s);
+  hole_bytes_[s->size_class] += s->slot_bytes;
+  given_bytes_ += s->slot_bytes;
+  if (--s->taken != 0) return;
+  unlink(s);
+  retire(s);
+}
+
+slabs::slab* slabs::slab_to_empty() const {
+  const auto holes = std::accumulate(hole_bytes_.begin(), hole_bytes_.end(), std::size_t{0});
+  if (holes <= tolerated_hole_bytes + used_slabs_ * slab_bytes / tolerated_hole_divisor) return nullptr;
+  const auto most = std::max_element(hole_bytes_.begin(), hole_bytes_.end());
+  if (*most < slab_bytes) return nullptr;  // The contents of one slab would not fit into the others.
+  auto* sparsest = open_[static_cast<std::size_t>(most - hole_bytes_.begin())];
+  auto* candidate = sparsest;
+  for (std::size_t i = 0; candidate && i < compaction_candidates; ++i) {
+    if (candidate->taken <= sparsest->taken) sparsest = candidate;
+    candidate = candidate->next;
+  }
+  return sparsest;
+}
+
+void slabs::compact(const std::function<void(const void* from, void* to)>& moved) {
+  given_bytes_ = 0;
+  auto* sparse = slab_to_empty();
+  if (!sparse) return;
+  unlink(sparse);
+  const auto* begin = begin_of(sparse);
+  std::bitset<slab_bytes / step> is_hole;
+  for (void* hole = sparse->free; hole; hole = *static_cast<void**>(hole))
+    is_hole.set(static_cast<std::size_t>(static_cast<char*>(hole) - begin) / step);
+  for (auto offset = reserved_in(sparse); offset < sparse->untouched; offset += sparse->slot_bytes) {
+    if (is_hole[offset / step]) continue;
+    void* to = take(sparse->slot_bytes);
+    std::memcpy(to, begin + offset, sparse->slot_bytes);
+    moved(begin + offset, to);
+  }
+  retire(sparse);
 }
 
 bool slabs::fits(const void* p, std::size_t size, std::size_t wanted) {
@@ -99,7 +158,7 @@ void slabs::end(void* p, std::size_t size) {
 }
 
 void slabs::link(slab* s) {
-  auto& first = open_[s->slot_bytes / step];
+  auto& first = open_[s->size_class];
   s->former = nullptr;
   s->next = first;
   if (first) first->former = s;
@@ -107,16 +166,18 @@ void slabs::link(slab* s) {
 }
 
 void slabs::unlink(slab* s) {
-  (s->former ? s->former->next : open_[s->slot_bytes / step]) = s->next;
+  (s->former ? s->former->next : open_[s->size_class]) = s->next;
   if (s->next) s->next->former = s->former;
 }
 
 void slabs::retire(slab* s) {
-  unlink(s);
+  hole_bytes_[s->size_class] -= s->untouched - reserved_in(s) - s->taken * s->slot_bytes;
+  --used_slabs_;
   if (spare_.size() < most_spare) return spare_.push_back(s);
   auto* begin = begin_of(s);
-  // Else the kernel would put the huge page together again, with what was given back.
-  ::madvise(begin, slab_bytes, MADV_NOHUGEPAGE);
+  // Else the kernel would put the huge page together again, with what was given back. Advice for single slabs would
+  // split the mapping until the process reaches vm.max_map_count.
+  ::madvise(begin - reinterpret_cast<std::uintptr_t>(begin) % chunk_bytes, chunk_bytes, MADV_NOHUGEPAGE);
   ::madvise(begin + reserved_in(s), slab_bytes - reserved_in(s), MADV_DONTNEED);
   returned_.push_back(s);
 }
@@ -156,6 +217,8 @@ void slabs::adopt(slabs& other) {
       s = next;
     }
   other.open_ = {};
+  for (std::size_t i = 0; i < classes; ++i) hole_bytes_[i] += std::exchange(other.hole_bytes_[i], 0);
+  used_slabs_ += std::exchange(other.used_slabs_, 0);
   for (auto& c : other.chunks_) {
     for (; c.used < chunk_bytes / slab_bytes; ++c.used) returned_.push_back(reinterpret_cast<slab*>(c.begin) + c.used);
     chunks_.insert(chunks_.begin(), c);  // the last one is the one that is being used
@@ -173,6 +236,8 @@ void slabs::clear() {
   spare_.clear();
   returned_.clear();
   open_ = {};
+  hole_bytes_ = {};
+  used_slabs_ = 0;
 }
 
 }  // namespace troupe::tree

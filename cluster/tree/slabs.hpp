@@ -6,18 +6,24 @@
 /// the beginning of each slab it would be in one place of the processor's caches for all. A slab whose last slot is given
 /// back can serve any size; what is free of many goes back to the system. All that is left ends with the object.
 ///
+/// A slot that was given back is a hole, which only a thing of the same size can fill. `compact` keeps the holes below a 64th of
+/// the slabs in use plus 1 MiB, or else below one slab for each size. Each move fills a hole, so there are never more moves than
+/// slots given back. No decision depends on an address or a clock.
+///
 /// What is larger than `largest` is malloc's. With a sanitizer everything is, so that it sees each of them.
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 namespace troupe::tree {
 
 class slabs {
  public:
-  static constexpr std::size_t largest = 2048;
+  /// From this size on jemalloc uses whole pages, which it can return one by one.
+  static constexpr std::size_t largest = std::size_t{16} << 10;
 
   /// `for_many`: huge pages from the beginning.
   explicit slabs(bool for_many = false) : huge_(for_many) {}
@@ -34,6 +40,11 @@ class slabs {
   /// Only for what malloc gave: the rest ends with the object.
   static void end(void*, std::size_t size);
 
+  /// Compaction is due often enough to remove holes faster than they appear.
+  bool is_compaction_due() const { return given_bytes_ >= slab_bytes / 4; }
+  /// Empties one sparse slab if there are too many holes. `moved` corrects the pointers; both copies are readable during that call.
+  void compact(const std::function<void(const void* from, void* to)>& moved);
+
   /// What was taken from `other` is as if it were taken from here. `other` is empty then.
   void adopt(slabs& other);
   /// Small things are gone, without a look at them.
@@ -48,6 +59,13 @@ class slabs {
   static constexpr std::size_t step = 8, slab_bytes = std::size_t{64} << 10, chunk_bytes = std::size_t{16} << 20,
                                most_spare = 16;
 
+  /// Up to here each multiple of `step` is a size class. Above, each number of slots per slab is one.
+  static constexpr std::size_t largest_stepped = 2048;
+  static constexpr std::size_t classes = largest_stepped / step + slab_bytes / largest_stepped;
+
+  static std::size_t class_of(std::size_t size);
+  static std::uint32_t slot_bytes_for(std::size_t size);
+  slab* slab_to_empty() const;  ///< null: the holes are within their limit
   static slab* slab_of(const void*);
   static char* begin_of(const slab*);
   static std::uint32_t reserved_in(const slab*);  ///< at its beginning
@@ -58,7 +76,10 @@ class slabs {
   void retire(slab*);
 
   bool huge_;
-  std::array<slab*, largest / step + 1> open_{};  ///< by size: those with a free slot
+  std::array<slab*, classes> open_{};  ///< by size: those with a free slot
+  std::array<std::size_t, classes> hole_bytes_{};
+  std::size_t used_slabs_ = 0;
+  std::size_t given_bytes_ = 0;  ///< since the last `compact`
   std::vector<chunk> chunks_;
   std::vector<slab*> spare_;     ///< slabs without a size
   std::vector<slab*> returned_;  ///< the same, but the system has their pages
