@@ -41,6 +41,8 @@ class environment {
   /// The commit point, for the next start. In one node, always the same actor calls this.
   virtual void note_commit_point(zxid_t) const {}
   virtual std::uint64_t resident_bytes() const { return 0; }  ///< of the process; 0: unknown
+  /// Returns the allocator's free pages to the kernel.
+  virtual void release_memory() const {}
   /// The identity of the restored, imported or standalone data that this node started with.
   virtual zab::history_identity inherited_history() const { return {}; }
 };

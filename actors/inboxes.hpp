@@ -29,7 +29,7 @@ using election_inbox =
 
 using broadcast_inbox =
     io::inbox<msg::proposals, msg::forwards, msg::peer_frames, msg::durable, msg::decided, msg::link_state,
-              msg::retired, msg::joined_history, msg::receiving, msg::log_read_done, msg::records_read,
+              msg::send_queue, msg::retired, msg::joined_history, msg::receiving, msg::log_read_done, msg::records_read,
               msg::snapshot_chunk, msg::installed, msg::tree_sums, msg::touched, msg::hand_over, msg::ensemble_level,
               health::node_health, msg::progress_wanted, mirror::tail_answers, msg::take_over, msg::tick>;
 
@@ -37,7 +37,7 @@ using commit_inbox =
     io::inbox<request_batch, msg::requeued, msg::local, msg::turn, msg::expired, msg::replaced, msg::peer_release,
               msg::members, msg::checkpointed, msg::states_wanted, msg::read_past_records, msg::past_records,
               msg::committed_wanted, msg::progress_wanted, commit::kerberos_step, commit::mirror_order,
-              commit::settings, msg::outcome, msg::report, msg::tenant_limits, msg::space, msg::tick>;
+              commit::settings, msg::outcome, msg::report, msg::tenant_limits, msg::space, msg::install, msg::tick>;
 
 using tracker_inbox = io::inbox<msg::session_changes, msg::touched, msg::report, msg::role, msg::session_grace>;
 

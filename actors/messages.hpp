@@ -65,6 +65,11 @@ struct watch_limits {
   std::uint64_t restored_bytes = health::unlimited;
   bool operator==(const watch_limits&) const = default;
 };
+/// Links -> broadcast, with each tick while a queue is longer than health::least_send_queue_bytes.
+struct send_queue {
+  node_id peer;
+  std::uint64_t bytes;
+};
 /// Resources -> gateways.
 struct free_memory {
   std::uint64_t bytes;
@@ -340,7 +345,7 @@ struct snapshot_chunk {
 };
 /// Broadcast -> checkpointer.
 struct install {
-  zab::install_chunk what;
+  zab::install_chunk what;  ///< the last chunk goes through the commit actor, which makes room for the new tree
 };
 /// Back.
 struct installed {

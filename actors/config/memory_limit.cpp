@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdint>
 #include <fstream>
 #include <optional>
 
@@ -69,6 +70,10 @@ std::size_t max_unsynced_bytes(std::size_t memory_bytes) {
   constexpr std::size_t mib = std::size_t{1} << 20;
   // The lower end is one batch of proposals, by which a healthy disk can be behind.
   return memory_bytes == 0 ? 256 * mib : std::clamp(memory_bytes / 8, 32 * mib, 1024 * mib);
+}
+
+std::size_t max_transient_bytes(std::size_t memory_bytes) {
+  return memory_bytes == 0 ? SIZE_MAX : std::max(memory_bytes / 32, std::size_t{4} << 20);
 }
 
 void fit_to_memory(commit::settings& to, std::size_t memory_bytes) {

@@ -26,6 +26,9 @@ void fit_to_memory(gateway::options&, std::size_t memory_bytes, std::size_t port
 /// How far a node's disk may fall behind the commits, which it keeps in memory meanwhile.
 std::size_t max_unsynced_bytes(std::size_t memory_bytes);
 
+/// How much a node may hold twice for a moment: changes on their way into a checkpoint, or a tree beside its replacement.
+std::size_t max_transient_bytes(std::size_t memory_bytes);
+
 /// Lowers the bound for replies that are built in one turn, before a port sees them.
 void fit_to_memory(commit::settings&, std::size_t memory_bytes);
 

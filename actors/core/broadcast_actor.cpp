@@ -108,6 +108,7 @@ caf::behavior broadcast_actor::begin_zab() {
         report_due_ms_ = 0;
         dispatch();
       },
+      [this](boxed<msg::send_queue>& m) { on_send_queue(*m); },
       [this](boxed<msg::retired>&) {
         peer_.on_retired(env_.monotonic_ms(), effects_);
         dispatch();
@@ -177,6 +178,19 @@ void broadcast_actor::on_level(level_t level) {
 void broadcast_actor::on_resources(const health::node_health& now) {
   resources_ = now;
   peer_.on_resources(resources_, can_transfer_leadership_);
+}
+
+void broadcast_actor::on_send_queue(const msg::send_queue& queue) {
+  if (peer_.role() != commit::role::leading) return;
+  if (queue.bytes <= health::max_send_queue_bytes(resources_, uncommitted_.bytes_after(peer_.commit_point()))) return;
+  const auto text = fmt::format(
+      "node {} reads too slowly: its send queue of {} MiB does not fit into `memory`. It is disconnected, and catches "
+      "up "
+      "from the transaction log; check its network",
+      queue.peer, queue.bytes >> 20);
+  spdlog::warn(text);
+  events_.add("reports: " + text);
+  to_.links.send(msg::drop_link{queue.peer});
 }
 
 void broadcast_actor::on_link_state(const msg::link_state& link) {
@@ -268,7 +282,12 @@ void broadcast_actor::dispatch() {
   for (auto& r : e.log_reads) to_.log_writer.send(msg::log_read{r});
   for (auto& f : e.finds) to_.log_writer.send(msg::find_records{std::move(f)});
   for (auto& r : e.snapshot_reads) to_.checkpointer.send(msg::snapshot_read{r});
-  for (auto& i : e.installs) to_.checkpointer.send(msg::install{std::move(i)});
+  for (auto& i : e.installs) {
+    if (i.chunk.last)
+      to_.commit.send(msg::install{std::move(i)});
+    else
+      to_.checkpointer.send(msg::install{std::move(i)});
+  }
   if (!e.touched.empty()) to_.tracker.send(msg::touched{std::move(e.touched), true});
   for (auto peer : e.drop_links) to_.links.send(msg::drop_link{peer});
   if (e.rest) to_.election.send(msg::rest{});
@@ -317,6 +336,7 @@ void broadcast_actor::count_proposals(const std::vector<zab::persist_op>& ops) {
     auto* a = std::get_if<zab::append_records>(&op);
     if (!a) continue;
     for (auto& r : a->records) stats_.proposal_size.add(static_cast<std::int64_t>(r.payload.size()));
+    uncommitted_.add(a->records, peer_.commit_point());
     stats_.proposal_count += a->records.size();
   }
 }

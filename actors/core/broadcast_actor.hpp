@@ -13,6 +13,7 @@
 #include "actors/admin/core_stats.hpp"
 #include "actors/admin/recent_events.hpp"
 #include "actors/core/broadcast_meter.hpp"
+#include "actors/core/uncommitted_proposals.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
 #include "actors/memory_reporter.hpp"
@@ -61,6 +62,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   zab::zab_settings zab_settings_now() const;
   void on_level(level_t);
   void on_resources(const health::node_health&);
+  void on_send_queue(const msg::send_queue&);
   void on_link_state(const msg::link_state&);
   void set_positions(std::vector<zab::learner_position>, zxid_t logged);
   void publish_health();
@@ -93,6 +95,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   std::vector<commit::prepared> gathered_;  ///< waits for the batch in flight
   zxid_t commit_point_;                     ///< the last one that was recorded
   broadcast_meter meter_;
+  uncommitted_proposals uncommitted_;
   mirror::tail_answers tail_answers_;
   std::map<node_id, std::optional<zab::message>>
       standby_links_;  ///< the connected peers, with their last introductions

@@ -39,6 +39,7 @@ caf::behavior broadcast_actor::stand_by() {
       [this](boxed<msg::joined_history>&) { to_.mirror.send(msg::ensemble_exists{make_zxid(1, 0)}); },
       // The next connection after the cut-over repeats these.
       io::ignore<msg::receiving>{}, io::ignore<msg::retired>{},
+      io::ignore<msg::send_queue>{},  // Only a leader limits its send queues.
       // Only ZAB causes these.
       io::ignore<msg::proposals>{}, io::ignore<msg::decided>{}, io::ignore<msg::records_read>{},
       io::ignore<msg::snapshot_chunk>{});

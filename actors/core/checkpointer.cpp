@@ -7,7 +7,7 @@ namespace troupe::actors {
 checkpointer::checkpointer(caf::actor_config& cfg, checkpointer_settings settings, const environment& env,
                            checkpointer_stats& stats, std::unique_ptr<persistence::state_store> state)
     : isolated_actor(cfg, nullptr, "checkpoint"),
-      settings_(settings),
+      settings_(std::move(settings)),
       env_(env),
       stats_(stats),
       state_(std::move(state)) {}
@@ -36,14 +36,8 @@ caf::behavior checkpointer::make_behavior() {
         write_waiting();
       },
       [this](boxed<msg::install>& m) {
-        auto& c = m->what.chunk;
-        installing_ = !c.last;
-        msg::installed done{c.index, false, c.zxid, nullptr};
-        if (state_->install_chunk(c)) {
-          waiting_.reset();  // of the database that has just been replaced
-          done.last = true;
-          done.database = state_->load();
-        }
+        installing_ = !m->what.chunk.last;
+        auto done = install(m->what.chunk);
         to_.broadcast.send(std::move(done));
       },
       [this](boxed<msg::tick>&) {
@@ -55,9 +49,34 @@ caf::behavior checkpointer::make_behavior() {
       [this](boxed<msg::role>& m) {
         if (m->what.role == commit::role::looking) return;
         installing_ = false;  // whether it came to its end or was given up: we serve
+        spool_.clear();
         state_->abandon_install();
         write_waiting();
       });
+}
+
+msg::installed checkpointer::install(const zab::snap_chunk& chunk) {
+  if (chunk.index == 0) {
+    spool_.clear();
+    received_bytes_ = 0;
+  }
+  msg::installed done{chunk.index, chunk.last, chunk.zxid, nullptr};
+  if (!chunk.last) {
+    if (received_bytes_ < settings_.max_transient_bytes)
+      state_->install_chunk(chunk);
+    else
+      spool_.push(chunk);
+    received_bytes_ += chunk.chunk.size();
+    return done;
+  }
+  // The old tree, LMDB's pages and the new tree take the same memory in turn, but cannot reuse each other's free pages.
+  waiting_.reset();  // of the old tree
+  env_.release_memory();
+  while (!spool_.empty()) state_->install_chunk(spool_.pop());
+  state_->install_chunk(chunk);
+  env_.release_memory();
+  done.database = state_->load();
+  return done;
 }
 
 void checkpointer::write_waiting() {

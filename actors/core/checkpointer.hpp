@@ -13,13 +13,16 @@
 #include "actors/admin/core_stats.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
+#include "persistence/checkpoint/chunk_spool.hpp"
 #include "persistence/store/state_store.hpp"
 
 namespace troupe::actors {
 
 struct checkpointer_settings {
   std::size_t chunk_bytes;
-  std::size_t scrub_bytes;  ///< per second
+  std::size_t scrub_bytes;                     ///< per second
+  std::size_t max_transient_bytes = SIZE_MAX;  ///< of an install; further chunks wait in a file for the last one
+  std::filesystem::path spool_directory{};
 };
 
 struct checkpointer_recipients {
@@ -36,6 +39,7 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   caf::behavior make_behavior() override;
 
  private:
+  msg::installed install(const zab::snap_chunk&);
   void write_waiting();
 
   const checkpointer_settings settings_;
@@ -45,6 +49,8 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   std::set<node_id> readers_;          ///< learners in the middle of a SNAP, each at its own piece
   std::map<node_id, zxid_t> sent_to_;  ///< those, and the ones that are sent what came after; of which checkpoint
   bool installing_ = false;
+  std::size_t received_bytes_ = 0;  ///< of that install
+  persistence::chunk_spool spool_{settings_.spool_directory};
   std::int64_t scrubbed_us_ = 0;  ///< when a part of the checkpoint was read again
   std::optional<tree::state_changes> waiting_;
 };

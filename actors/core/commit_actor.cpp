@@ -58,6 +58,12 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::expired>& m) {
         in_order([this, m] { processor_.on_expired(m->list, env_.wall_ms(), effects_); });
       },
+      [this](boxed<msg::install>& last_chunk) {
+        in_order([this, last_chunk] {
+          if (processor_.database().memory_bytes() > settings_.max_transient_bytes) release_tree();
+          to_.checkpointer.send(last_chunk);
+        });
+      },
       [this](boxed<msg::replaced>& m) { in_order([this, m] { on_replaced(std::move(m->database)); }); },
       [this](boxed<msg::peer_release>& m) { on_release(*m); },
       [this](boxed<msg::members>& m) { in_order([this, m] { on_members(m->now); }); },
@@ -74,20 +80,24 @@ caf::behavior commit_actor::make_behavior() {
         to_.log_writer.send(std::move(m));
       },
       [this](boxed<msg::past_records>& m) {
-        const auto next_read = processor_.add_acls(*m);
-        if (!next_read) return to_.notifier.send(std::move(m));
-        to_.log_writer.send(msg::read_past_records{*next_read, settings_.chunk_bytes, own_inbox()});
+        with_tree([this, m] {
+          const auto next_read = processor_.add_acls(*m);
+          if (!next_read) return to_.notifier.send(m);
+          to_.log_writer.send(msg::read_past_records{*next_read, settings_.chunk_bytes, own_inbox()});
+        });
       },
       [this](boxed<msg::committed_wanted>& m) {
         feed_waits_ = m->after;
         tell_feed();
       },
       [this](boxed<msg::progress_wanted>& m) {
-        const auto& db = processor_.database();
-        // Backups read the log from disk, and the tree may be ahead of that.
-        const auto logged = std::min<zxid_t>(db.zxid(), m->commit_point);
-        to_.backup.send(msg::progress{role_, standalone_, logged, has_legacy_backup_worker(db),
-                                      estimated_tree_bytes(db), db.zxid(), db.sum(), db.level()});
+        with_tree([this, m] {
+          const auto& db = processor_.database();
+          // Backups read the log from disk, and the tree may be ahead of that.
+          const auto logged = std::min<zxid_t>(db.zxid(), m->commit_point);
+          to_.backup.send(msg::progress{role_, standalone_, logged, has_legacy_backup_worker(db),
+                                        estimated_tree_bytes(db), db.zxid(), db.sum(), db.level()});
+        });
       },
       [this](boxed<commit::kerberos_step>& step) {
         begin_step();
@@ -122,12 +132,13 @@ caf::behavior commit_actor::make_behavior() {
       },
       [this](boxed<msg::tick>&) {
         unless_role_changes(0, [this] {
+          if (is_tree_released_) return;                                     // A tick could start read-only mode.
           to_.tracker.send(msg::touched{processor_.take_touched(), false});  // its tick, too
           processor_.on_tick(env_.wall_ms(), effects_);
           admin::publish_traffic(stats_, processor_.traffic());
         });
         if (tenant_reports_.is_due(env_.monotonic_ms())) stats_.tenants.set(processor_.report_tenants());
-        tree_memory_.on_tick(to_.resources, processor_.database().memory_bytes());
+        if (!is_tree_released_) tree_memory_.on_tick(to_.resources, processor_.database().memory_bytes());
       });
 }
 
@@ -144,6 +155,11 @@ void commit_actor::unless_role_changes(std::size_t bytes, F handle) {
 template <class F>
 void commit_actor::in_order(F handle) {
   add_input({in_one_piece(handle), 0, false});
+}
+
+void commit_actor::with_tree(std::function<void()> handle) {
+  if (!is_tree_released_) return handle();
+  waiting_for_tree_.push_back(std::move(handle));
 }
 
 void commit_actor::add_input(ordered_inputs::input input) {
@@ -223,6 +239,7 @@ bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next)
 
 bool commit_actor::apply(zab::local_op& op) {
   if (auto* d = std::get_if<zab::deliver>(&op)) {
+    if (is_tree_released_) return true;  // The new tree contains these transactions.
     if (next_item_ == 0) checkpoints_.applied(d->committed);
     next_item_ = processor_.on_committed(d->committed, effects_, next_item_);
     return next_item_ == d->committed.size();
@@ -252,7 +269,16 @@ bool commit_actor::apply(zab::local_op& op) {
   return true;
 }
 
+/// The whole checkpoint has arrived, so the old tree is not needed again: the node either installs the new one or stops.
+void commit_actor::release_tree() {
+  is_tree_released_ = true;
+  processor_.on_database(std::make_unique<tree::database>(), effects_);
+  processor_.on_role(commit::role::looking, effects_, epoch_, false);  // This ends read-only mode.
+  stats_.read_only = false;
+}
+
 void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
+  is_tree_released_ = false;
   processor_.on_database(std::move(database), effects_);
   checkpoints_.replaced();
   effects_.sessions.clear();
@@ -260,6 +286,7 @@ void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
   announce_sessions();
   announce_level();
   tell_feed();
+  for (const auto& handle : std::exchange(waiting_for_tree_, {})) handle();
 }
 
 /// A dump has a budget of its own, so that neither it nor the clients starve the other.
@@ -313,7 +340,7 @@ void commit_actor::found_ensemble() {
 
 void commit_actor::announce_level() {
   auto level = processor_.database().level();
-  if (level == announced_level_) return;
+  if (is_tree_released_ || level == announced_level_) return;
   if (auto known = settings_.processor.known; level > known)
     return to_.supervisor.send(msg::fatal{too_old_for(level, known)});
   if (announced_level_ != 0 && level > announced_level_)
@@ -384,6 +411,7 @@ void commit_actor::announce_sessions() {
 }
 
 void commit_actor::checkpoint_if_due() {
+  if (is_tree_released_) return;
   auto& db = processor_.database();
   if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
   // The log writer passes it on once the log on disk has caught up with the tree.
@@ -391,6 +419,7 @@ void commit_actor::checkpoint_if_due() {
 }
 
 void commit_actor::update_stats() {
+  if (is_tree_released_) return;
   auto& db = processor_.database();
   stats_.zxid = db.zxid();
   stats_.node_count = db.node_count() + 1;  // ZooKeeper's count has the root twice

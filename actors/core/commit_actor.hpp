@@ -32,6 +32,7 @@ struct commit_settings {
   bool marked_new;  ///< the operator says that this node has never belonged to an ensemble
   std::uint64_t step_work;
   std::size_t chunk_bytes;
+  std::size_t max_transient_bytes = SIZE_MAX;  ///< a larger tree is released before its replacement is loaded
 };
 
 struct commit_recipients {
@@ -75,6 +76,8 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   /// Calls `handle` after all inputs that wait.
   template <class F>
   void in_order(F handle);
+  /// Calls `handle` now, or when the released tree has been replaced.
+  void with_tree(std::function<void()> handle);
   void add_input(ordered_inputs::input);
   void run_inputs();
   void take_turn();
@@ -84,6 +87,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   /// Both return false if the budget was spent before they finished.
   bool run_local(std::vector<zab::local_op>&, std::size_t& next);
   bool apply(zab::local_op&);
+  void release_tree();
   void on_replaced(std::unique_ptr<tree::database>);
   void collect_dump();
 
@@ -111,6 +115,9 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   bool inputs_go_first_ = false;
   next_turn turn_;
   std::deque<dump> dumps_;
+  /// The processor has an empty placeholder, which must not be served, changed, reported or written to a checkpoint.
+  bool is_tree_released_ = false;
+  std::vector<std::function<void()>> waiting_for_tree_;
   io::rate_limit tenant_reports_;
   commit::role role_ = commit::role::looking;
   bool standalone_ = settings_.processor.alone;

@@ -17,6 +17,8 @@ caf::behavior resource_actor::make_behavior() {
   return inbox::receive(
       [this](boxed<msg::memory_used>& m) {
         use_.*(m->what) += static_cast<std::uint64_t>(m->change_bytes);
+        // Against an old measurement, growth would look like shrinking overhead, and so raise its own limit.
+        if (m->what == &health::memory_use::tree || m->what == &health::memory_use::watches) resident_reads_.reset();
         divide_memory();
       },
       [this](boxed<msg::disk_space>& m) {
@@ -34,14 +36,34 @@ caf::behavior resource_actor::make_behavior() {
       });
 }
 
+/// The allocator keeps free pages for some seconds, which saves CPU time. They must not be the reason for a refusal.
+void resource_actor::measure_memory() {
+  use_.resident = env_.resident_bytes();
+  if (budget_.level_of(use_.resident) == health::state::ok) return;
+  const bool has_grown = use_.resident > resident_after_release_ + health_.memory_limit_bytes / 200;
+  if (!has_grown && !releases_.is_due(env_.monotonic_ms())) return;
+  env_.release_memory();
+  use_.resident = env_.resident_bytes();
+  resident_after_release_ = use_.resident;
+}
+
+/// Resident memory rises and falls with each checkpoint, which the server log and the alerts should not follow.
+void resource_actor::update_level(const health::memory_allowance& allowed) {
+  constexpr std::int64_t hold_ms = 3'000;
+  const auto now_ms = env_.monotonic_ms();
+  if (allowed.level < health_.memory && use_.resident != 0 && now_ms < level_held_until_ms_) return;
+  level_held_until_ms_ = now_ms + hold_ms;
+  if (allowed.level != health_.memory) log_memory(allowed);
+  health_.memory = allowed.level;
+}
+
 void resource_actor::divide_memory() {
   if (use_.tree == 0) return;  // Until the commit actor has reported the tree, it would count as overhead.
-  if (resident_reads_.is_due(env_.monotonic_ms())) use_.resident = env_.resident_bytes();
+  if (resident_reads_.is_due(env_.monotonic_ms())) measure_memory();
   const auto allowed = budget_.update(use_);
   stats_.overhead_bytes = allowed.overhead_bytes;
   stats_.buffer_bytes = use_.buffers;
-  if (allowed.level != health_.memory) log_memory(allowed);
-  health_.memory = allowed.level;
+  update_level(allowed);
   health_.memory_used_bytes = allowed.used_bytes;
   health_.tree_limit_bytes = allowed.tree_bytes;
   if (std::exchange(sent_health_, health_) != health_) to_.broadcast.send(health_);

@@ -29,7 +29,9 @@ class resource_actor : public isolated_actor<resources_inbox, resource_recipient
   caf::behavior make_behavior() override;
 
  private:
+  void measure_memory();
   void divide_memory();
+  void update_level(const health::memory_allowance&);
   void log_memory(const health::memory_allowance&) const;
 
   const environment& env_;
@@ -38,6 +40,9 @@ class resource_actor : public isolated_actor<resources_inbox, resource_recipient
   health::memory_budget budget_;
   health::memory_use use_;
   io::rate_limit resident_reads_{20};
+  io::rate_limit releases_{100};
+  std::uint64_t resident_after_release_ = 0;
+  std::int64_t level_held_until_ms_ = 0;
   health::node_health health_;  ///< without the speed of the disk, which the broadcast actor measures
   // What the recipients know.
   health::node_health sent_health_;

@@ -42,9 +42,12 @@ constexpr std::size_t max_delta_entries = 20'000;
 constexpr std::uint64_t max_growth_bytes = std::uint64_t{2} << 20;
 
 persistence::checkpoint_limits limits_of(const node_config& c) {
+  // Each changed entry can make LMDB copy a page.
+  constexpr std::size_t page_bytes = 4096;
+  const auto transient_bytes = max_transient_bytes(c.memory_bytes);
   return {.transactions = c.snapshot_distance,
-          .bytes = c.snapshot_distance_bytes,
-          .entries = max_delta_entries,
+          .bytes = std::min<std::uint64_t>(c.snapshot_distance_bytes, transient_bytes),
+          .entries = std::min(max_delta_entries, transient_bytes / page_bytes),
           .growth = max_growth_bytes};
 }
 
@@ -160,7 +163,8 @@ commit_settings commit_settings_of(const node_config& c, const zab::log_state& l
           .has_peer_port = c.peer_address.has_value(),
           .marked_new = log.is_new && log.current_epoch == 0,
           .step_work = c.step_work,
-          .chunk_bytes = c.chunk_bytes};
+          .chunk_bytes = c.chunk_bytes,
+          .max_transient_bytes = max_transient_bytes(c.memory_bytes)};
 }
 
 commit::settings accounts_of(const node_config& c) {

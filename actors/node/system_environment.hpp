@@ -31,6 +31,7 @@ class system_environment final : public environment {
   }
   std::uint64_t free_bytes() const override { return persistence::free_bytes(data_dir_); }
   std::uint64_t resident_bytes() const override { return resident_memory_bytes(); }
+  void release_memory() const override { release_free_memory(); }
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }
   void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what, medium_); }
   void note_members(const zab::membership& now) const override {

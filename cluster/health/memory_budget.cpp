@@ -16,6 +16,10 @@ constexpr std::uint64_t large_write_bytes = std::uint64_t{1} << 20;
 /// make the whole ensemble refuse writes.
 constexpr std::uint64_t watches_percent = 25;
 
+/// A few deletes free no page, but must make room for a few creates. Freed memory that is still resident may be of the wrong
+/// size for new znodes, so only this share of it counts as room.
+constexpr std::uint64_t reusable_percent = 2;
+
 /// Small changes of the buffers are no news for the leader.
 constexpr std::uint64_t tree_limit_step_bytes = 1024;
 
@@ -24,6 +28,7 @@ std::uint64_t left_of(std::uint64_t limit, std::uint64_t used) { return limit > 
 }  // namespace
 
 state memory_budget::level_of(std::uint64_t used_bytes) const {
+  if (memory_bytes_ == 0) return state::ok;
   if (used_bytes + large_write_bytes >= share(limit_percent)) return state::critical;
   return used_bytes >= share(warning_percent) ? state::warning : state::ok;
 }
@@ -32,18 +37,25 @@ memory_allowance memory_budget::update(const memory_use& use) {
   const auto counted = use.tree + use.watches + use.events + use.buffers;
   peak_bytes_ = std::max(counted, std::min(peak_bytes_, left_of(use.resident, least_overhead_bytes)));
   memory_allowance allowed;
-  allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, peak_bytes_));
+  allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, counted));
   allowed.used_bytes = counted + allowed.overhead_bytes;
   if (memory_bytes_ == 0) return allowed;
-  const auto total = allowed.used_bytes;
-  level_ = std::clamp(level_, level_of(total), level_of(total + share(hysteresis_percent)));
+  level_ = std::clamp(level_, level_of(allowed.used_bytes), level_of(allowed.used_bytes + share(hysteresis_percent)));
+  const auto total = allowed.used_bytes - std::min(peak_bytes_ - counted, share(reusable_percent));
   const auto without_watches = total - use.watches;
   allowed.level = level_;
   allowed.tree_bytes = left_of(share(limit_percent), total - use.tree) / tree_limit_step_bytes * tree_limit_step_bytes;
   allowed.watch_bytes = std::min(left_of(share(limit_percent), without_watches),
                                  std::max(left_of(share(warning_percent), without_watches), share(watches_percent)));
-  allowed.restored_watch_bytes = left_of(memory_bytes_, without_watches);
+  allowed.restored_watch_bytes = left_of(memory_bytes_, allowed.used_bytes - use.watches);
   return allowed;
+}
+
+std::uint64_t max_send_queue_bytes(const node_health& leader, std::uint64_t uncommitted_bytes) {
+  if (leader.memory_limit_bytes == 0) return unlimited;
+  // The queue is part of the used memory, so it reaches its limit while there is still room for the clients.
+  const auto room = left_of(leader.memory_limit_bytes * memory_budget::limit_percent / 100, leader.memory_used_bytes);
+  return least_send_queue_bytes + uncommitted_bytes + std::min(room / 2, leader.memory_limit_bytes / 8);
 }
 
 }  // namespace troupe::health

@@ -5,7 +5,7 @@
 /// measurement is.
 ///
 /// What no part counts is overhead: checkpoints in progress, and the allocator's fragmentation. It is the resident memory beyond
-/// the peak of the counts. The peak is used because the allocator keeps what is freed, which is then room for new znodes.
+/// the counts, so the total is never less than what the kernel charges.
 
 #include <cstdint>
 
@@ -43,14 +43,21 @@ class memory_budget {
   explicit memory_budget(std::uint64_t memory_bytes) : memory_bytes_(memory_bytes) {}
 
   memory_allowance update(const memory_use&);
+  state level_of(std::uint64_t used_bytes) const;
 
  private:
   std::uint64_t share(std::uint64_t percent) const { return memory_bytes_ * percent / 100; }
-  state level_of(std::uint64_t used_bytes) const;
 
   std::uint64_t memory_bytes_;
   state level_ = state::ok;
   std::uint64_t peak_bytes_ = 0;  ///< of the counts, less what has gone back to the kernel since
 };
+
+/// A learner that is fed from the transaction log or from a checkpoint has less than this in flight.
+inline constexpr std::uint64_t least_send_queue_bytes = std::uint64_t{8} << 20;
+
+/// The longest send queue that a leader keeps for a learner. Uncommitted proposals always fit, so the leader never drops a
+/// learner that the quorum waits for.
+std::uint64_t max_send_queue_bytes(const node_health& leader, std::uint64_t uncommitted_bytes);
 
 }  // namespace troupe::health

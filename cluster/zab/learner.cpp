@@ -98,7 +98,9 @@ void learner::on_durable(std::int64_t now_ms, effects& fx) {
 void learner::send_pong(std::uint64_t serial, epoch_t epoch, std::int64_t now_ms, effects& fx) {
   pong answer{serial, {}};
   answer.health = self_.own_health;
-  reported_health_ = self_.own_health;
+  // A tree that is being loaded counts as overhead, which must not make the ensemble refuse writes.
+  if (at_ == stage::installing) answer.health->tree_limit_bytes = health::unlimited;
+  reported_health_ = *answer.health;
   if (at_ == stage::following) {
     answer.touched.swap(touched_);
     const auto sum = self_.sums.next_to_tell();

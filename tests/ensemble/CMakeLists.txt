@@ -28,6 +28,7 @@ if(TARGET troupe)
   troupe_python_test(ensemble linearizable_reads.py)
   if(NOT TROUPE_SANITIZE)  # a sanitizer must be the first library of a process, and it multiplies the memory
     troupe_python_test(ensemble memory_limit.py)
+    troupe_python_test(ensemble resident_memory.py)
     troupe_python_test(ensemble bad_disks.py $<TARGET_FILE:chaos_fault_shim>)
     troupe_test_needs(ensemble/bad_disks chaos_fault_shim)
     troupe_python_test(ensemble findings.py $<TARGET_FILE:chaos_fault_shim>)

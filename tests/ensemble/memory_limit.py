@@ -72,12 +72,18 @@ class MemoryLimit(harness.EnsembleTest):
         client = self.client(self.leader, timeout=40)
         value = bytes(200_000)
         paths = []
-        with self.assertRaises(SystemZookeeperError):
-            while len(paths) * len(value) < LIMIT:
-                paths.append(client.create("/n-", value, sequence=True))
+
+        def is_full():
+            """After a refusal, the memory of a checkpoint becomes free, and the tree can grow again."""
+            before = len(paths)
+            with self.assertRaises(SystemZookeeperError):
+                while len(paths) * len(value) < LIMIT:
+                    paths.append(client.create("/n-", value, sequence=True))
+            return len(paths) == before and self.metric("memory_state") == 2
+
+        wait_until(is_full, "the metric shows the limit")
         self.assertGreater(len(paths) * len(value), LIMIT // 4)
         self.assert_within_limit()
-        wait_until(lambda: self.metric("memory_state") == 2, "the metric shows the limit")
         harness.wait_for_log(lambda: self.ensemble.log(self.small), "memory is full")
         harness.wait_for_log(lambda: self.ensemble.log(self.leader), "node %d has room for" % self.small)
 

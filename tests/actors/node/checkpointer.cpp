@@ -34,8 +34,11 @@ constexpr zxid_t former = make_zxid(1, 10), ours = make_zxid(1, 20), of_leader =
 
 /// The test stands for all other actors. Another state store gives the leader's checkpoint, in several chunks.
 struct checkpointer_fixture {
-  checkpointer_fixture() {
-    const checkpointer_settings settings{.chunk_bytes = 1, .scrub_bytes = 0};  // an entry a chunk
+  explicit checkpointer_fixture(std::size_t max_transient_bytes = SIZE_MAX) {
+    const checkpointer_settings settings{.chunk_bytes = 1,  // an entry a chunk
+                                         .scrub_bytes = 0,
+                                         .max_transient_bytes = max_transient_bytes,
+                                         .spool_directory = "."};
     auto state = std::make_unique<memory_state>();
     state->write(delta(former, 2));
     checkpoint = spawn_for<checkpointer>({test, test, test, test}, system, settings, env, stats, std::move(state));
@@ -163,6 +166,17 @@ TEST_CASE("an install that begins anew after it was given up still keeps a check
   f.role(commit::role::following);
   REQUIRE(f.stands() == of_leader);
   CHECK(f.reported().empty());
+}
+
+TEST_CASE("spooled chunks are installed in order, without those of an earlier attempt") {
+  checkpointer_fixture f(1);
+  f.install(0);
+  f.install(1);
+  const auto last = f.chunks.size() - 1;
+  for (std::size_t i = 0; i < last; ++i) CHECK_FALSE(f.install(i).last);
+  REQUIRE(f.stands() == former);
+  CHECK(f.install(last).database->session_count() == 9);
+  CHECK(f.stands() == of_leader);
 }
 
 TEST_CASE("a checkpoint waits while a learner reads the former one, and is written when the learner is gone") {

@@ -168,12 +168,26 @@ TEST_CASE("memory warns at 75 percent and is full at 90, and a level ends only w
   CHECK(memory_budget(0).update({.tree = 1000 * mib}).tree_bytes == unlimited);
 }
 
-TEST_CASE("resident memory that no part counts is overhead, but memory that deletes have freed is not") {
+TEST_CASE("resident memory that no part counts is overhead, and only a little of what was freed counts as room") {
   memory_budget budget(1000 * mib);
   CHECK(budget.update({.tree = 600 * mib, .resident = 900 * mib}).tree_bytes == 600 * mib);
-  CHECK(budget.update({.tree = 100 * mib, .resident = 900 * mib}).used_bytes == 400 * mib);
+  CHECK(budget.update({.tree = 100 * mib, .resident = 900 * mib}).used_bytes == 900 * mib);
+  CHECK(budget.update({.tree = 100 * mib, .resident = 900 * mib}).tree_bytes == 120 * mib);
   CHECK(budget.update({.tree = 100 * mib, .resident = 110 * mib}).used_bytes == 116 * mib);
   CHECK(budget.update({.tree = 100 * mib, .resident = 300 * mib}).used_bytes == 300 * mib);
+}
+
+TEST_CASE("a send queue shrinks with the free memory, but always holds the uncommitted proposals") {
+  const auto limit_at = [](std::uint64_t used_mib, std::uint64_t uncommitted_mib) {
+    return max_send_queue_bytes({.memory_used_bytes = used_mib * mib, .memory_limit_bytes = 1000 * mib},
+                                uncommitted_mib * mib) /
+           mib;
+  };
+  CHECK(limit_at(100, 0) == 133);
+  CHECK(limit_at(880, 0) == 18);
+  CHECK(limit_at(950, 0) == 8);
+  CHECK(limit_at(950, 64) == 72);
+  CHECK(max_send_queue_bytes({}, 0) == unlimited);
 }
 
 TEST_CASE("the tree may take what the other parts leave, and many watches stop before they block the tree") {

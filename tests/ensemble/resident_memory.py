@@ -1,0 +1,126 @@
+"""`memory` holds for what the kernel counts: after deletes, beside a slow learner, and during a snapshot transfer."""
+
+import re
+import struct
+import threading
+
+import harness
+import raw_client as raw
+from harness import wait_until
+
+MIB = 1 << 20
+LIMIT = 128 * MIB
+SEQUENTIAL = 2
+ANY_VERSION = struct.pack(">i", -1)
+SETTINGS = {"ballast": "false", "memory": '"%dMiB"' % (LIMIT // MIB), "max-session-timeout": "600s"}
+
+
+class MeasuredTest(harness.EnsembleTest):
+    processes = True
+
+    def setUp(self):
+        self.leader = 1 if self.size == 1 else self.ensemble.wait_for_all()
+        self.writer = raw.RawClient(self.ensemble.address(self.leader), timeout_s=harness.PATIENCE_S)
+        self.addCleanup(self.writer.socket.close)
+        self.writer.connect(timeout_ms=600_000)
+
+    def metric(self, node, name):
+        text = harness.four_letter_word(self.ensemble.address(node), "mntr", harness.PATIENCE_S)
+        return int(re.search(r"^zk_%s\t(\d+)" % name, text, re.M).group(1))
+
+    def resident(self, node):
+        with open("/proc/%d/status" % self.ensemble.pid(node)) as status:
+            return int(re.search(r"RssAnon:\s+(\d+) kB", status.read()).group(1)) * 1024
+
+    def sample_resident(self, node):
+        """Returns a list that grows until the test ends. The kernel's own peak includes mapped files."""
+        samples = [self.resident(node)]
+        ended = threading.Event()
+
+        def sample():
+            while not ended.wait(0.005):
+                samples.append(self.resident(node))
+
+        thread = threading.Thread(target=sample)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(ended.set)
+        return samples
+
+    def write_all(self, op, bodies, per_multi=200):
+        header = struct.pack(">i?i", op, False, -1)
+        for first in range(0, len(bodies), per_multi):
+            multi = b"".join(header + body for body in bodies[first:first + per_multi]) + struct.pack(">i?i", -1, True, -1)
+            error, results = self.writer.request(raw.MULTI, multi)
+            self.assertEqual((error, results[:4]), (0, header[:4]), "write %d was refused" % first)
+
+    def create(self, prefix, count, size):
+        self.write_all(raw.CREATE, [raw.create_body("/%s%d" % (prefix, i), bytes(size)) for i in range(count)], 300_000 // size)
+
+
+class SparseSlabs(MeasuredTest):
+    size = 1
+    settings = SETTINGS
+
+    def test_deleted_znodes_make_room_for_znodes_of_another_size(self):
+        samples = self.sample_resident(1)
+        self.create("small", 60_000, 1000)
+        self.write_all(raw.DELETE, [raw.string("/small%d" % i) + ANY_VERSION for i in range(60_000) if i % 10])
+        self.create("large", 38_000, 1500)
+        self.assertLess(max(samples), LIMIT)
+        wait_until(lambda: self.metric(1, "memory_used_bytes") > self.resident(1) - MIB, "the node reports what the kernel counts")
+
+
+class SlowLearner(MeasuredTest):
+    """No timeout drops the learner, as with one that reads a little all the time."""
+
+    settings = {**SETTINGS, "peer-timeout": "300s", "sync-timeout": "300s"}
+
+    def test_a_slow_learner_is_dropped_before_a_client_is_refused(self):
+        slow = self.ensemble.followers()[0]
+        samples = self.sample_resident(self.leader)
+        self.create("value", 1, 1)
+        self.ensemble.pause(slow)
+        self.addCleanup(self.ensemble.resume, slow)
+        for i in range(2 * LIMIT // MIB):
+            self.write_all(raw.SET_DATA, [raw.string("/value0") + raw.string(bytes(MIB // 2)) + ANY_VERSION])
+            self.create("n%d-" % i, 1, 1)
+        self.assertLess(max(samples), LIMIT)
+        harness.wait_for_log(lambda: self.ensemble.log(self.leader), "node %d reads too slowly" % slow)
+
+        self.ensemble.resume(slow)
+        wait_until(lambda: self.metric(self.leader, "synced_followers") == 2, "the learner has caught up")
+        self.assertNotIn("copying the leader's checkpoint", self.ensemble.log(slow))
+
+
+class ReturnBySnapshot(MeasuredTest):
+    settings = {**SETTINGS, "log-retain": "10", "snapshot-distance": "100", "read-only-mode": "true"}
+
+    def test_a_follower_that_returns_by_snapshot_holds_one_tree(self):
+        away = self.ensemble.followers()[0]
+        self.create("n", 32_000, 1900)
+        wait_until(lambda: self.metric(away, "znode_count") > 32_000, "the follower has the tree")
+        self.ensemble.kill(away)
+        missed = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/missed")))[2]
+
+        def is_trimmed():
+            """Each round also fills the leader's window of recent transactions."""
+            self.write_all(raw.SET_DATA, [raw.string("/missed") + raw.string(bytes(30_000)) + ANY_VERSION] * 300, 1)
+            return self.metric(self.leader, "log_base") > missed
+
+        def follows():
+            self.write_all(raw.CREATE, [raw.create_body("/meanwhile", flags=SEQUENTIAL)])
+            return self.ensemble.mode(away) == "follower"
+
+        wait_until(is_trimmed, "the leader has trimmed its log")
+        self.ensemble.restart(away)
+        samples = self.sample_resident(away)
+        wait_until(follows, "the follower is back")
+        harness.wait_for_log(lambda: self.ensemble.log(away), "copying the leader's checkpoint")
+        self.assertLess(max(samples), LIMIT)
+        self.client(away).create("/back")
+        self.assertEqual(self.metric(away, "approximate_data_size"), self.metric(self.leader, "approximate_data_size"))
+
+
+if __name__ == "__main__":
+    harness.main()
