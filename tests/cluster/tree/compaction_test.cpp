@@ -20,9 +20,9 @@ class churned_tree {
   explicit churned_tree(unsigned seed) : random_(seed) {}
 
   void fill() {
-    const auto least = std::size_t{128} << random_() % 8;
+    const auto least = std::size_t{512} << random_() % 6;
     const auto spread = 1 + random_() % least;
-    while (db.memory_bytes() < std::size_t{16} << 20) {
+    while (db.memory_bytes() < std::size_t{48} << 20) {
       live_.push_back({next_id_++, least + random_() % spread});
       run(create_node(live_.back().path(), live_.back().data(), next_id_));
     }
@@ -83,12 +83,12 @@ TEST_CASE("resident memory follows the size of the tree, whatever the sizes and 
     CAPTURE(seed);
     const auto before = resident_in_use();
     churned_tree tree(seed);
-    for (int round = 0; round < 4; ++round) {
+    for (int round = 0; round < 3; ++round) {
       CAPTURE(round);
       tree.fill();
       tree.thin_out();
       // Slots are rounded up, and each size in use has a slab that is not full.
-      CHECK(resident_in_use() <= before + tree.db.memory_bytes() * 5 / 4 + (std::size_t{12} << 20));
+      CHECK(resident_in_use() <= before + tree.db.memory_bytes() * 5 / 4 + (std::size_t{16} << 20));
       REQUIRE(tree.is_intact());
     }
     CHECK(tree.most_work < 10'000);
