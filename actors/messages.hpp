@@ -343,6 +343,8 @@ struct snapshot_chunk {
   node_id learner;
   zab::snap_chunk chunk;
 };
+/// Checkpointer -> broadcast, with each tick: its disk does not hang.
+struct checkpointer_alive {};
 /// Broadcast -> checkpointer.
 struct install {
   zab::install_chunk what;  ///< the last chunk goes through the commit actor, which makes room for the new tree

@@ -25,4 +25,12 @@ struct Notification $Cxx.name("ElectionNotification") {
   zxid @2 :Int64;          # last logged zxid of that candidate
   epoch @3 :UInt32;        # current epoch of that candidate
   round @4 :UInt64;
+  sender @5 :ElectionSender;  # earlier releases do not send it
+}
+
+struct ElectionSender {
+  # With these a candidate finds out that a partial partition keeps it from winning.
+  epoch @0 :UInt32;        # the sender's own history, when it began to look
+  zxid @1 :Int64;
+  peers @2 :List(UInt8);   # the nodes that it is connected to
 }

@@ -100,6 +100,13 @@ inline constexpr level_row level_table[] = {
     {"Hello.retired", 1},
     {"Hello.history", 1},
     {"Hello.moreProofs", 1},
+    {"Notification.sender", 1},
+    {"ElectionSender.epoch", 1},
+    {"ElectionSender.zxid", 1},
+    {"ElectionSender.peers", 1},
+    {"AckEpoch.resumeZxid", 1},
+    {"AckEpoch.resumeIndex", 1},
+    {"Pong.receiving", 1},
 };
 
 /// For the log of a node that can't take part any more.

@@ -50,6 +50,16 @@ struct BackupStatus {
   healthy @5 :Bool;
 }
 
+struct LinkReport {
+  peer @0 :UInt8;
+  connected @1 :Bool;
+  silentMs @2 :Int64;
+  roundTripUs @3 :Int64;
+  lossPercent @4 :UInt8;
+  echoUs @5 :Int64;
+  problem @6 :Text;
+}
+
 struct NodeReport {
   id @0 :UInt8;
   release @1 :Text;
@@ -100,6 +110,9 @@ struct NodeReport {
 
   backups @44 :BackupStatus;  # absent: it lacks the key `backup`
   mirrorProblem @45 :UInt8;
+  sentUs @46 :Int64;
+  links @47 :List(LinkReport);
+  checkpointStalled @48 :Bool;
 }
 
 struct StatusMember {

@@ -17,7 +17,7 @@
 #   all that waits.
 #
 # Every message carries the epoch it belongs to (0 in FollowerInfo); those of another are ignored. Lifetime: a
-# conversation ends with its link; there is no resumption, the learner starts again with FollowerInfo.
+# conversation ends with its link; the learner starts again with FollowerInfo. Only a checkpoint transfer resumes.
 # Evolution: see link.capnp; new messages are new union members, refused by peers of an older version.
 
 using Cxx = import "/capnp/c++.capnp";
@@ -97,6 +97,8 @@ struct AckEpoch {
   copied @5 :Bool;             # the speaker's files are a copy, perhaps an older one
   lacksAnnouncedMembers @6 :Bool;  # the speaker was introduced to a members record that its log lacks
   votersDigest @7 :UInt32;     # of the voters, weights and groups that the speaker goes by; 0: it does not say
+  resumeZxid @8 :Int64;        # the speaker has a part of this leader's checkpoint at this zxid; 0: it has none
+  resumeIndex @9 :UInt32;      # the first chunk that it lacks
 }
 
 struct SnapChunk {
@@ -104,7 +106,7 @@ struct SnapChunk {
   index @1 :UInt32;            # from 0
   last @2 :Bool;
   chunk @3 :Data;              # records.capnp StateChunk
-  members @4 :Record;          # with the first one: the last record that was committed and says who belongs to the ensemble
+  members @4 :Record;          # the last record that was committed and says who belongs to the ensemble
 }
 
 struct Proposals {
@@ -124,6 +126,7 @@ struct Pong {
   digest @3 :UInt64;
   digestForm @4 :UInt8;        # how it was made: those of different forms are not compared
   health @5 :Health;           # earlier releases do not send it
+  receiving @6 :Bool;          # a long message of the leader is arriving
 }
 
 struct Health {

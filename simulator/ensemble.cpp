@@ -5,6 +5,7 @@
 #include "actors/core/broadcast_actor.hpp"
 #include "actors/core/commit_actor.hpp"
 #include "actors/node/startup.hpp"
+#include "actors/node/status_actor.hpp"
 #include "actors/node/system_environment.hpp"
 #include "base/work.hpp"
 #include "cluster/commit/tenants/heavy_hitters.hpp"
@@ -65,8 +66,8 @@ class observed_flush final : public persistence::log_flush {
 
 const char* name_of(std::size_t part) {
   static constexpr const char* names[parts] = {"commit",         "broadcast",  "election",   "session tracker",
-                                               "watch notifier", "resources",  "log writer", "checkpointer",
-                                               "log reader",     "log flusher"};
+                                               "watch notifier", "resources",  "status",     "log writer",
+                                               "checkpointer",   "log reader", "log flusher"};
   return names[part];
 }
 
@@ -275,6 +276,8 @@ ensemble::ensemble(stage& s, world& w)
       frames.list.push_back({from, what, body});
       if (what == msg::channel::election)
         at(to).inboxes.election.send(std::move(frames));
+      else if (what == msg::channel::status)
+        at(to).inboxes.status.send(std::move(frames));
       else
         at(to).inboxes.broadcast.send(std::move(frames));
     });
@@ -283,6 +286,7 @@ ensemble::ensemble(stage& s, world& w)
     when_awake(to, from, [this, to, from, up] {
       if (!up) at(to).port->rules().on_connection_lost(from, 0, world_.now_ms());
       if (!up) observer_of(at(to)).on_parted(at(to), from);
+      if (up) at(to).stats->contacts.set_handshake(from, at(from).release, {});
       at(to).inboxes.election.send(msg::link_state{from, up});
       at(to).inboxes.broadcast.send(msg::link_state{from, up});
       at(to).inboxes.commit.send(msg::peer_release{from, up, {at(from).release}});
@@ -467,10 +471,14 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   all.supervisor = supervisor_inbox(port(&ensemble::from_node));
   all.gateways.emplace_back(port(&ensemble::from_node));
   all.links = links_inbox(port(&ensemble::to_links));
+  all.status =
+      spawn<status_actor>(system, nullptr, config, *n.env, *n.stats, status::deployment{}, config.membership());
+  status_actor::connect(all.status, {all.supervisor, all.links});
   connect_core(all);
 
-  const io::inbox<> of_part[parts] = {all.commit,    all.broadcast,  all.election,     all.tracker,    all.notifier,
-                                      all.resources, all.log_writer, all.checkpointer, all.log_reader, all.log_flusher};
+  const io::inbox<> of_part[parts] = {all.commit,       all.broadcast,  all.election,   all.tracker,
+                                      all.notifier,     all.resources,  all.status,     all.log_writer,
+                                      all.checkpointer, all.log_reader, all.log_flusher};
   for (std::size_t i = 0; i < parts; ++i) {
     n.seats[i] = {of_part[i].actor(), nullptr, n.id, i};
     stage_.add(n.seats[i]);
@@ -577,6 +585,12 @@ bool ensemble::stall(node_id id, std::int64_t ms) {
   return true;
 }
 
+void ensemble::resume_checkpoint(node_id id) {
+  at(id).checkpoint_hangs = false;
+  auto* waiting = &at(id).seats[part_state];
+  if (waiting->job && std::ranges::count(ready_, waiting) == 0) ready_.push_back(waiting);
+}
+
 void ensemble::wipe(node_id id) {
   auto& n = at(id);
   if (n.up) crash(id, false);
@@ -652,10 +666,21 @@ void ensemble::to_links(node& n, const envelope& m) {
   from_node(n, m);
 }
 
+void ensemble::send_report(const node& n, const shared_bytes& body) {
+  constexpr auto needed = level_since("Hello.version: accepts the frames of status.capnp");
+  for (const auto to : ids_)
+    if (to != n.id && std::min(n.release, at(to).release) >= needed)
+      network_->send(n.id, to, msg::channel::status, body);
+}
+
 void ensemble::from_node(node& n, const envelope& m) {
   if (!n.up) return;
   if (auto* out = m.get_if<msg::peer_send>()) {
     for (auto& f : out->frames) {
+      if (f.what == msg::channel::status) {
+        send_report(n, f.body);
+        continue;
+      }
       if (f.what == msg::channel::zab) {
         auto m = zab::decode_message(f.body.aligned() ? f.body : shared_bytes::copy_of(f.body.view()));
         check_apart(n, at(f.to), m);
@@ -839,6 +864,7 @@ void ensemble::step() {
     auto& n = at(static_cast<node_id>(s->node));
     if (!n.up || !s->job) continue;
     if (n.paused || (is_of_disk(s->part) && n.stalled)) continue;  // put back when it goes on
+    if (s->part == part_state && n.checkpoint_hangs) continue;
     if (++turns_ > most_turns)
       world_.breach("comes_to_rest", "node " + std::to_string(n.id) + ", " + name_of(s->part) + ": " +
                                          std::to_string(most_turns) + " turns, and no time has passed");

@@ -34,6 +34,7 @@ class ensemble {
   /// Its links are read so much later than its clients when it goes on. False: it is down, or stands still already.
   bool pause(node_id, std::int64_t ms, std::int64_t links_late_us = 0);
   bool stall(node_id, std::int64_t ms);         ///< its disk; the same
+  void resume_checkpoint(node_id);              ///< ends node::checkpoint_hangs
   bool freeze_clock(node_id, std::int64_t ms);  ///< false: it stands still already
   void wipe(node_id);
   void take_copy(node_id);  ///< of its files
@@ -118,6 +119,7 @@ class ensemble {
   void take_down(node&);
   void subscribe_tick(node_id, std::size_t part, std::int64_t period_ms, std::uint64_t boot);
   void to_links(node&, const envelope&);
+  void send_report(const node&, const shared_bytes&);
   void from_node(node&, const envelope&);
   /// What comes by one link keeps its order, also over a pause.
   void when_awake(node_id, node_id link, std::function<void()>);

@@ -37,6 +37,8 @@ class network {
   bool cut(node_id, node_id);                    ///< no link between these two, until `heal`
   bool hold(node_id from, node_id to, bool on);  ///< one direction delivers nothing; in the end the link breaks
   void heal();
+  void repair(node_id a, node_id b) { links_.at(key(a, b)).cut = false; }
+  bool is_cut(node_id a, node_id b) const { return a != b && links_.at(key(a, b)).cut; }
   /// Lets go of one direction that is held, whichever.
   bool release_one(random_stream&);
   bool held(node_id from, node_id to) const { return ways_.at({from, to}).held; }

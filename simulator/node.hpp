@@ -30,12 +30,13 @@ enum part : std::size_t {
   part_tracker,
   part_notifier,
   part_resources,
+  part_status,
   part_log,
   part_state,
   part_reader,
   part_flusher
 };
-inline constexpr std::size_t parts = 10;
+inline constexpr std::size_t parts = 11;
 constexpr bool is_of_disk(std::size_t part) { return part >= part_log; }
 const char* name_of(std::size_t part);
 
@@ -76,7 +77,8 @@ struct node {
   // ---- its disk
   std::int64_t busy_after_write_us = 0;  ///< a slow disk: after each write the log writer gets no turn for so long
   std::int64_t busy_until_us = 0;
-  bool nearly_full = false;  ///< the disk reports next to no free space, but takes all writes
+  bool checkpoint_hangs = false;  ///< the checkpointer gets no turn, while the log works
+  bool nearly_full = false;       ///< the disk reports next to no free space, but takes all writes
 
   // ---- its clocks
   std::int64_t clock_offset_us = 0, wall_offset_ms = 0;

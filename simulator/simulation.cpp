@@ -10,6 +10,7 @@
 
 #include "simulator/backups.hpp"
 #include "simulator/checks/bad_disk_check.hpp"
+#include "simulator/checks/gray_failure_check.hpp"
 #include "simulator/checks/status_check.hpp"
 #include "simulator/clients/subscriber.hpp"
 #include "simulator/clients/users.hpp"
@@ -146,7 +147,8 @@ class run_of_one_seed {
     until([&](std::string* why) { return settled(why); }, nodes_.converges_within_ms());
     for (auto id : nodes_.ids())
       if (nodes_.at(id).up) nodes_.watch().compare_tree(nodes_.at(id));  // all are, but with `converges` switched off
-    status_.judge();
+    until([&](std::string* why) { return status_.names_the_leader(why) && settled(why); }, nodes_.converges_within_ms(),
+          "status_is_true");
     if (world_.chance_of("calm").one_in(4)) calm();
     if (backups_) {
       backups_->end_faults();
@@ -156,7 +158,11 @@ class run_of_one_seed {
     }
     judge();
     leave();
-    bad_disk_check(world_, nodes_, [this] { step(); }).run();
+    bad_disk_check bad_disk(world_, nodes_, [this] { step(); });
+    if (bad_disk.suits_seed() && world_.chance_of("bad disk check").one_in(2))
+      bad_disk.run();
+    else
+      gray_failure_check(world_, nodes_, [this] { step(); }).run();
   }
 
   /// Nothing fails any more, and all is settled: clients change their nodes, work a little, and then only ping.

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/status/link_meter.hpp"
 #include "cluster/zab/effects.hpp"
 #include "schema/levels.hpp"
 
@@ -48,15 +49,21 @@ class peer_contacts {
     level_t known_level = 0;  ///< from its last handshake; 0: there was none
     endpoint clients{};
     std::string problem{};  ///< why the last connection or attempt has failed
+    status::segment_totals segments{};
   };
 
   void set_handshake(node_id peer, level_t known_level, const endpoint& clients) {
     const std::lock_guard lock(mutex_);
-    contacts_[peer] = {known_level, clients, {}};
+    contacts_[peer] = {known_level, clients, {}, contacts_[peer].segments};
   }
   void set_problem(node_id peer, const std::string& problem) {
     const std::lock_guard lock(mutex_);
     contacts_[peer].problem = problem;
+  }
+  void add_segments(node_id peer, const status::segment_totals& more) {
+    const std::lock_guard lock(mutex_);
+    contacts_[peer].segments.sent += more.sent;
+    contacts_[peer].segments.retransmitted += more.retransmitted;
   }
   std::map<node_id, contact> get() const {
     const std::lock_guard lock(mutex_);

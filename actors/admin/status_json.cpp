@@ -7,6 +7,7 @@
 #include "base/printable.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
+#include "cluster/status/links.hpp"
 
 namespace troupe::admin {
 
@@ -25,6 +26,18 @@ status_value address_value(const endpoint& address) { return null_unless(address
 const char* health_name(health::state state) {
   if (state == health::state::critical) return "critical";
   return state == health::state::warning ? "warning" : "ok";
+}
+
+status_value links_value(const status::node_report& report) {
+  auto links = status_value::array();
+  for (const auto& link : report.links) {
+    links.push_back({{"node", link.peer},
+                     {"state", name_of(state_of(link))},
+                     {"round_trip_us", null_if_zero(link.round_trip_us)},
+                     {"loss_percent", link.loss_percent},
+                     {"problem", null_if_empty(link.problem)}});
+  }
+  return null_unless(report.sent_us != 0, std::move(links));
 }
 
 void add_reported_values(status_value& to, const status::node_entry& node) {
@@ -53,6 +66,7 @@ void add_reported_values(status_value& to, const status::node_entry& node) {
   add("memory", health_name(report.health.memory));
   add("memory_used_bytes", report.health.memory_used_bytes);
   add("memory_limit_bytes", report.health.memory_limit_bytes);
+  add("peer_connections", links_value(report));
   add("certificate_expires_ms", null_if_zero(report.certificate_expires_s * 1000));
 }
 
@@ -116,7 +130,7 @@ std::string status_json(const status::ensemble_status& now) {
   to["ensemble"] = null_if_empty(view.name);
   to["node"] = null_if_zero(view.self);
   to["now_ms"] = view.now_ms;
-  to["state"] = !serving ? "down" : now.has_warnings() ? "degraded" : "healthy";
+  to["state"] = status::state_name(now);
   to["serving"] = serving;
   to["leader"] = null_if_zero(view.leader());
   to["nodes"] = status_value::array();

@@ -146,6 +146,7 @@ caf::behavior broadcast_actor::begin_zab() {
         peer_.on_tree_sums(m->list, effects_);
         dispatch();
       },
+      [this](boxed<msg::checkpointer_alive>&) { peer_.on_state_store_alive(); },
       [this](boxed<msg::touched>& m) { peer_.touched(std::move(m->list)); },
       [this](boxed<msg::hand_over>&) {
         if (!can_transfer_leadership_ || !peer_.hand_over(0, env_.monotonic_ms(), effects_))

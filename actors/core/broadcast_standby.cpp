@@ -40,6 +40,8 @@ caf::behavior broadcast_actor::stand_by() {
       // The next connection after the cut-over repeats these.
       io::ignore<msg::receiving>{}, io::ignore<msg::retired>{},
       io::ignore<msg::send_queue>{},  // Only a leader limits its send queues.
+      // ZAB watches the checkpointer from the cut-over on.
+      io::ignore<msg::checkpointer_alive>{},
       // Only ZAB causes these.
       io::ignore<msg::proposals>{}, io::ignore<msg::decided>{}, io::ignore<msg::records_read>{},
       io::ignore<msg::snapshot_chunk>{});

@@ -41,6 +41,7 @@ caf::behavior checkpointer::make_behavior() {
         to_.broadcast.send(std::move(done));
       },
       [this](boxed<msg::tick>&) {
+        to_.broadcast.send(msg::checkpointer_alive{});
         const auto now = env_.monotonic_us();
         if (installing_ || settings_.scrub_bytes == 0 || now - scrubbed_us_ < 1'000'000) return;
         scrubbed_us_ = now;

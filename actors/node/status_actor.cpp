@@ -109,13 +109,7 @@ void status_actor::on_replication_state(msg::replication_state& now) {
   const bool is_recorded = local.members.identity.id != 0 || local.members.version != 0;
   local.own.members_file_differs =
       is_recorded && local.members.former.empty() && status::differs_from(listed_, local.members);
-  for (const auto& [id, contact] : stats_.contacts.get()) {
-    local.contacts.push_back({.id = id,
-                              .connected = now.connected.test(id),
-                              .connection_problem = contact.problem,
-                              .known_level = contact.known_level,
-                              .client_address = contact.clients});
-  }
+  add_links(local, now.connected);
   if (now.connected.any()) {
     msg::peer_send out;
     out.frames.push_back({msg::peer_send::everyone, msg::channel::status, status::encode(local.own)});
@@ -123,6 +117,25 @@ void status_actor::on_replication_state(msg::replication_state& now) {
   }
   local_ = std::move(local);
   publish();
+}
+
+void status_actor::add_links(status::local_state& local, const std::bitset<256>& connected) {
+  auto contacts = stats_.contacts.get();
+  for (const auto& [id, contact] : contacts) {
+    local.contacts.push_back({.id = id,
+                              .connected = connected.test(id),
+                              .connection_problem = contact.problem,
+                              .known_level = contact.known_level,
+                              .client_address = contact.clients});
+  }
+  local.own.sent_us = env_.monotonic_us();
+  for (const auto& member : local.members.members) {
+    if (member.id == config_.id) continue;
+    const auto& contact = contacts[member.id];
+    auto link = links_[member.id].measure(member.id, connected.test(member.id), contact.segments, local.own.sent_us);
+    if (!link.connected) link.problem = contact.problem;
+    local.own.links.push_back(std::move(link));
+  }
 }
 
 void status_actor::on_report(const msg::peer_frame& frame) {
@@ -137,9 +150,12 @@ void status_actor::on_report(const msg::peer_frame& frame) {
   }
   const auto shown = stats_.status.get();
   const auto* before = shown ? shown->view.report_of(frame.from) : nullptr;
-  const bool has_new_role = before == nullptr || before->role != report.role;
+  constexpr auto connected = &status::link_report::connected;
+  const bool is_news = before == nullptr || before->role != report.role ||
+                       !std::ranges::equal(before->links, report.links, {}, connected, connected);
+  links_[frame.from].on_report(config_.id, report, env_.monotonic_us());
   tracker_.on_report(frame.from, std::move(report), now_ms);
-  if (has_new_role) publish();
+  if (is_news) publish();
 }
 
 void status_actor::add_identity(status::node_report& report) const {

@@ -5,6 +5,7 @@
 /// It publishes the view and the findings in node_stats::status, and logs the findings that last.
 
 #include <filesystem>
+#include <map>
 #include <optional>
 
 #include "actors/admin/node_stats.hpp"
@@ -39,6 +40,7 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   void on_report(const msg::peer_frame&);
   void add_identity(status::node_report&) const;
   void add_statistics(status::node_report&);
+  void add_links(status::local_state&, const std::bitset<256>& connected);
   void publish();
   void log_notice(const status::tracker::notice&, std::int64_t wall_ms);
 
@@ -50,6 +52,7 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   zab::membership listed_;
   status::tracker tracker_;
   status::rate_meter rates_;
+  std::map<node_id, status::link_meter> links_;
   std::optional<status::local_state> local_;
   io::rate_limit malformed_report_warnings_{60'000};
 };

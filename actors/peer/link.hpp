@@ -10,6 +10,7 @@
 #include "actors/io/tls_stream.hpp"
 #include "actors/peer/frames.hpp"
 #include "actors/peer/peer_rules.hpp"
+#include "actors/peer/segment_counter.hpp"
 #include "schema/ids.hpp"
 #include "schema/levels.hpp"
 
@@ -59,6 +60,8 @@ class link final : public io::fd_handler {
   std::int64_t since_ms = 0, heard_ms = 0, sent_ms = 0;
   std::int64_t told_ms = 0;  ///< last frame, or last msg::receiving in the middle of one
   handshake greeting;
+  segment_counter segments;
+  std::int64_t counted_ms = 0;  ///< when `segments` was last taken
 
   level_t level() const { return greeting.said.says.known; }  ///< that the peer's release knows
 

@@ -125,6 +125,10 @@ void peer_links::on_tick(std::int64_t now_ms) {
   for (std::size_t i = 0; i < links_.size();) {
     auto& l = *links_[i];
     if (l.state == link::phase::up) {
+      if (now_ms - l.counted_ms >= options_.heartbeat_ms) {
+        l.counted_ms = now_ms;
+        stats_.contacts.add_segments(l.peer, l.segments.take(l.fd.get()));
+      }
       if (now_ms - l.heard_ms > options_.timeout_ms)
         drop(l, fmt::format("nothing was received for {} ms (peer-timeout)", now_ms - l.heard_ms));
       else if (now_ms - l.sent_ms >= options_.heartbeat_ms && l.out.empty())

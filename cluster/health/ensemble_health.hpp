@@ -22,6 +22,7 @@ struct ensemble_health {
   node_health of_leader;
   std::vector<follower_health> followers;  ///< the voters that are connected
   bool can_transfer = false;               ///< the feature level allows a transfer of leadership
+  bool checkpoint_blocks_learner = false;  ///< a learner waits for a checkpoint whose disk does not respond
 };
 
 /// Disk space is low if the voters that have space are not a quorum: a minority may fill up and stop. Memory is different,

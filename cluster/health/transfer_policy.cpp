@@ -47,6 +47,12 @@ std::optional<transfer> transfer_policy::choose(const ensemble_health& now, cons
     if (target && (paused_fully || (has_ample_space && has_paused(sync_timeout_ms_, now_ms))))
       return transfer{target->id, transfer::reason::low_space};
   }
+  if (now.checkpoint_blocks_learner && paused_fully) {
+    // This node's log still works, so the followers need not be a quorum without it.
+    for (const auto& one : now.followers)
+      if (one.in_sync && one.health && one.health->disk_speed == state::ok && !one.health->has_bad_disk())
+        return transfer{one.id, transfer::reason::stalled_checkpoint};
+  }
   if (now.of_leader.disk_speed != state::critical || !paused_fully) return std::nullopt;
   const auto* target = best_target(now, members, state::ok);
   if (!target) return std::nullopt;

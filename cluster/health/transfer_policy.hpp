@@ -12,7 +12,7 @@
 namespace troupe::health {
 
 struct transfer {
-  enum class reason : std::uint8_t { slow_disk, low_space };
+  enum class reason : std::uint8_t { slow_disk, low_space, stalled_checkpoint };
   node_id to = 0;
   reason why = reason::slow_disk;
 };

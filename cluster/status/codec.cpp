@@ -24,6 +24,9 @@ endpoint read_address(capnp::Text::Reader text) { return parse_endpoint(read_tex
 /// Zxids and times are subtracted from each other, which must not overflow.
 std::int64_t read_amount(std::int64_t value) { return std::max<std::int64_t>(value, 0); }
 
+/// For times that are also added to others.
+std::int64_t read_time(std::int64_t value) { return std::clamp<std::int64_t>(value, 0, std::int64_t{1} << 60); }
+
 template <class Enum>
 std::uint8_t number_of(Enum value) {
   return static_cast<std::uint8_t>(value);
@@ -103,6 +106,26 @@ backup::status read(wire::BackupStatus::Reader from) {
   to.late = from.getLate();
   to.healthy = from.getHealthy();
   return to;
+}
+
+void write(wire::LinkReport::Builder to, const link_report& from) {
+  to.setPeer(from.peer);
+  to.setConnected(from.connected);
+  to.setSilentMs(from.silent_ms);
+  to.setRoundTripUs(from.round_trip_us);
+  to.setLossPercent(from.loss_percent);
+  to.setEchoUs(from.echo_us);
+  to.setProblem(from.problem.c_str());
+}
+
+link_report read(wire::LinkReport::Reader from) {
+  return {from.getPeer(),
+          from.getConnected(),
+          read_time(from.getSilentMs()),
+          read_time(from.getRoundTripUs()),
+          from.getLossPercent(),
+          read_time(from.getEchoUs()),
+          read_text(from.getProblem())};
 }
 
 void write_replication(wire::NodeReport::Builder to, const node_report& from) {
@@ -197,6 +220,10 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setMirrorProblem(static_cast<std::uint8_t>(from.mirror));
   write_replication(to, from);
   write_load(to, from);
+  to.setSentUs(from.sent_us);
+  auto links = to.initLinks(size_of(from.links));
+  for (unsigned i = 0; i < links.size(); ++i) write(links[i], from.links[i]);
+  to.setCheckpointStalled(from.checkpoint_stalled);
   to.setCertificateExpiresS(from.certificate_expires_s);
   if (from.backups) write(to.initBackups(), *from.backups);
 }
@@ -217,6 +244,9 @@ node_report read(wire::NodeReport::Reader from) {
   to.mirror = read_enum(from.getMirrorProblem(), mirror_problem::zookeeper_is_back);
   read_replication(from, to);
   read_load(from, to);
+  to.sent_us = read_time(from.getSentUs());
+  for (const auto one : limited(from.getLinks())) to.links.push_back(read(one));
+  to.checkpoint_stalled = from.getCheckpointStalled();
   to.certificate_expires_s = std::min(read_amount(from.getCertificateExpiresS()), year_10000_s);
   if (from.hasBackups()) to.backups = read(from.getBackups());
   return to;

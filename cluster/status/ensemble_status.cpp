@@ -14,7 +14,7 @@ const learner_report* learner_row(const ensemble_view& view, node_id id) {
   return found == leader->learners.end() ? nullptr : &*found;
 }
 
-bool serves(sync_state sync) { return sync == sync_state::in_sync || sync == sync_state::lagging; }
+bool serves(sync_state sync) { return sync == sync_state::in_sync; }
 
 }  // namespace
 
@@ -33,9 +33,20 @@ const node_report* ensemble_view::report_of(node_id id) const {
   return node != nullptr && node->report ? &*node->report : nullptr;
 }
 
+const link_report* ensemble_view::link_of(node_id from, node_id to) const {
+  const auto* report = report_of(from);
+  if (report == nullptr) return nullptr;
+  const auto found = std::ranges::find(report->links, to, &link_report::peer);
+  return found == report->links.end() ? nullptr : &*found;
+}
+
 bool ensemble_view::is_down(node_id id) const {
   const auto* node = find(id);
-  return (node == nullptr || !node->connected) && id != leader() && learner_row(*this, id) == nullptr;
+  if ((node != nullptr && node->connected) || id == leader() || learner_row(*this, id) != nullptr) return false;
+  return std::ranges::none_of(nodes, [&](const node_entry& peer) {
+    const auto* link = link_of(peer.id, id);
+    return peer.connected && link != nullptr && link->connected;
+  });
 }
 
 node_id ensemble_view::leader() const {
@@ -58,7 +69,8 @@ node_role ensemble_view::role_of(node_id id) const {
     const auto* member = members.find(id);
     return member != nullptr && !member->observer ? node_role::follower : node_role::observer;
   }
-  return node_role::unknown;
+  const auto* link = link_of(leader(), id);
+  return link != nullptr && !link->connected && !is_down(id) ? node_role::looking : node_role::unknown;
 }
 
 sync_state ensemble_view::sync_of(node_id id) const {
@@ -67,7 +79,11 @@ sync_state ensemble_view::sync_of(node_id id) const {
   if (id == leading) return sync_state::in_sync;
   const auto* row = learner_row(*this, id);
   const auto* report = report_of(id);
-  if (row != nullptr && (report == nullptr || report->has_leader() == serves(row->sync))) return row->sync;
+  if (row != nullptr &&
+      (report == nullptr || row->sync == sync_state::lagging || report->has_leader() == serves(row->sync)))
+    return row->sync;
+  // It has not noticed yet that the leader has lost it.
+  if (const auto* link = link_of(leading, id); link != nullptr && !link->connected) return sync_state::unknown;
   // The node's own report is newer than the leader's list. A learner serves only once it has caught up.
   return report != nullptr && report->has_leader() ? sync_state::in_sync : sync_state::unknown;
 }

@@ -33,7 +33,9 @@ struct ensemble_view {
   const node_entry* find(node_id) const;
   node_entry* find(node_id);
   const node_report* report_of(node_id) const;
-  /// Neither the viewing node nor the leader is connected to it.
+  /// Null if `from` does not report that connection.
+  const link_report* link_of(node_id from, node_id to) const;
+  /// Neither the viewing node nor any of its peers is connected to it.
   bool is_down(node_id) const;
   /// The node that leads the newest epoch that any report names. 0: none does.
   node_id leader() const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/status/links.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
 
@@ -22,7 +23,7 @@ stop_verdict verdict_by_disks(const ensemble_view& view, node_id id, const std::
   std::vector<node_id> full;
   std::vector<node_id> writable;
   for (const auto other : others) (has_full_disk(view, other) ? full : writable).push_back(other);
-  const bool writes_go_on = view.members.quorum(writable);
+  const bool writes_go_on = can_serve(view, writable, link_state::up);
   if (view.sync_of(id) == sync_state::in_sync && !has_full_disk(view, id)) writable.push_back(id);
   if (!writes_go_on && view.members.quorum(writable))
     return {false, "writes would be refused, because the disk is nearly full on " + nodes_text(full)};
@@ -61,6 +62,7 @@ node_id command_node(const ensemble_view& view) {
 
 std::vector<finding> diagnose(const ensemble_view& view, const std::vector<finding>& earlier) {
   std::vector<finding> found;
+  diagnose_links(view, found);
   diagnose_quorum(view, found);
   diagnose_resources(view, found);
   diagnose_configuration(view, found);
@@ -91,7 +93,13 @@ stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
   auto others = view.is_serving() ? view.voters_in_sync() : mirroring_voters(view);
   std::erase_if(others,
                 [&](node_id other) { return other == id || view.find(other)->report_age_ms > stale_report_ms; });
-  if (view.members.quorum(others)) return verdict_by_disks(view, id, others);
+  if (can_serve(view, others, link_state::up)) return verdict_by_disks(view, id, others);
+  if (view.members.quorum(others)) {
+    return {false,
+            "the quorum would be lost, because the connection is down or unreliable between " +
+                pairs_text(view, others, link_state::interrupted, link_state::down),
+            can_serve(view, others, link_state::interrupted)};
+  }
   std::vector<node_id> lacking;
   for (const auto& member : view.members.members) {
     if (member.id != id && view.members.votes(member.id) && std::ranges::count(others, member.id) == 0)
@@ -103,6 +111,21 @@ stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
                        ". A cut-over may be in progress; check `troupe migrate status`"};
   }
   return {false, "the quorum would be lost, because these voters are down or not in sync: " + nodes_text(lacking)};
+}
+
+const char* state_name(const ensemble_status& now) {
+  if (!now.view.is_serving() && !quorum_serves(now.view)) return "down";
+  return now.has_warnings() ? "degraded" : "healthy";
+}
+
+std::string verdict_line(const ensemble_status& now) {
+  const auto& view = now.view;
+  const auto in_sync = view.is_serving() ? view.voters_in_sync() : mirroring_voters(view);
+  const auto leader = view.is_serving() ? node_text(view.leader()) : view.is_mirroring() ? "ZooKeeper" : "no node";
+  auto line = std::string(state_name(now)) + ": " + leader + " leads, " + std::to_string(in_sync.size()) + " of " +
+              std::to_string(view.members.voters()) + " voters in sync";
+  if (now.has_warnings()) line += "; start with the finding " + now.findings.front().id;
+  return line;
 }
 
 bool knows_disk_space(const node_report& report) {

@@ -14,13 +14,19 @@ std::vector<finding> diagnose(const ensemble_view&, const std::vector<finding>& 
 struct stop_verdict {
   bool safe = false;
   std::string reason{};
+  bool is_transient = false;  ///< the obstacle is a connection that may be back in a moment
 };
 
 /// A quorum of the voters serves clients, with a leader or as mirrors of ZooKeeper.
 bool quorum_serves(const ensemble_view&);
 
-/// A node is safe to stop if the other voters that are known to be in sync form a quorum.
+/// A node is safe to stop if the other voters that are known to be in sync can serve without it (links.hpp).
 stop_verdict safe_to_stop(const ensemble_view&, node_id);
+
+/// "healthy", "degraded" or "down"
+const char* state_name(const ensemble_status&);
+/// The last line of `troupe status`.
+std::string verdict_line(const ensemble_status&);
 
 /// False in a node's first second, before it has looked at its disk.
 bool knows_disk_space(const node_report&);

@@ -1,5 +1,6 @@
 #include "cluster/status/fresh_reports.hpp"
 
+#include <algorithm>
 #include <limits>
 
 namespace troupe::status {
@@ -13,10 +14,35 @@ ensemble_view with_fresh_reports(ensemble_view view, const ensemble_view& earlie
     const auto* before = earlier.find(node.id);
     // An incomplete report is the node's direct answer to `srvr`.
     if (!node.report || !node.report->is_complete() || before == nullptr || !before->report) continue;
-    if (node.report->uptime_ms - before->report->uptime_ms <= before->report_age_ms + max_view_age_ms)
-      node.report_age_ms = std::numeric_limits<std::int64_t>::max();
+    const auto after_question_ms =
+        node.report->uptime_ms - before->report->uptime_ms - before->report_age_ms - max_view_age_ms;
+    if (after_question_ms <= 0) node.report_age_ms = std::numeric_limits<std::int64_t>::max();
+    // A connection that drops all packets stays open until peer-timeout.
+    for (auto& link : node.report->links)
+      if (link.silent_ms >= after_question_ms) link.silent_ms = std::numeric_limits<std::int64_t>::max();
   }
   return view;
+}
+
+void align_figures(ensemble_view& view) {
+  auto* leading = view.find(view.leader());
+  if (leading == nullptr || !leading->report || !leading->report->is_complete()) return;
+  auto& leader = *leading->report;
+  const bool is_quiet = std::ranges::all_of(view.nodes, [&](const node_entry& node) {
+    return !node.report || !node.report->has_leader() || node.report->zxid == leader.zxid;
+  });
+  if (is_quiet) leader.learners_compared_to = std::max(leader.learners_compared_to, leader.zxid);
+  if (leader.learners_compared_to == 0) return;  // It has only just been elected.
+  leader.last_logged = leader.learners_compared_to;
+  leader.zxid = std::min(leader.zxid, leader.last_logged);
+  for (auto& row : leader.learners) {
+    auto* node = view.find(row.id);
+    if (node == nullptr || !node->report || !node->report->has_leader()) continue;
+    if (is_quiet && row.sync != sync_state::lagging) row.logged = std::max(row.logged, leader.zxid);
+    node->report->last_logged = row.logged;
+    node->report->zxid = std::min(row.logged, leader.zxid);
+    if (row.sync == sync_state::in_sync) node->report->sessions = leader.sessions;
+  }
 }
 
 }  // namespace troupe::status

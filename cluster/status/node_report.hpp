@@ -69,6 +69,17 @@ struct discovery_wait {
   std::vector<forgetful_voter> forgetful{};  ///< the voters present whose data is not intact
 };
 
+/// One end's view of a peer connection.
+struct link_report {
+  node_id peer = 0;
+  bool connected = false;
+  std::int64_t silent_ms = 0;      ///< since the peer's last report, or since this node first knew of the peer
+  std::int64_t round_trip_us = 0;  ///< 0: unknown
+  std::uint8_t loss_percent = 0;   ///< of the TCP segments that this node has sent recently
+  std::int64_t echo_us = 0;        ///< `sent_us` of the peer's last report, plus the time since it arrived; 0: none
+  std::string problem{};           ///< why it is not connected, as far as known
+};
+
 struct node_report {
   node_id id = 0;
   std::string
@@ -110,6 +121,10 @@ struct node_report {
   std::int64_t certificate_expires_s = 0;  ///< the earliest of its certificates, since 1970; 0: it has none
 
   std::optional<backup::status> backups{};  ///< nothing: it lacks the key `backup`
+
+  std::int64_t sent_us = 0;          ///< on its monotonic clock
+  std::vector<link_report> links{};  ///< to the other members; earlier releases report none
+  bool checkpoint_stalled = false;
 
   bool is_complete() const { return !release.empty(); }
   /// It belongs to a working quorum. Read-only mode and mirroring do not count.

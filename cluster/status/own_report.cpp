@@ -58,6 +58,7 @@ node_report report_replication(node_id self, const zab::zab_peer& peer, std::int
   report.last_logged = peer.last_logged();
   report.data = peer.data();
   report.repairing = peer.mending();
+  report.checkpoint_stalled = peer.checkpoint_stalled();
   report.health = peer.health();
   if (const auto facts = peer.pending_discovery(now_ms)) report.waiting = wait_of(*facts);
   return report;

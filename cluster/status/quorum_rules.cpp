@@ -4,6 +4,7 @@
 #include <map>
 
 #include "cluster/status/commands.hpp"
+#include "cluster/status/links.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
 
@@ -60,6 +61,7 @@ std::string unreachable_text(const ensemble_view& view, node_id id) {
   if (member != nullptr && member->address.port != 0) text += " (" + member->address.text() + ")";
   const auto* node = view.find(id);
   const bool has_reason = node != nullptr && !node->connection_problem.empty();
+  if (view.report_of(id) != nullptr) text += " runs, but";
   return text + " is unreachable" + (has_reason ? ": " + node->connection_problem : "");
 }
 
@@ -73,7 +75,13 @@ std::string missing_text(const ensemble_view& view, const electorate& voters) {
 /// Nodes that one command starts share a remedy.
 void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& ids, std::vector<remedy>& to) {
   std::map<std::string, std::vector<node_id>> by_command;
-  for (const auto id : ids) by_command[node_commands(view, id).start()].push_back(id);
+  std::vector<node_id> running;
+  for (const auto id : ids)
+    (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);
+  if (!running.empty()) {
+    to.push_back({"Check the firewall and the network at the peer port of " + nodes_text(running) +
+                  ", and that all nodes have the same peer TLS settings, secret and ensemble id."});
+  }
   for (const auto& [command, nodes] : by_command) {
     to.push_back({"Start " + nodes_text(nodes) + (nodes.size() == 1 ? ". If it runs" : ". If they run") +
                       " already, check the server log and the network, and that all nodes have the same peer TLS "
@@ -97,6 +105,11 @@ void add_copy_remedies(const ensemble_view& view, const electorate& voters, std:
 /// An observer may have more transactions than the voters that are left, and so may the backup repository.
 /// A node that has lost its data has an empty log, but `recover` also reads the files that the node has set aside.
 void add_recovery(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
+  std::vector<node_id> intact;
+  for (const auto& node : view.nodes)
+    if (node.report && node.report->data == voter_data::intact && !voters.forgetful.contains(node.id))
+      intact.push_back(node.id);
+  if (!voters.missing.empty() && view.members.quorum(intact)) return;  // They only cannot reach each other.
   const node_report* newest = nullptr;
   std::string all_data;
   std::vector<node_id> set_aside;
@@ -140,6 +153,10 @@ finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
   finding found;
   found.summary = view.self != 0 ? node_text(view.self) + " is in contact with only " + count : count + " answer";
   found.summary += "; " + missing_text(view, voters);
+  auto unknown = voters.missing;
+  std::erase_if(unknown, [&](node_id id) { return view.report_of(id) != nullptr; });
+  if (view.self != 0 && view.members.quorum(unknown) && !node_commands(view, view.self).shares_machine_with_all())
+    found.summary += ". If only the network has failed, they may be serving: run `troupe status` on their machines";
   add_start_remedies(view, voters.missing, found.remedies);
   add_recovery(view, voters, found.remedies);
   return found;
@@ -195,6 +212,15 @@ finding election_in_progress(const ensemble_view& view, const electorate& voters
   return found;
 }
 
+finding lack_of_connections(const ensemble_view& view, const electorate& voters) {
+  const auto pairs = pairs_text(view, voters.present, link_state::down, link_state::down);
+  finding found;
+  found.summary = "a majority of the voters runs, but there is no connection between " + pairs;
+  found.remedies.push_back(repair_network(pairs));
+  add_start_remedies(view, voters.missing, found.remedies);
+  return found;
+}
+
 finding reason_for_no_leader(const ensemble_view& view, const electorate& voters) {
   if (!view.members.quorum(voters.present)) return lack_of_voters(view, voters);
   const auto verdict = voters.waiting ? voters.waiting->verdict : discovery_verdict::too_few_voters;
@@ -206,6 +232,8 @@ finding reason_for_no_leader(const ensemble_view& view, const electorate& voters
   auto intact = voters.present;
   std::erase_if(intact, [&](node_id id) { return voters.forgetful.contains(id); });
   if (!voters.missing.empty() && !view.members.quorum(intact)) return lack_of_intact_data(view, voters);
+  if (!pairs_text(view, voters.present, link_state::down, link_state::down).empty())
+    return lack_of_connections(view, voters);
   return election_in_progress(view, voters);
 }
 
@@ -223,6 +251,7 @@ void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters
 finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
+  if (view.report_of(id) != nullptr) return found;
   found.remedies.push_back({"If its process hangs, restart it.", node_commands(view, id).forced_restart()});
   if (!view.is_serving() && view.is_mirroring()) {  // Mirrors refuse membership changes.
     found.remedies.push_back({"If its machine is gone for good, start a replacement with an empty data directory."});
@@ -243,7 +272,8 @@ std::optional<finding> node_behind(const ensemble_view& view, node_id id) {
   const auto lag_text = lag ? " by " + std::to_string(*lag) + " transactions" : std::string();
   finding found{"node-lagging", severity::warning, id};
   if (sync == sync_state::lagging) {
-    found.summary = node_text(id) + " is lagging" + lag_text + ", so its clients read stale data";
+    found.summary = node_text(id) + " is lagging" + lag_text +
+                    (role == node_role::looking ? ", so it serves no clients" : ", so its clients read stale data");
     found.remedies.push_back({"Check its disk and its network connection to the leader, " + node_text(view.leader()) +
                                   ". Its recent events show slow writes.",
                               node.for_http_port("why")});
@@ -290,18 +320,22 @@ void diagnose_fault_tolerance(const ensemble_view& view, const electorate& voter
   const auto is_needed = [&](node_id id) {
     auto rest = good;
     std::erase(rest, id);
-    return !view.members.quorum(rest);
+    return !can_serve(view, rest, link_state::interrupted);
   };
   if (std::ranges::none_of(good, is_needed)) return;
   finding found{"no-fault-tolerance", severity::warning, 0,
                 "one more failure costs the quorum: " + std::to_string(good.size()) + " of " +
                     std::to_string(view.members.voters()) + " voters are in sync"};
   add_start_remedies(view, voters.missing, found.remedies);
-  if (lacking.empty())
+  if (const auto pairs = pairs_text(view, voters.present, link_state::lossy, link_state::down); !pairs.empty()) {
+    found.summary += ", and the connection is down or loses packets between " + pairs;
+    found.remedies.push_back(repair_network(pairs));
+  } else if (lacking.empty()) {
     found.remedies.push_back(add_voter(view));
-  else if (voters.missing.empty())
+  } else if (voters.missing.empty()) {
     found.remedies.push_back(
         {"Stop no node until all voters are in sync; still out of sync: " + nodes_text(lacking) + "."});
+  }
   out.push_back(std::move(found));
 }
 

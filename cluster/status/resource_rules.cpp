@@ -36,6 +36,17 @@ finding slow_disk(const node_report& report, const node_commands& node) {
   return found;
 }
 
+finding stalled_checkpoint(const node_report& report, const node_commands& node) {
+  finding found{"checkpoint-stalled", severity::warning, report.id,
+                "the checkpoint of " + node_text(report.id) +
+                    " has not responded for longer than `init-timeout`, so its transaction log grows, and no node can "
+                    "copy its data"};
+  found.remedies.push_back({"Repair the volume of " + node.data_dir() + "/state on " + node_text(report.id) +
+                                ". The kernel log names a device that hangs.",
+                            node.on_node("dmesg | tail")});
+  return found;
+}
+
 finding low_memory(const node_report& report, const node_commands& node) {
   finding found{"memory-low", severity_of(report.health.memory), report.id,
                 node_text(report.id) + " uses " + size_text(report.health.memory_used_bytes) + " of its " +
@@ -78,6 +89,7 @@ void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
     const node_commands node(view, entry.id);
     if (report.health.disk_space != health::state::ok) out.push_back(low_disk(report, node));
     if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(report, node));
+    if (report.checkpoint_stalled) out.push_back(stalled_checkpoint(report, node));
     if (report.health.memory != health::state::ok) out.push_back(low_memory(report, node));
     const auto left_ms = report.certificate_expires_s * 1000 - view.now_ms;
     if (report.certificate_expires_s != 0 && left_ms < certificate_warning_ms)

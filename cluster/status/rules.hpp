@@ -7,11 +7,15 @@
 
 namespace troupe::status {
 
+void diagnose_links(const ensemble_view&, std::vector<finding>&);
 void diagnose_quorum(const ensemble_view&, std::vector<finding>&);
 void diagnose_resources(const ensemble_view&, std::vector<finding>&);
 void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
 void diagnose_mirror(const ensemble_view&, std::vector<finding>&);
 void diagnose_backups(const ensemble_view&, std::vector<finding>&);
+
+/// `pairs`: from pairs_text.
+remedy repair_network(const std::string& pairs);
 
 /// A node on which commands for the whole ensemble can run: the viewing node, or else one that has reported.
 node_id command_node(const ensemble_view&);

@@ -161,6 +161,7 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
   if (learner.at != stage::epoch_sent) return accuse(learner.id, "it sent an unexpected AckEpoch", fx);
   learner.at = stage::epoch_acked;
   learner.last = answer.last;
+  learner.resume = answer.resume;
   const auto reached = self_.reached.of(learner.id);
   learner.answer = {
       .id = learner.id,
@@ -273,7 +274,8 @@ void learner::send_ack_epoch(effects& fx) {
   const bool lost = self_.lost();
   self_.send(leader_, epoch_,
              ack_epoch{self_.current_epoch, self_.log.last(), promised_before_ || lost, lost && !promised_before_,
-                       self_.is_new(), self_.copied, self_.members.lacks_announced(), self_.ensemble().voters_digest()},
+                       self_.is_new(), self_.copied, self_.members.lacks_announced(), self_.ensemble().voters_digest(),
+                       resumable()},
              fx);
 }
 

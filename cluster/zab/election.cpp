@@ -4,7 +4,9 @@
 #include <array>
 #include <bitset>
 #include <tuple>
+#include <utility>
 
+#include "cluster/zab/candidacy.hpp"
 #include "cluster/zab/invariants.hpp"
 
 namespace troupe::zab {
@@ -15,6 +17,9 @@ using state_t = notification::state_t;
 
 /// Rounds grow by one with each election.
 constexpr std::uint64_t max_round = std::uint64_t{1} << 62;
+
+/// Times finalize_ms. Connections are closed whenever a role ends, so the first moments of an election look like a partition.
+constexpr std::int64_t withdrawal_delay = 4;
 
 /// The better vote is for the newer history: by its epoch, then by its length. The id only breaks ties.
 auto order(const notification& vote) { return std::tuple(vote.epoch, vote.zxid, vote.leader); }
@@ -37,6 +42,10 @@ struct election::impl {
   std::int64_t resend_at_ms = 0;
   std::int64_t resend_ms = 0;
 
+  election_peers peers;
+  std::optional<std::int64_t> leaderless_since_ms;  ///< across all attempts since this node last served
+  bool withdrawn = false;
+
   invariants facts;
 
   /// The end of every step.
@@ -48,7 +57,12 @@ struct election::impl {
   bool votes() const { return settings.ensemble.may_lead(self()); }
 
   void tell(node_id to, election_effects& fx) {
-    if (to != self() && links.test(to)) fx.send.push_back({to, vote});
+    if (to == self() || !links.test(to)) return;
+    election_sender own{candidacy.epoch, candidacy.zxid};
+    for (const auto& member : settings.ensemble.members)
+      if (links.test(member.id)) own.peers.push_back(member.id);
+    fx.send.push_back({to, vote});
+    fx.send.back().what.sender = std::move(own);
   }
   void tell_all(election_effects& fx) {
     for (std::size_t id = 1; id < links.size(); ++id) tell(static_cast<node_id>(id), fx);
@@ -56,7 +70,23 @@ struct election::impl {
 
   /// A candidate whom we cannot reach is of no use to us. Whether it may lead, it knows itself: its log may say more of the members
   /// than ours.
-  bool eligible(node_id id) const { return id == self() ? votes() : links.test(id); }
+  bool eligible(node_id id) const { return id == self() ? votes() && !withdrawn : links.test(id); }
+
+  /// A voter with a newer history would end that candidate's discovery, so it stays away until the leader is established.
+  bool would_disrupt(const notification& said) const {
+    const bool is_established = settled(said.state) && (!said.sender || said.epoch > said.sender->epoch);
+    return withdrawn && !is_established &&
+           std::pair(candidacy.epoch, candidacy.zxid) > std::pair(said.epoch, said.zxid);
+  }
+
+  /// Only a new round takes back the votes that others have cast.
+  void review_candidacy(std::int64_t now_ms, election_effects& fx) {
+    const bool is_due = leaderless_since_ms && now_ms - *leaderless_since_ms >= withdrawal_delay * settings.finalize_ms;
+    const bool withdraws = is_due && votes() && must_withdraw(candidacy, peers, settings.ensemble);
+    if (std::exchange(withdrawn, withdraws) == withdraws) return;
+    new_round(round + 1);
+    tell_all(fx);
+  }
 
   void vote_for(const notification& candidacy) {
     vote.leader = candidacy.leader;
@@ -67,7 +97,7 @@ struct election::impl {
   void new_round(std::uint64_t number) {
     round = number;
     heard.fill(std::nullopt);
-    vote = votes() ? candidacy : notification{};
+    vote = eligible(self()) ? candidacy : notification{};
     vote.round = round;
     waiting_since_ms.reset();
   }
@@ -75,6 +105,7 @@ struct election::impl {
   void look(zxid_t last, epoch_t epoch, std::int64_t now_ms, election_effects& fx,
             const std::optional<successor>& heir) {
     candidacy = notification{{}, self(), last, epoch};
+    if (!leaderless_since_ms) leaderless_since_ms = now_ms;
     new_round(round + 1);
     // It has the whole history, so it is as good as anybody; only its id may be smaller than that of others.
     if (heir && heir->last >= last && eligible(heir->node)) vote_for({{}, heir->node, heir->last, epoch});
@@ -96,6 +127,10 @@ struct election::impl {
   void hear(node_id from, const notification& said, std::int64_t now_ms, election_effects& fx) {
     if (said.round > max_round) return;  // nobody gets there; from there ours would start again at 0
     if (from == self()) return;
+    if (settled(said.state) && said.leader == 0)
+      peers.erase(from);  // It rests.
+    else
+      peers[from] = said.sender;
     if (!looking()) {
       // Who looks while we stand behind someone shall join us, not start an election.
       if (!settled(said.state) && vote.leader) tell(from, fx);
@@ -110,12 +145,16 @@ struct election::impl {
       heard[from].reset();  // it looks, whatever it said before
       return tell(from, fx);
     }
+    if (withdrawn && said.leader == self()) {  // The last leader has named this node as its successor.
+      new_round(said.round + 1);
+      return tell_all(fx);
+    }
     bool changed = said.round > round;
     if (changed) new_round(said.round);
     // It may have begun to look after we told it what we want: it has no other way to know before we repeat it.
     const bool is_news = !heard[from] || settled(heard[from]->state);
     heard[from] = said;
-    if (said.leader && eligible(said.leader) && order(said) > order(vote)) {
+    if (said.leader && eligible(said.leader) && order(said) > order(vote) && !would_disrupt(said)) {
       vote_for(said);
       changed = true;
     }
@@ -155,7 +194,8 @@ struct election::impl {
     for (std::size_t i = 1; i < heard.size(); ++i) {
       const auto id = static_cast<node_id>(i);
       auto& said = heard[id];
-      if (!said || said->state != state_t::leading || said->leader != id || !links.test(id)) continue;
+      if (!said || said->state != state_t::leading || said->leader != id || !links.test(id) || would_disrupt(*said))
+        continue;
       if (settings.ensemble.quorum(supporters(id, false))) {
         round = std::max(round, said->round);
         decide(*said, fx);
@@ -168,6 +208,7 @@ struct election::impl {
 
   void check(std::int64_t now_ms, election_effects& fx) {
     if (!looking()) return;
+    review_candidacy(now_ms, fx);
     auto lone = join(fx);
     if (!looking()) return;
     bool quorum = votes() && vote.leader && settings.ensemble.quorum(supporters(vote.leader, true));
@@ -198,10 +239,11 @@ struct election::impl {
     if (peer == self()) return;
     links.set(peer, up);
     if (up) {
-      if (looking()) tell(peer, fx);
+      if (looking()) tell_all(fx);
       return;
     }
     heard[peer].reset();
+    peers.erase(peer);
     if (!looking()) return;
     if (vote.leader == peer) {  // our candidate is gone: everyone shall vote anew
       new_round(round + 1);
@@ -257,6 +299,8 @@ void election::on_link(node_id peer, bool up, std::int64_t now_ms, election_effe
 }
 void election::on_established(epoch_t epoch, std::int64_t, election_effects& fx) {
   if (impl_->looking() || !impl_->vote.leader) return;  // that role ended in the meantime
+  impl_->leaderless_since_ms.reset();
+  impl_->withdrawn = false;
   impl_->vote.epoch = epoch;
   impl_->tell_all(fx);
   impl_->settle();

@@ -35,7 +35,7 @@ const learner_progress* leader::find(node_id id) const {
 
 std::size_t leader::synced(bool voters) const {
   return static_cast<std::size_t>(std::count_if(learners_.begin(), learners_.end(), [&](auto& entry) {
-    return entry.second.voter == voters && entry.second.at == stage::synced && !entry.second.lagging;
+    return entry.second.voter == voters && entry.second.at == stage::synced && !lagging_[entry.first];
   }));
 }
 
@@ -45,7 +45,7 @@ bool leader::has_quorum_of_callers() const {
 
 std::size_t leader::lagging_learners() const {
   return static_cast<std::size_t>(
-      std::count_if(learners_.begin(), learners_.end(), [](auto& entry) { return entry.second.lagging; }));
+      std::count_if(learners_.begin(), learners_.end(), [this](auto& entry) { return lagging_[entry.first]; }));
 }
 
 // ---- what comes from whom
@@ -73,6 +73,7 @@ void leader::on_message(node_id from, message said, std::int64_t now_ms, effects
 }
 
 void leader::on_pong(learner_progress& learner, pong answer, std::int64_t now_ms, effects& fx) {
+  if (answer.receiving) learner.progress_ms = now_ms;
   if (answer.serial <= ping_serial_ && learner.at >= stage::epoch_acked) {
     if (learner.at == stage::synced) learner.confirmed_ping = std::max(learner.confirmed_ping, answer.serial);
     learner.answered_ping = std::max(learner.answered_ping, answer.serial);
@@ -128,7 +129,7 @@ void leader::on_link_down(node_id id, effects& fx) {
 }
 
 void leader::forget(node_id id, effects& fx) {
-  close_checkpoint(learners_.at(id), fx);
+  self_.checkpoints.interrupt(id, fx);
   learners_.erase(id);
   trees_.left(id);
 }
@@ -180,7 +181,8 @@ void leader::send_pings(std::int64_t now_ms, effects& fx) {
 /// How long a learner may take for its next step. One that has the whole checkpoint shows no progress until it has put
 /// it in place and loaded it: a large one takes long, and whoever is dropped meanwhile begins anew, for ever.
 std::int64_t leader::patience_ms(const learner_progress& learner) const {
-  bool installs = learner.at == stage::copying && learner.checkpoint.last;
+  const auto* chunk = self_.checkpoints.chunk_for(learner.id);
+  const bool installs = learner.at == stage::copying && chunk && chunk->last;
   return self_.settings.init_timeout_ms * (installs ? install_patience : 1);
 }
 
@@ -229,28 +231,32 @@ void leader::drop_the_stuck(std::int64_t now_ms, effects& fx) {
   for (auto& [id, why] : stuck) drop(id, why, fx);
 }
 
-/// A learner on a slow connection keeps acknowledging, so it is never dropped as stuck, however late its data is. It lags
-/// once it lacks a transaction that was committed sync_timeout_ms ago. It is in sync again at half that lag, so that a
-/// learner near the limit does not flap. Its acknowledgements count for commits all along.
+/// A learner on a slow connection keeps acknowledging, so it is never stuck, however late its data is. It lags once it lacks a
+/// transaction that was committed sync_timeout_ms ago. A message would wait behind those proposals, so the leader closes the connection:
+/// the learner releases its clients, and catches up at its own pace. It serves again at half that lag, so that it does not flap.
 void leader::update_lagging(std::int64_t now_ms, effects& fx) {
   if (phase_ != phase::serving) return;
   commits_.record(now_ms, self_.log.committed());
-  for (auto& [id, learner] : learners_) {
-    if (!learner.up_to_date) continue;
-    const auto limit_ms = self_.settings.sync_timeout_ms / (learner.lagging ? 2 : 1);
+  node_id to_release = 0;
+  for (const auto& [id, learner] : learners_) {
+    if (learner.at != stage::synced) continue;
+    const auto limit_ms = self_.settings.sync_timeout_ms / (lagging_[id] ? 2 : 1);
     const auto due = commits_.committed_at(now_ms - limit_ms);
     const bool lags = learner.acked < due;
-    if (lags == learner.lagging) continue;
-    learner.lagging = lags;
+    const auto is_another = [id = id](const auto& other) { return other.id != id && other.at == stage::synced; };
+    if (lags && learner.up_to_date && quorum_of(is_another)) to_release = id;
+    if (lags == lagging_[id]) continue;
+    lagging_[id] = lags;
     const auto name = "node " + std::to_string(id);
     if (lags)
-      fx.log.push_back(
-          name + " is lagging: it has acknowledged " + to_hex(learner.acked) + ", but " + to_hex(due) +
-          " was committed at least " + std::to_string(limit_ms) +
-          " ms ago (sync-timeout). Its clients may read stale data; check its network connection and disk");
+      fx.log.push_back(name + " is lagging: it has acknowledged " + to_hex(learner.acked) + ", but " + to_hex(due) +
+                       " was committed at least " + std::to_string(limit_ms) +
+                       " ms ago (sync-timeout). Check its network connection and disk");
     else
       fx.log.push_back(name + " is in sync again");
   }
+  if (to_release != 0) drop(to_release, "it is lagging, so its clients must move to other nodes", fx);
+  if (!self_.ended) send_up_to_date(fx);
 }
 
 // ---- from the prospective to the serving leader, and its end
@@ -275,7 +281,7 @@ void leader::maybe_serve(std::int64_t now_ms, effects& fx) {
 void leader::send_up_to_date(effects& fx) {
   if (phase_ != phase::serving) return;
   for (auto& [id, learner] : learners_) {
-    if (learner.up_to_date || learner.at != stage::synced || !is_bound(id)) continue;
+    if (learner.up_to_date || learner.at != stage::synced || lagging_[id] || !is_bound(id)) continue;
     announce_write_limits(health_of_voters(), fx);  // This learner's disk may complete a quorum that has space.
     learner.up_to_date = true;
     self_.send(id, epoch_, up_to_date{self_.log.committed()}, fx);
@@ -284,7 +290,7 @@ void leader::send_up_to_date(effects& fx) {
 
 void leader::close(effects& fx) {
   for (auto& [id, learner] : learners_) {
-    close_checkpoint(learner, fx);
+    self_.checkpoints.interrupt(id, fx);
     self_.drop_link(id, fx);
   }
 }

@@ -26,7 +26,7 @@ class leader {
   void on_receiving(node_id from, std::int64_t now_ms);
   void on_durable(std::int64_t now_ms, effects&);
   void on_log_read(const read_log&, zab_peer::log_read_result, std::int64_t now_ms, effects&);
-  void on_snapshot_chunk(node_id, snap_chunk, std::int64_t now_ms, effects&);
+  void on_checkpoint_read(node_id, bool fits, std::int64_t now_ms, effects&);
   void submit(std::vector<commit::prepared>, std::int64_t now_ms, effects&);
   void compare_trees(effects&);
   /// Another node is to lead, and everybody is told; 0: whoever is the best for it. False: nobody can now.
@@ -121,7 +121,7 @@ class leader {
   void place(learner_progress&, zxid_t position, std::int64_t now_ms, effects&);
   void on_truncated(learner_progress&, zxid_t last, std::int64_t now_ms, effects&);
   void on_snap_ack(learner_progress&, std::uint32_t index, std::int64_t now_ms, effects&);
-  void close_checkpoint(learner_progress&, effects&);
+  void send_checkpoint_chunk(const learner_progress&, effects&);
   void stream(learner_progress&, std::int64_t now_ms, effects&);
   void send_chunk(learner_progress&, log_records, effects&);
   void send_new_leader(learner_progress&, std::int64_t now_ms, effects&);
@@ -157,7 +157,8 @@ class leader {
   tree_comparison trees_;
   batch_pacing pacing_;
   commit_timeline commits_{self_.settings.ping_ms, self_.settings.sync_timeout_ms};
-  node_id heir_ = 0;  ///< whom we hand over to: we propose nothing more
+  std::bitset<256> lagging_;  ///< by node id, also across connections: see update_lagging
+  node_id heir_ = 0;          ///< whom we hand over to: we propose nothing more
   std::int64_t handing_until_ms_ = 0;
   zxid_t ended_change_ = 0;              ///< beginMembers whose end the preparer was given
   in_step told_in_step_;                 ///< as the preparer knows it

@@ -1,6 +1,7 @@
 /// What the health of disks and memory means to a leader: which writes it refuses, and when another node is to lead. The rules
 /// are in cluster/health.
 
+#include <algorithm>
 #include <string>
 
 #include "cluster/zab/leader.hpp"
@@ -15,7 +16,9 @@ health::ensemble_health leader::health_of_voters() const {
   now.can_transfer = self_.can_transfer;
   for (const auto& [id, learner] : learners_)
     if (learner.voter)
-      now.followers.push_back({id, learner.health, learner.up_to_date && !learner.lagging, learner.acked});
+      now.followers.push_back({id, learner.health, learner.up_to_date && !lagging_[id], learner.acked});
+  const auto is_copying = [](const auto& entry) { return entry.second.at == stage::copying; };
+  now.checkpoint_blocks_learner = self_.checkpoint_stalled && std::ranges::any_of(learners_, is_copying);
   return now;
 }
 
@@ -45,9 +48,12 @@ void leader::review_health(std::int64_t now_ms, effects& fx) {
   if (!self_.members.settled()) return;
   const auto transfer = self_.transfers.decide(now, self_.ensemble(), now_ms);
   if (!transfer) return;
-  const bool is_slow = transfer->why == health::transfer::reason::slow_disk;
+  using reason = health::transfer::reason;
+  const auto* state = transfer->why == reason::slow_disk   ? "slow"
+                      : transfer->why == reason::low_space ? "nearly full"
+                                                           : "not responding, and another node needs its checkpoint";
   fx.warnings.push_back("transferring leadership to node " + std::to_string(transfer->to) +
-                        ": the disk of this node is " + (is_slow ? "slow" : "nearly full"));
+                        ": the disk of this node is " + state);
   self_.stands_aside = hand_over(transfer->to, fx);
 }
 

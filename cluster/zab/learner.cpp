@@ -76,6 +76,7 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
 void learner::on_receiving(std::int64_t now_ms, effects& fx) {
   heard_ms_ = now_ms;
   send_pong(0, epoch_, now_ms, fx);
+  last_message<pong>(leader_, fx)->receiving = true;
   if (at_ >= stage::synced) self_.send(leader_, epoch_, ack{acked_}, fx);
 }
 
@@ -154,6 +155,9 @@ void learner::close(std::int64_t now_ms, effects& fx) {
   auto& install = self_.install;
   if (!install.zxid || install.irrevocable()) return;
   if (install.in_flight) ++self_.stale_installs;
+  const auto next_index = install.held ? install.index : install.index + 1;
+  if (next_index != 0) self_.partial_install = {install.zxid, next_index};
+  self_.partial_install_from = leader_;
   install = {};
   self_.log.persist(begin_install{0}, now_ms, fx);  // given up: the log still fits the state
 }

@@ -59,6 +59,7 @@ class learner {
   // ---- synchronization.cpp
   void on_trunc(zxid_t to, std::int64_t now_ms, effects&);
   void truncate(zxid_t to, zxid_t position, std::int64_t now_ms, effects&);
+  resume_point resumable() const;
   void on_snap_chunk(snap_chunk, std::int64_t now_ms, effects&);
   void install_held_chunk(effects&);
   void on_new_leader(zxid_t last, std::int64_t now_ms, effects&);

@@ -7,6 +7,7 @@
 
 #include "cluster/health/node_health.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
+#include "cluster/zab/messages.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::zab {
@@ -32,8 +33,9 @@ struct learner_progress {
   // ---- what it told of itself
   instance_id instance = 0;
   epoch_t accepted_epoch = 0;
-  discovery_answer answer;                      ///< its AckEpoch
-  zxid_t last = 0;                              ///< where its log ends
+  discovery_answer answer;  ///< its AckEpoch
+  zxid_t last = 0;          ///< where its log ends
+  resume_point resume;
   std::optional<health::node_health> health{};  ///< from its last pong
 
   /// It may have forgotten what it acknowledged and promised: it counts only beside every other voter.
@@ -50,17 +52,7 @@ struct learner_progress {
   std::size_t in_flight_bytes = 0;
   std::uint64_t log_read = 0;  ///< serial of the read of our log for it; 0: none is in flight
 
-  // ---- our checkpoint, as it copies it
-  struct checkpoint_copy {
-    bool open = false;     ///< our state store keeps it for this learner
-    bool reading = false;  ///< the chunk `index` is being read
-    std::uint32_t index = 0;
-    bool last = false;  ///< that chunk is the last one
-    zxid_t zxid = 0;
-  } checkpoint;
-
   bool up_to_date = false;  ///< it was sent UpToDate: it serves clients
-  bool lagging = false;     ///< it serves, but does not count as in sync: see leader::update_lagging
 
   // ---- pings, by their serials
   std::uint64_t answered_ping = 0;   ///< the last one that it answered since its AckEpoch

@@ -23,6 +23,12 @@ struct follower_info {
 struct leader_info {
   bool no_vote = false;  ///< the learner is part of no quorum, whatever it has heard of the members
 };
+/// Where an interrupted checkpoint transfer can go on.
+struct resume_point {
+  zxid_t zxid = 0;          ///< of the checkpoint; 0: there is no such transfer
+  std::uint32_t index = 0;  ///< the first chunk that the learner lacks
+  bool operator==(const resume_point&) const = default;
+};
 /// `repeated`: the epoch had been accepted before, perhaps from another leader: does not count for the quorum.
 struct ack_epoch {
   epoch_t current_epoch = 0;
@@ -33,6 +39,7 @@ struct ack_epoch {
   bool copied = false;  ///< its files are a copy, perhaps an older one
   bool lacks_announced_members = false;  ///< it was introduced to a members record that its log lacks
   std::uint32_t voters_digest = 0;       ///< membership::voters_digest; 0: an earlier release does not say
+  resume_point resume{};
 };
 struct trunc {
   zxid_t to = 0;
@@ -45,7 +52,7 @@ struct snap_chunk {
   std::uint32_t index = 0;
   bool last = false;
   shared_bytes chunk;
-  log_record members{};  ///< with the first: the last committed record that names members; zxid 0: there is none
+  log_record members{};  ///< the last committed record that names members; zxid 0: there is none
 };
 struct snap_ack {
   std::uint32_t index = 0;
@@ -85,6 +92,7 @@ struct pong {
   std::uint64_t digest = 0;
   std::uint8_t digest_form = 0;
   std::optional<health::node_health> health{};  ///< earlier releases do not send it
+  bool receiving = false;                       ///< a long message of the leader is arriving
 };
 struct requests {
   std::vector<commit::forwarded_request> list;
@@ -128,6 +136,13 @@ struct message {
       body;
 };
 
+/// What a node says about itself in an election.
+struct election_sender {
+  epoch_t epoch = 0;  ///< its own history, when it began to look
+  zxid_t zxid = 0;
+  std::vector<node_id> peers{};  ///< the nodes that it is connected to
+};
+
 struct notification {
   enum class state_t : std::uint8_t { looking, following, leading, observing };
   state_t state = state_t::looking;
@@ -135,6 +150,7 @@ struct notification {
   zxid_t zxid = 0;
   epoch_t epoch = 0;
   std::uint64_t round = 0;
+  std::optional<election_sender> sender{};  ///< earlier releases do not send it
 };
 
 /// Flat Cap'n Proto of a message. Records and chunks of a decoded message are slices of `frame`, which is 8-byte

@@ -3,13 +3,13 @@
 /// what its disk still owes an answer to. Leader and learner work on this one object, one at a time.
 
 #include <algorithm>
-#include <array>
 #include <bitset>
 #include <optional>
 #include <string>
 
 #include "cluster/health/disk_speed.hpp"
 #include "cluster/health/transfer_policy.hpp"
+#include "cluster/zab/checkpoint_transfers.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "cluster/zab/log_window.hpp"
 #include "cluster/zab/member_history.hpp"
@@ -90,7 +90,11 @@ struct peer_state {
   checkpoint_install install;
   // Answers of the state store that belong to conversations that are over: they are counted, and passed over.
   std::uint32_t stale_installs = 0;
-  std::array<std::uint32_t, 256> stale_checkpoint_reads{};
+  /// The state store keeps the chunks of an interrupted install until another one begins, or this node serves.
+  resume_point partial_install;
+  node_id partial_install_from = 0;
+  checkpoint_transfers checkpoints;
+  bool checkpoint_stalled = false;  ///< the state store does not respond
 
   /// answer_timeout_ms and gather_timeout_ms of the settings, doubled each time that one of them ended a conversation,
   /// up to sync_timeout_ms, until we serve again: on a machine that is slower than the settings expect, the next leader
@@ -184,7 +188,10 @@ struct peer_state {
   void set_role(commit::role next, epoch_t epoch, node_id of, effects& fx) {
     role = next;
     leader = of;
-    if (role != commit::role::looking) reset_patience();
+    if (role != commit::role::looking) {
+      reset_patience();
+      partial_install = {};
+    }
     // Only from here on is the log on our disk a prefix of the history that is delivered.
     const bool may_run_ahead = settings.delivers_before_sync && role != commit::role::looking;
     log.deliver_ahead_of_disk(may_run_ahead ? std::optional(settings.max_unsynced_bytes) : std::nullopt);

@@ -84,8 +84,8 @@ void leader::tell_positions(effects& fx) const {
   auto& all = fx.positions.emplace();
   for (const auto& [id, learner] : learners_) {
     const auto behind = learner.at == stage::copying ? doing::copying : doing::catching_up;
-    const auto serving = learner.lagging ? doing::lagging : doing::in_step;
-    all.push_back({id, learner.up_to_date ? serving : behind, learner.acked, learner.health});
+    const auto usual = learner.up_to_date ? doing::in_step : behind;
+    all.push_back({id, lagging_[id] ? doing::lagging : usual, learner.acked, learner.health});
   }
 }
 
@@ -96,7 +96,7 @@ void leader::tell_who_is_in_step(effects& fx) {
   now.nodes.assign(1, self_.id());
   now.synchronized.assign(1, {self_.id(), self_.settings.instance});
   for (const auto& [id, learner] : learners_) {
-    if (learner.up_to_date && !learner.lagging) now.nodes.push_back(id);
+    if (learner.up_to_date && !lagging_[id]) now.nodes.push_back(id);
     if (learner.at == stage::synced) now.synchronized.push_back({id, learner.instance});
   }
   std::ranges::sort(now.nodes);

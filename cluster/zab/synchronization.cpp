@@ -60,8 +60,8 @@ void leader::place(learner_progress& learner, zxid_t position, std::int64_t now_
     return self_.send(learner.id, epoch_, trunc{position}, fx);
   }
   learner.at = stage::copying;
-  learner.checkpoint = {.open = true, .reading = true};
-  fx.snapshot_reads.push_back({learner.id, 0, false});
+  self_.checkpoints.begin(learner.id, std::exchange(learner.resume, {}), fx);
+  send_checkpoint_chunk(learner, fx);
 }
 
 void leader::on_truncated(learner_progress& learner, zxid_t last, std::int64_t now_ms, effects& fx) {
@@ -100,41 +100,35 @@ void leader::on_log_read(const read_log& read, zab_peer::log_read_result result,
 
 // ---- leader: SNAP, a checkpoint in chunks, one at a time
 
-void leader::on_snapshot_chunk(node_id to, snap_chunk chunk, std::int64_t now_ms, effects& fx) {
+void leader::on_checkpoint_read(node_id to, bool fits, std::int64_t now_ms, effects& fx) {
   auto* learner = find(to);
-  if (!learner || !learner->checkpoint.reading) return;
-  auto& copy = learner->checkpoint;
-  copy.reading = false;
+  if (!learner || learner->at != stage::copying) return;
+  if (!fits) return drop(to, "the leader's checkpoint has changed during the transfer", fx);
   learner->progress_ms = now_ms;
-  if (chunk.index != copy.index || (chunk.index > 0 && chunk.zxid != copy.zxid) || chunk.zxid <= learner->last)
-    return drop(to, "the leader's checkpoint at " + std::to_string(chunk.zxid) + " cannot bring that node up to date",
+  const auto* chunk = self_.checkpoints.chunk_for(to);
+  if (chunk && chunk->zxid <= learner->last)
+    return drop(to, "the leader's checkpoint at " + std::to_string(chunk->zxid) + " cannot bring that node up to date",
                 fx);
-  copy.zxid = chunk.zxid;
-  copy.last = chunk.last;
-  if (chunk.index == 0 && self_.members.last_committed()) chunk.members = *self_.members.last_committed();
-  self_.send(to, epoch_, std::move(chunk), fx);
+  send_checkpoint_chunk(*learner, fx);
+}
+
+void leader::send_checkpoint_chunk(const learner_progress& learner, effects& fx) {
+  const auto* next = self_.checkpoints.chunk_for(learner.id);
+  if (!next) return;
+  auto chunk = *next;
+  if (self_.members.last_committed()) chunk.members = *self_.members.last_committed();
+  self_.send(learner.id, epoch_, std::move(chunk), fx);
 }
 
 void leader::on_snap_ack(learner_progress& learner, std::uint32_t index, std::int64_t now_ms, effects& fx) {
-  auto& copy = learner.checkpoint;
-  if (learner.at != stage::copying || copy.reading || index != copy.index)
+  const auto* chunk = self_.checkpoints.chunk_for(learner.id);
+  if (learner.at != stage::copying || !chunk || index != chunk->index)
     return accuse(learner.id, "it sent an unexpected SnapAck", fx);
   learner.progress_ms = now_ms;
-  if (copy.last) {
-    learner.last = copy.zxid;
-    return start_sync(learner, now_ms, fx);
-  }
-  copy.reading = true;
-  ++copy.index;
-  fx.snapshot_reads.push_back({learner.id, copy.index, false});
-}
-
-void leader::close_checkpoint(learner_progress& learner, effects& fx) {
-  auto& copy = learner.checkpoint;
-  if (copy.reading) ++self_.stale_checkpoint_reads[learner.id];
-  if (copy.open) fx.snapshot_reads.push_back({learner.id, 0, true});
-  copy.open = false;
-  copy.reading = false;
+  const bool is_complete = chunk->last;
+  if (is_complete) learner.last = chunk->zxid;
+  self_.checkpoints.on_acknowledged(learner.id, now_ms, fx);
+  if (is_complete) start_sync(learner, now_ms, fx);
 }
 
 // ---- leader: DIFF, then NEWLEADER
@@ -153,7 +147,7 @@ void leader::stream(learner_progress& learner, std::int64_t now_ms, effects& fx)
   auto chunk_bytes = self_.settings.chunk_bytes;
   while (learner.at == stage::streaming && !learner.log_read) {
     if (learner.sent == log.last()) {
-      close_checkpoint(learner, fx);  // not before: until now the log has to reach back to it
+      self_.checkpoints.close(learner.id, fx);  // not before: until now the log has to reach back to it
       if (needs_witnesses(learner)) return ask_for_witnesses(learner, now_ms, fx);
       return send_new_leader(learner, now_ms, fx);
     }
@@ -297,9 +291,17 @@ void learner::truncate(zxid_t to, zxid_t position, std::int64_t now_ms, effects&
 
 // ---- learner: SNAP
 
+/// Two nodes may cut the same checkpoint into different chunks. An earlier release of the leader ignores this.
+resume_point learner::resumable() const {
+  const bool is_useful = self_.partial_install_from == leader_ && self_.partial_install.zxid > self_.log.last();
+  return is_useful ? self_.partial_install : resume_point{};
+}
+
 void learner::on_snap_chunk(snap_chunk chunk, std::int64_t now_ms, effects& fx) {
   auto& install = self_.install;
-  bool first = at_ == stage::synchronizing && !in_order_ && chunk.index == 0 && chunk.zxid > self_.log.last();
+  const bool resumes = resume_point{chunk.zxid, chunk.index} == resumable();
+  bool first =
+      at_ == stage::synchronizing && !in_order_ && (chunk.index == 0 || resumes) && chunk.zxid > self_.log.last();
   bool next = at_ == stage::installing && !install.in_flight && !install.held && !install.last &&
               chunk.index == install.index + 1 && chunk.zxid == install.zxid;
   if (!first && !next) return leave("its SnapChunk " + std::to_string(chunk.index) + " is out of order", fx);
@@ -314,7 +316,9 @@ void learner::on_snap_chunk(snap_chunk chunk, std::int64_t now_ms, effects& fx) 
     return;
   }
   // Recovery must know that the log may no longer fit the state before the state can change (ZOOKEEPER-3642, 2872).
-  fx.log.push_back("copying the leader's checkpoint at " + std::to_string(chunk.zxid));
+  fx.log.push_back("copying the leader's checkpoint at " + std::to_string(chunk.zxid) +
+                   (resumes ? ", resuming at chunk " + std::to_string(chunk.index) : ""));
+  self_.partial_install = {};
   at_ = stage::installing;
   self_.learn_members(chunk.members, now_ms, fx);
   install.reset = 0;

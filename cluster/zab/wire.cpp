@@ -166,6 +166,8 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setCopied(body.copied);
                    to.setLacksAnnouncedMembers(body.lacks_announced_members);
                    to.setVotersDigest(body.voters_digest);
+                   to.setResumeZxid(body.resume.zxid);
+                   to.setResumeIndex(body.resume.index);
                  },
                  [&](const trunc& body) { out.setTrunc(body.to); },
                  [&](const truncated& body) { out.setTruncated(body.last); },
@@ -199,6 +201,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setDigestZxid(body.digest_zxid);
                    to.setDigest(body.digest);
                    to.setDigestForm(body.digest_form);
+                   to.setReceiving(body.receiving);
                    if (body.health) write_health(to.initHealth(), *body.health);
                  },
                  [&](const records_wanted& body) {
@@ -408,7 +411,8 @@ message decode_message(const shared_bytes& bytes_of_frame) {
                            body.getIsNew(),
                            body.getCopied(),
                            body.getLacksAnnouncedMembers(),
-                           body.getVotersDigest()};
+                           body.getVotersDigest(),
+                           {zxid(body.getResumeZxid()), body.getResumeIndex()}};
       break;
     }
     case wire::Zab::TRUNC:
@@ -454,6 +458,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       auto body = in.getPong();
       auto list = body.getTouched();
       pong answer{body.getSerial(), {}, zxid(body.getDigestZxid()), body.getDigest(), body.getDigestForm()};
+      answer.receiving = body.getReceiving();
       answer.touched.reserve(list.size());
       for (auto id : list) answer.touched.push_back(id);
       if (body.hasHealth()) answer.health = read_health(body.getHealth());
@@ -491,13 +496,20 @@ message decode_message(const shared_bytes& bytes_of_frame) {
 }
 
 std::string encode(const notification& vote) {
-  frame_builder frame(1 + struct_words<wire::ElectionNotification>());
+  const auto sender_words = vote.sender ? struct_words<wire::ElectionSender>() + words(vote.sender->peers.size()) : 0;
+  frame_builder frame(1 + struct_words<wire::ElectionNotification>() + sender_words);
   auto out = frame.initRoot<wire::ElectionNotification>();
   out.setState(static_cast<wire::State>(vote.state));
   out.setLeader(vote.leader);
   out.setZxid(vote.zxid);
   out.setEpoch(vote.epoch);
   out.setRound(vote.round);
+  if (vote.sender) {
+    auto sender = out.initSender();
+    sender.setEpoch(vote.sender->epoch);
+    sender.setZxid(vote.sender->zxid);
+    sender.setPeers(kj::arrayPtr(vote.sender->peers.data(), vote.sender->peers.size()));
+  }
   return frame.finish();
 }
 
@@ -505,8 +517,14 @@ notification decode_notification(const shared_bytes& bytes_of_frame) {
   frame_reader frame(bytes_of_frame);
   auto in = frame.root<wire::ElectionNotification>();
   if (in.getState() > wire::State::OBSERVING) throw std::runtime_error("a notification of an unknown state");
-  return {static_cast<notification::state_t>(in.getState()), in.getLeader(), zxid(in.getZxid()), in.getEpoch(),
-          in.getRound()};
+  notification out{static_cast<notification::state_t>(in.getState()), in.getLeader(), zxid(in.getZxid()), in.getEpoch(),
+                   in.getRound()};
+  if (!in.hasSender()) return out;
+  const auto sender = in.getSender();
+  if (sender.getPeers().size() > 255) throw std::runtime_error("a notification names more than 255 peers");
+  out.sender = {sender.getEpoch(), zxid(sender.getZxid())};
+  for (const auto id : sender.getPeers()) out.sender->peers.push_back(id);
+  return out;
 }
 
 }  // namespace troupe::zab

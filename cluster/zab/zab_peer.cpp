@@ -29,7 +29,23 @@ struct zab_peer::impl {
   bool resting = false;  ///< our role ended, and we may not look yet
   std::optional<std::int64_t> rests_until_ms;
   bool stopped = false;  ///< our data is obsolete: until the process has ended we take no role
+  std::optional<std::int64_t> state_store_silent_ms;  ///< nothing before its first sign of life
+  std::int64_t ticked_ms = 0;
   invariants facts;
+
+  /// A pause of the whole process does not count, nor does the time that a leader's checkpoint takes to load.
+  void watch_state_store(std::int64_t now_ms) {
+    constexpr std::int64_t longest_tick_ms = 250;
+    constexpr std::int64_t least_timeout_ms = 3'000;  // It reports once a second.
+    const auto elapsed_ms = std::min(now_ms - std::exchange(ticked_ms, now_ms), longest_tick_ms);
+    if (state_store_silent_ms && !self.install.irrevocable()) *state_store_silent_ms += elapsed_ms;
+    self.checkpoint_stalled = state_store_silent_ms > std::max(self.settings.init_timeout_ms, least_timeout_ms);
+  }
+
+  /// A warning keeps leadership from being transferred to this node.
+  health::state disk_speed() const {
+    return std::max(self.disk.current(), self.checkpoint_stalled ? health::state::warning : health::state::ok);
+  }
 
   /// The end of every step: what became deliverable, and the end of the conversation if that was its last.
   void settle(std::int64_t now_ms, effects& fx) {
@@ -141,6 +157,7 @@ void zab_peer::lead(std::int64_t now_ms, effects& fx) {
 void zab_peer::follow(node_id leader, std::int64_t now_ms, effects& fx) {
   if (impl_->stopped) return;
   impl_->require_no_role();
+  impl_->self.checkpoints.give_up(now_ms, fx);
   impl_->learning = std::make_unique<zab::learner>(impl_->self, leader, now_ms);
   impl_->learning->start(now_ms, fx);
   impl_->settle(now_ms, fx);
@@ -234,13 +251,12 @@ void zab_peer::on_records_read(const find_records& asked, found_records found, s
 }
 
 void zab_peer::on_snapshot_chunk(node_id learner, snap_chunk chunk, std::int64_t now_ms, effects& fx) {
-  if (auto& stale = impl_->self.stale_checkpoint_reads[learner]) {
-    --stale;
-    return;
-  }
-  if (impl_->leading) impl_->leading->on_snapshot_chunk(learner, std::move(chunk), now_ms, fx);
+  const bool fits = impl_->self.checkpoints.on_read(learner, std::move(chunk), fx);
+  if (impl_->leading) impl_->leading->on_checkpoint_read(learner, fits, now_ms, fx);
   impl_->settle(now_ms, fx);
 }
+
+void zab_peer::on_state_store_alive() { impl_->state_store_silent_ms = 0; }
 
 void zab_peer::on_chunk_installed(std::uint32_t index, std::int64_t now_ms, effects& fx) {
   if (impl_->self.stale_installs) {
@@ -295,7 +311,7 @@ void zab_peer::on_tree_sums(const std::vector<tree::tree_sum>& list, effects& fx
 void zab_peer::on_resources(const health::node_health& measured, bool can_transfer) {
   auto& self = impl_->self;
   self.own_health = measured;
-  self.own_health.disk_speed = self.disk.current();
+  self.own_health.disk_speed = impl_->disk_speed();
   self.can_transfer = can_transfer;
 }
 
@@ -303,8 +319,10 @@ bool zab_peer::has_batch_in_flight() const { return impl_->leading && impl_->lea
 
 void zab_peer::tick(std::int64_t now_ms, effects& fx) {
   auto& self = impl_->self;
+  impl_->watch_state_store(now_ms);
+  self.checkpoints.give_up(now_ms - 2 * self.settings.init_timeout_ms, fx);
   self.disk.sample(now_ms, self.log.oldest_pending_ms());
-  self.own_health.disk_speed = self.disk.current();
+  self.own_health.disk_speed = impl_->disk_speed();
   if (impl_->leading) impl_->leading->tick(now_ms, fx);
   if (impl_->learning) impl_->learning->tick(now_ms, fx);
   impl_->mends.tick(now_ms, fx);
@@ -315,6 +333,7 @@ void zab_peer::tick(std::int64_t now_ms, effects& fx) {
 // ---- for election and status
 
 bool zab_peer::mending() const { return impl_->mends.under_way(); }
+bool zab_peer::checkpoint_stalled() const { return impl_->self.checkpoint_stalled; }
 bool zab_peer::lost() const { return impl_->self.lost(); }
 voter_data zab_peer::data() const { return impl_->self.data(); }
 std::optional<discovery_quorum> zab_peer::pending_discovery(std::int64_t now_ms) const {

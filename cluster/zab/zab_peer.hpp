@@ -80,6 +80,7 @@ class zab_peer {
   };
   void on_records_read(const find_records&, found_records, std::int64_t now_ms, effects&);
   void on_snapshot_chunk(node_id learner, snap_chunk, std::int64_t now_ms, effects&);
+  void on_state_store_alive();
   void on_chunk_installed(std::uint32_t index, std::int64_t now_ms, effects&);
   /// The checkpoint is our state now (the commit processor has it).
   void on_installed(zxid_t, std::int64_t now_ms, effects&);
@@ -104,6 +105,7 @@ class zab_peer {
   bool mending() const;
   /// What we had acknowledged was lost with our data: we count for nothing before we have all of it again.
   bool lost() const;
+  bool checkpoint_stalled() const;
   voter_data data() const;
   /// Elected, but still in discovery: the answers so far, whose verdict says what is missing.
   std::optional<discovery_quorum> pending_discovery(std::int64_t now_ms) const;
@@ -122,7 +124,7 @@ class zab_peer {
   std::size_t learners() const;          ///< leading: connected
   std::size_t synced_followers() const;  ///< leading
   std::size_t synced_observers() const;  ///< leading
-  std::size_t lagging_learners() const;  ///< leading: they serve, but do not count as synced
+  std::size_t lagging_learners() const;  ///< leading: they do not count as synced
   std::size_t pending() const;           ///< leading: proposed, not committed
 
  private:

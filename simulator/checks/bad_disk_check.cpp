@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "cluster/health/transfer_policy.hpp"
-#include "schema/jute.hpp"
 
 namespace troupe::sim {
 
@@ -28,33 +27,6 @@ bool bad_disk_check::suits_seed() const {
   const options usual;
   return set.slow_sync_us == 0 && set.slow_us == 0 && set.max_counter == usual.max_counter &&
          set.answer_timeout_ms == usual.answer_timeout_ms && set.sync_timeout_ms == usual.sync_timeout_ms;
-}
-
-bool bad_disk_check::others_are_quorum(node_id leader) const {
-  std::vector<node_id> others;
-  for (const auto id : nodes_.ids())
-    if (id != leader && nodes_.at(id).up && nodes_.belongs(id)) others.push_back(id);
-  return nodes_.membership().former.empty() && nodes_.membership().quorum(others);
-}
-
-bool bad_disk_check::wait_for(const std::function<bool()>& condition, std::int64_t limit_ms) {
-  for (const auto end_ms = world_.now_ms() + limit_ms; !condition(); step_())
-    if (world_.now_ms() > end_ms) return false;
-  return true;
-}
-
-/// False if the leader has neither applied the write nor ended its leadership in that time.
-bool bad_disk_check::write(std::int64_t limit_ms) {
-  const auto& leader = nodes_.at(nodes_.leader());
-  const auto before = leader.processor->database().zxid();
-  std::string body;
-  jute::writer set_data(body);
-  set_data.ustring("/");
-  set_data.null_buffer();
-  set_data.i32(-1);
-  nodes_.ask_leader(zk::op::set_data, std::move(body));
-  return wait_for([&] { return leader.role != commit::role::leading || leader.processor->database().zxid() > before; },
-                  limit_ms);
 }
 
 void bad_disk_check::check_stall(node& leader) {
@@ -98,22 +70,11 @@ void bad_disk_check::check_transfer(node& leader) {
 }
 
 void bad_disk_check::run() {
-  if (!suits_seed() || !world_.chance_of("bad disk check").one_in(2)) return;
-  const auto is_disturbed = [&](node_id id) {
-    const auto& one = nodes_.at(id);
-    return one.up && (one.paused || one.stalled || one.frozen_us || one.zab->health().disk_speed != health::state::ok ||
-                      one.zab->health().disk_space != health::state::ok);
-  };
-  const auto is_healthy = [&] {
-    std::string why;
-    return std::ranges::none_of(nodes_.ids(), is_disturbed) && nodes_.converged(&why);
-  };
-  if (!wait_for(is_healthy, nodes_.converges_within_ms()))
-    return world_.breach("converges", "the disks do not count as healthy again");
+  if (!wait_until_healthy()) return;
   auto& leader = nodes_.at(nodes_.leader());
   if (!others_are_quorum(leader.id) || leader.processor->database().level() < level_since("Zab.successor")) return;
   // The leader hears of the followers' health with its next ping.
-  wait_for([] { return false; }, 3 * world_.set.ping_interval_ms);
+  pass(3 * world_.set.ping_interval_ms);
   if (nodes_.leader() != leader.id) return;
   if (!world_.set.read_only_mode) check_stall(leader);
   check_transfer(leader);

@@ -94,7 +94,11 @@ constexpr std::array list{
                "A node starts without a repair on files that `troupe check` passes, and intact files pass."},
     check_info{"status_is_true",
                "While no node serves, every node reports that there is no quorum. A leader never does, and a converged "
-               "node names its leader."},
+               "node names its leader. A lasting loss of fault tolerance is reported."},
+    check_info{"connected_majority_serves",
+               "A majority in which every voter reaches every other commits writes, whatever else is cut."},
+    check_info{"safe_to_stop", "Writes go on after the stop of a node that any node's status calls safe to stop."},
+    check_info{"remedies_work", "The first remedy of a finding ends that finding, and loses no data."},
     check_info{"protocol", "Every call is answered once, in order, with the body that belongs to it."},
     check_info{"calm",
                "While nothing fails and no role changes, a client that re-attached elsewhere keeps its connection "

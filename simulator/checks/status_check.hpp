@@ -1,11 +1,8 @@
 #pragma once
-/// Runs the status state machine (cluster/status/tracker.hpp) of every node, and compares its findings with the truth. The
-/// reports go straight to the connected peers and use no random numbers, so they do not change the course of a seed.
+/// Compares what the status actor of every node publishes with the truth, while faults happen. gray_failure_check acts on it.
 
 #include <cstdint>
-#include <map>
 
-#include "cluster/status/tracker.hpp"
 #include "simulator/ensemble.hpp"
 
 namespace troupe::sim {
@@ -14,23 +11,19 @@ class status_check {
  public:
   status_check(world& w, ensemble& nodes) : world_(w), nodes_(nodes) {}
 
-  /// After each step. Exchanges reports if they are due.
+  /// After each step.
   void poll();
-  /// Once the ensemble has converged.
-  void judge();
+  /// For an ensemble that has converged.
+  bool names_the_leader(std::string* why) const;
 
  private:
-  struct agent {
-    std::uint64_t boot = 0;
-    status::tracker tracker{"simulated"};
-    status::ensemble_status last{};
-  };
-  void exchange();
+  void judge(const node&, const status::ensemble_status&);
 
   world& world_;
   ensemble& nodes_;
-  std::map<node_id, agent> agents_;
   std::int64_t due_ms_ = 0;
+  std::int64_t undecided_ms_ = 0;  ///< when a node last served or was paused
+  std::uint64_t role_changes_ = 0;
 };
 
 }  // namespace troupe::sim

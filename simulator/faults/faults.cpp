@@ -204,13 +204,13 @@ bool faults::may_lose_data(node_id id) const {
   return (recovering_ == 0 || recovering_ == id) && nodes_.watch().others_have_everything(id);
 }
 
-/// The node that lost its data has them again once it is in the leader's epoch with everything.
+/// The node that lost its data has them again once it is in the leader's epoch with everything, and its new data directory is bound.
 void faults::watch_recovery() {
   if (!recovering_) return;
   auto& n = nodes_.at(recovering_);
   auto l = nodes_.leader();
   if (n.up && l && n.role != commit::role::looking && n.epoch == nodes_.at(l).epoch &&
-      n.zab->last_logged() == nodes_.at(l).zab->last_logged())
+      n.zab->last_logged() == nodes_.at(l).zab->last_logged() && n.zab->is_bound({n.id, n.instance}))
     recovering_ = 0;
 }
 

@@ -309,6 +309,27 @@ class Quorum(FindingTest):
             proxy.target = target
         self.wait_until_gone("node-not-serving")
 
+    def test_the_leader_is_not_safe_to_stop_while_its_followers_cannot_reach_each_other(self):
+        e = self.start()
+        e.down()
+        proxies = [self.put_proxy_between(*pair) for pair in ((2, 1), (1, 2))]
+        targets = [proxy.target for proxy in proxies]
+        for proxy in proxies:
+            proxy.target = ("127.0.0.1", harness.free_ports(1))
+        for node in (3, 2, 1):
+            e.restart(node)
+        self.wait_for_finding("peer-connection-down", "between nodes 1 and 2")
+        self.wait_until_healthy()
+        code, out, _ = harness.run("status", "--strict", self.place)
+        self.assertEqual(code, 1)
+        self.assertRegex(out, r"\nfrom 1 +- +down +[\d.]+ ms\n")
+        self.assertRegex(out, r"\ndegraded: node 3 leads, 3 of 3 voters in sync; .*\n$")
+        self.assertEqual([self.safe_to_stop(node) for node in (3, 1)], [1, 0])
+        for proxy, target in zip(proxies, targets):
+            proxy.target = target
+        self.wait_until_gone("peer-connection-down")
+        self.assertEqual(self.safe_to_stop(3), 0)
+
     def test_a_node_that_hangs_is_restarted(self):
         e = self.start()
         stuck = e.followers()[0]

@@ -1,7 +1,8 @@
-"""A follower on a slow connection is reported as lagging, and as in sync once it has caught up."""
+"""A follower on a slow connection is reported as lagging and releases its clients, and serves again once it has caught up."""
 
 import json
 import re
+import urllib.error
 import urllib.request
 
 import harness
@@ -49,6 +50,14 @@ class LaggingFollower(harness.EnsembleTest):
         with urllib.request.urlopen(url, timeout=harness.PATIENCE_S) as answer:
             return next(member["state"] for member in json.load(answer)["members"] if member["id"] == SLOW)
 
+    def is_ready(self):
+        url = "http://127.0.0.1:%s/readyz" % self.ensemble.setting(SLOW, "http-port")
+        try:
+            with urllib.request.urlopen(url, timeout=harness.PATIENCE_S):
+                return True
+        except urllib.error.HTTPError:
+            return False
+
     def times_logged(self, text):
         with open(self.ensemble.path(self.leader, "log"), encoding="utf-8") as file:
             return file.read().count(text)
@@ -56,12 +65,14 @@ class LaggingFollower(harness.EnsembleTest):
     def test_a_follower_on_a_slow_connection_is_reported_as_lagging_until_it_catches_up(self):
         writer = self.client(self.leader)
         path = self.place(writer)
+        reader = self.client(SLOW)
         self.limit_bandwidth(30_000)
         for _ in range(300):  # 100 seconds of that bandwidth
             writer.set(path, b"x" * 10_000)
 
         wait_until(lambda: self.metric("synced_followers") == 1, "the slow node does not count as in sync")
-        self.assertEqual(self.metric("lagging_learners"), 1)
+        wait_until(lambda: not reader.connected and not self.is_ready(), "the slow node releases its clients")
+        wait_until(lambda: self.metric("lagging_learners") == 1, "the slow node is catching up")
         self.assertEqual(self.metric("learners"), 2)
         wait_until(lambda: self.state_in_console() == "lagging", "the console shows the lag")
         self.ensemble.tool("transfer-leader", "--node=%d" % SLOW, "--dir=" + self.ensemble.directory, check=False)
@@ -71,6 +82,7 @@ class LaggingFollower(harness.EnsembleTest):
         self.limit_bandwidth(None)
         wait_until(lambda: self.metric("synced_followers") == 2, "the slow node is in sync")
         self.assertEqual(self.metric("lagging_learners"), 0)
+        wait_until(self.is_ready, "the slow node serves again")
         wait_until(lambda: self.times_logged("node %d is in sync again" % SLOW) == 1, "the recovery is logged")
         self.assertEqual(wait_until(lambda: self.times_logged("node %d is lagging:" % SLOW), "it is logged"), 1)
 

@@ -72,6 +72,20 @@ function nodesOf({ status }) {
     "#Uptime", "Release"], rows, { class: "wide" });
 }
 
+function connectionOf(connection) {
+  if (!connection) return unknown;
+  const { state, round_trip_us, loss_percent, problem } = connection;
+  if (state === "up") return round_trip_us ? ofMicroseconds(round_trip_us) : "Up";
+  return make("span", { title: problem }, badge(state === "lossy" ? `${loss_percent} % loss` : capitalized(state), state === "down" ? "critical" : "warning"));
+}
+
+function connectionsOf({ status }) {
+  const members = status.nodes.filter((node) => node.member !== "none");
+  const rows = status.nodes.map((from) => [`From node ${from.id}`,
+    ...members.map((to) => connectionOf(from.peer_connections?.find(({ node }) => node === to.id)))]);
+  return table(["Round trip", ...members.map(({ id }) => `#To node ${id}`)], rows);
+}
+
 function detailsOf({ status, overview: { node, numbers } }) {
   const own = status.nodes.find(({ id }) => id === node.id) ?? {};
   return facts([
@@ -94,16 +108,20 @@ export function showOverview(main) {
   const findings = make("section", { id: "findings", "aria-label": "Findings" });
   const tiles = make("div", { class: "tiles" });
   const nodes = make("div", { id: "members" });
+  const connections = make("div", { id: "peer-connections" });
+  const connectionsCard = card("Peer connections", connections);
   const details = make("div");
   const metrics = make("div");
   const allMetrics = make("details", { toggle: () => tick() }, make("summary", {}, "All metrics"), metrics);
   const plots = new Plots();
-  main.replaceChildren(findings, tiles, card("Nodes", nodes), plots.element, card("This node", details, allMetrics));
+  main.replaceChildren(findings, tiles, card("Nodes", nodes), connectionsCard, plots.element, card("This node", details, allMetrics));
   const tick = () => {
     if (!latest.status) return;
     update(findings, ...latest.status.findings.map(findingOf));
     update(tiles, ...tilesOf(latest));
     update(nodes, nodesOf(latest));
+    connectionsCard.hidden = latest.status.nodes.length < 2;
+    update(connections, connectionsOf(latest));
     update(details, detailsOf(latest));
     if (allMetrics.open) update(metrics, metricsOf(latest));
     plots.refresh();

@@ -85,6 +85,8 @@ void mark_unreachable(status::ensemble_view& view, node_id id, const std::string
   for (auto& node : view.nodes) {
     if (!node.report) continue;
     std::erase_if(node.report->learners, [&](const auto& learner) { return learner.id == id; });
+    for (auto& link : node.report->links)
+      if (link.peer == id) link.connected = false;
     if (node.report->leader == id) node.report->leader = 0;
   }
   auto& entry = entry_for(view, id);
@@ -196,6 +198,47 @@ optional_status fetch_from_any(const std::vector<endpoint>& addresses, const std
   return best;
 }
 
+/// Where a node that the viewing node cannot reach serves clients. A port that is not known is assumed to be like the asked one.
+std::vector<endpoint> client_ports_of(const status::ensemble_view& view, const zab::member& member,
+                                      const endpoint& asked) {
+  const auto* entry = view.find(member.id);
+  auto announced = entry != nullptr ? entry->client_address : member.clients;
+  // A loopback address would be that of a node on this machine.
+  const auto& machine = is_loopback(member.address.host) && !is_loopback(asked.host) ? asked.host : member.address.host;
+  if (is_wildcard(announced) || (is_loopback(announced.host) && !is_loopback(machine))) announced.host = machine;
+  std::vector<endpoint> ports;
+  if (announced.port != 0) ports.push_back(announced);
+  const bool is_plain_port = asked.port == view.report_of(view.self)->client_address.port;
+  if (ports.empty() || !is_plain_port) ports.push_back({machine, asked.port});
+  return ports;
+}
+
+/// A node knows only its side of a partition. This asks the members beyond it at their client ports, keeps the best informed view, and
+/// adds the own reports of the nodes that it lacks.
+void look_beyond_partition(optional_status& best, endpoint& answered_at, node_access& access) {
+  if (!best) return;
+  const auto first = best->view;
+  const auto asked = answered_at;
+  std::vector<status::node_report> reports{*first.report_of(first.self)};
+  for (const auto& member : first.members.members) {
+    const auto* entry = best->view.find(member.id);
+    if (member.id == first.self || entry == nullptr || entry->connected) continue;
+    // A machine that is off would cost a timeout, and its answer would not change the verdict.
+    if (best->view.is_serving() && best->view.is_down(member.id)) continue;
+    endpoint port;
+    const auto other = fetch_from_any(client_ports_of(first, member, asked), first.name, access, &port);
+    if (!other || other->view.self != member.id) continue;
+    reports.push_back(*other->view.report_of(member.id));
+    if (keep_better(best, other)) answered_at = port;
+  }
+  for (auto& report : reports) {
+    auto& entry = entry_for(best->view, report.id);
+    if (entry.report) continue;
+    entry.deployed = report.deployed;
+    entry.report = std::move(report);
+  }
+}
+
 surveyed_ensemble complete_survey(status::ensemble_status now, node_access& access) {
   surveyed_ensemble result{std::move(now)};
   auto& view = result.now.view;
@@ -204,6 +247,7 @@ surveyed_ensemble complete_survey(status::ensemble_status now, node_access& acce
     if (node.report && node.report->is_complete()) result.pids[node.id] = node.report->deployed.pid;
     if (view.self == 0 && node.report) result.only_probed = true;
   }
+  status::align_figures(view);
   result.now.findings = status::diagnose(view, result.now.findings);
   return result;
 }
@@ -281,6 +325,7 @@ surveyed_ensemble status_survey::of_directory(const std::string& name, const zab
   for (const auto& [id, got] : answers)
     if (!got.answers)
       mark_unreachable(view, id, result.pids.contains(id) ? "its process does not answer" : "it is not running");
+  status::align_figures(view);
   result.now.findings = status::diagnose(view, result.now.findings);
   return result;
 }
@@ -288,6 +333,7 @@ surveyed_ensemble status_survey::of_directory(const std::string& name, const zab
 surveyed_ensemble status_survey::of_servers(const std::vector<endpoint>& addresses) const {
   endpoint answered_at;
   if (auto fetched = fetch_from_any(addresses, {}, access_, &answered_at)) {
+    look_beyond_partition(fetched, answered_at, access_);
     auto result = complete_survey(std::move(*fetched), access_);
     result.answered_at = answered_at;
     return result;
@@ -324,7 +370,9 @@ surveyed_ensemble status_survey::of_node(const std::string& name, zab::membershi
     if (member.id == node.id) member.clients = node.port;
     if (member.clients != node.port) others.push_back(member.clients);
   }
-  if (!best) best = fetch_from_any(others, name, access_);
+  auto answered_at = node.port;
+  if (!best) best = fetch_from_any(others, name, access_, &answered_at);
+  look_beyond_partition(best, answered_at, access_);
   auto now = best.value_or(status_without_reports(name, members, access_.now_ms()));
   if (auto* entry = now.view.find(node.id); entry != nullptr && !entry->deployed) entry->deployed = node.deployed;
   auto result = complete_survey(std::move(now), access_);
@@ -351,7 +399,7 @@ status::stop_verdict confirm_safe_to_stop(const status::ensemble_view& first, no
   constexpr int pause_ms = 600;
   constexpr int max_attempts = 8;
   auto verdict = status::safe_to_stop(first, id);
-  if (!verdict.safe) return verdict;
+  if (!verdict.safe && !verdict.is_transient) return verdict;
   for (int attempt = 0; attempt < max_attempts; ++attempt) {
     verdict = status::safe_to_stop(status::with_fresh_reports(survey_after(pause_ms), first), id);
     if (verdict.safe) break;

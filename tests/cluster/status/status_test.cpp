@@ -8,6 +8,7 @@
 #include "cluster/status/commands.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/fresh_reports.hpp"
+#include "cluster/status/link_meter.hpp"
 #include "cluster/status/own_report.hpp"
 #include "cluster/status/tracker.hpp"
 
@@ -52,6 +53,12 @@ struct scene {
     if (view.nodes.back().report) std::erase_if(leader().learners, [&](const auto& one) { return one.id == id; });
     *view.find(id) = {.id = id, .connection_problem = "Connection refused"};
   }
+  void set_link(node_id a, node_id b, link_report link) {
+    link.peer = b;
+    report(a).links.push_back(link);
+    link.peer = a;
+    report(b).links.push_back(link);
+  }
   void downgrade(node_id id) { *view.find(id) = {.id = id, .connected = true, .known_level = 4}; }
 
   names ids() const {
@@ -89,6 +96,57 @@ TEST_CASE("a voter that is down costs three nodes their fault tolerance, but not
   CHECK(safe_to_stop(five.view, 1).safe);
 }
 
+TEST_CASE("the leader is not safe to stop while its followers cannot rely on their connection") {
+  scene s;
+  SUBCASE("down") {
+    s.set_link(1, 2, {.silent_ms = 3000, .problem = "timed out"});
+    CHECK(s.ids() == names{"peer-connection-down", "no-fault-tolerance"});
+    CHECK(s.says("between nodes 1 and 2; from node 1 to node 2: timed out"));
+    CHECK(verdict_line({s.view, diagnose(s.view)}) ==
+          "degraded: node 3 leads, 3 of 3 voters in sync; start with the finding peer-connection-down");
+  }
+  SUBCASE("lossy") {
+    s.set_link(1, 2, {.connected = true, .loss_percent = 30});
+    CHECK(s.ids() == names{"peer-connection-lossy", "no-fault-tolerance"});
+  }
+  SUBCASE("just closed") {
+    s.set_link(1, 2, {.silent_ms = 100});
+    CHECK(s.ids().empty());
+    CHECK(safe_to_stop(s.view, 3).is_transient);
+  }
+  SUBCASE("open, but silent since the question") {
+    const auto earlier = s.view;
+    for (node_id id = 1; id <= 3; ++id) s.report(id).uptime_ms += 1000;
+    s.set_link(1, 2, {.connected = true, .silent_ms = 1000});
+    s.view = with_fresh_reports(s.view, earlier);
+  }
+  CHECK_FALSE(safe_to_stop(decode_status(encode(ensemble_status{s.view})).view, 3).safe);
+  CHECK(safe_to_stop(s.view, 1).safe);
+}
+
+TEST_CASE("a round trip is measured without a common clock, and loss over the last 30 seconds") {
+  link_meter at_one;
+  link_meter at_two;
+  at_two.on_report(2, {.sent_us = 1'000}, 7'000'000);
+  at_one.on_report(1, {.links = {at_two.measure(1, true, {}, 7'400'000)}}, 431'000);
+  CHECK(at_one.measure(2, true, {}, 500'000).round_trip_us == 30'000);
+  CHECK(at_one.measure(2, true, {10, 5}, 2'000'000).loss_percent == 0);
+  CHECK(at_one.measure(2, true, {100, 30}, 20'000'000).loss_percent == 30);
+  CHECK(at_one.measure(2, true, {200, 30}, 45'000'000).loss_percent == 0);
+}
+
+TEST_CASE("under load all positions are those that the leader knew at one moment") {
+  scene s;
+  s.report(1).zxid = make_zxid(1, 900);
+  s.report(2).zxid = make_zxid(1, 10);
+  s.leader().zxid = make_zxid(1, 500);
+  s.leader().learners[1].logged = make_zxid(1, 97);
+  align_figures(s.view);
+  CHECK(s.view.zxid_of(1) == make_zxid(1, 100));
+  CHECK(s.view.zxid_of(3) == make_zxid(1, 100));
+  CHECK(s.leader().last_logged - s.report(2).last_logged == s.view.lag_of(2));
+}
+
 TEST_CASE("each problem of a live migration is a finding") {
   scene s;
   s.report(2).mirror = mirror_problem::zookeeper_is_back;
@@ -116,7 +174,7 @@ TEST_CASE("a mirror may stop while a quorum of the other voters is in sync with 
   for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
   s.report(2).mirror = mirror_problem::not_in_sync;
   CHECK(safe_to_stop(s.view, 2).safe);
-  const auto [safe, reason] = safe_to_stop(s.view, 1);
+  const auto [safe, reason, is_transient] = safe_to_stop(s.view, 1);
   CHECK_FALSE(safe);
   CHECK(reason.find("troupe migrate status") != std::string::npos);
 }
@@ -137,7 +195,7 @@ TEST_CASE("a follower of release 0.2 whose leader was not asked does not mean th
   s.view.self = 0;
   s.view.find(1)->report = node_report{.id = 1, .known_level = 4};
   s.report(1).role = node_role::follower;
-  const auto [safe, reason] = safe_to_stop(s.view, 1);
+  const auto [safe, reason, is_transient] = safe_to_stop(s.view, 1);
   CHECK_FALSE(safe);
   CHECK(reason.find("--server") != std::string::npos);
 }

@@ -153,13 +153,14 @@ TEST_CASE(
   CHECK(n.told_here() == lines{"deliver"});
 }
 
-TEST_CASE("a follower that acknowledges late is reported as lagging, once, until its lag is below half the limit") {
+TEST_CASE("a follower that acknowledges late is dropped, and does not serve until its lag is below half the limit") {
   leader_of_three leader;
   const auto step_ms = zab_settings{}.ping_ms;
   const auto steps_of_limit = static_cast<int>(zab_settings{}.sync_timeout_ms / step_ms);
   std::vector<std::string> logged;
   std::vector<node_id> in_sync;
   auto state = learner_position::doing::in_step;
+  std::size_t permissions_to_serve = 0;
   zxid_t slow_acked = leader_of_three::first;
   // Each step commits one transaction. The slow follower acknowledges, but stays `lag` steps behind.
   const auto run = [&](int steps, int lag) {
@@ -174,6 +175,7 @@ TEST_CASE("a follower that acknowledges late is reported as lagging, once, until
       logged.insert(logged.end(), leader.fx.log.begin(), leader.fx.log.end());
       for (auto& op : leader.fx.local)
         if (auto* told = std::get_if<in_step>(&op)) in_sync = told->nodes;
+      permissions_to_serve += leader.sent<up_to_date>();
       REQUIRE(leader.fx.positions);
       state = leader.fx.positions->back().what;
     }
@@ -183,13 +185,21 @@ TEST_CASE("a follower that acknowledges late is reported as lagging, once, until
   CHECK(leader.peer.synced_followers() == 2);
   CHECK(logged.empty());
 
-  run(steps_of_limit, steps_of_limit + 1);
+  run(1, steps_of_limit + 1);
+  REQUIRE(leader.dropped(other_follower));
+  leader.link(other_follower);
+  leader.hear(other_follower, 0, follower_info{2, slow_acked});
+  leader.hear(other_follower, 2, ack_epoch{2, slow_acked});
+  run(steps_of_limit, steps_of_limit);
+  leader.hear(other_follower, 2, ack_new_leader{});
+  CHECK(leader.sent<up_to_date>() == 0);
   run(steps_of_limit, steps_of_limit / 2 + 1);
   CHECK(leader.peer.synced_followers() == 1);
   CHECK(leader.peer.lagging_learners() == 1);
   CHECK(state == learner_position::doing::lagging);
   CHECK(in_sync == std::vector<node_id>{self, follower});
-  REQUIRE(logged.size() == 1);
+  CHECK(permissions_to_serve == 0);
+  REQUIRE(logged.size() == 2);
   CHECK(logged[0].starts_with("node 3 is lagging"));
 
   run(steps_of_limit, steps_of_limit / 2);
@@ -197,6 +207,7 @@ TEST_CASE("a follower that acknowledges late is reported as lagging, once, until
   CHECK(leader.peer.lagging_learners() == 0);
   CHECK(state == learner_position::doing::in_step);
   CHECK(in_sync == std::vector<node_id>{self, follower, other_follower});
-  REQUIRE(logged.size() == 2);
-  CHECK(logged[1] == "node 3 is in sync again");
+  REQUIRE(logged.size() == 3);
+  CHECK(permissions_to_serve == 1);
+  CHECK(logged[2] == "node 3 is in sync again");
 }

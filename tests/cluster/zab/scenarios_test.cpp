@@ -259,6 +259,64 @@ TEST_CASE("a follower far behind copies the checkpoint, wherever that is interru
   }
 }
 
+TEST_CASE("a checkpoint transfer resumes, although every chunk or acknowledgement is lost once with its connection") {
+  for (std::uint64_t seed = 0; seed < 12; ++seed) {
+    CAPTURE(seed);
+    const bool loses_acks = seed % 2 == 0;
+    const bool is_needed_for_quorum = seed % 4 < 2;
+    ensemble e({.seed = seed, .window_bytes = 200, .snapshot_chunk_records = 4});
+    start(e);
+    write(e, 3);
+    const auto leader = e.leader();
+    const auto slow = other_than(leader);
+    e.crash(slow);
+    for (int i = 0; i < 5; ++i) write(e, 4);
+    for (auto& [id, n] : e.nodes()) e.checkpoint(id, true);
+    if (is_needed_for_quorum) e.crash(static_cast<node_id>(6 - leader - slow));
+    int first_chunks = 0;
+    std::set<std::uint32_t> lost{0};
+    e.on_send = [&](node_id, node_id, const message& sent) {
+      const auto* chunk = std::get_if<snap_chunk>(&sent.body);
+      const auto* acknowledged = std::get_if<snap_ack>(&sent.body);
+      if (chunk && chunk->index == 0) ++first_chunks;
+      if (loses_acks) return !acknowledged || !lost.insert(acknowledged->index).second;
+      return !chunk || !lost.insert(chunk->index).second;
+    };
+    e.restart(slow);
+    e.until("the checkpoint is installed", [&] { return e.at(slow).installs > 0; });
+    CHECK(first_chunks == 1);
+    CHECK(lost.size() > 4);
+    e.converge();
+    CHECK(e.at(slow).delivered.size() == e.committed().size());
+  }
+}
+
+TEST_CASE("after the leader's death, three of five voters that reach each other elect a leader, whatever else is cut") {
+  constexpr unsigned pairs = 6;
+  for (unsigned cuts = 0; cuts < 1U << pairs; ++cuts) {
+    for (std::size_t ahead = 0; ahead <= 4; ++ahead) {
+      CAPTURE(cuts);
+      CAPTURE(ahead);
+      const auto is_connected = [&](unsigned triangle) { return (cuts & triangle) == 0; };
+      if (std::ranges::none_of(std::vector{0b001011U, 0b010101U, 0b100110U, 0b111000U}, is_connected)) continue;
+      ensemble e({.members = {{1}, {2}, {3}, {4}, {5}}, .seed = cuts + ahead});
+      e.converge();
+      const auto leader = e.leader();
+      std::vector<node_id> others{1, 2, 3, 4, 5};
+      std::erase(others, leader);
+      unsigned pair = 0;
+      for (std::size_t a = 0; a < others.size(); ++a) {
+        e.clog(leader, others[a], a != ahead);
+        for (auto b = a + 1; b < others.size(); ++b) e.cut(others[a], others[b], (cuts >> pair++ & 1U) != 0);
+      }
+      e.submit(leader, 1);
+      e.settle();
+      e.crash(leader);
+      CHECK_NOTHROW(e.until("a leader is established", [&] { return e.leader() != 0; }));
+    }
+  }
+}
+
 TEST_CASE("the end of the zxid counter begins a new epoch instead of wrapping (ZOOKEEPER-1277)") {
   ensemble e({.max_counter = 5});
   start(e);

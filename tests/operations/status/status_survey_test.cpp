@@ -77,6 +77,23 @@ TEST_CASE_FIXTURE(three_machines, "the survey passes over a silent node and a no
   CHECK_FALSE(found.only_probed);
 }
 
+TEST_CASE_FIXTURE(three_machines, "on a node whose peer port is firewalled, the survey finds the serving majority") {
+  auto isolated = healthy(3);
+  isolated.nodes[0] = {.id = 1};
+  isolated.nodes[1] = {.id = 2};
+  isolated.nodes[2].report.value().role = node_role::looking;
+  serve(isolated);
+  auto majority = healthy(2);
+  majority.nodes[1].report.value().learners.pop_back();
+  majority.nodes[2] = {.id = 3};
+  serve(majority);
+  for (const auto& found : {survey.of_servers({port(3)}), survey.of_node("main", members, configured(3))}) {
+    CHECK(status::quorum_serves(found.now.view));
+    CHECK(found.now.findings.at(0).summary == "node 3 (node3:2888) runs, but is unreachable");
+    CHECK(found.now.findings.at(0).remedies.at(0).text.starts_with("Check the firewall"));
+  }
+}
+
 TEST_CASE_FIXTURE(three_machines, "silent client ports are an outage only if the peer ports are closed too") {
   CHECK_THROWS_AS(survey.of_servers({port(1)}), unknown_state);
   CHECK(survey.of_node("main", members, configured(1)).now.findings.at(0).id == "no-quorum");

@@ -8,6 +8,7 @@
 #include "base/hex.hpp"
 #include "base/printable.hpp"
 #include "cluster/status/findings.hpp"
+#include "cluster/status/links.hpp"
 #include "cluster/status/wording.hpp"
 
 namespace troupe::tools {
@@ -64,6 +65,28 @@ std::string health_row(const status::ensemble_view& view, const status::node_ent
                      status::size_text(report.health.memory_used_bytes), printable(report.release), certificate);
 }
 
+std::string link_cell(const status::link_report* link) {
+  if (link == nullptr) return "-";
+  const auto state = state_of(*link);
+  if (state == status::link_state::lossy) return fmt::format("{} % loss", link->loss_percent);
+  if (state != status::link_state::up || link->round_trip_us == 0) return name_of(state);
+  return fmt::format("{:.1f} ms", static_cast<double>(link->round_trip_us) / 1000);
+}
+
+std::string links_text(const status::ensemble_view& view) {
+  std::string rows;
+  for (const auto& node : view.nodes) {
+    if (!node.report || node.report->links.empty()) continue;
+    rows += fmt::format("from {:<5}", node.id);
+    for (const auto& to : view.members.members) rows += fmt::format(" {:>11}", link_cell(view.link_of(node.id, to.id)));
+    rows += '\n';
+  }
+  if (rows.empty()) return {};
+  std::string heading = "\nround trip";
+  for (const auto& to : view.members.members) heading += fmt::format(" {:>11}", fmt::format("to {}", to.id));
+  return heading + "\n" + rows;
+}
+
 std::string backups_text(const backup::status& state, std::int64_t now_ms) {
   const auto& archive = state.archive;
   const auto age = [&](std::int64_t at_ms) { return status::duration_text(now_ms - at_ms) + " ago"; };
@@ -88,8 +111,9 @@ std::string status_text(const surveyed_ensemble& surveyed) {
                         "memory", "release", "certificate");
     for (const auto& node : view.nodes) text += health_row(view, node);
   }
+  text += links_text(view);
   if (const auto* backups = view.backups()) text += backups_text(*backups, view.now_ms);
-  return text + findings_text(surveyed.now.findings, view.now_ms);
+  return text + findings_text(surveyed.now.findings, view.now_ms) + "\n" + status::verdict_line(surveyed.now) + "\n";
 }
 
 std::string findings_text(const std::vector<status::finding>& findings, std::int64_t now_ms) {

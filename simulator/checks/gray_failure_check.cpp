@@ -1,0 +1,210 @@
+#include "simulator/checks/gray_failure_check.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include "cluster/health/transfer_policy.hpp"
+#include "cluster/status/findings.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::sim {
+
+namespace {
+
+const std::vector<std::string> outage_findings{"no-quorum", "peer-connection-down", "node-down"};
+
+std::vector<node_id> nodes_in_first_sentence(const std::string& text) {
+  std::vector<node_id> ids;
+  std::istringstream words(text.substr(0, text.find('.')));
+  for (std::string word; words >> word;)
+    if (word[0] >= '0' && word[0] <= '9') ids.push_back(static_cast<node_id>(std::stoi(word)));
+  return ids;
+}
+
+}  // namespace
+
+std::vector<node_id> gray_failure_check::running_members() const {
+  std::vector<node_id> ids;
+  for (const auto& member : nodes_.membership().members)
+    if (nodes_.at(member.id).up) ids.push_back(member.id);
+  return ids;
+}
+
+/// Tries every subset, and so shares no logic with the status.
+bool gray_failure_check::has_connected_majority(node_id without) const {
+  auto running = running_members();
+  std::erase(running, without);
+  for (unsigned subset = 1; subset < 1U << running.size(); ++subset) {
+    std::vector<node_id> connected;
+    for (std::size_t i = 0; i < running.size(); ++i) {
+      const auto is_cut = [&](node_id other) { return nodes_.links().is_cut(running[i], other); };
+      if ((subset >> i & 1U) != 0 && std::ranges::none_of(connected, is_cut)) connected.push_back(running[i]);
+    }
+    if (nodes_.membership().quorum(connected)) return true;
+  }
+  return false;
+}
+
+bool gray_failure_check::survives_loss_of(node_id lost) const {
+  const auto leader = nodes_.leader();
+  auto reached = running_members();
+  std::erase_if(reached, [&](node_id id) { return id == lost || nodes_.links().is_cut(leader, id); });
+  return has_connected_majority(lost) || (lost != leader && nodes_.membership().quorum(reached));
+}
+
+bool gray_failure_check::commits_a_write() {
+  const auto commits = [&] {
+    const auto leader = nodes_.leader();
+    return leader != 0 && write(world_.set.sync_timeout_ms) && nodes_.leader() == leader;
+  };
+  return wait_for(commits, nodes_.leads_within_ms());
+}
+
+std::optional<status::finding> gray_failure_check::first_finding(node_id viewer,
+                                                                 const std::vector<std::string>& ids) const {
+  const auto now = nodes_.at(viewer).stats->status.get();
+  for (const auto& found : now->findings)
+    if (std::ranges::count(ids, found.id) != 0) return found;
+  return std::nullopt;
+}
+
+node_id gray_failure_check::any_member() {
+  const auto running = running_members();
+  return running[chance_.draw(running.size())];
+}
+
+void gray_failure_check::stop(node_id id) {
+  nodes_.at(id).forsaken = true;
+  nodes_.crash(id, false);
+}
+
+void gray_failure_check::start(node_id id) {
+  nodes_.at(id).forsaken = false;
+  nodes_.start(id);
+}
+
+/// A connection counts as down after three seconds, and that news takes two reports.
+void gray_failure_check::let_status_settle() { pass(5'000); }
+
+/// The faults come between writes, so that the nodes are left with different histories.
+void gray_failure_check::break_ensemble() {
+  const auto members = running_members();
+  for (auto cuts = 1 + chance_.draw(members.size()); cuts > 0; --cuts) {
+    if (nodes_.leader() != 0) write(chance_.between(0, 5));
+    const auto a = any_member();
+    const auto b = any_member();
+    if (nodes_.links().cut(a, b)) world_.trace([&] { return "---- cut between " + status::nodes_text({a, b}); });
+  }
+  if (nodes_.leader() != 0 && chance_.one_in(2)) stop(nodes_.leader());
+  if (chance_.one_in(6)) stop(any_member());
+  world_.count("lasting partial partition");
+  pass(world_.set.sync_timeout_ms);
+}
+
+void gray_failure_check::check_findings() {
+  const auto running = running_members();
+  const auto leader = nodes_.leader();
+  const auto expect = [&](node_id viewer, const std::vector<std::string>& ids) {
+    if (!first_finding(viewer, ids))
+      world_.breach("status_is_true", status::node_text(viewer) + " reports none of " + status::joined(ids, ", "));
+  };
+  const bool is_fragile = leader != 0 && nodes_.membership().voters() > 1 &&
+                          !std::ranges::all_of(running, [&](node_id id) { return survives_loss_of(id); });
+  for (const auto viewer : running) {
+    if (leader == 0) expect(viewer, {"no-quorum"});
+    if (is_fragile && viewer == leader) expect(viewer, {"no-fault-tolerance"});
+    if (is_fragile) expect(viewer, {"no-fault-tolerance", "no-quorum", "peer-connection-down", "node-down"});
+  }
+}
+
+void gray_failure_check::check_safe_to_stop() {
+  std::vector<node_id> safe;
+  for (const auto viewer : running_members()) {
+    const auto now = nodes_.at(viewer).stats->status.get();
+    for (const auto id : running_members()) {
+      if (!status::safe_to_stop(now->view, id).safe) continue;
+      safe.push_back(id);
+      if (nodes_.leader() == 0 || !survives_loss_of(id))
+        world_.breach("safe_to_stop", status::node_text(viewer) + " calls " + status::node_text(id) +
+                                          " safe to stop, but the others could not serve");
+    }
+  }
+  if (safe.empty()) return;
+  const auto id = safe[chance_.draw(safe.size())];
+  stop(id);
+  if (!commits_a_write())
+    world_.breach("safe_to_stop", "no write is committed after the stop of " + status::node_text(id));
+  world_.count("stopped on the advice of status");
+  let_status_settle();
+}
+
+void gray_failure_check::follow(const status::finding& found) {
+  const auto& text = found.remedies.at(0).text;
+  world_.trace([&] { return "---- the operator follows: " + text; });
+  world_.count("remedy followed");
+  const auto named = nodes_in_first_sentence(text);
+  if (text.starts_with("Repair the network")) {
+    for (std::size_t i = 0; i + 1 < named.size(); i += 2) nodes_.links().repair(named[i], named[i + 1]);
+  } else if (text.starts_with("Start ")) {
+    for (const auto id : named) {
+      start(id);
+      for (const auto other : nodes_.ids())  // "If it runs already, check the network."
+        if (other != id) nodes_.links().repair(id, other);
+    }
+  }
+}
+
+/// A repair may reveal the next fault, so the finding may come back with another remedy.
+void gray_failure_check::check_remedies() {
+  const auto viewer = any_member();
+  while (const auto found = first_finding(viewer, outage_findings)) {
+    follow(*found);
+    const auto is_gone = [&] {
+      pass(msg::replication_state::period_ms);
+      const auto left = first_finding(viewer, {found->id});
+      return !left || left->remedies.at(0).text != found->remedies.at(0).text;
+    };
+    if (!wait_for(is_gone, nodes_.leads_within_ms()))
+      return world_.breach("remedies_work", "the first remedy does not end this finding: " + found->summary);
+  }
+  if (!commits_a_write()) world_.breach("remedies_work", "no finding is left, but no write is committed");
+}
+
+void gray_failure_check::check_stalled_checkpoint() {
+  const auto leader = nodes_.leader();
+  const auto absent = any_member();
+  if (absent == leader || !others_are_quorum(absent) || !others_are_quorum(leader)) return;
+  const auto last = nodes_.at(absent).zab->last_logged();
+  stop(absent);
+  const auto is_trimmed = [&] { return commits_a_write() && nodes_.at(leader).log->state().base > last; };
+  if (wait_for(is_trimmed, 1'000)) world_.count("stalled checkpoint is needed");
+  world_.trace([&] { return "---- the checkpoint of " + status::node_text(leader) + " hangs"; });
+  nodes_.at(leader).checkpoint_hangs = true;
+  start(absent);
+  const auto limit_ms =
+      nodes_.leads_within_ms() + 2 * health::transfer_policy::pause_factor * world_.set.sync_timeout_ms;
+  const auto is_reported = [&] { return first_finding(leader, {"checkpoint-stalled"}).has_value(); };
+  if (!wait_for(is_reported, limit_ms)) world_.breach("status_is_true", "a checkpoint that hangs is not reported");
+  if (!wait_for([&] { return nodes_.at(absent).role != commit::role::looking; }, limit_ms))
+    world_.breach("leaves_bad_disk", status::node_text(absent) + " cannot join while the leader's checkpoint hangs");
+  nodes_.resume_checkpoint(leader);
+  if (!wait_for([&] { return !is_reported(); }, limit_ms))
+    world_.breach("remedies_work", "a repaired checkpoint volume is still reported");
+}
+
+/// Nodes are restarted here, so seeds with stale configuration files or unnoticed corruption are left out.
+void gray_failure_check::run() {
+  const auto is_unfit = [&](node_id id) { return nodes_.at(id).damaged || nodes_.at(id).release != known_level; };
+  if (world_.set.operate != 0 || std::ranges::any_of(nodes_.ids(), is_unfit)) return;
+  if (!wait_until_healthy() || running_members().size() < 3) return;
+  if (chance_.one_in(8)) return check_stalled_checkpoint();
+  break_ensemble();
+  if (has_connected_majority(0) && !commits_a_write())
+    world_.breach("connected_majority_serves", "a fully connected majority commits no write");
+  let_status_settle();
+  check_findings();
+  check_safe_to_stop();
+  check_remedies();
+}
+
+}  // namespace troupe::sim
