@@ -137,7 +137,9 @@ class ZooKeeperImport(harness.CommandTest):
         self.put("log.1", log((1, b"/a"), (2, b"/b"))[:-110])
         with open(self.source / "version-2" / "log.1", "ab"):
             self.assert_refused(self.run_import(), "ZooKeeper still runs", "log.1", "--rehearsal")
-            self.assert_refused(self.run_import("--dry-run"), "ZooKeeper still runs")
+            code, out, err = self.run_import("--dry-run")
+            self.assertEqual(code, 0, err)
+            self.assertIn("the real import would be refused", out + err)
             self.assertFalse(self.target.exists())
             code, _, err = self.run_import("--rehearsal")
         self.assertEqual(code, 0, err)

@@ -28,9 +28,20 @@ void warn_of_empty_epoch(const zookeeper::server_history& server, zookeeper::ser
 directory_import::directory_import(import_environment& env, import_request request)
     : env_(env), request_(std::move(request)) {
   for (const auto& directory : request_.into) env.require_empty(directory);
-  if (!request_.may_still_run) env.begin_reading();
+  std::string running;
+  const auto check_stopped = [&](const auto& check) {
+    if (request_.may_still_run || !running.empty()) return;
+    try {
+      check();
+    } catch (const still_running& e) {
+      if (!request_.dry_run) throw;
+      running = e.what();
+    }
+  };
+  check_stopped([&] { env.begin_reading(); });
   plan_.source = env.read_newest(plan_.servers);
-  if (!request_.may_still_run) env.confirm_stopped(election_ports(members_in(plan_.source.tree)));
+  check_stopped([&] { env.confirm_stopped(election_ports(members_in(plan_.source.tree))); });
+  if (!running.empty()) plan_.source.warnings.push_back("the real import would be refused: " + running);
   if (plan_.servers.size() == 1) warn_of_empty_epoch(plan_.servers.front(), plan_.source);
   warn_of_minority(plan_.servers, plan_.source);
   plan_.epoch = std::max<epoch_t>(plan_.source.epoch, 1);

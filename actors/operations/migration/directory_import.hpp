@@ -30,6 +30,8 @@ class import_environment : public import_target {
 struct import_request {
   std::vector<std::filesystem::path> into;
   bool may_still_run = false;  ///< ZooKeeper's later writes may be lost
+  bool dry_run =
+      false;  ///< directory_import only warns of a running ZooKeeper, because a dry run usually comes before the stop
 };
 
 struct import_plan {

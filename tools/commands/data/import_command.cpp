@@ -118,7 +118,7 @@ int import_zookeeper(const import_options& o) try {
   if (o.into.empty() && !o.dry_run)
     throw usage_error("import: --into=DATA-DIR is missing: name the empty data directory of a node");
   local_import env(o.from.servers());
-  const migration::directory_import operation(env, {o.into, o.rehearsal});
+  const migration::directory_import operation(env, {o.into, o.rehearsal, o.dry_run});
   const auto& plan = operation.plan();
   if (plan.servers.size() > 1) std::cout << migration::describe_histories(plan.servers);
   tell(plan.source, plan.converted);
