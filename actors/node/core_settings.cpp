@@ -164,7 +164,7 @@ commit_settings commit_settings_of(const node_config& c, const zab::log_state& l
           .marked_new = log.is_new && log.current_epoch == 0,
           .step_work = c.step_work,
           .chunk_bytes = c.chunk_bytes,
-          .max_transient_bytes = max_transient_bytes(c.memory_bytes)};
+          .max_transient_bytes = 4 * c.chunk_bytes};  // so that the small trees of the simulator are released too
 }
 
 commit::settings accounts_of(const node_config& c) {

@@ -90,6 +90,12 @@ link_state state_of_link(const ensemble_view& view, node_id a, node_id b) {
     return link != nullptr ? state_of(*link) : link_state::unknown;
   };
   const auto [better, worse] = std::minmax({state_at(a, b), state_at(b, a)});
+  const auto is_out_of_sight = [&](node_id id) {
+    const auto* node = view.find(id);
+    return node == nullptr || (!node->connected && !node->report);
+  };
+  if (worse == link_state::unknown && a != b && (is_out_of_sight(a) || is_out_of_sight(b)))
+    return link_state::interrupted;
   // The other end has just started, or its report is the newer one.
   if (worse == link_state::down && better != link_state::unknown) return std::max(better, link_state::interrupted);
   return worse;

@@ -10,9 +10,9 @@ namespace troupe::status {
 
 /// From the best to the worst.
 enum class link_state : std::uint8_t {
-  unknown,  ///< neither end reports its connections
+  unknown,  ///< both ends run releases that report no connections
   up,
-  interrupted,  ///< closed or silent for a short time, as after an election or a start
+  interrupted,  ///< closed or silent for a short time, or beyond the viewing node's sight
   lossy,
   down
 };

@@ -225,7 +225,8 @@ class Quorum(FindingTest):
         finding = self.wait_for_finding("no-quorum", "peer-secret")
         e.configure(2, {"peer-secret": e.setting(1, "peer-secret")})
         e.kill(2)
-        self.run_remedy(finding, "the same peer TLS settings, secret and ensemble id")
+        self.assertIn("the same peer TLS settings, secret and ensemble id", finding["remedies"][0]["text"])
+        self.run_remedy(self.wait_for_finding("no-quorum", "it is not running"), "Start node 2")
         self.wait_until_gone("no-quorum")
 
     def test_two_voters_get_a_third(self):
