@@ -7,12 +7,18 @@
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/known_members.hpp"
+#include "persistence/directory/origin.hpp"
 
 namespace troupe::actors {
 
 node_config with_known_members(node_config config, persistence::medium& on) {
   if (const auto known = persistence::read_known_members(config.data_dir, on)) config.take_members(*known);
   return config;
+}
+
+void accept_data_shared_with_observers(const node_config& config, persistence::medium& on) {
+  const auto listed = config.membership();
+  if (listed.members.size() > 1 && listed.quorum({config.id})) persistence::release_shared_origin(config.data_dir, on);
 }
 
 persistence::storage_settings storage_of(const node_config& c) {

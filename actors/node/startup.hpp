@@ -17,4 +17,7 @@ persistence::storage_settings storage_of(const node_config&);
 peer::options links_of(const node_config& file, const node_config& with_members, const persistence::storage& opened,
                        persistence::medium& = persistence::system_medium());
 
+/// Before the storage is opened. `recover` cannot know that the other directories which it has filled are those of observers.
+void accept_data_shared_with_observers(const node_config&, persistence::medium& = persistence::system_medium());
+
 }  // namespace troupe::actors

@@ -110,7 +110,7 @@ level_t write_founded_files(const storage_settings& where, medium& on, epoch_t e
   const std::array<zab::persist_op, 3> begin{zab::set_accepted_epoch{std::max(epoch, accepted_epoch)},
                                              zab::reset_log{checkpoint}, zab::set_current_epoch{epoch}};
   log.write(begin);
-  if (among_others) establish_origin(where.directory, false, checkpoint, on);
+  if (among_others) share_origin(where.directory, checkpoint, on);
   write_mark(where.directory, founded.mark, on);
   write_history_file(where.directory, founded.history, on);
   return level;

@@ -11,6 +11,12 @@ namespace troupe::persistence {
 namespace {
 
 constexpr std::size_t longest_origin = 32;
+constexpr std::string_view shared_line = "\nshared\n";
+
+std::optional<std::string> read_origin_file(const std::filesystem::path& directory, medium& on) {
+  const auto file = on.open(directory / origin_file, medium::mode::read);
+  return file ? std::optional(file->read_at(longest_origin, 0)) : std::nullopt;
+}
 
 }  // namespace
 
@@ -22,12 +28,20 @@ void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alon
                       "itself: correct `members`; if the other nodes are permanently lost, use `troupe recover`");
 }
 
+void share_origin(const std::filesystem::path& directory, zxid_t origin, medium& on) {
+  on.replace(directory / origin_file, std::to_string(origin).append(shared_line));
+}
+
+void release_shared_origin(const std::filesystem::path& directory, medium& on) {
+  if (read_origin_file(directory, on).value_or("").ends_with(shared_line)) on.move(directory / origin_file, {});
+}
+
 zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last, medium& on) {
   const auto name = directory / origin_file;
-  if (const auto file = on.open(name, medium::mode::read)) {
-    const auto text = file->read_at(longest_origin, 0);
+  if (const auto text = read_origin_file(directory, on)) {
     zxid_t origin = 0;  // It stays 0, which permits the least, if the text is not a number.
-    std::from_chars(text.data(), text.data() + text.size(), origin);
+    std::from_chars(text->data(), text->data() + text->size(), origin);
+    if (text->ends_with(shared_line)) on.replace(name, std::to_string(origin) + "\n");
     return origin;
   }
   if (decides_alone) return 0;

@@ -18,6 +18,11 @@ inline constexpr auto origin_file = "not-alone";
 /// would lead itself into a new epoch, and overwrite what the others have acknowledged since.
 void refuse_lone_voter(const std::filesystem::path& directory, bool decides_alone, medium& = system_medium());
 
+/// For data that `recover` also gives to other nodes. A second line records that no node has started on the directory yet.
+void share_origin(const std::filesystem::path& directory, zxid_t origin, medium&);
+/// The other nodes are this node's observers, so it may decide alone. Does nothing once the node has been one of several voters.
+void release_shared_origin(const std::filesystem::path& directory, medium&);
+
 /// Returns the origin. At the first start among other voters, stores `last` as the origin.
 zxid_t establish_origin(const std::filesystem::path& directory, bool decides_alone, zxid_t last,
                         medium& = system_medium());
