@@ -5,6 +5,7 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import tempfile
 import unittest
 
@@ -294,6 +295,16 @@ class Commands(ScheduledBackups):
 
 
 class SecondContainer(ScheduledBackups):
+    def test_a_backup_succeeds_although_another_reader_has_its_process_id(self):
+        self.start()
+        self.ensemble.down()
+        command = [os.environ["TROUPE"], "backup", "now", f"--data={self.ensemble.data(1)}", f"--to={self.repository}"]
+        with open(f"{self.ensemble.data(1)}/log/lock.mdb", "r+b") as readers, \
+                subprocess.Popen(["sh", "-c", 'read go; exec "$@"', "sh", *command], stdin=subprocess.PIPE) as backup:
+            fcntl.lockf(readers, fcntl.LOCK_EX, 1, backup.pid)
+            backup.communicate(b"\n")
+        self.assertEqual(backup.returncode, 0)
+
     def test_a_process_id_that_is_in_use_is_named_as_the_cause(self):
         self.start()
         self.ensemble.down()

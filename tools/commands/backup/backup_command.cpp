@@ -22,6 +22,7 @@
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/backup/command_environment.hpp"
+#include "tools/commands/backup/process_id.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
@@ -119,6 +120,7 @@ int take_now(backup_options& o) {
   if (data.empty())
     throw usage_error("backup now: --data=DATA-DIR is missing; name the data directory of a running or stopped node");
   persistence::require_data(data);
+  take_free_process_id(data);
   auto opened = o.place;
   std::optional<backup::private_directory> empty_stand_in;
   std::error_code failed;

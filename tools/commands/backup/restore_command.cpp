@@ -84,12 +84,16 @@ void restore_nodes(const backup::ensemble_restore& operation) {
 }
 
 void restore_subtree(const restore_options& o, backup::restore_plan plan) {
-  const subtree_restore earlier(plan.restored->tree(), o.path);
+  const subtrees::earlier_subtree earlier(plan.restored->tree(), o.path);
   plan.restored.reset();
   const auto moment = moment_text(plan.point.zxid, plan.point.time_ms);
   if (earlier.empty()) throw usage_error(o.path + ": there is no such znode in the backup as of " + moment);
   std::cout << o.path << " as of " << moment << ":\n";
-  earlier.write(o.ensemble.connection(), o.remove, o.dry_run);
+  const auto server = o.ensemble.connection();
+  const auto writes = plan_on(server, earlier.request(o.remove));
+  print_changes(writes);
+  if (!o.dry_run) execute_on(server, writes);
+  print_totals(writes, o.dry_run);
 }
 
 /// Otherwise the restore would fail after it has written the first directory, and before it prints the mark.

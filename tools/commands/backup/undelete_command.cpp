@@ -14,6 +14,7 @@
 #include "cluster/tree/path.hpp"
 #include "persistence/backup/undelete_history.hpp"
 #include "tools/commands/backup/command_environment.hpp"
+#include "tools/commands/backup/process_id.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
@@ -71,7 +72,7 @@ backup::moment moment_before(const undelete_options& o) {
   return when;
 }
 
-void print_left_out(const backup::deletion& found, const subtree_restore& earlier) {
+void print_left_out(const backup::deletion& found, const subtrees::earlier_subtree& earlier) {
   if (found.unlisted_deletes != 0)
     std::cout << "! " << found.unlisted_deletes << " older deletes were not examined; `troupe log --path` lists them\n";
   for (const auto& znode : found.deletes)
@@ -80,17 +81,7 @@ void print_left_out(const backup::deletion& found, const subtree_restore& earlie
                 << to_hex(znode.zxid) << "\n";
 }
 
-void require_no_name_conflict(const undelete_options& o, const std::vector<std::string>& conflicts) {
-  if (o.overwrite || o.remove) return;
-  if (conflicts.empty()) return;
-  for (const auto& path : conflicts)
-    std::cout << "! " << path << " was created again, with other data or another ACL\n";
-  throw std::runtime_error(o.path + ": " + std::to_string(conflicts.size()) +
-                           " newer znodes would be overwritten, such as " + conflicts.front() +
-                           "; nothing was changed. Move them away, or replace them with --overwrite");
-}
-
-subtree_restore find_earlier_subtree(const undelete_options& o) {
+subtrees::earlier_subtree find_earlier_subtree(const undelete_options& o) {
   const auto server = o.ensemble.connection();
   command_environment env(o.place);
   backup::undelete_history history(env, {o.path, moment_before(o), o.data, o.place.configured_data(), server.servers,
@@ -106,7 +97,7 @@ subtree_restore find_earlier_subtree(const undelete_options& o) {
               << (found->first == found->last ? "" : ", beginning with " + moment_text(found->first, found->first_ms))
               << "\n";
   std::cout << o.path << " as of " << moment_text(*plan.earlier, plan.base) << ":\n";
-  subtree_restore earlier(plan.earlier->tree(), o.path);
+  subtrees::earlier_subtree earlier(plan.earlier->tree(), o.path);
   if (plan.undone) print_left_out(*plan.undone, earlier);
   return earlier;
 }
@@ -133,16 +124,15 @@ int undelete(undelete_options& o) {
         "undelete: --server=HOST:PORT is missing: the running ensemble (or --config-file, --zoo-cfg, --dir)");
   complete(o.place, o.ensemble);
   if (o.data.empty() && o.place.node && has_readable_log(o.place.node->data_dir)) o.data = o.place.node->data_dir;
+  if (!o.data.empty()) take_free_process_id(o.data);
   const auto earlier = find_earlier_subtree(o);
-  if (earlier.empty() && !o.remove)
-    throw std::runtime_error(o.path + " did not exist then, or was ephemeral; --delete removes what was created since");
-  if (o.at.empty() && earlier.is_emptied_container())
-    throw std::runtime_error(
-        o.path + " was an empty container then, which the server would remove again; name an earlier moment with --at");
+  const subtrees::undelete_choices choices{!o.at.empty(), o.remove, o.overwrite};
   const auto server = o.ensemble.connection();
-  const auto plan = plan_on(server, earlier.request(o.remove));
+  const auto plan = plan_on(server, earlier.undelete_request(choices));
   print_changes(plan);
-  require_no_name_conflict(o, plan.name_conflicts(earlier.zxid()));
+  for (const auto& path : earlier.conflicts(plan, choices))
+    std::cout << "! " << path << " was created again, with other data or another ACL\n";
+  earlier.require_no_conflict(plan, choices);
   const bool asks = !o.dry_run && !o.yes && ::isatty(STDIN_FILENO) == 1;
   if (asks) print_totals(plan, true);
   if (asks && !operator_agrees()) throw std::runtime_error("nothing was changed");

@@ -77,14 +77,6 @@ znode_line parse_znode(std::string_view text) {
   }
 }
 
-znode_line line_of(const tree::database& db, const std::string& path, const tree::znode& node) {
-  znode_line out{path, {}, {}};
-  if (const auto data = db.data_of(node); data.data() != nullptr) out.data = std::string(data);
-  if (const auto acl = db.acl_of(node)) out.acl = without_open_acl(*acl);
-  if (db.goes_by_itself(node)) out.expiry = tree::database::owner_of(node);
-  return out;
-}
-
 std::string acl_text(const zk::acl_list& list) {
   std::string out;
   for (const auto& entry : list)

@@ -1,0 +1,62 @@
+#include "actors/operations/data/earlier_subtree.hpp"
+
+#include "cluster/tree/path.hpp"
+#include "schema/expiring.hpp"
+
+namespace troupe::subtrees {
+
+znode_line line_of(const tree::database& db, const std::string& path, const tree::znode& node) {
+  znode_line out{path, {}, {}};
+  if (const auto data = db.data_of(node); data.data() != nullptr) out.data = std::string(data);
+  if (const auto acl = db.acl_of(node)) out.acl = zkclient::without_open_acl(*acl);
+  if (db.goes_by_itself(node)) out.expiry = tree::database::owner_of(node);
+  return out;
+}
+
+earlier_subtree::earlier_subtree(const tree::database& earlier, std::string top)
+    : top_(std::move(top)), zxid_(earlier.zxid()) {
+  const auto copy = [&](znode_lines& to, const std::string& path, const tree::znode& node) {
+    if (path == "/zookeeper" || path.starts_with("/zookeeper/") || earlier.stat_of(node).ephemeral_owner != 0) return;
+    auto line = line_of(earlier, path, node);
+    line.sequence = earlier.creates_of(node);
+    to.emplace(path, std::move(line));
+  };
+  tree::walk(earlier, top_, [&](const std::string& path, const tree::znode& node) { copy(znodes_, path, node); });
+  for (auto above = top_; above != "/";) {
+    above = std::string(tree::parent_of(above));
+    if (const auto* node = earlier.find(above)) copy(ancestors_, above, *node);
+  }
+}
+
+bool earlier_subtree::is_emptied_container() const {
+  if (znodes_.size() != 1) return false;
+  const auto& top = znodes_.begin()->second;
+  return top.expiry == container_owner && top.sequence > 0;
+}
+
+write_request earlier_subtree::request(bool remove_later) const {
+  return {znodes_, ancestors_, remove_later ? std::optional(top_) : std::nullopt};
+}
+
+write_request earlier_subtree::undelete_request(const undelete_choices& choices) const {
+  if (empty() && !choices.remove_later)
+    throw std::runtime_error(top_ + " did not exist then, or was ephemeral; --delete removes what was created since");
+  if (!choices.names_moment && is_emptied_container())
+    throw std::runtime_error(
+        top_ + " was an empty container then, which the server would remove again; name an earlier moment with --at");
+  return request(choices.remove_later);
+}
+
+std::vector<std::string> earlier_subtree::conflicts(const write_plan& plan, const undelete_choices& choices) const {
+  if (choices.overwrite || choices.remove_later) return {};
+  return plan.name_conflicts(zxid_);
+}
+
+void earlier_subtree::require_no_conflict(const write_plan& plan, const undelete_choices& choices) const {
+  const auto paths = conflicts(plan, choices);
+  if (paths.empty()) return;
+  throw std::runtime_error(top_ + ": " + std::to_string(paths.size()) + " newer znodes would be overwritten, such as " +
+                           paths.front() + "; nothing was changed. Move them away, or replace them with --overwrite");
+}
+
+}  // namespace troupe::subtrees

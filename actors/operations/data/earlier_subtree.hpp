@@ -1,0 +1,43 @@
+#pragma once
+/// A subtree of a restored tree, which `troupe restore --path` and `troupe undelete` write into a running ensemble.
+
+#include "actors/operations/data/subtree_writer.hpp"
+#include "cluster/tree/database.hpp"
+
+namespace troupe::subtrees {
+
+znode_line line_of(const tree::database&, const std::string& path, const tree::znode&);
+
+struct undelete_choices {
+  bool names_moment = false;  ///< --at
+  bool remove_later = false;  ///< --delete
+  bool overwrite = false;
+};
+
+class earlier_subtree {
+ public:
+  /// Copies `top` and all below it, without ephemerals and without /zookeeper.
+  earlier_subtree(const tree::database& earlier, std::string top);
+
+  bool empty() const { return znodes_.empty(); }
+  bool contains(const std::string& path) const { return znodes_.contains(path); }
+  /// `remove_later`: deletes the znodes that the earlier state does not have.
+  write_request request(bool remove_later) const;
+
+  /// Throws std::runtime_error if nothing would return, or nothing that lasts.
+  write_request undelete_request(const undelete_choices&) const;
+  /// The newer znodes that the plan would overwrite without the operator's consent.
+  std::vector<std::string> conflicts(const write_plan&, const undelete_choices&) const;
+  /// Throws std::runtime_error if there are any.
+  void require_no_conflict(const write_plan&, const undelete_choices&) const;
+
+ private:
+  bool is_emptied_container() const;
+
+  std::string top_;
+  zxid_t zxid_;
+  znode_lines znodes_;
+  znode_lines ancestors_;
+};
+
+}  // namespace troupe::subtrees
