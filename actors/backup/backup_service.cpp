@@ -20,7 +20,6 @@
 #include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/worker.hpp"
 #include "persistence/directory/data_directory.hpp"
-#include "persistence/log/commit_point.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::backup_service {
@@ -267,23 +266,11 @@ std::optional<backup::work_order> read_order(frame_buffer& frames) {
   return std::nullopt;
 }
 
-/// The tree of a stopped node may have been ahead of its disk. One leader wrote all records of an epoch, so those before a committed
-/// record are committed too.
-zxid_t last_committed_on_disk(const std::filesystem::path& data, zxid_t applied) {
-  backup::node_log log(data);
-  if (log.record_at(applied)) return applied;
-  const auto last = log.last();
-  if (epoch_of(last) == epoch_of(applied)) return std::min(last, applied);
-  // Only the record itself proves that the log before it is the committed history.
-  const auto point = persistence::read_commit_point(data);
-  return log.record_at(point) ? point : 0;
-}
-
 void serve(const options& o) {
   frame_buffer frames;
   auto order = read_order(frames);
   if (!order) return;
-  const auto last_committed = order->node_stopped ? last_committed_on_disk(o.data, order->committed) : 0;
+  const auto last_committed = order->node_stopped ? backup::node_log(o.data).last_committed(order->committed) : 0;
   if (!order->node_stopped) lower_priority();
   std::error_code ignored;
   std::filesystem::remove_all(o.data / "spool", ignored);  // what a process that was killed has left

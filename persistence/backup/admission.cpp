@@ -1,6 +1,7 @@
 #include "persistence/backup/admission.hpp"
 
 #include <algorithm>
+#include "persistence/backup/restoring.hpp"
 #include "persistence/backup/taking.hpp"
 #include "persistence/backup/timelines.hpp"
 
@@ -102,6 +103,7 @@ class admission_check {
     if (newest().history.descends_from(history.id)) return false;
     const auto is_parent = [&](const manifest& base) { return history.descends_from(derived_id(base.sha256)); };
     if (are_related(history, newest().history) || std::ranges::any_of(all_.bases, is_parent)) return true;
+    if (id_ && history.descends_from(repository_ancestor(*id_).id)) return true;
     if (newest().history.id != 0 && !history.ancestors.empty()) return false;
     if (is_recorded_repository()) return true;
     // Release 0.2 records no timeline, so these may be the writer's own backups.
@@ -160,18 +162,36 @@ class admission_check {
 
   /// Throws if the log contradicts the repository. Equal ids do not rule that out, because a copied data directory keeps its id.
   bool log_holds_end() const {
+    if (request_.by_hand && request_.committed < newest().last) check_lagging_log();
     node_log log(request_.node);
     if (log.is_replaced()) return false;
-    if (request_.by_hand && request_.committed < newest().last) {
-      const auto own = log.record_at(request_.committed);
-      if (own && time_of(*own) > newest().taken_ms) refuse_different(request_.committed);
-    }
     const auto& end = result_.end;
     if (!end || request_.committed < end->zxid) return false;
     const auto own = log.record_at(end->zxid);
     if (own ? time_of(*own) != end->time_ms : end->surely_committed && log.spans(end->zxid))
       refuse_different(end->zxid);
     return own.has_value();
+  }
+
+  /// A transaction that is younger than a backup with later zxids is suspect, but a clock may have been set back in between.
+  void check_lagging_log() const {
+    if (node_log(request_.node).is_replaced()) return;
+    const auto own = node_log(request_.node).record_at(request_.committed);
+    if (!own || time_of(*own) <= newest().taken_ms) return;
+    std::optional<std::int64_t> archived_ms;
+    auto readable = all_;
+    std::erase_if(readable.bases, [&](const manifest& base) { return !store_.can_read(base); });
+    for_each_record(store_, readable, own->zxid, [&](const log_record& record) {
+      if (record.zxid == own->zxid) archived_ms = time_of(record);
+      return false;
+    });
+    if (archived_ms == time_of(*own)) return;
+    if (archived_ms) refuse_different(own->zxid);
+    throw backup_error(
+        problem_kind::foreign_repository,
+        "the repository has backups of another ensemble, or a clock was set back: this node's transaction " +
+            persistence::zxid_text(own->zxid) + " is younger than the more complete backup " + newest().name +
+            ". Give each ensemble its own repository, or back up a node that serves");
   }
 
   [[noreturn]] static void refuse_different(zxid_t zxid) {

@@ -13,6 +13,7 @@ std::string mark_corrupted_files(store&, const contents&, const manifest&);
 void recheck_marked_files(store&, const contents&);
 /// For a base backup that has passed a restore test.
 void clear_corruption_marks(store&, const contents&, const manifest&);
+contents without_marked_files(contents);
 /// As coverage_of, with the marked files counted as lost.
 coverage intact_coverage_of(contents, zxid_t known_archived = 0);
 

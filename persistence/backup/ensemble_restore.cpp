@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include "base/hex.hpp"
+#include "cluster/tree/walk.hpp"
 #include "persistence/backup/known_repository.hpp"
 #include "persistence/backup/timelines.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/new_history.hpp"
 
 namespace troupe::backup {
@@ -32,6 +32,15 @@ void require_older_than_mark(const contents& all, const manifest& base, const st
                           ": that ensemble runs already; start this node on an empty data-dir");
 }
 
+std::size_t count_ephemerals(const tree::database& restored) {
+  std::size_t count = 0;
+  if (restored.ephemeral_count() == 0) return count;
+  tree::walk(restored, "/", [&](const std::string&, const tree::znode& node) {
+    if (restored.stat_of(node).ephemeral_owner != 0) ++count;
+  });
+  return count;
+}
+
 /// Nothing if the directory has no data of a node.
 std::optional<replaced_data> inspect_replaced(environment& env, const std::filesystem::path& directory) try {
   const auto& files = env.medium_of(directory);
@@ -47,7 +56,8 @@ std::optional<replaced_data> inspect_replaced(environment& env, const std::files
 ensemble_restore::ensemble_restore(environment& env, restore_request request)
     : env_(env), request_(std::move(request)) {
   request_.when.known_archived = known_archived_zxid(env, request_.configured_data);
-  all_ = list_known_repository(env, request_.configured_data, request_.when.allow_gap || !request_.base_name.empty());
+  all_ = list_known_repository(env, request_.configured_data,
+                               request_.when.allow_gap || !request_.base_name.empty() || !request_.timeline.empty());
   if (request_.drill && !request_.mark.empty() && !is_drill(request_.mark))
     throw invalid_request("the mark " + request_.mark +
                           " is not that of a drill; use the mark that the first `restore --drill` printed");
@@ -57,6 +67,7 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
         base_on_timeline(all_, request_.timeline, marked ? moment{.zxid = marked} : request_.when).name;
   if (marked) follow_mark(*marked);
   base_ = choose_base(all_, request_.base_name, request_.when);
+  if (!request_.timeline.empty() && !request_.when.allow_gap) stop_before_unreadable_timeline();
   if (request_.into.empty()) return;
   require_older_than_mark(all_, base_, request_.mark);
   for (const auto& directory : request_.into) env.require_usable(directory, request_.replace);
@@ -75,19 +86,24 @@ void ensemble_restore::follow_mark(zxid_t marked) {
   when = {.zxid = marked};
 }
 
+/// Without its manifest, a later timeline looks like a gap. Only its epoch shows that it does not continue the requested timeline.
+void ensemble_restore::stop_before_unreadable_timeline() {
+  if (all_.unreadable.empty()) return;
+  auto& when = request_.when;
+  const auto covered = coverage_of(all_, when.known_archived);
+  const auto* next = covered.gap_after(all_.end_of(base_));
+  if (next == nullptr || epoch_of(next->until) - epoch_of(next->after) < persistence::epochs_between_histories)
+    return all_.require_newest();
+  if (!when.zxid && !when.time_ms) when.zxid = next->after;
+}
+
 epoch_t ensemble_restore::choose_epoch() const {
   // Each machine must get the same epoch, so its clock and its old data do not count.
   if (!request_.mark.empty())
     return epoch_in_mark(request_.mark).value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
   std::vector<known_epoch> sources{known_epoch_of(env_.repository(), all_), {epoch_of(request_.when.known_archived)}};
-  for (const auto& directory : request_.into) {
-    try {
-      if (const auto epoch = epoch_in_mark(persistence::read_mark(directory, env_.medium_of(directory))))
-        sources.push_back({*epoch});
-    } catch (const std::runtime_error& e) {
-      env_.warn(std::string("the epoch of the data to replace is unknown: ") + e.what());
-    }
-  }
+  sources.reserve(sources.size() + request_.into.size());
+  for (const auto& directory : request_.into) sources.push_back({last_recorded_epoch(env_, directory)});
   return first_epoch(sources, planned_ms_);
 }
 
@@ -110,6 +126,7 @@ restore_point ensemble_restore::point_of(const replay& restored) const {
 restore_plan ensemble_restore::plan(const progress& told) const {
   restore_plan made{restore(env_.repository(), all_, base_, request_.when, nullptr, told)};
   made.point = point_of(*made.restored);
+  made.point.znodes -= count_ephemerals(made.restored->tree());
   for (const auto& directory : request_.into)
     if (auto found = inspect_replaced(env_, directory)) made.replaced.push_back(std::move(*found));
   return made;
@@ -117,6 +134,7 @@ restore_plan ensemble_restore::plan(const progress& told) const {
 
 restore_result ensemble_restore::execute(const progress& told, const listener& on_written) const {
   restore_result result{{}, request_.mark};
+  const auto parent = parent_in_repository(env_, base_);
   const auto fill = [&](persistence::state_store& to) {
     const auto restored = restore(env_.repository(), all_, base_, request_.when, &to, told);
     result.point = point_of(*restored);
@@ -127,7 +145,7 @@ restore_result ensemble_restore::execute(const progress& told, const listener& o
       result.mark = mark_with_epoch(
           to_hex_digits(env_.random(), 8) + std::string(before_zxid) + to_hex(result.point.zxid), epoch_);
     if (request_.drill && !is_drill(result.mark)) result.mark.insert(0, drill_prefix);
-    return branch_from(parent_identity(base_), result.point.zxid, result.mark, epoch_);
+    return branch_from(parent, result.point.zxid, result.mark, epoch_);
   };
   const auto inherited = inherit_repository(env_, request_.into, true);
   for (const auto& directory : request_.into) {

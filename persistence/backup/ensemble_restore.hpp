@@ -21,7 +21,7 @@ struct restore_request {
 struct restore_point {
   zxid_t zxid = 0;
   std::int64_t time_ms = 0;
-  std::size_t znodes = 0;
+  std::size_t znodes = 0;     ///< without ephemerals, which no restore keeps
   zxid_t left_out_until = 0;  ///< the repository has, or once had, later transactions up to this one; 0: none
   std::optional<gap> stopped_by{};
   bool archive_ends_early = false;  ///< the requested moment may be after the last archived transaction
@@ -60,6 +60,7 @@ class ensemble_restore {
 
  private:
   void follow_mark(zxid_t marked);
+  void stop_before_unreadable_timeline();
   epoch_t choose_epoch() const;
   restore_point point_of(const replay&) const;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hex.hpp"
+#include "persistence/backup/base_names.hpp"
 #include "persistence/backup/new_timeline.hpp"
 #include "persistence/backup/repository_id.hpp"
 
@@ -23,7 +24,7 @@ zxid_t last_zxid_of_manifests(const store& from) {
   for (const auto& name : from.file_names()) {
     const auto dash = name.find('-');
     if (dash == std::string::npos || !name.ends_with(".json") || !is_repository_file(name)) continue;
-    const auto digits = std::string_view(name).substr(dash + 1, name.find('.') - dash - 1);
+    const auto digits = plain_name_of(name).substr(dash + 1);
     last = std::max(last, static_cast<zxid_t>(parse_hex_digits(digits).value_or(0)));
   }
   return last;

@@ -16,11 +16,6 @@ constexpr auto lease_copy_name = "foreign-lease";
 constexpr std::int64_t shortest_renewal_interval_ms = 1000;
 constexpr std::int64_t longest_renewal_interval_ms = 10'000;
 
-constexpr std::int64_t lease_duration_ms(std::int64_t renewal_interval_ms) {
-  constexpr std::int64_t takeover_allowance_ms = 10'000;
-  return renewal_interval_ms + std::min(renewal_interval_ms, 2 * longest_renewal_interval_ms) + takeover_allowance_ms;
-}
-
 struct lease_record {
   std::string timeline;
   std::int64_t written_ms = 0;  ///< in a node's copy: when the node made the copy
@@ -59,14 +54,16 @@ std::int64_t lease_renewal_interval_ms(std::int64_t archive_every_ms) {
   return 2 * std::clamp(archive_every_ms, shortest_renewal_interval_ms / 2, longest_renewal_interval_ms / 2);
 }
 
-void renew_lease(store& repository, const node_files& node, std::int64_t now_ms, std::int64_t renewal_interval_ms) {
-  const auto timeline = persistence::read_mark(node.data, *node.on);
-  repository.put_text(lease_name, lease_text({timeline, now_ms, now_ms + lease_duration_ms(renewal_interval_ms)}));
+std::int64_t lease_duration_ms(std::int64_t renewal_interval_ms) {
+  constexpr std::int64_t takeover_allowance_ms = 10'000;
+  return renewal_interval_ms + std::min(renewal_interval_ms, 2 * longest_renewal_interval_ms) + takeover_allowance_ms;
 }
 
 bool lease_renewal::step(task_host& host) {
   if (repository_id_ != 0) require_repository_id(host.repository(), repository_id_);
-  renew_lease(host.repository(), node_, host.now_ms(), interval_ms_);
+  const auto timeline = persistence::read_mark(node_.data, *node_.on);
+  const auto now_ms = host.now_ms();
+  host.repository().put_text(lease_name, lease_text({timeline, now_ms, now_ms + duration_ms_}));
   return true;
 }
 
@@ -79,8 +76,8 @@ void foreign_lease::require_not_renewed() const {
       "ensemble, stop it and run `troupe backup now --take-over --config-file=FILE` on a node of this ensemble");
 }
 
-foreign_lease check_foreign_lease(const store& repository, const node_files& node, std::int64_t now_ms, bool remember,
-                                  bool refused) {
+foreign_lease check_foreign_lease(const store& repository, const node_files& node, std::int64_t now_ms,
+                                  persistence::medium* remember, bool refused) {
   if (!repository.has(lease_name)) return {};
   // A `put` command may be writing the file right now, so an unreadable lease counts as a running one.
   const auto lease = parse_lease(repository.get_text(lease_name)).value_or(lease_record{{}, 0, INT64_MAX});
@@ -97,9 +94,9 @@ foreign_lease check_foreign_lease(const store& repository, const node_files& nod
       std::min(lease.expires_ms,
                unchanged_since_ms + lease_duration_ms(is_long ? idle_interval_ms : longest_renewal_interval_ms));
   found.remaining_ms = std::max(end_ms, now_ms) - now_ms;
-  if (remember && !copy && found.remaining_ms != 0)
-    persistence::system_medium().replace(node.data / lease_copy_name,
-                                         lease_text({lease.timeline, now_ms, lease.expires_ms}));
+  const bool clock_was_set_back = copy && !found.renewed && copy->written_ms > now_ms;
+  if (remember != nullptr && (!copy || clock_was_set_back) && found.remaining_ms != 0)
+    remember->replace(node.data / lease_copy_name, lease_text({lease.timeline, now_ms, lease.expires_ms}));
   return found;
 }
 

@@ -21,20 +21,20 @@ inline constexpr std::int64_t idle_interval_ms = 120'000;
 std::int64_t lease_renewal_interval_ms(std::int64_t archive_every_ms);
 
 /// The lease outlasts one failed renewal and the move of the work to another node.
-void renew_lease(store&, const node_files&, std::int64_t now_ms, std::int64_t renewal_interval_ms);
+std::int64_t lease_duration_ms(std::int64_t renewal_interval_ms);
 
 class lease_renewal final : public task {
  public:
   /// `repository_id` is checked first, unless it is 0.
-  lease_renewal(node_files node, std::uint64_t repository_id, std::int64_t interval_ms)
-      : node_(std::move(node)), repository_id_(repository_id), interval_ms_(interval_ms) {}
+  lease_renewal(node_files node, std::uint64_t repository_id, std::int64_t duration_ms)
+      : node_(std::move(node)), repository_id_(repository_id), duration_ms_(duration_ms) {}
 
  private:
   bool step(task_host&) override;
 
   node_files node_;
   std::uint64_t repository_id_;
-  std::int64_t interval_ms_;
+  std::int64_t duration_ms_;
 };
 
 /// What a restored or recovered node knows of the ensemble that used the repository before it.
@@ -47,9 +47,9 @@ struct foreign_lease {
   void require_not_renewed() const;
 };
 
-/// With `remember`, the node keeps a copy of a running lease unless it has one. `refused`: the node's ensemble cannot have written
+/// On the medium `remember`, if given, the node keeps a copy of a running lease unless it has one. `refused`: the node's ensemble cannot have written
 /// the lease, whatever its timeline.
-foreign_lease check_foreign_lease(const store&, const node_files&, std::int64_t now_ms, bool remember,
+foreign_lease check_foreign_lease(const store&, const node_files&, std::int64_t now_ms, persistence::medium* remember,
                                   bool refused = false);
 
 }  // namespace troupe::backup

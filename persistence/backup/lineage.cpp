@@ -25,8 +25,12 @@ std::uint64_t derived_id(std::string_view text) {
   return std::max<std::uint64_t>(parse_hex_digits(sum.text().substr(0, 16)).value(), 1);
 }
 
-zab::history_identity parent_identity(const manifest& base) {
-  return base.history.id != 0 ? base.history : zab::history_identity{derived_id(base.sha256)};
+zab::history_identity repository_ancestor(std::uint64_t repository_id) {
+  return {repository_id == 0 ? 0 : derived_id("repository " + std::to_string(repository_id))};
+}
+
+zab::history_identity parent_identity(const manifest& base, std::uint64_t repository_id) {
+  return base.history.id != 0 ? base.history : repository_ancestor(repository_id).child(derived_id(base.sha256), 0);
 }
 
 std::string history_id_text(const zab::history_identity& history) {

@@ -22,8 +22,10 @@ bool are_related(const zab::history_identity&, const zab::history_identity&);
 
 /// An id that every machine derives from the same text. Never 0.
 std::uint64_t derived_id(std::string_view text);
+/// Stands in for the unknown history of data that belongs to this repository. It outlasts every backup. Unknown for the id 0.
+zab::history_identity repository_ancestor(std::uint64_t repository_id);
 /// The parent of an ensemble that is restored from this backup. A backup without an id is identified by its checksum.
-zab::history_identity parent_identity(const manifest&);
+zab::history_identity parent_identity(const manifest&, std::uint64_t repository_id = 0);
 std::string history_id_text(const zab::history_identity&);
 
 /// The label of a log file: the identity, a newline, and the mark. Empty if the id is unknown.

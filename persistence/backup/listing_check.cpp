@@ -63,7 +63,8 @@ listing_check::finding listing_check::seek_admission(task_host& host) {
 }
 
 bool listing_check::lease_has_expired(task_host& host) {
-  const auto lease = check_foreign_lease(host.repository(), request_.node, host.now_ms(), request_.may_write);
+  const auto lease = check_foreign_lease(host.repository(), request_.node, host.now_ms(),
+                                         request_.may_write ? &host.data_medium() : nullptr);
   lease.require_not_renewed();
   if (lease.remaining_ms != 0 && request_.may_write && !lease.remembered)
     log(severity::info, "waiting " + std::to_string(lease.remaining_ms / 1000 + 1) +

@@ -1,6 +1,7 @@
 #include "persistence/backup/manual_backup.hpp"
 
 #include <algorithm>
+#include "persistence/backup/base_names.hpp"
 #include "persistence/backup/known_repository.hpp"
 #include "persistence/backup/lease.hpp"
 #include "persistence/backup/repository_id.hpp"
@@ -38,16 +39,16 @@ void require_no_step_back(const contents& all, const node_files& node, zxid_t co
 }
 
 /// If nothing was written since a backup, that backup stands in for the new one.
-bool repeats_corrupted_backup(const store& repository, const contents& all, const std::string& name,
-                              const progress& told) {
-  const auto same = std::ranges::find(all.bases, name, &manifest::name);
-  if (same == all.bases.end() || same->key != repository.key_id()) return false;
+void check_repeated_backup(store& repository, const contents& all, const std::string& name, const progress& told) {
+  const auto* same = find_same_moment(all, name);
+  if (same == nullptr || same->key != repository.key_id()) return;
   try {
     repository.open(*same).check_sum(*same, told);
   } catch (const damaged_file&) {
-    return true;
+    repository.mark_corrupted(same->file_name(), true);
+  } catch (const unreadable_file&) {
+    if (repository.has(same->file_name())) throw;  // Otherwise it was pruned since the listing.
   }
-  return false;
 }
 
 }  // namespace
@@ -105,12 +106,13 @@ void manual_backup::check_take_over() const {
   if (env_.is_unclaimed(request_.node.data))
     throw storage_error("the repository has backups of another ensemble, and no node has started on " +
                         request_.node.data.string() + "; start the node first, or name another repository");
-  const auto lease = check_foreign_lease(store_, request_.node, env_.now_ms(), false, !plan_.admitted.proven);
+  const auto lease = check_foreign_lease(store_, request_.node, env_.now_ms(), nullptr, !plan_.admitted.proven);
   if (!request_.take_over) lease.require_not_renewed();
   if (lease.remaining_ms != 0)
-    throw storage_error(
-        "another ensemble holds the lease on the repository for " + std::to_string(lease.remaining_ms / 1000 + 1) +
-        " s more. Name another repository, or stop that ensemble and retry when its lease (lease.json) has expired");
+    throw storage_error("another ensemble holds the lease on the repository for " +
+                        std::to_string(lease.remaining_ms / 1000 + 1) +
+                        " s more. Name another repository, or stop that ensemble and retry when its lease (lease.json) "
+                        "has expired. If that ensemble is stopped and the wait does not shrink, remove lease.json");
   if (plan_.committed < plan_.admitted.must_reach || node_log(request_.node).epoch() < listing_.bases.back().epoch)
     throw storage_error("the repository has backups of another ensemble with later zxids than " +
                         persistence::zxid_text(plan_.committed) +
@@ -119,25 +121,17 @@ void manual_backup::check_take_over() const {
 
 manifest manual_backup::execute(const progress& told) {
   const auto name = name_of(node_log(request_.node).epoch(), plan_.committed);
-  const bool replace = repeats_corrupted_backup(store_, listing_, name, told);
+  check_repeated_backup(store_, listing_, name, told);
   auto base = store_.prepare_base(request_.node, plan_.committed, env_.now_ms(), told);
   const auto all = store_.list();
   require_no_new_owner(listing_, all, plan_.admitted.writer);
-  store_.upload_base(base, all, replace);
-  // The worker may have backed up the same transaction meanwhile. If its file has replaced ours, our manifest would spoil it.
+  store_.upload_base(base, all, false);
   const auto after = store_.list();
+  require_no_new_owner(listing_, after, plan_.admitted.writer);
   const auto& own = base.described;
-  const auto other = std::ranges::find(after.bases, own.name, &manifest::name);
-  if (other != after.bases.end() && other->sha256 != own.sha256 && other->key == own.key &&
-      !repeats_corrupted_backup(store_, after, own.name, told)) {
-    require_no_new_owner(listing_, after, plan_.admitted.writer);
-    return *other;
-  }
   // Once a later backup is listed, pruning takes our file for abandoned.
-  if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name())) {
-    require_no_new_owner(listing_, after, plan_.admitted.writer);
+  if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name()))
     return after.bases.back();
-  }
   store_.publish_base(base);
   return base.described;
 }

@@ -5,7 +5,9 @@
 #include "persistence/backup/known_repository.hpp"
 #include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/restoring.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/new_history.hpp"
+#include "persistence/log/high_water.hpp"
 
 namespace troupe::backup {
 
@@ -83,6 +85,27 @@ inherited_repository inherit_repository(environment& env, const std::vector<std:
     env.warn(e.what());  // no restore depends on that file
   }
   return {};
+}
+
+zab::history_identity parent_in_repository(environment& env, const manifest& base) {
+  return parent_identity(base, base.history.id != 0 ? 0 : inherit_repository(env, {}, true).id);
+}
+
+epoch_t last_recorded_epoch(environment& env, const std::filesystem::path& data) {
+  epoch_t last = 0;
+  const auto add = [&](const auto& read) {
+    try {
+      last = std::max<epoch_t>(last, read(env.medium_of(data)));
+    } catch (const std::runtime_error& e) {
+      env.warn(std::string("the new epoch is chosen without this file: ") + e.what());
+    }
+  };
+  add([&](persistence::medium& on) { return epoch_in_mark(persistence::read_mark(data, on)).value_or(0); });
+  add([&](persistence::medium& on) {
+    const auto mark = persistence::high_water::peek(data / "log", on);
+    return mark ? mark->accepted_epoch : 0;
+  });
+  return last;
 }
 
 void inherited_repository::record_in(environment& env, const std::filesystem::path& data) const {

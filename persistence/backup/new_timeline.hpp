@@ -55,6 +55,13 @@ struct inherited_repository {
 inherited_repository inherit_repository(environment&, const std::vector<std::filesystem::path>& old_data,
                                         bool or_named);
 
+/// The parent of an ensemble that begins with this backup of the environment's repository.
+zab::history_identity parent_in_repository(environment&, const manifest&);
+
+/// The highest epoch in the small files of a data directory, which may have survived the corruption of its transaction log.
+/// Warns of files that cannot be read.
+epoch_t last_recorded_epoch(environment&, const std::filesystem::path& data);
+
 struct written_directory {
   std::filesystem::path path;
   std::filesystem::path set_aside;  ///< the previous files; empty: there were none

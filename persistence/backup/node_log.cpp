@@ -8,6 +8,7 @@
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/origin.hpp"
+#include "persistence/log/commit_point.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/records.capnp.h"
 
@@ -94,6 +95,16 @@ zxid_t node_log::last() {
     return true;
   });
   return complete ? found : log_.state().last;  // The node has trimmed or truncated the log meanwhile.
+}
+
+zxid_t node_log::last_committed(zxid_t applied) {
+  if (record_at(applied)) return applied;
+  // One leader wrote all records of an epoch, so those before a committed record are committed too.
+  const auto end = last();
+  if (epoch_of(end) == epoch_of(applied)) return std::min(end, applied);
+  // Only the record itself proves that the log before it is the committed history.
+  const auto point = persistence::read_commit_point(data_, *on_);
+  return record_at(point) ? point : 0;
 }
 
 bool node_log::decides_alone() const {

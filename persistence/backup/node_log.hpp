@@ -47,6 +47,8 @@ class node_log {
   std::uint64_t reusable_bytes() { return log_.reusable_bytes(); }
   /// The last record, committed or not.
   zxid_t last();
+  /// Of a stopped node, whose tree had `applied` and may have been ahead of its disk.
+  zxid_t last_committed(zxid_t applied);
   /// True if no other node has a say, so that every durable record is committed.
   bool decides_alone() const;
   /// The id is 0 in an ensemble whose founding record is not committed, as below feature level 5.

@@ -95,6 +95,8 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
   auto& last = data_.last_epoch;
   for (const auto& one : all.list()) {
     last.epoch = std::max({last.epoch, one.accepted_epoch, epoch_of(one.last), epoch_of(one.checkpoint)});
+    if (one.accepted_epoch == 0 || !one.trouble.empty())
+      last.epoch = std::max(last.epoch, last_recorded_epoch(env_, one.directory));
     last.time_ms = std::max(last.time_ms, one.last_ms);
   }
   try {
@@ -107,6 +109,8 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
     const auto home = newest.directory.filename() == "damaged" ? newest.directory.parent_path() : newest.directory;
     data_.origin.mark = persistence::read_mark(home, env_.medium_of(home));
     data_.parent = data_.origin.history.id != 0 ? data_.origin.history : newest.history;
+    for (const auto& one : all.list())
+      if (data_.parent.id == 0 && one.history.id != 0) data_.parent = one.history;
     auto rows = std::make_unique<persistence::memory_state>();
     const auto made = all.rebuild(*rows, told);
     describe_tree(data_, *made.tree, made.time_ms);
@@ -140,6 +144,9 @@ void recovery::read_repository(const progress& told) {
   archive_.warnings = all.problems;
   archive_.once_held = std::max(known_archived, all.last_listed());
   if (!all.bases.empty()) archive_.last_epoch = known_epoch_of(from, all);
+  // Files whose manifest is lost still show epochs that the new ensemble must not use again.
+  archive_.last_epoch.epoch =
+      std::max(archive_.last_epoch.epoch, epoch_of(std::max(all.last_listed(), known_archived_zxid(env_, {}))));
   all.require_newest();
   if (all.bases.empty()) {
     if (!all.problems.empty()) throw damaged_file(all.problems.back());
@@ -150,7 +157,7 @@ void recovery::read_repository(const progress& told) {
   if (const auto* open = covered.open_gap()) archive_.open_gap = *open;
   const auto& base = all.bases.back();
   archive_.origin = lineage_of(base);
-  archive_.parent = parent_identity(base);
+  archive_.parent = parent_in_repository(env_, base);
   archive_.taken_by = base.source;
   auto rows = std::make_unique<persistence::memory_state>();
   const auto restored = restore(from, all, base, {.allow_gap = true}, rows.get(), told);
@@ -199,7 +206,9 @@ recovery_plan recovery::plan() const {
   if (choice == recovery_choice::undecided) require_data_is_newest();
   const recovery_source* source = &data_;
   if (choice == recovery_choice::repository) source = &archive_;
-  if (!source->rows) throw storage_error("nothing can be recovered from that source; nothing was changed");
+  if (!source->rows)
+    throw storage_error("nothing can be recovered from that source; nothing was changed" +
+                        (source->problem.empty() ? "" : ": " + source->problem));
   auto directories = directories_to_fill(env_, request_);
   for (const auto& directory : directories) env_.require_usable(directory, request_.in_place);
   // The mark names the tree, so that nodes with different trees never serve together.
@@ -211,13 +220,15 @@ recovery_plan recovery::plan() const {
   const auto accepted = first_epoch({data_.last_epoch, archive_.last_epoch, {epoch_of(archive_.once_held)}}, now_ms);
   // Naming the repository of another ensemble must not make it that of the recovered ensemble.
   const bool is_foreign = source == &data_ && sources_differ_in_timeline();
+  const auto repository = inherit_repository(env_, request_.data, !is_foreign);
+  const auto parent = source->parent.id != 0 ? source->parent : repository_ancestor(repository.id);
   return {.source = source,
           .epoch = epoch,
           .accepted_epoch = accepted,
-          .founded = branch_from(source->parent, source->zxid, mark, epoch),
+          .founded = branch_from(parent, source->zxid, mark, epoch),
           .loss = loss_of(*source),
           .directories = std::move(directories),
-          .repository = inherit_repository(env_, request_.data, !is_foreign),
+          .repository = repository,
           .planned_ms = now_ms};
 }
 

@@ -36,6 +36,8 @@ void restore_test::restore_newest(task_host& host) {
   if (request_.downloads) require_disk_space(host, newest().bytes, "a restore test");
   phase_ = phase::check_files;
   try {
+    // The listing may have a cached manifest, and a restore would need the stored one.
+    parse_manifest(host.repository().get_text(newest().name + ".json"));
     host.require_memory_for_tree();
     restored_ = verify(host.repository(), request_.listing, newest(), no_progress, request_.digest);
     passed_ms_ = host.now_ms();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/hand_over.hpp"
+#include "persistence/backup/corrupted_files.hpp"
 #include "persistence/backup/time_limit.hpp"
 
 namespace troupe::backup {
@@ -157,6 +158,13 @@ void require_nothing_later(const contents& all, const manifest& m, const moment&
                       (better ? "; use the backup " + better->name : ""));
 }
 
+/// Avoids the files that are marked as corrupted, if others lead as far.
+std::vector<log_piece> log_to_apply(const contents& all, const manifest& base, const moment& when) {
+  const auto intact = without_marked_files(all);
+  const bool suffices = intact.end_of(base) >= std::min(all.end_of(base), when.zxid.value_or(INT64_MAX));
+  return pieces_after(base.last, suffices ? intact.log : all.log);
+}
+
 const manifest* base_before(const store& from, const contents& all, const manifest& m) {
   const auto leads_there = [&](const manifest& other) {
     return other.checkpoint < m.checkpoint && m.checkpoint <= all.end_of(other) && from.can_read(other) &&
@@ -172,6 +180,11 @@ std::optional<manifest> choose(const contents& all, const moment& when) {
   const auto found =
       std::find_if(all.bases.rbegin(), all.bases.rend(), [&](const auto& m) { return reaches(all, m, when); });
   if (found == all.bases.rend()) return std::nullopt;
+  if (when.zxid && !all.corrupted.empty()) {
+    auto unmarked = without_marked_files(all);
+    unmarked.corrupted.clear();
+    if (auto base = choose(unmarked, {.zxid = when.zxid})) return base;
+  }
   // An earlier base backup stands in for a corrupted one if its log goes as far.
   const auto intact = std::find_if(found, all.bases.rend(), [&](const auto& m) {
     const auto needed = std::min(all.end_of(*found), when.zxid.value_or(INT64_MAX));
@@ -186,7 +199,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
   if (!when.time_ms) require_nothing_later(all, m, when);
   auto out = std::make_unique<replay>();
   restoration to(from, *out, when);
-  const auto log = pieces_after(m.last, all.log);
+  const auto log = log_to_apply(all, m, when);
   // A list of the store tells no sizes.
   constexpr std::uint64_t bytes_of_a_piece = 256 << 10;
   const auto all_bytes = m.bytes + log.size() * bytes_of_a_piece;
@@ -269,7 +282,9 @@ verdict verify(const store& from, const contents& all, const manifest& m, const 
   verdict out;
   tree_outline checkpoint;
   {
-    const auto restored = restore(from, all, m, {.digest = ensemble_digest}, nullptr, told);
+    auto unmarked = all;
+    unmarked.corrupted.clear();  // A test that passes removes the marks, so it has to read those files.
+    const auto restored = restore(from, unmarked, m, {.digest = ensemble_digest}, nullptr, told);
     const auto& rows = restored->rows();
     if (rows.count != m.rows || rows.hash != m.digest)
       throw storage_error("the backup " + m.name + " does not match the digest in its manifest; take a new backup");

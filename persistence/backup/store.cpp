@@ -10,6 +10,7 @@
 #include <set>
 #include <stdexcept>
 
+#include "persistence/backup/base_names.hpp"
 #include "persistence/backup/maintenance.hpp"
 #include "persistence/backup/repository_id.hpp"
 #include "persistence/backup/sha256.hpp"
@@ -53,8 +54,8 @@ class pieces {
     size_ = static_cast<std::uint64_t>(st.st_size);
   }
   std::string_view next() {
-    piece_ =
-        or_unreadable([this] { return persistence::read_at(fd_, name_, throttle_ ? read_gently : read_at_once, at_); });
+    const auto wanted = std::min<std::uint64_t>(throttle_ ? read_gently : read_at_once, size_ - at_);
+    piece_ = or_unreadable([&] { return persistence::read_at(fd_, name_, wanted, at_); });
     at_ += piece_.size();
     told_(at_, size_);
     if (throttle_ != nullptr) throttle_->pause();
@@ -73,18 +74,6 @@ class pieces {
 };
 
 std::string described_by(const manifest& m) { return m.name + ".json"; }
-
-/// True for "00000003-0000000300000abc" with this suffix. Anybody may have put other files into the backup repository, and a
-/// name ends up in the operator's shell commands, so only names of exactly this form are ever read or removed.
-bool is_backup_name(std::string_view file, std::string_view suffix) {
-  constexpr std::size_t epoch_digits = 8;
-  constexpr std::size_t name_length = epoch_digits + 1 + 16;
-  if (file.size() != name_length + suffix.size() || !file.ends_with(suffix) || file[epoch_digits] != '-') return false;
-  const auto is_hexadecimal = [](std::string_view text) {
-    return text.find_first_not_of("0123456789abcdef") == text.npos;
-  };
-  return is_hexadecimal(file.substr(0, epoch_digits)) && is_hexadecimal(file.substr(epoch_digits + 1, 16));
-}
 
 }  // namespace
 
@@ -249,6 +238,7 @@ contents store::list_readable() {
     if (const auto piece = parse_log_name(name)) out.log.push_back(*piece);
     if (is_backup_name(name, ".backup") && !there.contains(fs::path(name).replace_extension(".json").string()))
       out.unfinished.push_back(name);
+    if (is_backup_name(name, ".claim")) out.claims.push_back(name);
     if (!is_backup_name(name, ".json")) continue;
     try {
       auto at = known_.find(name);
@@ -291,11 +281,12 @@ store::prepared_base store::prepare_base(const node_files& node, zxid_t committe
 
 void store::upload_base(prepared_base& base, const contents& all, bool replace) {
   auto& m = base.described;
-  const auto same = std::ranges::find(all.bases, m.name, &manifest::name);
-  const bool is_marked = all.corrupted.contains(m.file_name());
-  if (same == all.bases.end() || same->key != m.key || replace || is_marked) {
+  const auto* same = find_same_moment(all, m.name);
+  if (same == nullptr || same->key != m.key || replace || all.corrupted.contains(same->file_name())) {
+    base.claim = claim_for(m);
+    put_text(base.claim, m.source + " is uploading a base backup.\n");
+    m.name = claimed_name(base.claim, list());
     base.file->put(m.file_name());
-    if (is_marked) mark_corrupted(m.file_name(), false);
     return;
   }
   // Nothing was written since that backup, which lacks at most the identity.
@@ -316,6 +307,14 @@ void store::publish_base(const prepared_base& base) {
   };
   if (std::ranges::count(names, base.described.file_name()) == 0 && std::ranges::any_of(names, is_later))
     remove_file(described_by(base.described));
+  if (base.claim.empty()) return;
+  if (std::ranges::count(names, base.described.file_name() + corruption_suffix) != 0)
+    mark_corrupted(base.described.file_name(), false);
+  try {
+    remove_file(base.claim);
+  } catch (const unreadable_file&) {
+    // The backup is complete, and a writer may lack the right to remove files. Pruning tries again, and reports its failure.
+  }
 }
 
 manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told) {
@@ -445,6 +444,8 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
     const auto published_meanwhile = fs::path(name).replace_extension(".json").string();
     if (has(published_meanwhile)) remove_file(published_meanwhile);
   }
+  for (const auto& claim : all.claims)
+    if (!all.bases.empty() && plain_name_of(claim) < plain_name_of(all.bases.back().name)) remove_file(claim);
   for (const auto& name : all.corrupted)
     if (!has(name)) mark_corrupted(name, false);
   target_->remove_unfinished();

@@ -35,6 +35,7 @@ struct contents {
   std::vector<manifest> bases;          ///< oldest first
   std::vector<log_piece> log;           ///< in no order
   std::vector<std::string> unfinished;  ///< files of backups that never came to be listed
+  std::vector<std::string> claims;      ///< of uploads that are in progress or have failed (base_names.hpp)
   std::vector<std::string> problems;    ///< what could not be read, one line each
   /// The problems of those manifests that may be intact, by file name.
   std::map<std::string, std::string> unreadable;
@@ -87,10 +88,11 @@ class store {
     manifest described;
     std::shared_ptr<making> file;
     bool is_listed = false;  ///< the repository has the same backup already
+    std::string claim{};
   };
   /// The three steps of a base backup, which counts only after the last. Transactions after `committed` are left out.
   prepared_base prepare_base(const node_files&, zxid_t committed, std::int64_t now_ms, const progress&);
-  /// `replace`: an existing backup of the same name is corrupted.
+  /// `replace`: an existing backup of the same transaction does not stand in for this one. May change the backup's name.
   void upload_base(prepared_base&, const contents&, bool replace);
   void publish_base(const prepared_base&);
   /// All three steps, without a check of who owns the repository.

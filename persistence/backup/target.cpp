@@ -11,6 +11,7 @@
 #include <random>
 #include <stdexcept>
 
+#include "persistence/backup/base_names.hpp"
 #include "persistence/backup/lease.hpp"
 #include "persistence/backup/manifest.hpp"
 #include "persistence/backup/private_directory.hpp"
@@ -135,10 +136,7 @@ fs::path scratch_directory(const target_options& options) {
 
 bool is_repository_file(std::string_view name) {
   if (name == "proof.json" || name == lease_name || parse_log_name(name)) return true;
-  constexpr std::size_t dash = 8, dot = dash + 1 + 16;
-  if (name.size() <= dot || (name.substr(dot) != ".backup" && name.substr(dot) != ".json")) return false;
-  constexpr std::string_view digits = "0123456789abcdef";
-  return name.find_first_not_of(digits) == dash && name[dash] == '-' && name.find_first_not_of(digits, dash + 1) == dot;
+  return is_backup_name(name, ".backup") || is_backup_name(name, ".json") || is_backup_name(name, ".claim");
 }
 
 std::unique_ptr<target> open_directory(const target_options& o) { return std::make_unique<directory_target>(o); }

@@ -9,6 +9,34 @@
 
 namespace troupe::backup {
 
+namespace {
+
+/// A recovery keeps transactions that were never archived, and a new timeline may serve before its first base backup.
+bool hides_own_transactions(const contents& all, const gap& between) {
+  const auto& own = all.bases.back().history;
+  const auto branches_within = [&](const zab::ancestor& one) {
+    return between.after < one.branch_zxid && one.branch_zxid < between.resumes;
+  };
+  if (std::ranges::any_of(own.ancestors, branches_within)) return true;
+  const auto& next = *std::ranges::find(all.bases, between.resumes, &manifest::checkpoint);
+  const auto begins = make_zxid(epoch_in_mark(next.timeline).value_or(epoch_of(next.checkpoint)), 1);
+  return next.checkpoint > begins && (next.history.id == own.id || own.descends_from(next.history.id));
+}
+
+/// `deleted`: the last deletion that the repository shows, or 0.
+void require_no_hidden_deletion(environment& env, const undelete_request& request, const contents& all,
+                                zxid_t deleted) {
+  for (const auto& between : coverage_of(all).gaps) {
+    if (!between.new_timeline || deleted > between.after || !hides_own_transactions(all, between)) continue;
+    const auto what =
+        between.text() + "; the repository lacks transactions in between, which may have deleted " + request.path;
+    if (!request.when.allow_gap) throw archive_gap(what);
+    env.warn(what);
+  }
+}
+
+}  // namespace
+
 undelete_history::undelete_history(environment& env, undelete_request request)
     : env_(env),
       request_(std::move(request)),
@@ -85,6 +113,7 @@ deletion undelete_history::last_deletion(const progress& told) const {
     if (!search.is_conclusive() && bases != all_.bases.size()) continue;
     const auto& found = search.found();
     require_no_gap_since(found ? found->first_ms - deletion_search::longest_pause_ms : 0);
+    require_no_hidden_deletion(env_, request_, all_, found ? found->last : 0);
     if (found) return *found;
     throw std::runtime_error(request_.path + " was not deleted since " + utc_text(all_.bases.front().checkpoint_ms) +
                              ", where the repository begins; name the deleted znode itself, or a moment with --at");

@@ -144,12 +144,11 @@ void worker::schedule_lease() {
   // A long lease follows each listing check, which has just shown that the repository is mounted.
   const bool follows_check = is_long && known.checked_ms > renewed_ms_ && now().now_ms - known.checked_ms < usual_ms;
   const auto due_ms = is_long && lease_is_long_ ? idle_interval_ms + usual_ms : usual_ms;
-  if (!follows_check && age_ms >= 0 && age_ms < due_ms) return;
+  if (!follows_check && age_ms >= 0 && age_ms < due_ms / settings_.lease_divisor) return;
   renewed_ms_ = now().now_ms;
   lease_is_long_ = is_long;
-  at(lane::lease)
-      .running.emplace(
-          lease_renewal(node_, follows_check ? 0 : known.repository_id, is_long ? idle_interval_ms : usual_ms));
+  const auto duration_ms = lease_duration_ms(is_long ? idle_interval_ms : usual_ms) / settings_.lease_divisor;
+  at(lane::lease).running.emplace(lease_renewal(node_, follows_check ? 0 : known.repository_id, duration_ms));
 }
 
 void worker::start_listing_check() {

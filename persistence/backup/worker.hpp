@@ -27,6 +27,8 @@ struct worker_settings {
   bool downloads = false;                ///< as in restore_test::request
   bool uses_commands = false;            ///< the repository's errors may contain secrets
   bool renews_lease = true;
+  std::int64_t lease_divisor =
+      1;  ///< shortens the lease and its renewal interval, for hosts whose other timers are faster too
 };
 
 /// Each lane runs one task at a time, so that a long task delays neither the log archive nor the lease.

@@ -30,8 +30,15 @@ zab::history_identity history_without_log(const std::filesystem::path& directory
   constexpr std::size_t id_digits = 16;
   const auto from = on.open(directory / members_file, medium::mode::read);
   const auto line = from ? from->read_at(id_key.size() + id_digits, 0) : std::string();
-  const auto id = line.starts_with(id_key) ? parse_hex_digits(line.substr(id_key.size())) : std::nullopt;
-  return id ? zab::history_identity{*id} : read_history_file(directory, on);
+  const auto id = line.starts_with(id_key) ? parse_hex_digits(line.substr(id_key.size())).value_or(0) : 0;
+  try {
+    // The history file has the ancestors, which link a restored ensemble to the backups from before the restore.
+    const auto earlier = read_history_file(directory, on);
+    return id != 0 && id != earlier.id ? earlier.child(id, 0) : earlier;
+  } catch (const storage_error&) {
+    if (id == 0) throw;
+    return {id};
+  }
 }
 
 void write_known_members(const std::filesystem::path& directory, const zab::membership& now, medium& on) {

@@ -110,12 +110,12 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     // Until the founding record, each node of an imported ensemble has another id.
     if (!on.exists(directory / origin_file) || about.history != read_history_file(directory, on))
       about.ensemble_id = about.history.id;
+    // A recovery also keeps a founding record that this node did not know to be committed.
+    if (about.history.id == 0) about.history = history_of(directory, state.members, state.last, on);
   });
-  if (!from.log) {
-    // A recovery from the checkpoint alone still descends from this ensemble, and so may use its backup repository.
-    attempt([&] { about.history = history_without_log(directory, on); });
-    return;
-  }
+  // A recovery from the checkpoint alone still descends from this ensemble, and so may use its backup repository.
+  if (about.history.id == 0) attempt([&] { about.history = history_without_log(directory, on); });
+  if (!from.log) return;
   attempt([&] {
     if (from.log->journal().id == 0) return;
     journal newest(directory / "log" / "journal", from.log->journal(), on);

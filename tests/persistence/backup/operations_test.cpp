@@ -2,7 +2,9 @@
 
 #include <fstream>
 #include <random>
+#include "persistence/backup/corrupted_files.hpp"
 #include "persistence/backup/ensemble_restore.hpp"
+#include "persistence/backup/lease.hpp"
 #include "persistence/backup/manual_backup.hpp"
 #include "persistence/backup/manual_restore_test.hpp"
 #include "persistence/backup/private_directory.hpp"
@@ -258,6 +260,140 @@ TEST_CASE_FIXTURE(operated_node, "a recovery knows what each source loses, also 
   CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), Contains("another timeline"));
   CHECK(surveyed(recovery_choice::data).plan().loss == recovery_loss::other_timeline);
   CHECK(surveyed(recovery_choice::data).plan().repository.id == 0);
+}
+
+TEST_CASE_FIXTURE(operated_node, "two writers that back up the same transaction do not spoil each other's backup") {
+  auto first = kept.prepare_base(data.path, last(), now_ms, no_progress);
+  node.state->write(node.database->take_delta());
+  auto second = kept.prepare_base(data.path, last(), now_ms, no_progress);
+  kept.upload_base(first, {}, false);
+  SUBCASE("both upload at once") {
+    kept.upload_base(second, {}, false);
+    kept.publish_base(second);
+    kept.publish_base(first);
+  }
+  SUBCASE("the second is killed before its manifest") {
+    kept.publish_base(first);
+    kept.upload_base(second, {}, false);
+  }
+  const auto all = kept.list();
+  CHECK(all.bases.at(0).name == name_of(1, last()));
+  for (const auto& base : all.bases) CHECK(verify(kept, all, base).last == last());
+  create();
+  kept.take(data.path, last(), now_ms);
+  kept.prune(1, 0, now_ms);
+  CHECK(kept.file_names().size() == 2);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a clock that was set back does not make a lagging node foreign") {
+  copy_to_survivor();
+  create();
+  kept.take(data.path, last(), now_ms - 60'000);
+  CHECK(manual_backup(env, {survivor.path}).plan().committed == last() - 1);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a log file that overlaps a corrupted one is tested, and takes its place") {
+  const auto base = kept.take(data.path, last(), now_ms);
+  log_records records;
+  std::vector<log_piece> files(2);
+  for (auto& file : files) {
+    create();
+    records.push_back(node_log(data.path).record_at(last()).value());
+    file = kept.add_log(base.last, records, {});
+  }
+  cut_off(files[1].name());
+  mark_corrupted_files(kept, kept.list(), base);
+  CHECK(point_for({.when = {.zxid = files[0].last}}).zxid == files[0].last);
+  cut_off(files[0].name());
+  mark_corrupted_files(kept, kept.list(), base);
+  CHECK(intact_coverage_of(kept.list()).ranges.back().last == base.last);
+}
+
+TEST_CASE_FIXTURE(operated_node,
+                  "an ensemble from data without an id keeps its repository when the old backup is gone") {
+  write_repository_id(kept, 7);
+  copy_to_survivor();
+  std::filesystem::remove(survivor.path / persistence::history_file);
+  const auto old = kept.take(survivor.path, last(), now_ms);
+  create();
+  kept.take(data.path, last(), now_ms);
+  SUBCASE("restored") { ensemble_restore(env, {.base_name = old.name, .into = {fresh.path}}).execute(); }
+  SUBCASE("recovered") {
+    recovery operation(env, {.data = {survivor.path}, .into = {fresh.path}, .choice = recovery_choice::data});
+    operation.survey();
+    operation.execute(operation.plan());
+  }
+  kept.prune(1, 0, now_ms);
+  const write_request request{fresh.path, node_log(fresh.path).last()};
+  CHECK(admit(kept, kept.list(), 7, request).new_timeline);
+  CHECK_THROWS_WITH(admit(kept, kept.list(), 8, request), Contains("another ensemble"));
+}
+
+TEST_CASE_FIXTURE(operated_node, "a new ensemble begins above the epochs of the data that it replaces") {
+  constexpr epoch_t reached = 5000;
+  kept.take(data.path, last(), now_ms);
+  persistence::establish(*node.log, reached);
+  copy_to_survivor();
+  SUBCASE("restored") { ensemble_restore(env, {.into = {survivor.path}, .replace = true}).execute(); }
+  SUBCASE("recovered without the transaction log") {
+    std::filesystem::remove(survivor.path / "log" / "data.mdb");
+    const auto operation = surveyed(recovery_choice::data);
+    operation.execute(operation.plan());
+  }
+  CHECK(epoch_of(node_log(survivor.path).last()) > reached);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a single voter may use data that was recovered for its observers too") {
+  auto& files = persistence::system_medium();
+  persistence::share_origin(fresh.path, last(), files);
+  CHECK_THROWS(persistence::refuse_lone_voter(fresh.path, true));
+  persistence::release_shared_origin(fresh.path, files);
+  CHECK_NOTHROW(persistence::refuse_lone_voter(fresh.path, true));
+
+  persistence::share_origin(fresh.path, last(), files);
+  CHECK(persistence::establish_origin(fresh.path, false, 0) == last());
+  persistence::release_shared_origin(fresh.path, files);
+  CHECK_THROWS(persistence::refuse_lone_voter(fresh.path, true));
+}
+
+TEST_CASE_FIXTURE(operated_node, "an unreadable manifest blocks only the restore of its own timeline") {
+  fill_store();
+  const auto add_unreadable = [&](epoch_t epoch) {
+    kept.put_text(name_of(epoch, make_zxid(epoch, 1)) + ".json", R"({"format": 99})");
+  };
+  SUBCASE("of a later timeline") {
+    add_unreadable(2000);
+    CHECK(point_for({.timeline = "original"}).zxid == last());
+  }
+  SUBCASE("of the same timeline") {
+    add_unreadable(2);
+    CHECK_THROWS_AS(point_for({.timeline = "original"}), unreadable_file);
+  }
+  CHECK_THROWS_AS(point_for({}), unreadable_file);
+}
+
+TEST_CASE_FIXTURE(operated_node, "the plan of a restore counts no ephemeral znode") {
+  capnp::MallocMessageBuilder message;
+  auto changes = message.initRoot<wire::Transaction>().initChanges(2);
+  changes[0].initOpenSession().setSession(5);
+  changes[1].setPath("/lock");
+  changes[1].initCreate().setEphemeralOwner(5);
+  ++counter;
+  commit(message);
+  kept.take(data.path, last(), now_ms);
+  const ensemble_restore operation(env, {.into = {fresh.path}});
+  const auto planned = operation.plan().point.znodes;
+  CHECK(planned == operation.execute().point.znodes);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a clock that is set back does not prolong the wait for a lease") {
+  kept.put_text(lease_name, R"({"timeline": "other", "written": 1000000000, "expires": 1000012000})");
+  const auto remaining_at = [&](std::int64_t time_ms) {
+    return check_foreign_lease(kept, data.path, time_ms, &persistence::system_medium()).remaining_ms;
+  };
+  CHECK(remaining_at(now_ms) > 0);
+  now_ms -= 3'600'000;
+  CHECK(remaining_at(now_ms + remaining_at(now_ms)) == 0);
 }
 
 /// No data directory exists in the real file system.

@@ -66,6 +66,21 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a gap that may hide a l
   CHECK(env.warnings.find("may lie in the gap") != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(node_after_deletion,
+                  "undelete refuses if a recovery has kept transactions that were never archived") {
+  archive();
+  const auto deleted = last();
+  lose_log();
+  auto recovered = kept.take(data.path, last(), now_ms);
+  recovered.timeline = "recovered";
+  recovered.history = recovered.history.child(9, deleted + 1);
+  kept.put_text(recovered.name + ".json", to_json(recovered));
+  kept.forget_manifests();
+  CHECK_THROWS_WITH(plan(), doctest::Contains("lacks transactions in between"));
+  request.when.allow_gap = true;
+  CHECK(plan().undone.value().first == deleted);
+}
+
 TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a repository that is ahead of the ensemble") {
   counter = 1;
   CHECK_THROWS_WITH(plan(), doctest::Contains("another ensemble or timeline"));
