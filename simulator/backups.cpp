@@ -9,7 +9,6 @@
 #include "persistence/backup/local_directories.hpp"
 #include "persistence/backup/manual_backup.hpp"
 #include "persistence/backup/repository_id.hpp"
-#include "persistence/lmdb/read_only_medium.hpp"
 #include "simulator/backup_process.hpp"
 
 namespace troupe::sim {
@@ -28,7 +27,8 @@ backup::worker_settings random_worker_settings(random_stream r) {
   s.lag_timeout_ms = std::numeric_limits<std::int64_t>::max();  // here a node that is cut off may be the worker
   s.pieces_to_merge = r.between<std::size_t>(2, 10);
   s.longest_retry_ms = 100;
-  s.renews_lease = false;  // The shortest lease would outlast most seeds.
+  s.renews_lease = r.one_in(2);
+  s.lease_divisor = 10;
   return s;
 }
 
@@ -64,14 +64,14 @@ bool lacks_proof(const backup::archive_state& state, memory_repository& reposito
 /// What `troupe backup now` sees on the worker's machine.
 class worker_machine final : public backup::local_directories {
  public:
-  worker_machine(backup_process& process, persistence::medium& disk) : process_(process), disk_(disk) {}
+  explicit worker_machine(backup_process& process) : process_(process) {}
 
   bool has_repository() const override { return true; }
   backup::store& repository() override { return process_.repository(); }
   std::uint32_t repository_location() const override { return 0; }
   backup::archive_state read_archive_state(const std::filesystem::path&) override { return process_.worker().state(); }
   void record_repository(const std::filesystem::path&, std::uint64_t, std::uint32_t) override {}
-  backup::node_files open_node(const std::filesystem::path& data) override { return {data, disk_}; }
+  backup::node_files open_node(const std::filesystem::path&) override { return process_.files(); }
   void sync_journal(const std::filesystem::path&) override {}
   bool is_unclaimed(const std::filesystem::path&) override { return false; }
   std::int64_t now_ms() override { return process_.now_ms(); }
@@ -81,7 +81,6 @@ class worker_machine final : public backup::local_directories {
 
  private:
   backup_process& process_;
-  persistence::medium& disk_;
 };
 
 }  // namespace
@@ -92,18 +91,17 @@ struct backups::agent {
       : host(n),
         boot(n.boot),
         settings(fast_coordinator_settings(n.id, incarnation)),
-        coordinator(settings, saved, clocks_of(n)),
-        disk(persistence::only_read(n.on_disk.medium())) {}
+        coordinator(settings, saved, clocks_of(n)) {}
 
   node& host;
   std::uint64_t boot;
   backup::coordinator_settings settings;
   backup::coordinator coordinator;
 
-  std::unique_ptr<persistence::medium> disk;
   std::optional<backup::assignment> job;
   std::shared_ptr<backup_process> process;
-  backup::archive_state reported;  ///< by that process
+  backup::archive_state reported;              ///< by that process
+  std::map<backup::lane, bool> began_in_calm;  ///< of each task in progress
 
   // ---- what the checks remember, by the node's clock
   backup::assignment announced;
@@ -118,7 +116,9 @@ backups::backups(world& w, ensemble& e)
       chance_(w.chance_of("backups")),
       repository_(w),
       check_(w, e, repository_),
+      settings_(random_worker_settings(w.chance_of("settings of backups"))),
       injects_faults_(chance_.one_in(2)) {
+  nodes_.on_stopped = [this](node_id id, zxid_t applied) { archive_last_transactions(id, applied); };
   nodes_.on_backup_frame = [this](node_id to, node_id from, const shared_bytes& body) {
     auto* receiver = agent_of(to);
     if (receiver == nullptr) return;
@@ -127,7 +127,7 @@ backups::backups(world& w, ensemble& e)
   };
 }
 
-backups::~backups() = default;
+backups::~backups() { nodes_.on_stopped = nullptr; }
 
 void backups::start() { tick(); }
 
@@ -141,6 +141,7 @@ backups::agent* backups::agent_of(node_id id) const {
 void backups::tick() {
   if (over_) return;
   if (injects_faults_ && !calm_ && chance_.one_in(15)) repository_.inject_fault();
+  if (second_ && !second_->work()) second_.reset();
   for (const auto id : nodes_.ids()) {
     auto& n = nodes_.at(id);
     if (!n.up || n.paused || n.release < known_level) continue;  // the release before has no backup actor
@@ -214,9 +215,10 @@ void backups::start_worker(agent& a) {
   if (!a.job) return;
   world_.count("backups taken over");
   a.reported = a.coordinator.order().known;
-  a.process = std::make_shared<backup_process>(
-      a.host, backup::node_files(small_storage(a.host.id).directory, *a.disk), repository_, chance_,
-      random_worker_settings(world_.chance_of("settings of backups")), a.reported);
+  a.began_in_calm.clear();
+  const backup_process::machine host{a.host.id, a.host.on_disk, [&n = a.host] { return n.env->wall_ms(); },
+                                     nodes_.config_of(a.host.id).min_free_bytes};
+  a.process = std::make_shared<backup_process>(host, repository_, chance_, settings_, a.reported);
 }
 
 void backups::advance_worker(agent& a) {
@@ -225,7 +227,9 @@ void backups::advance_worker(agent& a) {
   deliver_reports(a);
   for (const auto lane : backup::all_lanes) {
     if (worker.task_in(lane) == nullptr || std::exchange(a.process->is_scheduled(lane), true)) continue;
-    const bool is_slow = !calm_ && chance_.one_in(lane == backup::lane::background ? 5 : 40);
+    a.began_in_calm.try_emplace(lane, calm_);
+    const bool is_slow =
+        !calm_ && chance_.one_in(lane == backup::lane::background && !a.process->is_in_step(lane) ? 5 : 40);
     world_.after(chance_.between(100, is_slow ? 500'000 : 10'000),
                  [this, id = a.host.id, lane, process = std::weak_ptr(a.process)] {
                    if (over_ || process.expired()) return;
@@ -251,12 +255,16 @@ void backups::deliver_reports(agent& a) {
 void backups::run_step(agent& a, backup::lane lane) {
   auto& worker = a.process->worker();
   auto& task = *worker.task_in(lane);
-  const bool ended = task.run_step(*a.process);
-  if (repository_.take_stray_upload() && a.reported.repository_id != 0)
+  // The checks below compare a step's result with the repository, which may change during a slow step.
+  const bool at_once = !a.process->is_in_step(lane) && (calm_ || !chance_.one_in(3));
+  const auto progress = a.process->run_step(lane, !at_once);
+  if (repository_.take_stray_upload() && a.reported.repository_id != 0 && at_once)
     world_.breach("backups_current", "node " + std::to_string(a.host.id) + " writes into an empty mount point");
-  if (!ended) {
-    const auto* test = dynamic_cast<const backup::restore_test*>(&task);
-    if (test != nullptr && test->outcome() == backup::catalog::outcome::passed) check_.on_test_passed(test->listing());
+  const auto* test = dynamic_cast<const backup::restore_test*>(&task);
+  const bool passed = test != nullptr && test->outcome() == backup::catalog::outcome::passed;
+  if (progress != backup_process::progress::task_ended) {
+    if (progress == backup_process::progress::in_step) world_.count("time passes in a step of the worker");
+    if (passed && at_once) check_.on_test_passed(test->listing());
     return advance_worker(a);
   }
   const auto failure = task.failure();
@@ -267,25 +275,73 @@ void backups::run_step(agent& a, backup::lane lane) {
   worker.finish(lane, a.process->now_ms());
   deliver_reports(a);
   world_.count(failure ? "work on backups that failed" : "work on backups");
-  if (listed) check_.on_listed(a.reported);
-  if (listed && chance_.one_in(4)) check_.restore_reported(a.reported, false);
-  if (failure && lacks_proof(a.reported, repository_)) {
-    if (calm_) take_over(a);
-  } else if (failure && !a.host.damaged && !repository_.ever_disturbed()) {
-    world_.breach("backups_restore", "node " + std::to_string(a.host.id) + ": " + failure->text);
+  if (a.began_in_calm.extract(lane).mapped() && !failure) {
+    tested_in_calm_ |= passed && listed_in_calm_;
+    listed_in_calm_ |= listed;
   }
+  if (listed && at_once) check_.on_listed(a.reported);
+  if (listed && at_once && chance_.one_in(4)) check_.restore_reported(a.reported, false);
+  if (failure) judge_failure(a, *failure);
   advance_worker(a);
 }
 
-/// No node may be left that remembers the repository. The operator then does what the refusal says.
+void backups::judge_failure(agent& a, const backup::task_failure& failure) {
+  const bool is_refused = failure.kind == backup::problem_kind::foreign_repository;
+  const bool saw_renewal = is_refused && failure.text.find("was still running") != std::string::npos;
+  const bool needs_operator = saw_renewal ? replaced_ensemble_ran_ || repository_.ever_disturbed()
+                                          : is_refused && (repository_id_lost_ || lacks_proof(a.reported, repository_));
+  if (needs_operator) {
+    if (calm_) take_over(a);
+    return;
+  }
+  if (is_refused && replaced_ensemble_ran_) return;  // It has added a base backup; the next attempt has to succeed.
+  if (failure.kind == backup::problem_kind::disk_space && !calm_) return world_.count("backup lacks disk space");
+  if (a.host.damaged || repository_.ever_disturbed() || repository_.misses_removed_object(failure.text, 0)) return;
+  world_.breach("backups_restore", "node " + std::to_string(a.host.id) + ": " + failure.text);
+}
+
+/// The operator does what the refusal says.
 void backups::take_over(agent& a) {
-  worker_machine machine(*a.process, *a.disk);
+  worker_machine machine(*a.process);
   try {
     backup::manual_backup(machine, {.data = small_storage(a.host.id).directory, .take_over = true}).execute();
     world_.count("repository taken over by hand");
   } catch (const persistence::storage_error& e) {
     world_.trace([&] { return std::string("  backup now --take-over fails: ") + e.what(); });
+    if (std::string_view(e.what()).ends_with("remove lease.json")) repository_.remove_lease();
   }
+}
+
+/// As actors/backup/last_archiving.cpp.
+void backups::archive_last_transactions(node_id id, zxid_t applied) {
+  auto& n = nodes_.at(id);
+  const auto found = agents_.find(id);
+  if (over_ || n.damaged || found == agents_.end() || found->second->boot != n.boot) return;
+  found->second->process.reset();
+  backup::work_order order{.known = found->second->coordinator.order().known, .node_stopped = true};
+  if (order.known.repository_id == 0 || applied <= order.known.archived) return;
+  order.known.consecutive_failures = 0;
+  auto now_ms = wall_start_ms + world_.now_ms() + n.wall_offset_ms;
+  backup_process process({id, n.on_disk, [&] { return now_ms; }}, repository_, chance_, settings_, order.known);
+  order.committed = backup::node_log(process.files()).last_committed(applied);
+  constexpr int max_tasks = 700;
+  for (int tasks = 0; tasks < max_tasks && !process.worker().has_ended(); ++tasks) {
+    process.worker().advance(order, now_ms);
+    if (process.complete(backup::lane::archive)) now_ms += settings_.longest_retry_ms;
+  }
+  check_.on_stopped(process.files(), order.committed);
+}
+
+void backups::before_new_ensemble() {
+  check_.judge();
+  replaced_ensemble_ran_ = false;
+}
+
+void backups::start_second_ensemble(second_ensemble::data own) {
+  world_.trace(
+      [&] { return std::string(own.is_drill ? "a drill" : "the replaced ensemble") + " runs a backup worker"; });
+  replaced_ensemble_ran_ |= !own.is_drill;
+  second_ = std::make_unique<second_ensemble>(world_, repository_, chance_, settings_, std::move(own));
 }
 
 void backups::set_record(node_id id, const backup::archive_state& state) {
@@ -294,6 +350,7 @@ void backups::set_record(node_id id, const backup::archive_state& state) {
 }
 
 void backups::restart_workers() {
+  stop_second_ensemble();
   for (const auto id : nodes_.ids())
     if (auto* running = agent_of(id)) start_worker(*running);
 }
@@ -301,11 +358,11 @@ void backups::restart_workers() {
 void backups::end_faults() {
   calm_ = true;
   repository_.end_faults();
-  proofs_during_faults_ = repository_.proofs_written();
+  stop_second_ensemble();
   // As an operator would, with `troupe backup init`.
   auto store = repository_.inspect();
-  if (repository_.ever_disturbed() && !backup::read_repository_id(store))
-    backup::write_repository_id(store, chance_() | 1);
+  repository_id_lost_ = repository_.ever_disturbed() && !backup::read_repository_id(store);
+  if (repository_id_lost_) backup::write_repository_id(store, chance_() | 1);
 }
 
 bool backups::has_sound_node() const {
@@ -317,10 +374,6 @@ bool backups::has_sound_node() const {
 
 bool backups::settled(std::string* why) const {
   if (nodes_.watch().committed().empty() || !has_sound_node()) return true;
-  if (repository_.ever_disturbed() && repository_.proofs_written() == proofs_during_faults_) {
-    *why = "no restore test has passed";
-    return false;
-  }
   std::optional<std::string> base_name;
   for (const auto id : nodes_.ids()) {
     const auto& n = nodes_.at(id);
@@ -336,7 +389,8 @@ bool backups::settled(std::string* why) const {
            persistence::zxid_text(status.archive.archived) + " " + status.archive.problem;
     return false;
   }
-  return true;
+  *why = listed_in_calm_ ? "no restore test has passed" : "no listing check has passed";
+  return listed_in_calm_ && (tested_in_calm_ || repository_.is_intact());
 }
 
 void backups::judge() {

@@ -12,6 +12,7 @@
 #include "simulator/checks/backup_check.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/faults/memory_repository.hpp"
+#include "simulator/recovery/second_ensemble.hpp"
 
 namespace troupe::sim {
 
@@ -36,6 +37,10 @@ class backups {
   void set_record(node_id, const backup::archive_state&);
   /// As after a change of the key file.
   void restart_workers();
+  /// Called while the old ensemble still counts.
+  void before_new_ensemble();
+  void start_second_ensemble(second_ensemble::data);
+  void stop_second_ensemble() { second_.reset(); }
 
  private:
   struct agent;
@@ -49,7 +54,9 @@ class backups {
   void advance_worker(agent&);
   void deliver_reports(agent&);
   void run_step(agent&, backup::lane);
+  void judge_failure(agent&, const backup::task_failure&);
   void take_over(agent&);
+  void archive_last_transactions(node_id, zxid_t applied);
 
   world& world_;
   ensemble& nodes_;
@@ -58,8 +65,13 @@ class backups {
   backup_check check_;
   std::map<node_id, std::unique_ptr<agent>> agents_;
   std::map<node_id, backup::saved_record> saved_;  ///< as in the data directories
+  backup::worker_settings settings_;
+  std::unique_ptr<second_ensemble> second_;
   bool injects_faults_;
-  std::uint64_t proofs_during_faults_ = 0;
+  bool replaced_ensemble_ran_ = false;  ///< beside the present one
+  bool repository_id_lost_ = false;
+  bool listed_in_calm_ = false;  ///< by a task that began after the last fault and command
+  bool tested_in_calm_ = false;  ///< the same
   bool calm_ = false;
   bool over_ = false;
 };

@@ -391,10 +391,11 @@ void ensemble::start(node_id id) {
   const auto file = config_of(id);
   const auto config = with_known_members(file, n.on_disk.medium());
   const auto settings = shrunk(storage_of(config));
-  if (corrects_lone_file(n, settings)) return;
   persistence::storage opened;
   auto errors = n.on_disk.errors();
   try {
+    accept_data_shared_with_observers(config, n.on_disk.medium());
+    if (corrects_lone_file(n, settings)) return;
     opened = open_storage(n.on_disk, settings);
   } catch (const crashed&) {
     world_.trace([&] { return "node " + std::to_string(id) + " is down again before it has started"; });
@@ -517,7 +518,9 @@ void ensemble::stop(node_id id) {
   if (!n.up) return;
   world_.trace([&] { return "node " + std::to_string(id) + " is stopped"; });
   n.on_disk.heal();  // what is armed would hit where stores are closed, which asks nothing of the disk that matters
+  const auto applied = n.processor->database().zxid();
   take_down(n);
+  if (on_stopped && n.dying.empty()) on_stopped(id, applied);
 }
 
 void ensemble::take_down(node& n) {

@@ -235,13 +235,13 @@ class run_of_one_seed {
     history::options o;
     for (auto& r : history::rules())
       if (world_.set.disabled_checks.contains(std::string(r.name))) o.disabled.insert(std::string(r.name));
-    // The log of a recovered ensemble begins with what the clients of another history asked for.
-    const bool recovered = !former_clients_.empty();
-    if (recovered) o.disabled.insert("asked");
+    // The log of a recovered ensemble begins with what the clients of another history asked for. Nor is `undelete` recorded.
+    const bool has_other_writers = !former_clients_.empty() || world_.times("session of a command") != 0;
+    if (has_other_writers) o.disabled.insert("asked");
     o.max_breaches = 1;
     if (auto found = history::check(seen_, o); !found.empty())
       throw violation("history/" + found.front().rule, history::describe(seen_, found.front()));
-    if (recovered || world_.set.disabled_checks.contains("linearizable")) return;
+    if (has_other_writers || world_.set.disabled_checks.contains("linearizable")) return;
     auto w = history::check_linearizable(seen_, {.max_steps = 50'000});
     world_.count("linearizable: registers judged", w.znodes);
     world_.count("linearizable: operations judged", w.operations);

@@ -27,6 +27,19 @@ void backup_check::on_test_passed(const backup::contents& tested) {
   restore(repository_.inspect(), tested, base, tested.end_of(base), true);
 }
 
+void backup_check::on_stopped(const backup::node_files& node, zxid_t committed) {
+  if (repository_.ever_disturbed()) return;
+  const auto all = repository_.inspect().list();
+  backup::node_log log(node);
+  const auto id = log.lineage_at(committed).history.id;
+  if (all.bases.empty() || id == 0 || all.bases.back().history.id != id || log.is_replaced()) return;
+  const auto end = all.end_of(all.bases.back());
+  if (end >= committed) return world_.count("log archived at a graceful stop");
+  if (log.record_at(end))
+    world_.breach("backups_current", node.data.string() + " has stopped at " + persistence::zxid_text(committed) +
+                                         ", and the archive ends at " + persistence::zxid_text(end));
+}
+
 void backup_check::restore_reported(const backup::archive_state& state, bool verified) {
   if (!state.restorable()) return;
   auto store = repository_.inspect();

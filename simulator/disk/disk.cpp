@@ -48,7 +48,7 @@ void disk::state::require_unused(const char* what) const {
 }
 
 std::uint64_t disk::state::used() const {
-  std::uint64_t n = 0;
+  std::uint64_t n = temporary_bytes;
   for (auto& [name, f] : content.files) n += f.content.size();
   for (auto& [name, t] : content.tables) n += t.file_bytes();
   return n;
@@ -71,6 +71,7 @@ void disk::fail_write(std::uint64_t n, int error) { state_->fail_write_in = n, s
 void disk::fail_sync(std::uint64_t n, int error) { state_->fail_sync_in = n, state_->sync_error = error; }
 void disk::limit(std::uint64_t bytes) { state_->limit = bytes; }
 void disk::resize(std::uint64_t bytes) { state_->size = bytes; }
+void disk::set_temporary_bytes(std::uint64_t bytes) { state_->temporary_bytes = bytes; }
 std::uint64_t disk::used_bytes() const { return state_->used(); }
 std::uint64_t disk::free_bytes() const { return state_->free(); }
 

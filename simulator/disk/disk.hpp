@@ -105,6 +105,8 @@ class disk {
   void limit(std::uint64_t bytes);
   /// The same for good: it is the disk's size, which nothing heals.
   void resize(std::uint64_t bytes);
+  /// The size of the backup process's files, which are kept elsewhere.
+  void set_temporary_bytes(std::uint64_t);
   std::uint64_t used_bytes() const;
   std::uint64_t free_bytes() const;  ///< for the watermark of a node
 

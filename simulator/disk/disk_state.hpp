@@ -68,6 +68,7 @@ struct disk::state {
   unsynced armed_mode = unsynced::random;
   int write_error = EIO, sync_error = EIO;
   std::uint64_t size = UINT64_MAX, limit = UINT64_MAX;
+  std::uint64_t temporary_bytes = 0;
 
   std::uint64_t operations = 0, syncs = 0;
   std::uint64_t births = 0;  ///< of files

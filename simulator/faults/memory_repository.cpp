@@ -8,7 +8,7 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
-#include "persistence/backup/coverage.hpp"
+#include "persistence/backup/lease.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::sim {
@@ -28,6 +28,8 @@ std::filesystem::path new_scratch_directory() {
   return name;
 }
 
+std::string missing_object_text(const std::string& name) { return name + ": no such object"; }
+
 /// Of a log file or base backup; 0 for other objects.
 zxid_t last_zxid_in(const std::string& name) {
   constexpr std::size_t epoch_digits = 8;
@@ -41,18 +43,21 @@ zxid_t last_zxid_in(const std::string& name) {
 
 class memory_repository::connection final : public backup::target {
  public:
-  connection(
-      memory_repository& repository, bool reliable, std::function<void()> before_request = [] {})
-      : repository_(repository), reliable_(reliable), before_request_(std::move(before_request)) {}
+  connection(memory_repository& repository, bool reliable, std::function<void()> before_request,
+             std::filesystem::path scratch)
+      : repository_(repository),
+        reliable_(reliable),
+        before_request_(std::move(before_request)),
+        scratch_(std::move(scratch)) {}
 
-  const std::filesystem::path& scratch() const override { return repository_.scratch_; }
+  const std::filesystem::path& scratch() const override { return scratch_; }
   std::string place(const std::string& name) const override { return name; }
 
   void put(const std::filesystem::path& made, const std::string& name) override {
     std::string bytes(std::filesystem::file_size(made), '\0');
     std::ifstream(made, std::ios::binary).read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-    std::filesystem::remove(made);
     before_request_();
+    std::filesystem::remove(made);
     if (reliable_)
       repository_.store_object(name, std::move(bytes));
     else
@@ -64,7 +69,7 @@ class memory_repository::connection final : public backup::target {
     repository_.require_own_name(name);
     const auto found = repository_.objects_.find(name);
     if (!reaches_objects("get of " + name) || found == repository_.objects_.end())
-      throw persistence::storage_error(name + ": no such object");
+      throw persistence::storage_error(missing_object_text(name));
     const auto file = scratch() / ("get-" + std::to_string(++repository_.downloads_));
     std::ofstream(file, std::ios::binary) << found->second;
     return {file, true};
@@ -84,7 +89,7 @@ class memory_repository::connection final : public backup::target {
     repository_.require_own_name(name);
     if (!reaches_objects("remove of " + name)) return;
     repository_.world_.trace([&] { return "  the repository removes " + name; });
-    if (repository_.objects_.erase(name) != 0 && name.ends_with(".json")) ++repository_.bases_removed_;
+    if (repository_.objects_.erase(name) != 0) repository_.removed_[name] = ++repository_.changes_;
   }
 
  private:
@@ -97,6 +102,7 @@ class memory_repository::connection final : public backup::target {
   memory_repository& repository_;
   bool reliable_;
   std::function<void()> before_request_;
+  std::filesystem::path scratch_;
 };
 
 memory_repository::memory_repository(world& w)
@@ -107,13 +113,48 @@ memory_repository::~memory_repository() {
   std::filesystem::remove_all(scratch_, ignored);
 }
 
-backup::store memory_repository::open() { return {std::make_unique<connection>(*this, false), keys_}; }
-
-backup::store memory_repository::inspect() { return {std::make_unique<connection>(*this, true), keys_}; }
-
-backup::store memory_repository::open_for_command(std::function<void()> before_request) {
-  return {std::make_unique<connection>(*this, false, std::move(before_request)), keys_};
+backup::store memory_repository::open(std::function<void()> before_request, const std::filesystem::path& scratch) {
+  return {std::make_unique<connection>(*this, false, std::move(before_request), scratch.empty() ? scratch_ : scratch),
+          keys_};
 }
+
+backup::store memory_repository::inspect() {
+  const auto at_once = [] {};
+  return {std::make_unique<connection>(*this, true, at_once, scratch_), keys_};
+}
+
+std::filesystem::path memory_repository::new_scratch() {
+  auto directory = scratch_ / std::to_string(++downloads_);
+  std::filesystem::create_directory(directory);
+  return directory;
+}
+
+bool memory_repository::misses_removed_object(const std::string& error, std::uint64_t since) const {
+  return std::ranges::any_of(removed_, [&](const auto& object) {
+    return object.second > since && error.find(missing_object_text(object.first)) != std::string::npos;
+  });
+}
+
+bool memory_repository::misses_pruned_object(const std::string& error, std::uint64_t since) const {
+  for (const auto& [name, change] : removed_) {
+    if (change <= since || error.find(missing_object_text(name)) == std::string::npos) continue;
+    const auto part = backup::parse_log_name(name);
+    return !part || std::ranges::none_of(objects_, [&](const auto& object) {
+      const auto merged = backup::parse_log_name(object.first);
+      return merged && merged->after <= part->after && merged->last >= part->last;
+    });
+  }
+  return false;
+}
+
+std::int64_t memory_repository::lease_end_ms() const {
+  constexpr std::string_view key = "\"expires\":";
+  const auto lease = objects_.find(backup::lease_name);
+  const auto at = lease == objects_.end() ? std::string::npos : lease->second.find(key);
+  return at == std::string::npos ? 0 : std::strtoll(lease->second.c_str() + at + key.size(), nullptr, 10);
+}
+
+void memory_repository::remove_lease() { objects_.erase(backup::lease_name); }
 
 bool memory_repository::add_key() {
   if (keys_ && keys_->keys().size() == backup::max_keys) return false;
@@ -193,18 +234,11 @@ void memory_repository::upload(const std::string& name, std::string bytes) {
 }
 
 void memory_repository::store_object(const std::string& name, std::string bytes) {
-  world_.trace([&] { return "  the repository stores " + name; });
-  if (world_.set.recovery != 0 && name.ends_with(".backup") && objects_.contains(name)) {
-    // A known fault (README.md): a base backup and its manifest are not replaced in one step.
-    world_.count("base backup overwritten");
-    disturbed_ = true;
-  }
+  if (name != backup::lease_name) world_.trace([&] { return "  the repository stores " + name; });
+  if (name.ends_with(".backup") && name.find('_') != std::string::npos) world_.count("base backup with a suffix");
   objects_[name] = std::move(bytes);
-  const auto piece = backup::parse_log_name(name);
-  if (piece && world_.set.recovery != 0 && is_intact() && !had_open_gap_)
-    had_open_gap_ = backup::coverage_of(inspect().list_readable()).open_gap() != nullptr;
+  ++changes_;
   highest_ever_ = std::max(highest_ever_, last_zxid_in(name));
-  if (name == "proof.json") ++proofs_;
 }
 
 void memory_repository::require_own_name(const std::string& name) const {

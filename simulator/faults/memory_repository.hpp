@@ -19,11 +19,11 @@ class memory_repository {
   memory_repository(const memory_repository&) = delete;
 
   /// As a worker sees it: requests may fail, and uploads may arrive late or cut off.
-  backup::store open();
+  /// `before_request` may let time pass, and may throw. `scratch`: from new_scratch, or empty.
+  backup::store open(std::function<void()> before_request, const std::filesystem::path& scratch = {});
+  std::filesystem::path new_scratch();
   /// As the checks see it: the same objects, and no request fails.
   backup::store inspect();
-  /// As a worker sees it. `before_request` may let time pass, and may throw.
-  backup::store open_for_command(std::function<void()> before_request);
   /// Stores that are opened from now on encrypt with a new key, and keep the old keys. False: the key file is full.
   bool add_key();
 
@@ -34,12 +34,17 @@ class memory_repository {
 
   bool ever_disturbed() const { return disturbed_; }
   bool is_intact() const { return !disturbed_; }
-  std::uint64_t bases_removed() const { return bases_removed_; }
-  /// The worker archives the log while the base backup that it follows is still in progress.
-  bool ever_had_open_gap() const { return had_open_gap_; }
+  /// Counts the objects that were stored or removed.
+  std::uint64_t changes() const { return changes_; }
+  /// Whether the error is about an object that was removed after so many changes.
+  bool misses_removed_object(const std::string& error, std::uint64_t since) const;
+  /// The same, unless the object is a log file that lives on in a merged one.
+  bool misses_pruned_object(const std::string& error, std::uint64_t since) const;
+  /// When the last lease expires, by its writer's clock; 0 if there is none.
+  std::int64_t lease_end_ms() const;
+  void remove_lease();
   zxid_t highest_ever_stored() const { return highest_ever_; }
   zxid_t end_of_last_log_file() const;
-  std::uint64_t proofs_written() const { return proofs_; }
   /// Whether an upload went to the empty mount point since the last call.
   bool take_stray_upload() { return std::exchange(stray_upload_, false); }
 
@@ -57,15 +62,14 @@ class memory_repository {
   std::map<std::string, std::string> objects_;
   std::optional<backup::secret> keys_;
   std::string key_file_;
-  std::uint64_t bases_removed_ = 0;
-  bool had_open_gap_ = false;
+  std::uint64_t changes_ = 0;
+  std::map<std::string, std::uint64_t> removed_;  ///< at which change
   bool disturbed_ = false;
   bool faulty_ = false;
   std::int64_t unreachable_until_ms_ = 0;
   std::int64_t unmounted_until_ms_ = 0;
   bool stray_upload_ = false;
   zxid_t highest_ever_ = 0;
-  std::uint64_t proofs_ = 0;
   std::uint64_t downloads_ = 0;
 };
 

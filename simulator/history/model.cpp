@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "schema/expiring.hpp"
+#include "schema/sequence_counter.hpp"
 
 namespace troupe::history {
 
@@ -197,7 +198,9 @@ std::string model::create(const txn& t, const change& c) {
   if (find(c.path)) return "creates " + c.path + ", which exists";
   if (!valid_path(c.path)) wrong = "creates '" + c.path + "', which is no path";
   if (parent->owner) wrong = "creates " + c.path + " under an ephemeral znode";
-  if (c.parent_creates != static_cast<std::int32_t>(static_cast<std::uint32_t>(parent->creates) + 1))
+  const bool raises_counter =
+      c.parent_creates > parent->creates && c.parent_creates == requested_sequence(name_of(c.path));
+  if (!raises_counter && c.parent_creates != static_cast<std::int32_t>(static_cast<std::uint32_t>(parent->creates) + 1))
     wrong = "creates " + c.path + " as number " + std::to_string(c.parent_creates) + " under its parent, where " +
             std::to_string(parent->creates) + " were created before";
   const bool goes = expires(c.ephemeral_owner);

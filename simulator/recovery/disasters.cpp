@@ -29,7 +29,7 @@ void recovery_operator::check() {
   if (chance_.one_in(2)) copy.power_cut();
   if (!n.damaged && copy.durable().state().accepted_epoch == 0) return;
   std::string hit;
-  if (!chance_.one_in(3)) hit = chance_.one_in(2) ? copy.rot() : copy.rot_any_file();
+  if (!chance_.one_in(4)) hit = chance_.one_in(3) ? copy.rot() : copy.rot_any_file();
   if (hit.empty() && chance_.one_in(4)) hit = copy.lose_newest_checkpoint_commit();
   world_.trace([&] { return "the operator checks a copy of " + data.string() + " " + hit; });
   std::string error;
@@ -43,6 +43,7 @@ void recovery_operator::check() {
     error = e.what();
   }
   oracle_.require_agreement(error, start_on(n.id, copy), n.damaged || !hit.empty());
+  if (error.starts_with((data / "members").string())) world_.count("check finds corrupt members");
   world_.count(error.empty() ? "command: check" : "command failed: check");
 }
 
@@ -61,6 +62,11 @@ void recovery_operator::restore() {
   command_machine machine(world_, chance_());
   machine.store = repository_.inspect();
   backup::restore_request request{.into = new_directories(machine), .replace = true};
+  auto shown = epoch_of(before.last_listed());
+  if (auto& first = nodes_.at(1); replaces && chance_.one_in(2)) {
+    machine.mount_copy(request.into.front(), first.on_disk.live_snapshot());
+    if (!first.damaged) shown = std::max(shown, first.on_disk.durable().state().accepted_epoch);
+  }
   auto& when = request.when;
   const auto kind = chance_.draw(3);
   if (kind == 0) when.zxid = moment.zxid;
@@ -68,7 +74,6 @@ void recovery_operator::restore() {
   when.allow_gap = kind != 0;
   backup::restore_result result;
   log_records history;
-  const auto removed = repository_.bases_removed();
   const auto command = [&] {
     if (!replaces) machine.pass_time = [](std::int64_t) {};  // The wait for a new epoch would use up the seed.
     const backup::ensemble_restore operation(machine, request);
@@ -76,14 +81,21 @@ void recovery_operator::restore() {
     if (repository_.is_intact()) oracle_.require_point(when, announced, before);
     result = operation.execute();
     history = oracle_.require_created(machine, announced.zxid);
+    if (repository_.is_intact()) oracle_.require_new_epoch(history, shown);
   };
   const auto is_excused = [&](const std::string& error) {
     const bool names_clock = error.find("clock") != std::string::npos;
-    return repository_.bases_removed() != removed ||
+    const auto left = backup::coverage_of(listing()).ranges;
+    const bool moment_pruned =
+        kind != 2 && std::ranges::count(left, range.first, &backup::restorable_range::first) == 0;
+    return (moment_pruned && mentions(error, {"no backup reaches", "gap in the log archive"})) ||
            (when.time_ms && names_clock && world_.times("wall clock jump") != 0);
   };
-  if (run("restore", machine, command, is_excused) && replaces)
+  if (!run("restore", machine, command, is_excused)) return start_ensemble();
+  if (replaces)
     replace_ensemble(machine, std::move(history), result.mark);
+  else if (owns_repository() && chance_.one_in(2))
+    start_drill(machine, history.back().zxid);
   start_ensemble();
 }
 
@@ -91,7 +103,8 @@ remains recovery_operator::strike(node& n, disk& copy) {
   if (n.damaged) return {};
   const auto& held = copy.durable();
   const bool has_data = held.state().last != 0;
-  remains left{held.checkpoint(), held.state().base, held.state().last, has_data, has_data};
+  remains left{held.checkpoint(), held.state().base, held.state().last,
+               has_data,          has_data,          held.state().accepted_epoch};
   const auto how = chance_.one_of({rot_kind::flip_bit, rot_kind::zero_sector, rot_kind::truncate});
   std::string hit;
   switch (chance_.draw(5)) {
@@ -143,7 +156,6 @@ void recovery_operator::recover() {
   const auto archived = listing().last_listed();
   log_records history;
   std::string mark;
-  bool knows_parent = false;
   const auto command = [&] {
     if (!replaces) machine.pass_time = [](std::int64_t) {};
     backup::recovery operation(machine, request);
@@ -158,17 +170,14 @@ void recovery_operator::recover() {
     operation.execute(plan);
     history = oracle_.require_created(machine, plan.source->zxid);
     mark = plan.founded.mark;
-    const auto bases = listing().bases;
-    // Otherwise the new ensemble's worker is refused until `backup now --take-over`.
-    knows_parent = bases.empty() || bases.back().history.id == 0 ||
-                   backup::are_related(plan.founded.history, bases.back().history);
-    if (!knows_parent) world_.count("recovered without the ensemble id");
+    for (const auto& one : left)
+      if (one.log_intact) oracle_.require_new_epoch(history, one.epoch);
+    if (machine.store && repository_.is_intact()) oracle_.require_new_epoch(history, epoch_of(archived));
   };
   const auto is_excused = [&](const std::string&) {
     return request.choice != backup::recovery_choice::repository && recoverable == 0;
   };
-  if (run("recover", machine, command, is_excused) && replaces && knows_parent)
-    replace_ensemble(machine, std::move(history), mark);
+  if (run("recover", machine, command, is_excused) && replaces) replace_ensemble(machine, std::move(history), mark);
   start_ensemble();
 }
 
@@ -176,8 +185,7 @@ std::vector<std::filesystem::path> recovery_operator::new_directories(command_ma
   std::vector<std::filesystem::path> all;
   all.reserve(nodes_.ids().size());
   for (const auto id : nodes_.ids()) all.push_back(machine.directory_for(id));
-  // A known fault (README.md): a single voter refuses data that `recover` has also given to its observers.
-  if (!chance_.one_in(3) || world_.set.voters == 1) all.resize(1);
+  if (!chance_.one_in(3)) all.resize(1);
   return all;
 }
 
@@ -185,6 +193,7 @@ std::vector<std::filesystem::path> recovery_operator::new_directories(command_ma
 bool recovery_operator::stops_ensemble() {
   constexpr std::int64_t shortest_life_ms = 1500;
   if (world_.now_ms() - founded_ms_ < shortest_life_ms || !chance_.one_in(3)) return false;
+  backups_.stop_second_ensemble();
   for (const auto id : nodes_.ids()) {
     nodes_.at(id).in_service = false;
     if (chance_.one_in(2))
@@ -196,8 +205,12 @@ bool recovery_operator::stops_ensemble() {
 }
 
 void recovery_operator::replace_ensemble(command_machine& machine, log_records history, const std::string& mark) {
-  // The oracle names a transaction by its zxid. Without a trace of the present ensemble, a command may reuse its epochs.
-  if (history.back().zxid <= nodes_.watch().last_committed()) return world_.count("new ensemble reuses epochs");
+  const bool is_ahead = history.back().zxid > nodes_.watch().last_committed();
+  if (!is_ahead) world_.count("no input shows the epochs of the replaced ensemble");
+  auto survivor = is_ahead && owns_repository() && chance_.one_in(2) ? idle_copy_of(nodes_.at(nodes_.any_node(chance_)))
+                                                                     : std::nullopt;
+  backups_.before_new_ensemble();
+  if (survivor) backups_.start_second_ensemble(std::move(*survivor));
   before_new_ensemble_();
   former_node_ = nodes_.at(1).on_disk.live_snapshot();
   world_.count(timeline_.empty() ? "ensemble replaced" : "ensemble replaced again");
@@ -209,6 +222,18 @@ void recovery_operator::replace_ensemble(command_machine& machine, log_records h
   }
   timeline_ = mark;
   founded_ms_ = world_.now_ms();
+}
+
+void recovery_operator::start_drill(command_machine& machine, zxid_t zxid) {
+  const auto& [id, device] = *machine.created().begin();
+  backups_.start_second_ensemble({id, device->snapshot(), zxid, machine.records[machine.directory_for(id)], true});
+}
+
+std::optional<second_ensemble::data> recovery_operator::idle_copy_of(node& n) {
+  if (n.damaged) return std::nullopt;
+  const auto last = n.on_disk.durable().state().last;
+  if (last == 0 || !nodes_.watch().is_committed(last)) return std::nullopt;
+  return second_ensemble::data{n.id, n.on_disk.live_snapshot(), last, backups_.recorded_by(n.id)};
 }
 
 void recovery_operator::start_ensemble() {

@@ -7,6 +7,7 @@
 #include "persistence/directory/new_history.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/memory_store.hpp"
+#include "schema/flat_message.hpp"
 #include "simulator/checks/tree_hash.hpp"
 
 namespace troupe::sim {
@@ -63,6 +64,50 @@ void oracle::require_deletion(const backup::undelete_plan& plan, const std::stri
                to_hex(last_deleted));
   const auto history = nodes_.history_up_to(found.first);
   require_tree(plan.earlier->tree(), history.size() < 2 ? 0 : history[history.size() - 2].zxid);
+}
+
+std::set<std::string> oracle::changed_since(zxid_t zxid, const std::set<zxid_t>& except) const {
+  std::set<std::string> paths;
+  for (const auto& record : nodes_.watch().committed()) {
+    if (record.zxid <= zxid || except.contains(record.zxid)) continue;
+    wire::flat_message message(record.payload);
+    for (const auto change : message.get<wire::Transaction>().getChanges())
+      if (!change.isCheck()) paths.emplace(wire::view(change.getPath()));
+  }
+  return paths;
+}
+
+void oracle::require_undeleted(const undelete_writes& done) const {
+  const auto before = tree_at(nodes_.history_up_to(done.begun_at).empty() ? done.earlier.zxid() : done.begun_at);
+  const auto after = tree_at(nodes_.watch().last_committed());
+  const auto contested = changed_since(before->zxid(), done.transactions);
+  const auto is_there = [&](const tree::database& from, const std::string& path, const tree::znode& node) {
+    const auto* found = after->find(path);
+    if (found == nullptr) return false;
+    const auto wanted = subtrees::line_of(from, path, node);
+    const auto now = subtrees::line_of(*after, path, *found);
+    return now.data == wanted.data && (now.acl == wanted.acl || done.plan.unknown_acls.contains(path));
+  };
+  tree::walk(done.earlier, done.top, [&](const std::string& path, const tree::znode& node) {
+    if (contested.contains(path) || done.earlier.stat_of(node).ephemeral_owner != 0 || path.starts_with("/zookeeper"))
+      return;
+    if (!is_there(done.earlier, path, node)) return wrong_loss("undelete has not brought back " + path);
+    if (after->creates_of(*after->find(path)) < done.earlier.creates_of(node))
+      wrong_loss("after undelete, the sequence numbers below " + path + " would repeat");
+  });
+  tree::walk(*before, "/", [&](const std::string& path, const tree::znode& node) {
+    if (contested.contains(path) || path.starts_with("/zookeeper") || is_there(*before, path, node)) return;
+    if (!done.plan.writes.contains(path) && std::ranges::count(done.plan.removals, path) == 0)
+      wrong_loss("undelete has changed " + path + ", which is not in its plan");
+    if (before->stat_of(node).czxid > done.earlier.zxid() && !done.choices.overwrite && !done.choices.remove_later)
+      wrong_loss("undelete has overwritten the newer znode " + path);
+  });
+}
+
+void oracle::require_new_epoch(const log_records& history, epoch_t shown) const {
+  if (epoch_of(history.back().zxid) > shown) return;
+  wrong_loss("the new ensemble begins at " + to_hex(history.back().zxid) + ", although its inputs show the epoch " +
+             std::to_string(shown));
 }
 
 void oracle::require_restorable(backup::store store, bool intact, random_stream& chance) const {

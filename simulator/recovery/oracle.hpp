@@ -1,6 +1,7 @@
 #pragma once
 /// Judges the operator's commands by the transactions that the observers saw. Each section below is one rule of checks.cpp.
 
+#include "actors/operations/data/earlier_subtree.hpp"
 #include "persistence/backup/ensemble_restore.hpp"
 #include "persistence/backup/undelete_history.hpp"
 #include "simulator/recovery/command_machine.hpp"
@@ -14,6 +15,17 @@ struct remains {
   zxid_t log_last = 0;
   bool checkpoint_intact = false;
   bool log_intact = false;
+  epoch_t epoch = 0;
+};
+
+/// The writes of an `undelete` that has succeeded.
+struct undelete_writes {
+  const tree::database& earlier;
+  std::string top;
+  subtrees::undelete_choices choices;
+  const subtrees::write_plan& plan;
+  zxid_t begun_at;
+  std::set<zxid_t> transactions;
 };
 
 class oracle {
@@ -26,6 +38,11 @@ class oracle {
   /// Compares each new directory with the history up to `announced`. Returns the history of the new ensemble.
   log_records require_created(const command_machine&, zxid_t announced) const;
   void require_deletion(const backup::undelete_plan&, const std::string& path, zxid_t last_deleted) const;
+  /// Judges the znodes that no other client has changed meanwhile.
+  void require_undeleted(const undelete_writes&) const;
+  std::set<std::string> changed_since(zxid_t, const std::set<zxid_t>& except) const;
+  /// The new ensemble begins after every epoch that its inputs show.
+  void require_new_epoch(const log_records& history, epoch_t shown) const;
 
   // ---- listed_is_restorable
   /// Restores both ends of each listed range, and a moment in between. Only a corrupted repository may give an error.

@@ -6,7 +6,6 @@
 #include "persistence/backup/maintenance.hpp"
 #include "persistence/backup/manual_backup.hpp"
 #include "persistence/backup/verify_all.hpp"
-#include "schema/flat_message.hpp"
 
 namespace troupe::sim {
 
@@ -15,42 +14,11 @@ namespace {
 /// Not a std::exception, because a command cannot handle SIGKILL.
 struct command_killed {};
 
-/// Stands in for the session of `undelete`, with the last transaction of any client.
-class observed_ensemble final : public backup::running_ensemble {
- public:
-  observed_ensemble(const observer& seen, command_machine& machine) : seen_(seen), machine_(machine) {}
-  zxid_t committed_zxid() override { return seen_.last_committed(); }
-  backup::own_transaction log_own_transaction() override {
-    const auto& all = seen_.committed();
-    const auto session = wire::flat_message(all.back().payload).get<wire::Transaction>().getSession();
-    if (session == 0) return {0, all.back().zxid, all.back().zxid};  // as for a client that may not write
-    return {session, all[all.size() - 2].zxid, all.back().zxid};
-  }
-  void idle_ms(std::int64_t duration) override { machine_.sleep_ms(duration); }
-  std::int64_t monotonic_ms() override { return machine_.now_ms(); }
+}  // namespace
 
- private:
-  const observer& seen_;
-  command_machine& machine_;
-};
-
-std::map<std::string, zxid_t> last_deletions(const log_records& history) {
-  std::map<std::string, zxid_t> found;
-  for (const auto& record : history) {
-    wire::flat_message message(record.payload);
-    const auto transaction = message.get<wire::Transaction>();
-    if (transaction.getTimeMs() == 0) continue;  // No log has the transaction that begins a restored ensemble.
-    for (const auto change : transaction.getChanges())
-      if (change.isDelete()) found[std::string(wire::view(change.getPath()))] = record.zxid;
-  }
-  return found;
-}
-
-bool mentions(const std::string& error, std::initializer_list<const char*> phrases) {
+bool recovery_operator::mentions(const std::string& error, std::initializer_list<const char*> phrases) {
   return std::ranges::any_of(phrases, [&](const char* phrase) { return error.find(phrase) != std::string::npos; });
 }
-
-}  // namespace
 
 recovery_operator::recovery_operator(world& w, ensemble& e, backups& b, std::function<void()> step,
                                      std::function<void()> before_new_ensemble)
@@ -70,11 +38,11 @@ recovery_operator::recovery_operator(world& w, ensemble& e, backups& b, std::fun
 void recovery_operator::poll() {
   if (world_.now_ms() < due_ms_ || nodes_.watch().committed().empty()) return;
   using self = recovery_operator;
-  static constexpr std::array commands{&self::back_up,    &self::back_up, &self::back_up_other_ensemble,
-                                       &self::verify,     &self::prune,   &self::undelete,
-                                       &self::change_key, &self::check,   &self::check,
-                                       &self::restore,    &self::restore, &self::recover,
-                                       &self::recover};
+  static constexpr std::array commands{&self::back_up,  &self::back_up,    &self::back_up_other_ensemble,
+                                       &self::verify,   &self::prune,      &self::undelete,
+                                       &self::undelete, &self::change_key, &self::check,
+                                       &self::check,    &self::restore,    &self::restore,
+                                       &self::recover,  &self::recover};
   (this->*commands[chance_.draw(commands.size())])();
   repository_.take_stray_upload();
   if (chance_.one_in(4)) oracle_.require_restorable(repository_.inspect(), repository_.is_intact(), chance_);
@@ -85,19 +53,28 @@ void recovery_operator::pass_time(std::int64_t ms) {
   for (const auto end_ms = world_.now_ms() + ms; world_.now_ms() < end_ms;) step_();
 }
 
+void recovery_operator::count_request() {
+  if (--requests_left_ < 0) throw command_killed{};
+}
+
 bool recovery_operator::run(const std::string& name, command_machine& machine, const std::function<void()>& command,
                             const excuse& is_excused) {
   world_.trace([&] { return "the operator runs " + name; });
   const auto request_ms = chance_.one_of({0, 0, 5, 40});
-  auto requests_left = chance_.one_in(5) ? chance_.between(0, 12) : INT64_MAX;
+  requests_left_ = chance_.one_in(5) ? chance_.between(0, chance_.one_of({12, 30})) : INT64_MAX;
+  saw_gap_ = false;
+  const bool minds_gaps = name == "verify" || name == "undelete";
   machine.pass_time = [this](std::int64_t ms) { pass_time(ms); };
   if (machine.store)
-    machine.store = repository_.open_for_command([this, request_ms, requests_left]() mutable {
+    machine.store = repository_.open([this, request_ms, minds_gaps, seen = UINT64_MAX]() mutable {
       repository_.take_stray_upload();  // A mount can vanish during a command, which is not the worker's fault.
-      if (--requests_left < 0) throw command_killed{};
+      count_request();
       pass_time(chance_.between(0, request_ms));
+      if (minds_gaps && repository_.is_intact() && std::exchange(seen, repository_.changes()) != repository_.changes())
+        saw_gap_ |= std::ranges::any_of(backup::coverage_of(listing()).gaps,
+                                        [&](const auto& gap) { return !gap.new_timeline; });
     });
-  const auto removed = repository_.bases_removed();
+  const auto changes = repository_.changes();
   try {
     command();
     world_.count("command: " + name);
@@ -109,7 +86,8 @@ bool recovery_operator::run(const std::string& name, command_machine& machine, c
     if (world_.broken()) throw *world_.broken();
     world_.trace([&] { return "  " + name + " fails: " + e.what(); });
     world_.count("command failed: " + name);
-    const bool intact = !machine.store || (repository_.is_intact() && repository_.bases_removed() == removed);
+    const bool intact =
+        !machine.store || (repository_.is_intact() && !repository_.misses_pruned_object(e.what(), changes));
     oracle_.on_failure(name, e.what(), intact && !is_excused(e.what()));
     return false;
   }
@@ -174,9 +152,7 @@ void recovery_operator::verify() {
   }
   run(
       "verify", machine, [&] { backup::run_restore_test(machine, {}, ""); },
-      [&](const std::string& error) {
-        return mentions(error, {"gap in the log archive"}) && repository_.ever_had_open_gap();
-      });
+      [&](const std::string& error) { return mentions(error, {"gap in the log archive"}) && saw_gap_; });
 }
 
 void recovery_operator::prune() {
@@ -193,33 +169,6 @@ void recovery_operator::prune() {
       [](const std::string&) { return false; });
   if (repository_.is_intact() && end() < before)
     world_.breach("loss_as_announced", "after prune, a restore no longer reaches " + persistence::zxid_text(before));
-}
-
-void recovery_operator::undelete() {
-  const auto deletions = last_deletions(nodes_.watch().committed());
-  if (deletions.empty() || nodes_.leader() == 0 || !owns_repository()) return;
-  const auto deleted = *std::next(deletions.begin(), static_cast<std::ptrdiff_t>(chance_.draw(deletions.size())));
-  command_machine machine(world_, chance_());
-  machine.store = repository_.inspect();
-  const auto& leader = nodes_.at(nodes_.leader());
-  backup::undelete_request request;
-  request.path = deleted.first;
-  request.wait_ms = 500;
-  if (chance_.one_in(2) && !leader.damaged) request.data = mount_node(machine, leader.id);
-  const auto boot = leader.boot;
-  const auto command = [&] {
-    backup::undelete_history history(machine, request);
-    observed_ensemble running(nodes_.watch(), machine);
-    history.catch_up(running);
-    oracle_.require_deletion(history.plan(), deleted.first, deleted.second);
-  };
-  run("undelete", machine, command, [&](const std::string& error) {
-    const auto covered = backup::coverage_of(listing());
-    const bool incomplete =
-        !covered.gaps.empty() || repository_.ever_had_open_gap() || deleted.second <= covered.ranges.back().first;
-    return incomplete || !leader.up || leader.boot != boot ||
-           mentions(error, {"the repository ends at", "trimmed meanwhile"});
-  });
 }
 
 void recovery_operator::change_key() {

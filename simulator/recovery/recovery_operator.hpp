@@ -22,6 +22,9 @@ class recovery_operator {
   // ---- recovery_operator.cpp: commands that leave the ensemble as it is
   /// May kill the command, and then mostly repeats it. False: the command has not succeeded.
   bool run(const std::string& name, command_machine&, const std::function<void()>& command, const excuse&);
+  static bool mentions(const std::string& error, std::initializer_list<const char*> phrases);
+  /// Kills the command when its time has come.
+  void count_request();
   void pass_time(std::int64_t ms);
   backup::contents listing() const { return repository_.inspect().list_readable(); }
   bool owns_repository() const;
@@ -30,8 +33,11 @@ class recovery_operator {
   void back_up_other_ensemble();
   void verify();
   void prune();
-  void undelete();
   void change_key();
+
+  // ---- undelete.cpp
+  void undelete();
+  void write_back(const tree::database& earlier, const std::string& top);
 
   // ---- disasters.cpp
   void check();
@@ -42,6 +48,8 @@ class recovery_operator {
   std::vector<std::filesystem::path> new_directories(command_machine&);
   bool stops_ensemble();
   void replace_ensemble(command_machine&, log_records history, const std::string& mark);
+  void start_drill(command_machine&, zxid_t);
+  std::optional<second_ensemble::data> idle_copy_of(node&);
   void start_ensemble();
 
   world& world_;
@@ -53,6 +61,8 @@ class recovery_operator {
   oracle oracle_{world_, nodes_};
   random_stream chance_;
   bool encrypts_;
+  std::int64_t requests_left_ = 0;  ///< until the running command is killed
+  bool saw_gap_ = false;            ///< the log archive had one at some request of that command
   std::int64_t due_ms_ = 0;
   std::int64_t founded_ms_;
   std::string timeline_;
