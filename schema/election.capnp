@@ -30,7 +30,7 @@ struct Notification $Cxx.name("ElectionNotification") {
 
 struct ElectionSender {
   # With these a candidate finds out that a partial partition keeps it from winning.
-  epoch @0 :UInt32;        # the sender's own history, when it began to look
+  epoch @0 :UInt32;        # the sender's own history, when it began to look; 0: it has no data, or runs on a copy
   zxid @1 :Int64;
   peers @2 :List(UInt8);   # the nodes that it is connected to
 }

@@ -113,6 +113,7 @@ struct NodeReport {
   sentUs @46 :Int64;
   links @47 :List(LinkReport);
   checkpointStalled @48 :Bool;
+  padding @49 :Data;  # exceeds an Ethernet frame, so that a path that drops full-sized packets shows as down
 }
 
 struct StatusMember {
@@ -152,4 +153,5 @@ struct EnsembleStatus {
   former @4 :List(StatusMember);
   nodes @5 :List(NodeEntry);
   findings @6 :List(FindingAge);
+  ensembleId @7 :UInt64;
 }

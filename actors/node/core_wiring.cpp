@@ -56,7 +56,9 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   all.broadcast =
       spawn<broadcast_actor>(system, how.host, broadcast_settings_of(config, storage.instance, how.starts_as_mirror),
                              env, stats, events, log, applied);
-  all.election = spawn<election_actor>(system, how.host, election_settings_of(config), env);
+  auto of_election = election_settings_of(config);
+  of_election.copied = log.copied;
+  all.election = spawn<election_actor>(system, how.host, of_election, env);
   all.resources = spawn<resource_actor>(system, how.host, config.memory_bytes, env, stats, events);
   return all;
 }

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t max_text_bytes = 4096;
 constexpr unsigned max_list_size = 255;
+constexpr unsigned ethernet_mtu_bytes = 1500;
 constexpr unsigned max_findings = 4096;
 
 std::string read_text(capnp::Text::Reader text) { return std::string(wire::view(text).substr(0, max_text_bytes)); }
@@ -304,7 +305,9 @@ node_entry read(wire::NodeEntry::Reader from) {
 
 shared_bytes encode(const node_report& report) {
   capnp::MallocMessageBuilder message;
-  write(message.initRoot<wire::NodeReport>(), report);
+  auto to = message.initRoot<wire::NodeReport>();
+  write(to, report);
+  to.initPadding(ethernet_mtu_bytes);
   return wire::flatten(message);
 }
 
@@ -318,6 +321,7 @@ shared_bytes encode(const ensemble_status& from) {
   capnp::MallocMessageBuilder message;
   auto to = message.initRoot<wire::EnsembleStatus>();
   to.setName(view.name.c_str());
+  to.setEnsembleId(view.members.identity.id);
   to.setViewer(view.self);
   to.setNowMs(view.now_ms);
   write(to.initMembers(size_of(view.members.members)), view.members.members);
@@ -338,6 +342,7 @@ ensemble_status decode_status(const shared_bytes& bytes) {
   const auto from = message.get<wire::EnsembleStatus>();
   ensemble_status to;
   to.view.name = read_text(from.getName());
+  to.view.members.identity.id = from.getEnsembleId();
   to.view.self = from.getViewer();
   to.view.now_ms = read_amount(from.getNowMs());
   to.view.members.members = read(from.getMembers());

@@ -45,7 +45,7 @@ bool ensemble_view::is_down(node_id id) const {
   if ((node != nullptr && node->connected) || id == leader() || learner_row(*this, id) != nullptr) return false;
   return std::ranges::none_of(nodes, [&](const node_entry& peer) {
     const auto* link = link_of(peer.id, id);
-    return peer.connected && link != nullptr && link->connected;
+    return link != nullptr && link->connected;
   });
 }
 

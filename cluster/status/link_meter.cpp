@@ -17,8 +17,7 @@ link_report link_meter::measure(node_id peer, bool connected, const segment_tota
     peer_sent_us_.reset();
     round_trip_us_ = 0;
   }
-  // A peer of release 0.2 or earlier sends no reports, so only its connection tells.
-  if (!heard_us_ || (connected && !peer_sent_us_)) heard_us_ = now_us;
+  if (!heard_us_) heard_us_ = now_us;
   const auto silent_us = now_us - *heard_us_;
   return {peer,
           connected,

@@ -16,6 +16,7 @@ namespace {
 constexpr std::int64_t interrupted_after_ms = 1'500;
 /// A node that has just started is dialed within a second.
 constexpr std::int64_t down_after_ms = 3'000;
+constexpr std::int64_t slow_round_trip_us = 2'500'000;
 constexpr std::uint8_t lossy_percent = 10;
 
 using node_pair = std::pair<node_id, node_id>;
@@ -74,13 +75,15 @@ std::string evidence_text(const ensemble_view& view, const std::vector<node_id>&
 }  // namespace
 
 const char* name_of(link_state state) {
-  constexpr std::array names{"unknown", "up", "interrupted", "lossy", "down"};
+  constexpr std::array names{"unknown", "up", "interrupted", "slow", "lossy", "down"};
   return names.at(static_cast<std::size_t>(state));
 }
 
 link_state state_of(const link_report& link) {
-  if (!link.connected && link.silent_ms >= down_after_ms) return link_state::down;
+  const bool carries_reports = link.connected && link.echo_us != 0;
+  if (!carries_reports && link.silent_ms >= down_after_ms) return link_state::down;
   if (link.loss_percent >= lossy_percent) return link_state::lossy;
+  if (link.round_trip_us >= slow_round_trip_us || link.silent_ms >= down_after_ms) return link_state::slow;
   return link.connected && link.silent_ms < interrupted_after_ms ? link_state::up : link_state::interrupted;
 }
 
@@ -118,7 +121,7 @@ std::string pairs_text(const ensemble_view& view, const std::vector<node_id>& no
 
 remedy repair_network(const std::string& pairs) {
   return {"Repair the network between " + pairs +
-          ". Check firewalls, routes and interface errors in both directions, and the addresses in `members`."};
+          ". Check firewalls, routes, bandwidth and MTU in both directions, and the addresses in `members`."};
 }
 
 void diagnose_links(const ensemble_view& view, std::vector<finding>& out) {
@@ -132,6 +135,7 @@ void diagnose_links(const ensemble_view& view, std::vector<finding>& out) {
         {id, severity::warning, 0, what + pairs + evidence_text(view, running, state), {repair_network(pairs)}});
   };
   add("peer-connection-down", link_state::down, "the nodes run, but there is no connection between ");
+  add("peer-connection-slow", link_state::slow, "messages take seconds between ");
   add("peer-connection-lossy", link_state::lossy, "packets are lost between ");
 }
 

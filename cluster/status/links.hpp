@@ -13,6 +13,7 @@ enum class link_state : std::uint8_t {
   unknown,  ///< both ends run releases that report no connections
   up,
   interrupted,  ///< closed or silent for a short time, or beyond the viewing node's sight
+  slow,
   lossy,
   down
 };

@@ -275,7 +275,7 @@ std::optional<finding> node_behind(const ensemble_view& view, node_id id) {
     found.summary = node_text(id) + " is lagging" + lag_text +
                     (role == node_role::looking ? ", so it serves no clients" : ", so its clients read stale data");
     found.remedies.push_back({"Check its disk and its network connection to the leader, " + node_text(view.leader()) +
-                                  ". Its recent events show slow writes.",
+                                  ". Slow writes would show in its recent events.",
                               node.for_http_port("why")});
   } else if (sync == sync_state::catching_up || sync == sync_state::copying) {
     found.summary = node_text(id) +
@@ -327,8 +327,8 @@ void diagnose_fault_tolerance(const ensemble_view& view, const electorate& voter
                 "one more failure costs the quorum: " + std::to_string(good.size()) + " of " +
                     std::to_string(view.members.voters()) + " voters are in sync"};
   add_start_remedies(view, voters.missing, found.remedies);
-  if (const auto pairs = pairs_text(view, voters.present, link_state::lossy, link_state::down); !pairs.empty()) {
-    found.summary += ", and the connection is down or loses packets between " + pairs;
+  if (const auto pairs = pairs_text(view, voters.present, link_state::slow, link_state::down); !pairs.empty()) {
+    found.summary += ", and the connection is down or unreliable between " + pairs;
     found.remedies.push_back(repair_network(pairs));
   } else if (lacking.empty()) {
     found.remedies.push_back(add_voter(view));

@@ -62,6 +62,9 @@ node_entry tracker::entry_of(node_id id, const local_state& local, std::int64_t 
   entry.report = known.report;
   if (known.report) {
     entry.report_age_ms = now_ms - known.reported_ms;
+    // The report may have waited in a send queue.
+    for (const auto& link : local.own.links)
+      if (link.peer == id) entry.report_age_ms += link.round_trip_us / 1000;
     entry.known_level = known.report->known_level;
     entry.client_address = known.report->client_address;
   }

@@ -7,7 +7,7 @@ namespace troupe::zab {
 
 namespace {
 
-/// Discovery fails on a newer history, and counts a voter without data only beside all other voters.
+/// Discovery fails on a newer history, and counts a voter without data, or on a copy, only beside all other voters.
 bool could_follow(const election_sender& peer, const notification& candidacy) {
   if (peer.epoch == 0 && candidacy.epoch != 0) return false;
   return std::pair(peer.epoch, peer.zxid) <= std::pair(candidacy.epoch, candidacy.zxid);
@@ -15,7 +15,7 @@ bool could_follow(const election_sender& peer, const notification& candidacy) {
 
 }  // namespace
 
-bool must_withdraw(const notification& candidacy, const election_peers& peers, const membership& members) {
+bool must_withdraw(const notification& candidacy, bool copied, const election_peers& peers, const membership& members) {
   const auto is_out_of_reach = [&](node_id id) {
     return id != candidacy.leader && members.votes(id) && !peers.contains(id);
   };
@@ -25,7 +25,7 @@ bool must_withdraw(const notification& candidacy, const election_peers& peers, c
     if (!peer || could_follow(*peer, candidacy)) followers.push_back(id);
     if (peer && std::ranges::any_of(peer->peers, is_out_of_reach)) is_partial_partition = true;
   }
-  return is_partial_partition && !members.quorum(followers);
+  return is_partial_partition && (copied || !members.quorum(followers));
 }
 
 }  // namespace troupe::zab

@@ -15,7 +15,7 @@ namespace troupe::zab {
 /// The connected nodes that take part in elections, with what each has last said about itself.
 using election_peers = std::map<node_id, std::optional<election_sender>>;
 
-/// `candidacy`: the candidate's vote for itself.
-bool must_withdraw(const notification& candidacy, const election_peers&, const membership&);
+/// `candidacy`: the candidate's vote for itself. `copied`: it runs on a copy of its data, and so needs every voter.
+bool must_withdraw(const notification& candidacy, bool copied, const election_peers&, const membership&);
 
 }  // namespace troupe::zab

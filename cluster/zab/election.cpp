@@ -58,7 +58,7 @@ struct election::impl {
 
   void tell(node_id to, election_effects& fx) {
     if (to == self() || !links.test(to)) return;
-    election_sender own{candidacy.epoch, candidacy.zxid};
+    auto own = settings.copied ? election_sender{} : election_sender{candidacy.epoch, candidacy.zxid};
     for (const auto& member : settings.ensemble.members)
       if (links.test(member.id)) own.peers.push_back(member.id);
     fx.send.push_back({to, vote});
@@ -82,7 +82,7 @@ struct election::impl {
   /// Only a new round takes back the votes that others have cast.
   void review_candidacy(std::int64_t now_ms, election_effects& fx) {
     const bool is_due = leaderless_since_ms && now_ms - *leaderless_since_ms >= withdrawal_delay * settings.finalize_ms;
-    const bool withdraws = is_due && votes() && must_withdraw(candidacy, peers, settings.ensemble);
+    const bool withdraws = is_due && votes() && must_withdraw(candidacy, settings.copied, peers, settings.ensemble);
     if (std::exchange(withdrawn, withdraws) == withdraws) return;
     new_round(round + 1);
     tell_all(fx);
@@ -301,6 +301,7 @@ void election::on_established(epoch_t epoch, std::int64_t, election_effects& fx)
   if (impl_->looking() || !impl_->vote.leader) return;  // that role ended in the meantime
   impl_->leaderless_since_ms.reset();
   impl_->withdrawn = false;
+  impl_->settings.copied = false;
   impl_->vote.epoch = epoch;
   impl_->tell_all(fx);
   impl_->settle();

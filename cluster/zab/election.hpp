@@ -23,6 +23,7 @@ struct election_settings {
   std::int64_t finalize_ms = 50;     ///< wait for a better vote once there is a quorum
   std::int64_t resend_min_ms = 100;  ///< notifications are repeated while looking, with back-off
   std::int64_t resend_max_ms = 5000;
+  bool copied = false;  ///< this node has started on a copy of its data, and has not served since
 };
 
 struct election_effects {

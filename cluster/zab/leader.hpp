@@ -106,6 +106,7 @@ class leader {
   // ---- leader_health.cpp
   health::ensemble_health health_of_voters() const;
   void announce_write_limits(const health::ensemble_health&, effects&);
+  void end_costly_copy(effects&);
   void review_health(std::int64_t now_ms, effects&);
 
   // ---- discovery.cpp

@@ -40,9 +40,24 @@ void leader::announce_write_limits(const health::ensemble_health& now, effects& 
   fx.local.emplace_back(limits);
 }
 
+/// No checkpoint is written while a learner copies the last one, so the log and the unwritten changes grow.
+void leader::end_costly_copy(effects& fx) {
+  const auto& now = self_.own_health;
+  const auto costly = std::ranges::find_if(learners_, [&](const auto& entry) {
+    const auto& before = entry.second.leader_health_before_copy;
+    const bool has_filled_memory = now.memory == health::state::critical && now.memory > before.memory;
+    return entry.second.at == stage::copying && (now.disk_space > before.disk_space || has_filled_memory);
+  });
+  if (costly == learners_.end()) return;
+  self_.checkpoints.close(costly->first, fx);
+  drop(costly->first, "its copy holds back the next checkpoint, and this node is running out of disk space or memory",
+       fx);
+}
+
 void leader::review_health(std::int64_t now_ms, effects& fx) {
   expects_voters_ = now_ms - started_ms_ < self_.settings.sync_timeout_ms;
   if (phase_ != phase::serving || self_.ended || heir_ != 0) return;
+  end_costly_copy(fx);
   const auto now = health_of_voters();
   announce_write_limits(now, fx);
   if (!self_.members.settled()) return;

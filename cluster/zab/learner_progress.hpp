@@ -52,6 +52,7 @@ struct learner_progress {
   std::size_t in_flight_bytes = 0;
   std::uint64_t log_read = 0;  ///< serial of the read of our log for it; 0: none is in flight
 
+  health::node_health leader_health_before_copy;
   bool up_to_date = false;  ///< it was sent UpToDate: it serves clients
 
   // ---- pings, by their serials

@@ -60,6 +60,7 @@ void leader::place(learner_progress& learner, zxid_t position, std::int64_t now_
     return self_.send(learner.id, epoch_, trunc{position}, fx);
   }
   learner.at = stage::copying;
+  learner.leader_health_before_copy = self_.own_health;
   self_.checkpoints.begin(learner.id, std::exchange(learner.resume, {}), fx);
   send_checkpoint_chunk(learner, fx);
 }
@@ -232,7 +233,7 @@ void leader::on_ack_new_leader(learner_progress& learner, std::int64_t now_ms, e
     check_established(fx);
     return maybe_serve(now_ms, fx);
   }
-  send_up_to_date(fx);
+  update_lagging(now_ms, fx);  // It sends UpToDate, unless this learner is still far behind.
   maybe_commit(fx);
 }
 

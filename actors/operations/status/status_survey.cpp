@@ -213,21 +213,31 @@ std::vector<endpoint> client_ports_of(const status::ensemble_view& view, const z
   return ports;
 }
 
+/// Many ensembles keep the default name, and earlier releases do not send the id.
+bool is_same_ensemble(const status::ensemble_view& one, const status::ensemble_view& other) {
+  if (one.members.identity.id != 0 && other.members.identity.id != 0)
+    return one.members.identity.id == other.members.identity.id;
+  return std::ranges::equal(one.members.members, other.members.members, {}, &zab::member::address,
+                            &zab::member::address);
+}
+
 /// A node knows only its side of a partition. This asks the members beyond it at their client ports, keeps the best informed view, and
 /// adds the own reports of the nodes that it lacks.
 void look_beyond_partition(optional_status& best, endpoint& answered_at, node_access& access) {
+  constexpr std::int64_t late_report_ms = 3'000;
   if (!best) return;
   const auto first = best->view;
   const auto asked = answered_at;
   std::vector<status::node_report> reports{*first.report_of(first.self)};
   for (const auto& member : first.members.members) {
     const auto* entry = best->view.find(member.id);
-    if (member.id == first.self || entry == nullptr || entry->connected) continue;
+    if (member.id == first.self || entry == nullptr) continue;
+    if (entry->connected && entry->report_age_ms <= late_report_ms) continue;
     // A machine that is off would cost a timeout, and its answer would not change the verdict.
     if (best->view.is_serving() && best->view.is_down(member.id)) continue;
     endpoint port;
     const auto other = fetch_from_any(client_ports_of(first, member, asked), first.name, access, &port);
-    if (!other || other->view.self != member.id) continue;
+    if (!other || other->view.self != member.id || !is_same_ensemble(first, other->view)) continue;
     reports.push_back(*other->view.report_of(member.id));
     if (keep_better(best, other)) answered_at = port;
   }

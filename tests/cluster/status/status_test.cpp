@@ -109,6 +109,15 @@ TEST_CASE("the leader is not safe to stop while its followers cannot rely on the
     s.set_link(1, 2, {.connected = true, .loss_percent = 30});
     CHECK(s.ids() == names{"peer-connection-lossy", "no-fault-tolerance"});
   }
+  SUBCASE("slow") {
+    s.set_link(1, 2, {.connected = true, .round_trip_us = 10'000'000});
+    CHECK(s.ids() == names{"peer-connection-slow", "no-fault-tolerance"});
+  }
+  SUBCASE("open, but too narrow for a report") {
+    CHECK(encode(node_report{}).size() > 1500);
+    s.set_link(1, 2, {.connected = true, .silent_ms = 3000});
+    CHECK(s.ids() == names{"peer-connection-down", "no-fault-tolerance"});
+  }
   SUBCASE("just closed") {
     s.set_link(1, 2, {.silent_ms = 100});
     CHECK(s.ids().empty());

@@ -260,3 +260,15 @@ TEST_CASE("a round that no election can reach is not adopted, so that ours never
   v.e.look(5, 1, 0, v.fx);
   CHECK(v.e.round() == 2);
 }
+
+TEST_CASE("a candidate on a copy of its data withdraws if its peer reaches a voter that it cannot") {
+  for (const bool copied : {false, true}) {
+    election e({.self = 3, .ensemble = {three}, .copied = copied});
+    election_effects fx;
+    e.look(5, 1, 0, fx);
+    e.on_link(2, true, 0, fx);
+    e.on_notification(2, {state_t::looking, 2, 5, 1, 1, election_sender{1, 5, {1, 3}}}, 0, fx);
+    e.tick(1000, fx);
+    CHECK(fx.send.back().what.leader == (copied ? 0 : 3));
+  }
+}

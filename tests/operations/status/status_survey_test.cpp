@@ -92,6 +92,11 @@ TEST_CASE_FIXTURE(three_machines, "on a node whose peer port is firewalled, the 
     CHECK(found.now.findings.at(0).summary == "node 3 (node3:2888) runs, but is unreachable");
     CHECK(found.now.findings.at(0).remedies.at(0).text.starts_with("Check the firewall"));
   }
+  isolated.members.identity.id = 1;
+  majority.members.identity.id = 2;
+  serve(isolated);
+  serve(majority);
+  CHECK_FALSE(status::quorum_serves(survey.of_servers({port(3)}).now.view));
 }
 
 TEST_CASE_FIXTURE(three_machines, "silent client ports are an outage only if the peer ports are closed too") {

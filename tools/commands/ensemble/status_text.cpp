@@ -69,7 +69,8 @@ std::string link_cell(const status::link_report* link) {
   if (link == nullptr) return "-";
   const auto state = state_of(*link);
   if (state == status::link_state::lossy) return fmt::format("{} % loss", link->loss_percent);
-  if (state != status::link_state::up || link->round_trip_us == 0) return name_of(state);
+  if ((state != status::link_state::up && state != status::link_state::slow) || link->round_trip_us == 0)
+    return name_of(state);
   return fmt::format("{:.1f} ms", static_cast<double>(link->round_trip_us) / 1000);
 }
 
