@@ -77,6 +77,11 @@ class Permissions(ZooCfgTest):
             self.assertEqual((data, stat.aversion, stat.numChildren), (perms.encode(), version, version))
         self.assert_changes_nothing(("import", self.write(line("/0") + line("/a", "r"), "lines")), "ADMIN")
 
+    def test_a_sequence_counter_that_cannot_be_read_back_is_refused_before_the_first_write(self):
+        self.start()
+        lines = self.write(line("/a", perms="cdwa") + line("/a/job-0000000007"), "lines")
+        self.assert_changes_nothing(("import", lines), "/a: its ACL does not give you READ")
+
     def test_the_check_knows_addresses_other_hashes_and_skip_acl(self):
         self.start("DigestAuthenticationProvider.digestAlg=SHA-512")
         lines = line("/a", scheme="ip", name="127.0.0.0/8") + line("/a/b", scheme="auth", name="") + line("/a/b/c")

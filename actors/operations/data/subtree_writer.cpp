@@ -98,7 +98,8 @@ class write_planner {
                            (created == new_children_.end() ? 0 : created->second);
       if (reached >= number) continue;
       result_.counters[path] = number;
-      needed_permissions_[path] = zk::perm::create | zk::perm::del;
+      // The counter is read back, to see whether the server has raised it.
+      needed_permissions_[path] = zk::perm::create | zk::perm::del | zk::perm::read;
       if (number - reached > most_counter_steps) needed_permissions_[path] |= zk::perm::admin;
     }
   }

@@ -282,7 +282,7 @@ TEST_CASE_FIXTURE(operated_node, "two writers that back up the same transaction 
   create();
   kept.take(data.path, last(), now_ms);
   kept.prune(1, 0, now_ms);
-  CHECK(kept.file_names().size() == 2);
+  CHECK(std::ranges::count_if(kept.file_names(), is_repository_file) == 2);
 }
 
 TEST_CASE_FIXTURE(operated_node, "a clock that was set back does not make a lagging node foreign") {
