@@ -36,6 +36,11 @@ bool is_backup_name(std::string_view file, std::string_view extension) {
 
 std::string_view plain_name_of(std::string_view name) { return name.substr(0, plain_form.size()); }
 
+bool is_hidden_after_rollback(const manifest& base) {
+  constexpr level_t suffixes_since = 6;
+  return base.level < suffixes_since && base.name.size() > plain_form.size();
+}
+
 const manifest* find_same_moment(const contents& all, std::string_view plain_name) {
   const auto found = std::find_if(all.bases.rbegin(), all.bases.rend(),
                                   [&](const manifest& base) { return base.name.starts_with(plain_name); });

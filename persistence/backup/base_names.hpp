@@ -15,6 +15,8 @@ namespace troupe::backup {
 bool is_backup_name(std::string_view file, std::string_view extension);
 /// The EPOCH-ZXID with which the name of a backup, of its files or of a claim begins.
 std::string_view plain_name_of(std::string_view name);
+/// True if the backup has a suffix, although its ensemble can still roll back to a release that ignores such names.
+bool is_hidden_after_rollback(const manifest&);
 /// The newest backup with this plain name, or null.
 const manifest* find_same_moment(const contents&, std::string_view plain_name);
 

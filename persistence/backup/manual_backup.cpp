@@ -133,6 +133,9 @@ manifest manual_backup::execute(const progress& told) {
   if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name()))
     return after.bases.back();
   store_.publish_base(base);
+  if (is_hidden_after_rollback(own))
+    env_.warn("earlier releases ignore the backup " + own.name +
+              "; before a rollback, write to the ensemble and take another backup");
   return base.described;
 }
 

@@ -87,6 +87,18 @@ std::vector<std::filesystem::path> directories_to_fill(environment& env, const r
   return out;
 }
 
+/// A drill stays a drill, even if only its mark is readable.
+bool has_drill_mark(environment& env, const std::vector<std::filesystem::path>& directories) {
+  return std::ranges::any_of(directories, [&](const std::filesystem::path& data) {
+    try {
+      return is_drill(persistence::read_mark(data, env.medium_of(data)));
+    } catch (const std::runtime_error& e) {
+      env.warn(std::string("cannot tell whether this node belongs to a restore drill: ") + e.what());
+      return false;
+    }
+  });
+}
+
 }  // namespace
 
 void recovery::survey_data(const persistence::survivors& all, const progress& told) {
@@ -160,7 +172,7 @@ void recovery::read_repository(const progress& told) {
   archive_.parent = parent_in_repository(env_, base);
   archive_.taken_by = base.source;
   auto rows = std::make_unique<persistence::memory_state>();
-  const auto restored = restore(from, all, base, {.allow_gap = true}, rows.get(), told);
+  const auto restored = restore(from, all, choose_base(all, {}, {}), {.allow_gap = true}, rows.get(), told);
   rows->write(restored->tree().take_delta());
   describe_tree(archive_, restored->tree(), restored->time_ms() != 0 ? restored->time_ms() : base.checkpoint_ms);
   archive_.rows = std::move(rows);
@@ -216,7 +228,7 @@ recovery_plan recovery::plan() const {
       std::max(data_.last_epoch.epoch, archive_.last_epoch.epoch) + persistence::epochs_between_histories;
   auto mark =
       mark_with_epoch("recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8), epoch);
-  if (is_drill(data_.origin.mark)) mark.insert(0, drill_prefix);
+  if (is_drill(data_.origin.mark) || (!data_.rows && has_drill_mark(env_, request_.data))) mark.insert(0, drill_prefix);
   const auto accepted = first_epoch({data_.last_epoch, archive_.last_epoch, {epoch_of(archive_.once_held)}}, now_ms);
   // Naming the repository of another ensemble must not make it that of the recovered ensemble.
   const bool is_foreign = source == &data_ && sources_differ_in_timeline();

@@ -75,6 +75,24 @@ class pieces {
 
 std::string described_by(const manifest& m) { return m.name + ".json"; }
 
+void withdraw_claim(target& repository, const std::string& claim) {
+  try {
+    or_unreadable([&] { repository.remove(claim); });
+  } catch (const unreadable_file&) {
+    // A writer may lack the right to remove files. Pruning tries again, and reports its failure.
+  }
+}
+
+/// The manifests before the backup `expired` whose `.backup` file is lost.
+std::vector<std::string> orphaned_manifests(const std::vector<std::string>& names, const manifest& expired) {
+  auto found = names;
+  std::erase_if(found, [&](const std::string& name) {
+    return !is_backup_name(name, ".json") || name >= expired.name ||
+           std::ranges::count(names, fs::path(name).replace_extension(".backup").string()) != 0;
+  });
+  return found;
+}
+
 }  // namespace
 
 zxid_t contents::end_of(const manifest& m) const {
@@ -285,8 +303,14 @@ void store::upload_base(prepared_base& base, const contents& all, bool replace) 
   if (same == nullptr || same->key != m.key || replace || all.corrupted.contains(same->file_name())) {
     base.claim = claim_for(m);
     put_text(base.claim, m.source + " is uploading a base backup.\n");
-    m.name = claimed_name(base.claim, list());
-    base.file->put(m.file_name());
+    try {
+      m.name = claimed_name(base.claim, list());
+      base.file->put(m.file_name());
+    } catch (const unreadable_file&) {
+      // Each encrypted attempt has its own claim, which would deny the plain name to the next. Other claims may be shared.
+      if (!m.key.empty()) withdraw_claim(*target_, base.claim);
+      throw;
+    }
     return;
   }
   // Nothing was written since that backup, which lacks at most the identity.
@@ -310,11 +334,7 @@ void store::publish_base(const prepared_base& base) {
   if (base.claim.empty()) return;
   if (std::ranges::count(names, base.described.file_name() + corruption_suffix) != 0)
     mark_corrupted(base.described.file_name(), false);
-  try {
-    remove_file(base.claim);
-  } catch (const unreadable_file&) {
-    // The backup is complete, and a writer may lack the right to remove files. Pruning tries again, and reports its failure.
-  }
+  withdraw_claim(*target_, base.claim);
 }
 
 manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told) {
@@ -435,6 +455,8 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
     remove_file(m.file_name());
     known_.erase(described_by(m));
   }
+  if (!old.empty() && !all.problems.empty())
+    for (const auto& name : orphaned_manifests(file_names(), old.back())) remove_file(name);
   for (const auto& piece : all.log)
     if (piece.last <= needed) remove(piece);
   // One that stands behind the newest may be on its way.

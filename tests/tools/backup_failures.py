@@ -294,6 +294,90 @@ class Commands(ScheduledBackups):
         harness.wait_for_log(self.logs, "password")
 
 
+class Leftovers(ScheduledBackups):
+    """Backups by hand of an ensemble that can still roll back."""
+
+    def setUp(self):
+        super().setUp()
+        self.ensemble = harness.Ensemble(1, {"ballast": "false", "max-feature-level": 5})
+        self.addCleanup(self.ensemble.close)
+        self.writer = self.client()
+        self.data = f"--data={self.ensemble.data(1)}"
+        (self.dir / "key").touch(0o600)
+        (self.dir / "key").write_text("ab" * 32)
+        self.key = f"--key-file={self.dir}/key"
+
+    def backup(self, *arguments):
+        code, out, err = harness.run("backup", *arguments, f"--to={self.repository}")
+        self.assertEqual(code, 0, err)
+        return out + err
+
+    def write_and_back_up(self):
+        self.writer.set("/", b"")
+        return self.backup("now", self.data).split()[0]
+
+    def test_the_retry_of_an_encrypted_upload_has_a_name_that_earlier_releases_read(self):
+        _, _, err = harness.run("backup", "now", self.data, self.key,
+                                f"--put=case %f in *.backup) exit 1;; esac; cp %p {self.repository}/%f",
+                                f"--get=cp {self.repository}/%f %p", f"--list=ls {self.repository}",
+                                f"--remove=rm {self.repository}/%f")
+        self.assertIn(".backup: the command failed", err)
+        self.backup("now", self.data, self.key)
+        self.assertEqual(self.files("*_*"), [])
+
+    def test_a_backup_that_earlier_releases_ignore_does_not_drive_out_their_last_one(self):
+        plain = self.write_and_back_up()
+        printed = self.backup("now", self.data, self.key)
+        self.backup("prune", "--keep=1")
+        self.assertTrue(self.files(f"{plain}.backup"))
+        self.assertIn("earlier releases ignore", printed)
+
+    def test_backups_of_one_transaction_count_once(self):
+        first = self.write_and_back_up()
+        self.write_and_back_up()
+        self.backup("now", self.data, self.key)
+        self.backup("prune", "--keep=2")
+        self.assertTrue(self.files(f"{first}.backup"))
+
+    def test_a_corrupted_backup_is_not_the_one_that_is_retained_for_its_period(self):
+        corrupted, intact, _ = [self.write_and_back_up() for _ in range(3)]
+        (self.repository / f"{corrupted}.backup.corrupted").touch()
+        self.ensemble.configure(1, {"backup": f'{{to = "{self.repository}", every = 8760h, keep = 1}}'})
+        self.ensemble.tool("backup", "prune", f"--config-file={self.ensemble.directory}/node-1/node.conf")
+        self.assertTrue(self.files(f"{intact}.backup"))
+
+    def test_the_manifest_of_a_lost_backup_expires(self):
+        lost, _, recent, _ = [self.write_and_back_up() for _ in range(4)]
+        for name in (lost, recent):
+            (self.repository / f"{name}.backup").unlink()
+        self.backup("prune", "--keep=1")
+        self.assertEqual(self.files(f"{lost}.*"), [])
+        self.assertTrue(self.files(f"{recent}.json"))
+
+    def test_a_drill_without_readable_data_is_recovered_as_a_drill(self):
+        self.write_and_back_up()
+        drill, repository = self.dir / "drill", f"--repository={self.repository}"
+        self.ensemble.tool("restore", repository, f"--into={drill}", "--drill")
+        for tables in drill.glob("*/data.mdb"):
+            tables.write_bytes(b"corrupted" * 1000)
+        self.ensemble.tool("recover", f"--data={drill}", repository, "--use=repository", "--in-place")
+        self.assertIn("is a restore drill", harness.run("backup", "now", f"--data={drill}", repository)[2])
+
+
+class RecoverFromRepository(ScheduledBackups):
+    def test_recover_uses_the_previous_backup_and_the_log(self):
+        self.start()
+        client = self.client()
+        self.wait_for_restore_test()
+        self.archive(client)
+        self.ensemble.down()
+        data, repository = f"--data={self.ensemble.data(1)}", f"--repository={self.repository}"
+        self.ensemble.tool("backup", "now", data, repository)
+        self.files("*.backup")[-1].write_bytes(b"corrupted")
+        self.assertEqual(harness.run("backup", "verify", repository)[0], 1)
+        self.ensemble.tool("recover", data, repository, "--use=repository", f"--into={self.dir}/new")
+
+
 class SecondContainer(ScheduledBackups):
     def test_a_backup_succeeds_although_another_reader_has_its_process_id(self):
         self.start()
