@@ -150,6 +150,8 @@ class admission_check {
   }
 
   [[noreturn]] void refuse_unproven() const {
+    // A node that has yet to catch up may not know its ensemble's id, and --take-over would not help it.
+    const bool may_lag = request_.by_hand && writer().history.id == 0 && request_.committed < result_.must_reach;
     throw backup_error(
         problem_kind::foreign_repository,
         "the repository has backups of another ensemble, as far as this node can tell: nothing links the backup " +
@@ -157,7 +159,8 @@ class admission_check {
             history_id_text(writer().history) +
             "). Give each ensemble its own repository; if the repository is meant for this ensemble, run `troupe "
             "backup "
-            "now --take-over --config-file=FILE`");
+            "now --take-over --config-file=FILE`" +
+            (may_lag ? ". If this node only lags, back up a node that serves" : ""));
   }
 
   /// Throws if the log contradicts the repository. Equal ids do not rule that out, because a copied data directory keeps its id.
