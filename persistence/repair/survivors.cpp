@@ -84,7 +84,7 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     try {
       look();
     } catch (const std::exception& e) {
-      about.trouble.push_back(what_of(e));
+      if (std::ranges::count(about.trouble, what_of(e)) == 0) about.trouble.push_back(what_of(e));
     }
   };
   about.owner = "an unknown node";
@@ -110,9 +110,10 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     // Until the founding record, each node of an imported ensemble has another id.
     if (!on.exists(directory / origin_file) || about.history != read_history_file(directory, on))
       about.ensemble_id = about.history.id;
-    // A recovery also keeps a founding record that this node did not know to be committed.
-    if (about.history.id == 0) about.history = history_of(directory, state.members, state.last, on);
   });
+  // A recovery also keeps a founding record that this node did not know to be committed.
+  if (from.log && about.history.id == 0)
+    attempt([&] { about.history = history_of(directory, from.log->state().members, INT64_MAX, on); });
   // A recovery from the checkpoint alone still descends from this ensemble, and so may use its backup repository.
   if (about.history.id == 0) attempt([&] { about.history = history_without_log(directory, on); });
   if (!from.log) return;
