@@ -529,3 +529,19 @@ TEST_CASE("a learner that waits for other voters is sent what is written meanwhi
   CHECK(n.fx.send.back().to == 4);
   CHECK(n.sent<new_leader>() == 0);
 }
+
+TEST_CASE("a leader whose disk fills up during a copy releases its checkpoint") {
+  node n(1, 5, {1, 1, make_zxid(1, 100), make_zxid(1, 100)});
+  gather(n);
+  for (node_id id : {2, 3}) n.hear(id, 2, ack_epoch{1, make_zxid(1, 100)});
+  n.disk();
+  for (node_id id : {2, 3}) n.hear(id, 2, ack_new_leader{});
+  n.hear(4, 2, ack_epoch{1, make_zxid(1, 1)});
+  needs_snapshot(n);
+  n.peer.tick(n.now_ms, n.fx);
+  CHECK_FALSE(n.dropped(4));
+  n.peer.on_resources({.disk_space = health::state::warning}, true);
+  n.peer.tick(n.now_ms, n.fx);
+  CHECK(n.dropped(4));
+  CHECK(n.fx.snapshot_reads.back().close);
+}
