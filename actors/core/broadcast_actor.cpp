@@ -185,8 +185,8 @@ void broadcast_actor::on_send_queue(const msg::send_queue& queue) {
   if (peer_.role() != commit::role::leading) return;
   if (queue.bytes <= health::max_send_queue_bytes(resources_, uncommitted_.bytes_after(peer_.commit_point()))) return;
   const auto text = fmt::format(
-      "node {} reads too slowly: its send queue of {} MiB does not fit into `memory`. It is disconnected, and catches "
-      "up from the transaction log; check its network",
+      "node {} reads too slowly: its send queue of {} MiB does not fit into `memory`. It is disconnected, and "
+      "catches up from the transaction log; check its network",
       queue.peer, queue.bytes >> 20);
   spdlog::warn(text);
   events_.add("reports: " + text);

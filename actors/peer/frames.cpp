@@ -63,6 +63,15 @@ void frame_writer::push(kind what, shared_bytes body) {
   frames_.push_back({h, std::move(body)});
 }
 
+std::size_t frame_writer::backlog_bytes() const {
+  // A learner that catches up has only a few frames in flight, but the queue of a slow one may have millions.
+  constexpr std::size_t examined_frames = 256;
+  std::size_t largest = 0;
+  for (std::size_t i = 0; i < std::min(frames_.size(), examined_frames); ++i)
+    largest = std::max(largest, sizeof(header) + frames_[i].body.size() - (i == 0 ? sent_ : 0));
+  return waiting_ - largest;
+}
+
 std::int64_t frame_writer::flush(const sender& send) {
   std::int64_t total = 0;
   while (!frames_.empty()) {

@@ -72,6 +72,8 @@ class frame_writer {
   std::int64_t flush(const sender&);
   bool empty() const { return frames_.empty(); }
   std::size_t waiting() const { return waiting_; }  ///< bytes
+  /// The waiting bytes without the largest of the next frames: one large transaction is no sign of a slow peer.
+  std::size_t backlog_bytes() const;
 
  private:
   struct frame {

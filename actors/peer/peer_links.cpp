@@ -141,9 +141,10 @@ void peer_links::on_tick(std::int64_t now_ms) {
   // The links share the bytes of each proposal, so the longest queue contains the others.
   std::size_t longest_queue_bytes = 0;
   for (const auto& l : links_) longest_queue_bytes = std::max(longest_queue_bytes, l->out.waiting());
-  for (const auto& [id, peer] : peers_)
-    if (peer.up && peer.up->out.waiting() > health::least_send_queue_bytes)
-      to_.broadcast.send(msg::send_queue{id, peer.up->out.waiting()});
+  for (const auto& [id, peer] : peers_) {
+    const auto backlog_bytes = peer.up ? peer.up->out.backlog_bytes() : 0;
+    if (backlog_bytes > health::least_send_queue_bytes) to_.broadcast.send(msg::send_queue{id, backlog_bytes});
+  }
   output_memory_.on_tick(to_.resources, longest_queue_bytes);
   if (std::exchange(accept_later_, false)) loop_.modify(listener_.fd.get(), EPOLLIN);
   for (const auto id : rules_.dials().due(now_ms)) dial(id, now_ms);

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <spdlog/fmt/fmt.h>
 
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -26,6 +27,7 @@ struct heard {
   std::vector<std::pair<node_id, bool>> states;
   bool aligned = true;
   node_id receiving_from = 0;
+  std::uint64_t longest_send_queue_bytes = 0;
   template <class F>
   void wait(F f) {
     std::unique_lock lock(mutex);
@@ -50,6 +52,11 @@ struct listener_stub {
         [this](boxed<msg::link_state>& s) {
           std::lock_guard lock(heard_->mutex);
           heard_->states.emplace_back(s->peer, s->up);
+          heard_->changed.notify_all();
+        },
+        [this](boxed<msg::send_queue>& queue) {
+          std::lock_guard lock(heard_->mutex);
+          heard_->longest_send_queue_bytes = std::max(heard_->longest_send_queue_bytes, queue->bytes);
           heard_->changed.notify_all();
         },
         [this](boxed<msg::receiving>& r) {
@@ -494,6 +501,22 @@ TEST_CASE("a peer that does not read is cut off when too much waits for it") {
   for (int i = 0; i < 64; ++i) n.node->send(2, msg::channel::zab, std::string(1 << 20, 'x'));
   n.node->broadcasts.wait([](auto& h) { return h.states.size() == 2; });
   CHECK_FALSE(n.node->broadcasts.states[1].second);
+}
+
+TEST_CASE("one large frame does not count for the length of a send queue") {
+  constexpr std::size_t mib = std::size_t{1} << 20;
+  auto options = options_of(1, {{1, "", 0}, {2, "127.0.0.1", 1}});
+  options.timeout_ms = 60'000;
+  node_alone leader(options);
+  const auto learner = leader.linked();
+  auto& told = leader.node->broadcasts;
+  told.wait(is_up);
+  for (const auto bytes : {mib, 40 * mib, 5 * mib, 5 * mib})
+    leader.node->send(2, msg::channel::zab, std::string(bytes, 'x'));
+  caf::anon_send(leader.node->links, box(msg::tick{io::io_thread::clock_us() / 1000}));
+  told.wait([](auto& now) { return now.longest_send_queue_bytes != 0; });
+  const std::lock_guard lock(told.mutex);
+  CHECK(told.longest_send_queue_bytes < 12 * mib);
 }
 
 TEST_CASE("a peer whose release is too old for the ensemble is refused, and told the ensemble's level") {
