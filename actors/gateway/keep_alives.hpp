@@ -28,6 +28,7 @@ class keep_alives {
     std::vector<conn_id> due;
     for (auto& [id, sent_ms] : sent_ms_) {
       const auto& conn = *connections.find(id);
+      if (conn.session == 0) continue;  // The client would take the reply for its ConnectResponse.
       const auto answered_ms = std::max(sent_ms, conn.stats.last_response_ms);
       // An idle client pings by itself. Some do so only while they receive nothing, and would lose their session.
       if (!conn.paused && conn.heard_ms <= answered_ms) continue;

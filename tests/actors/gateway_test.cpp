@@ -14,6 +14,7 @@
 #include <chrono>
 #include <thread>
 
+#include "actors/gateway/connection_id.hpp"
 #include "tests/actors/gateway_fixture.hpp"
 #include "tests/actors/turned_fixture.hpp"
 
@@ -479,6 +480,18 @@ TEST_CASE("a client whose pings are not read counts as alive while it takes its 
     f.tick();
     CHECK(f.log.alive > alive);
   }
+}
+
+TEST_CASE("a throttled client gets no ping reply before its ConnectResponse") {
+  turned_gateway f;
+  f.log.hold = true;
+  const auto c = f.connect();
+  f.send(c, hello + frame("a request behind the handshake"));
+  msg::throttled changes;
+  changes.list.push_back({gateway::make_conn_id(1, 0, 0), true});
+  caf::anon_send(f.gate, box(std::move(changes)));
+  f.tick();
+  CHECK(f.read(c).empty());
 }
 
 TEST_CASE("four-letter words are answered while as many requests wait as may, also when they come in pieces") {

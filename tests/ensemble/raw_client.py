@@ -124,7 +124,9 @@ class RawClient:
 
     def next_event(self):
         while not self.events:
-            xid, _, _, body = self.receive()
+            xid, zxid, _, body = self.receive()
+            if (xid, zxid) == (PING_XID, 0):
+                continue  # as in `reply`
             assert xid == WATCH_EVENT_XID, "reply %d came where an event was due" % xid
             self._keep_event(body)
         return self.events.pop(0)
