@@ -36,7 +36,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         port_{*loop, std::move(opts), *stats, stats->of_clients.at(thread), thread},
         group_(port_),
         flow_(port_.opts, port_.counters, thread, std::move(load)),
-        batcher_(port_, flow_),
+        batcher_(flow_),
         connections_(port_, *this, group_, flow_, batcher_),
         acceptor_(port_, std::move(listener),
                   [this](io::descriptor fd, io::peer_name peer) {

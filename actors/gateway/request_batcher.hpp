@@ -16,7 +16,7 @@ namespace troupe::gateway {
 
 class request_batcher {
  public:
-  request_batcher(port_context& port, flow_control& flow) : port_(port), flow_(flow) {}
+  explicit request_batcher(flow_control& flow) : flow_(flow) {}
 
   void set_commit_actor(commit_inbox commit) { commit_ = std::move(commit); }
   const commit_inbox& commit_actor() const { return commit_; }
@@ -59,7 +59,6 @@ class request_batcher {
   }
 
  private:
-  port_context& port_;
   flow_control& flow_;
   commit_inbox commit_;
   std::shared_ptr<request_batch> batch_;
