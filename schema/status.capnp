@@ -23,6 +23,7 @@ struct Deployment {
   dataDir @4 :Text;
   pid @5 :UInt32;
   issuedCertificates @6 :List(Text);
+  isDrill @7 :Bool;
 }
 
 struct LearnerReport {

@@ -11,6 +11,8 @@
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/wording.hpp"
+#include "persistence/backup/timelines.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "schema/version.hpp"
 
 namespace troupe::actors {
@@ -61,6 +63,7 @@ status::deployment detect_deployment(const node_config& config, const start_flag
   status::deployment found;
   found.config_file = file.string();
   found.is_zoo_cfg = flags.is_zoo_cfg;
+  found.is_drill = backup::is_drill(persistence::read_mark(config.data_dir));
   found.data_dir = config.data_dir.string();
   found.pid = static_cast<std::uint32_t>(::getpid());
   found.issued_certificates = issued_certificates(config);

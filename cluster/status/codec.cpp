@@ -54,6 +54,7 @@ void write(wire::Deployment::Builder to, const deployment& from) {
   to.setName(from.name.c_str());
   to.setConfigFile(from.config_file.c_str());
   to.setIsZooCfg(from.is_zoo_cfg);
+  to.setIsDrill(from.is_drill);
   to.setDataDir(from.data_dir.c_str());
   to.setPid(from.pid);
   auto files = to.initIssuedCertificates(size_of(from.issued_certificates));
@@ -66,6 +67,7 @@ deployment read(wire::Deployment::Reader from) {
   to.name = read_text(from.getName());
   to.config_file = read_text(from.getConfigFile());
   to.is_zoo_cfg = from.getIsZooCfg();
+  to.is_drill = from.getIsDrill();
   to.data_dir = read_text(from.getDataDir());
   to.pid = from.getPid();
   for (const auto file : limited(from.getIssuedCertificates())) to.issued_certificates.push_back(read_text(file));

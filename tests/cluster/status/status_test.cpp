@@ -425,6 +425,13 @@ TEST_CASE("mixed releases name an old node that does not lead") {
   CHECK(s.ids() == names{"mixed-releases"});
 }
 
+TEST_CASE("a restore drill is not told to configure backups") {
+  scene s;
+  for (node_id id = 1; id <= 3; ++id) s.report(id).backups.reset();
+  s.report(2).deployed.is_drill = true;
+  CHECK(s.ids().empty());
+}
+
 TEST_CASE("backups that are missing, late, failing or have a gap are reported") {
   scene s;
   std::string expected;
