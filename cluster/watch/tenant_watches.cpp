@@ -24,9 +24,13 @@ tenant_watches::membership tenant_watches::membership_of(const tree::credentials
   return result;
 }
 
-const commit::tenant_limit* tenant_watches::exceeded_by(const membership& who, std::string_view path) {
+const commit::tenant_limit* tenant_watches::exceeded_by(const membership& who, std::string_view path,
+                                                        bool is_restored) {
   for (const auto tenant : tenants_of(who, path)) {
     if (std::cmp_less(counts_[tenant], limits_[tenant].watches)) continue;
+    if (std::cmp_greater_equal(counts_[tenant], commit::failover_factor * limits_[tenant].watches))
+      return &limits_[tenant];
+    if (is_restored) continue;
     const auto renewable = who.renewable.find(tenant);
     if (renewable == who.renewable.end() || renewable->second == 0) return &limits_[tenant];
   }

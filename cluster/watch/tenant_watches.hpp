@@ -2,7 +2,7 @@
 /// Counts the watches of the tenants that have a limit on them.
 ///
 /// A limit stops growth only. Clients restore their watches after a reconnect and renew those that have fired, and
-/// cannot do without either. Both may therefore take a tenant past its limit.
+/// cannot do without either. Both may therefore take a tenant past its limit, up to commit::failover_factor.
 
 #include <cstdint>
 #include <map>
@@ -30,7 +30,7 @@ class tenant_watches {
   membership membership_of(const tree::credentials* creds) const;
 
   /// The limit that one more watch would exceed, or null.
-  const commit::tenant_limit* exceeded_by(const membership&, std::string_view path);
+  const commit::tenant_limit* exceeded_by(const membership&, std::string_view path, bool is_restored);
   void on_added(membership&, std::string_view path);
   /// A watch has fired or was removed, so the connection may set another one.
   void allow_renewal(membership&, std::string_view path);

@@ -43,7 +43,7 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
   if (at == path_table::none) return added::no_memory;
   if (c.watches[kind].contains(key(at, side))) return added::yes;
   auto watches = std::size_t{c.watches[0].size()} + c.watches[lasting].size();
-  if (from == origin::read && !fits_tenants(c, path)) {
+  if (!fits_tenants(c, path, from)) {
     paths.release_if_unwatched(at);
     return added::over_tenant_limit;
   }
@@ -139,8 +139,9 @@ void watch_registry::count_for_tenants(const connection& c, std::int64_t sign) {
   }
 }
 
-bool watch_registry::fits_tenants(const connection& c, std::string_view path) {
-  const auto* exceeded = tenants_.empty() ? nullptr : tenants_.exceeded_by(c.tenants, path);
+bool watch_registry::fits_tenants(const connection& c, std::string_view path, origin from) {
+  const auto* exceeded =
+      tenants_.empty() ? nullptr : tenants_.exceeded_by(c.tenants, path, from == origin::set_watches);
   if (!exceeded) return true;
   ++tenant_refusals_.count;
   tenant_refusals_.last_tenant = exceeded->tenant;

@@ -183,7 +183,7 @@ class watch_registry {
   std::uint32_t number_of(conn_id);  ///< known or new
   void forget_watches(std::uint32_t conn);
   void free_number(std::uint32_t conn);
-  bool fits_tenants(const connection&, std::string_view path);
+  bool fits_tenants(const connection&, std::string_view path, origin);
   void count_for_tenants(const connection&, std::int64_t sign);
 
   tenant_watches tenants_;

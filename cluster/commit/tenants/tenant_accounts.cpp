@@ -34,6 +34,13 @@ const tenant_limit* tenant_accounts::enroll(const connection& client) {
   return exceeded;
 }
 
+bool tenant_accounts::has_failover_room(conn_id id) const {
+  return std::ranges::all_of(members_.at(id).tenants, [&](auto tenant) {
+    const auto& status = accounts_[tenant].status;
+    return status.limit.connections == 0 || status.connections <= failover_factor * status.limit.connections;
+  });
+}
+
 void tenant_accounts::forget(conn_id id) {
   const auto found = members_.find(id);
   if (found == members_.end()) return;

@@ -24,6 +24,8 @@ class tenant_accounts {
   /// Counts the connection for the tenants of its present identities. If that takes a tenant past its limit on
   /// connections, the result is that tenant's limit; otherwise it is null.
   const tenant_limit* enroll(const connection&);
+  /// Whether the tenants of this enrolled connection are within failover_factor of their limits on connections.
+  bool has_failover_room(conn_id) const;
   void forget(conn_id);
 
   /// Charges the request to all its tenants, unless one of them is over a rate.

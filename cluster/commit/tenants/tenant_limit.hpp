@@ -14,6 +14,9 @@ inline constexpr std::string_view limits_path = "/zookeeper/config/limits";
 inline constexpr std::size_t max_tenants = 1'000;  ///< in the configuration, and again in the znode
 inline constexpr std::uint64_t max_limit_value = 1'000'000'000'000;
 
+/// The clients of failed nodes bring their watches and locks along, up to this multiple of the limits on watches and connections.
+inline constexpr std::uint64_t failover_factor = 4;
+
 /// Each node applies these to its own clients. 0 means no limit.
 struct tenant_limit {
   /// An identity ("digest:USER", "digest:USER:HASH", "sasl:NAME", "x509:SUBJECT"), addresses ("ip:10.0.0.0/8"), or a

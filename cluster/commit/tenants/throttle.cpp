@@ -81,7 +81,8 @@ bool throttle::charge_held(const connection& client, zk::op op, std::string_view
 bool throttle::enroll(connection& client, effects& fx) {
   const auto* exceeded = meters_.accounts.enroll(client);
   // Such a session was admitted before. Each reconnect would renew it, so its client would keep locks that it cannot release.
-  if (!exceeded || owns_ephemerals(replica_.db(), client.session)) return true;
+  if (!exceeded || (owns_ephemerals(replica_.db(), client.session) && meters_.accounts.has_failover_room(client.id)))
+    return true;
   fx.log.push_back("closed the connection of session " + to_hex(client.session) + ": tenant " + exceeded->tenant +
                    " is at its limit of " + std::to_string(exceeded->connections) +
                    " connections to this node; see `troupe limit`");

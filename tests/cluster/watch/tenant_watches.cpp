@@ -63,6 +63,9 @@ TEST_CASE_FIXTURE(limited_registry, "past a tenant's limit, watches are restored
     CHECK_FALSE(accepts(conn, "/a/3"));
   }
   CHECK(registry.count() == 3);
+  for (const auto* path : {"/a/4", "/a/5"})
+    registry.add(2, watch_table::data, path, watch_registry::origin::set_watches);
+  CHECK(registry.count() == commit::failover_factor);
 }
 
 }  // namespace troupe::watch
