@@ -155,6 +155,7 @@ void backups::tick() {
 }
 
 void backups::tick(agent& a) {
+  if (a.host.tree_released) return;  // The commit actor defers its answer.
   backup::node_progress progress;
   progress.serving = a.host.role != commit::role::looking;
   progress.leading = a.host.role == commit::role::leading;

@@ -419,6 +419,7 @@ void ensemble::start(node_id id) {
   }
   observer_of(n).on_boot(n, *opened.log, opened.database->zxid());
   ++n.boot;
+  n.tree_released = false;
   n.up = true, n.paused = n.stalled = false;
   n.dying.clear(), n.parked.clear(), n.copying = false;
   n.role = commit::role::looking, n.epoch = 0;
@@ -899,6 +900,8 @@ void ensemble::run(seat& s) {
   }
   if (!n.up) return;
   if (stage_.has_ended(s)) return on_fatal(n, "an actor of this node ended");
+  if (s.part == part_commit)
+    n.tree_released = dynamic_cast<commit_actor&>(*caf::actor_cast<caf::abstract_actor*>(s.who)).is_tree_released();
   if (s.part == part_commit || s.part == part_notifier) check_work(n, s.part, work, last_item_before);
   observer_of(n).after_step(n, s.part);
 }

@@ -67,6 +67,7 @@ struct node {
   bool refused = false;                              ///< its data are damaged: an operator must wipe them
   bool restart_planned = false;
   bool forsaken = false;          ///< faults are over, and nobody starts it: the others must do without it
+  bool tree_released = false;     ///< its commit actor has only an empty placeholder
   bool copying = false;           ///< its checkpoint is being replaced by a leader's, chunk by chunk
   level_t release = known_level;  ///< the level that its executable knows
   std::string dying;              ///< it wants to stop, and why

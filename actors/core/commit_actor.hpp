@@ -62,6 +62,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
 
   /// For the simulator's invariants, which ask between two messages.
   const commit::commit_processor& machine() const { return processor_; }
+  bool is_tree_released() const { return is_tree_released_; }
 
  private:
   struct dump {

@@ -490,7 +490,10 @@ void observer::check_queue(const node& n, const char* what, std::size_t waiting)
 
 void observer::after_step(const node& n, std::size_t part) {
   auto& v = nodes_.at(n.id);
-  if (part == part_commit) {
+  if (part == part_commit && n.tree_released) {
+    world_.count("step without a tree");
+    if (n.processor->read_only()) breach("read_only_restart", n, "serves read-only clients without a tree");
+  } else if (part == part_commit) {
     auto now = n.processor->database().zxid();
     bool due = now != v.delivered && counter_of(now) % compared_every == 0;
     if (now != v.delivered) check_delivery(n, v, now);

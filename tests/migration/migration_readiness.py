@@ -47,7 +47,7 @@ class Readiness(MigrationCase):
 
     def test_nodes_without_peers_or_memory_get_no_seal(self):
         self.start_one_server("localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true")
-        for i in range(30):
+        for i in range(36):  # Enough without the resident overhead, which a sanitizer build does not count.
             self.writer.create("/large-%d" % i, bytes(1_000_000))
         for node in self.troupe.nodes:
             secret = self.write("a secret that only node %d has, and that is long enough" % node, "secret-%d" % node)
