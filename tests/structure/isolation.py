@@ -25,7 +25,7 @@ SHARED = ("actors/admin/node_stats.hpp", "actors/config/", "actors/node/")
 REFERENCES = {"caf::actor_config&", "caf::execution_unit*", "io::io_thread*", "const environment&", "const zab::election_settings&",
               "const zab::log_state&"}
 # The only uses of statistics: a statement that writes one, storing the reference, and passing it to code that only writes.
-WRITE = re.compile(r"^\s*(?:(?:if|for) \(.*?\) |else )?(?:(?:\+\+|--)stats_\.\w+;|stats_\.\w+(?: [+-]?=\s|\.(?:add|set\w*)\())|"
+WRITE = re.compile(r"^\s*(?:(?:if|for) \(.*?\) |else )?(?:(?:\+\+|--)stats_\.\w+;|stats_\.\w+(?: [+-]?=\s|\.(?:add|set)\w*\())|"
                    r"_stats& stats_?(?=[,;)])|\bstats_\((?=stats\))|(?<=stats_\()stats|\bmeter_\(stats|admin::publish_\w+\(stats_", re.M)
 SHARING = r"reference_wrapper|shared_ptr<(?!const extension::request_types)|weak_ptr|function<(?!void)"
 # The meter turns messages into statistics. Its functions return nothing.
