@@ -16,6 +16,7 @@
 #include "simulator/clients/users.hpp"
 #include "simulator/clients/watcher.hpp"
 #include "simulator/ensemble.hpp"
+#include "simulator/faults/fault_kinds.hpp"
 #include "simulator/faults/faults.hpp"
 #include "simulator/history/check.hpp"
 #include "simulator/history/transaction_reader.hpp"
@@ -161,7 +162,7 @@ class run_of_one_seed {
     bad_disk_check bad_disk(world_, nodes_, [this] { step(); });
     if (bad_disk.suits_seed() && world_.chance_of("bad disk check").one_in(2))
       bad_disk.run();
-    else
+    else if (!fault_kinds(o).empty())
       gray_failure_check(world_, nodes_, [this] { step(); }).run();
   }
 

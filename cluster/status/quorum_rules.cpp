@@ -212,8 +212,7 @@ finding election_in_progress(const ensemble_view& view, const electorate& voters
   return found;
 }
 
-finding lack_of_connections(const ensemble_view& view, const electorate& voters) {
-  const auto pairs = pairs_text(view, voters.present, link_state::down, link_state::down);
+finding lack_of_connections(const ensemble_view& view, const electorate& voters, const std::string& pairs) {
   finding found;
   found.summary = "a majority of the voters runs, but there is no connection between " + pairs;
   found.remedies.push_back(repair_network(pairs));
@@ -232,8 +231,11 @@ finding reason_for_no_leader(const ensemble_view& view, const electorate& voters
   auto intact = voters.present;
   std::erase_if(intact, [&](node_id id) { return voters.forgetful.contains(id); });
   if (!voters.missing.empty() && !view.members.quorum(intact)) return lack_of_intact_data(view, voters);
-  if (!pairs_text(view, voters.present, link_state::down, link_state::down).empty())
-    return lack_of_connections(view, voters);
+  auto involved = voters.present;
+  // An observer cannot see what is wrong between voters that it does not reach.
+  if (view.self != 0 && !view.members.votes(view.self)) involved.push_back(view.self);
+  if (const auto pairs = pairs_text(view, involved, link_state::down, link_state::down); !pairs.empty())
+    return lack_of_connections(view, voters, pairs);
   return election_in_progress(view, voters);
 }
 

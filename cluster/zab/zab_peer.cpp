@@ -109,7 +109,10 @@ struct zab_peer::impl {
     if (self.role != commit::role::looking) self.set_role(commit::role::looking, 0, 0, fx);
     self.leader = 0;
     // Our vote may be the best one, and would bring leadership back to the same disk. The others are a quorum without us.
-    if (std::exchange(self.stands_aside, false)) rests_until_ms = now_ms + self.settings.answer_timeout_ms;
+    // With a stalled checkpoint the rest covers a whole election, because this node would otherwise win the second attempt.
+    const auto rest_ms =
+        self.settings.answer_timeout_ms + (self.checkpoint_stalled ? self.settings.gather_timeout_ms : 0);
+    if (std::exchange(self.stands_aside, false)) rests_until_ms = now_ms + rest_ms;
     resting = true;
     fx.rest = true;
     maybe_look(now_ms, fx);

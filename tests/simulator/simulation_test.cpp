@@ -323,7 +323,7 @@ TEST_CASE("each invariant has a name of its own and a sentence") {
 TEST_CASE("a persistent watch loses nothing while nodes fail and its client goes from one to the other") {
   std::uint64_t told = 0;
   std::uint64_t returns = 0;
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 75; ++seed) {
     auto o = random_options(seed);
     o.watchers = 2;
     switch_off(o, "operator");  // no watch outlives a recovery
