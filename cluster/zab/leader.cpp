@@ -11,6 +11,11 @@ namespace troupe::zab {
 
 namespace {
 constexpr int install_patience = 10;  ///< times init_timeout_ms
+
+/// Such a learner acknowledges late, but applies commits ahead of its disk, so its clients see current data.
+bool lags_only_on_disk(const learner_progress& learner, const zab_settings& settings) {
+  return settings.delivers_before_sync && learner.health && learner.health->disk_speed != health::state::ok;
+}
 }  // namespace
 
 leader::leader(peer_state& self, std::int64_t now_ms) : self_(self), started_ms_(now_ms), pinged_ms_(now_ms) {}
@@ -244,7 +249,8 @@ void leader::update_lagging(std::int64_t now_ms, effects& fx) {
     const auto due = commits_.committed_at(now_ms - limit_ms);
     const bool lags = learner.acked < due;
     const auto is_another = [id = id](const auto& other) { return other.id != id && other.at == stage::synced; };
-    if (lags && learner.up_to_date && quorum_of(is_another)) to_release = id;
+    if (lags && learner.up_to_date && !lags_only_on_disk(learner, self_.settings) && quorum_of(is_another))
+      to_release = id;
     if (lags == lagging_[id]) continue;
     lagging_[id] = lags;
     const auto name = "node " + std::to_string(id);
@@ -281,7 +287,8 @@ void leader::maybe_serve(std::int64_t now_ms, effects& fx) {
 void leader::send_up_to_date(effects& fx) {
   if (phase_ != phase::serving) return;
   for (auto& [id, learner] : learners_) {
-    if (learner.up_to_date || learner.at != stage::synced || lagging_[id] || !is_bound(id)) continue;
+    if (learner.up_to_date || learner.at != stage::synced || !is_bound(id)) continue;
+    if (lagging_[id] && !lags_only_on_disk(learner, self_.settings)) continue;
     announce_write_limits(health_of_voters(), fx);  // This learner's disk may complete a quorum that has space.
     learner.up_to_date = true;
     self_.send(id, epoch_, up_to_date{self_.log.committed()}, fx);
