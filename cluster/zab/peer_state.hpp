@@ -44,7 +44,7 @@ struct peer_state {
         found_lost(found.lost),
         found_new(found.is_new),
         origin(found.origin),
-        origin_is_standalone(found.base < found.origin),
+        origin_is_standalone(found.base < found.origin && found.origin <= found.last),
         copied(found.copied),
         reached(found.reached),
         members(settings.ensemble, found.members) {
@@ -63,6 +63,7 @@ struct peer_state {
   const bool found_new;   ///< see is_new()
   const zxid_t origin;    ///< see at_origin()
   /// The log has records up to the origin, so the node wrote them alone: restored and imported data is a checkpoint only.
+  /// A node that has set corrupt files aside keeps its origin, but has no such records.
   const bool origin_is_standalone;
   /// A peer whose data has no identity and is not empty, if one was linked since the start: then a blank node must not bootstrap.
   node_id peer_with_data = 0;

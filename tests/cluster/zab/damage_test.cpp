@@ -2,7 +2,9 @@
 // et al., FAST 2018), where four entries of the log are damaged or whole on each of three nodes.
 #include <doctest/doctest.h>
 
+#include "cluster/zab/peer_state.hpp"
 #include "sim_ensemble.hpp"
+#include "stepwise_node.hpp"
 
 using namespace troupe;
 using namespace troupe::zab;
@@ -191,4 +193,14 @@ TEST_CASE("a record that nobody else has any more makes a node begin anew, if th
   e.converge();
   CHECK(e.counts().at("set aside") == 1);
   for (auto& [id, n] : e.nodes()) CHECK(has(n, 3));
+}
+
+TEST_CASE("a node that has set its restored data aside does not take the leader's copy of it for standalone data") {
+  constexpr zxid_t origin = make_zxid(1001, 1);
+  const auto is_standalone = [](const log_state& found) {
+    return peer_state(node::settings(1, 3), found, found.base).origin_is_standalone;
+  };
+  CHECK(is_standalone({.last = origin, .origin = origin}));
+  CHECK_FALSE(is_standalone({.base = origin, .last = origin, .origin = origin}));
+  CHECK_FALSE(is_standalone({.lost = true, .origin = origin}));
 }
