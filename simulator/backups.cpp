@@ -53,11 +53,10 @@ zxid_t archivable_on(const node& n) { return std::min<zxid_t>(n.processor->datab
 
 /// A worker that has never heard of the repository may have nothing that links it to backups without a history id. The worker is then
 /// rightly refused, until the work moves to a node that remembers the repository.
-bool lacks_proof(const backup::archive_state& state, memory_repository& repository) {
-  if (!state.unavailable) return false;
+/// `listed` is what the worker saw, because a backup with an id may have been added since.
+bool lacks_proof(const backup::archive_state& state, const backup::contents& listed, memory_repository& repository) {
   auto store = repository.inspect();
-  const auto all = store.list();
-  return !all.bases.empty() && all.bases.back().history.id == 0 &&
+  return state.unavailable && !listed.bases.empty() && listed.bases.back().history.id == 0 &&
          backup::read_repository_id(store) != state.repository_id;
 }
 
@@ -272,6 +271,7 @@ void backups::run_step(agent& a, backup::lane lane) {
   const auto* listing = dynamic_cast<const backup::listing_check*>(&task);
   const bool listed =
       listing != nullptr && !failure && listing->outcome().found >= backup::listing_check::finding::unchanged;
+  const auto refused_listing = listing != nullptr && failure ? listing->outcome().listing : backup::contents{};
   if (lane == backup::lane::archive && a.reported.busy) world_.count("log archived during long work");
   worker.finish(lane, a.process->now_ms());
   deliver_reports(a);
@@ -282,15 +282,16 @@ void backups::run_step(agent& a, backup::lane lane) {
   }
   if (listed && at_once) check_.on_listed(a.reported);
   if (listed && at_once && chance_.one_in(4)) check_.restore_reported(a.reported, false);
-  if (failure) judge_failure(a, *failure);
+  if (failure) judge_failure(a, *failure, refused_listing);
   advance_worker(a);
 }
 
-void backups::judge_failure(agent& a, const backup::task_failure& failure) {
+void backups::judge_failure(agent& a, const backup::task_failure& failure, const backup::contents& listed) {
   const bool is_refused = failure.kind == backup::problem_kind::foreign_repository;
   const bool saw_renewal = is_refused && failure.text.find("was still running") != std::string::npos;
-  const bool needs_operator = saw_renewal ? replaced_ensemble_ran_ || repository_.ever_disturbed()
-                                          : is_refused && (repository_id_lost_ || lacks_proof(a.reported, repository_));
+  const bool needs_operator = saw_renewal
+                                  ? replaced_ensemble_ran_ || repository_.ever_disturbed()
+                                  : is_refused && (repository_id_lost_ || lacks_proof(a.reported, listed, repository_));
   if (needs_operator) {
     if (calm_) take_over(a);
     return;

@@ -54,7 +54,7 @@ class backups {
   void advance_worker(agent&);
   void deliver_reports(agent&);
   void run_step(agent&, backup::lane);
-  void judge_failure(agent&, const backup::task_failure&);
+  void judge_failure(agent&, const backup::task_failure&, const backup::contents& listed);
   void take_over(agent&);
   void archive_last_transactions(node_id, zxid_t applied);
 

@@ -186,10 +186,12 @@ void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_re
 }
 
 void commit_processor::on_allowed_level(level_t to, std::int64_t now_ms, effects& fx) {
+  impl_->clock.set_wall_ms(now_ms);
   if (impl_->service.leads()) impl_->preparer.raise(to, now_ms, fx.proposals);
 }
 
 void commit_processor::found_ensemble(const zab::ensemble_identity& identity, effects& fx) {
+  impl_->clock.set_wall_ms(identity.created_ms);
   if (impl_->service.leads()) impl_->preparer.found_ensemble(identity, impl_->state.db().level(), fx.proposals);
 }
 
@@ -212,6 +214,7 @@ void commit_processor::on_in_step(std::vector<node_id> nodes, std::vector<zab::n
 }
 
 void commit_processor::bind_instances(std::int64_t now_ms, effects& fx) {
+  impl_->clock.set_wall_ms(now_ms);
   if (impl_->service.leads()) impl_->preparer.bind_instances(impl_->state.db().level(), now_ms, fx.proposals);
 }
 

@@ -239,12 +239,13 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
 void for_each_record(const store& from, const contents& all, zxid_t first,
                      const std::function<bool(const log_record&)>& f) {
   auto last = first - 1;
+  zxid_t last_listed = 0;  // A file that was merged since the listing may go further.
   bool wanted = true;
   const auto take = [&](container_reader& parts) {
     for (auto next = parts.next(); next && wanted; next = parts.next())
       if (next->first == part::records)
         for_each_record(next->second, [&](const log_record& r) {
-          if (r.zxid <= last || !wanted) return;
+          if (r.zxid <= last || r.zxid > last_listed || !wanted) return;
           last = r.zxid;
           wanted = f(r);
         });
@@ -255,8 +256,10 @@ void for_each_record(const store& from, const contents& all, zxid_t first,
       take(parts);
       if (last <= end) require_log_of(m, parts.label());
     };
+    const auto log = pieces_after(std::max(m.last, last), all.log);
+    last_listed = log.empty() ? m.last : log.back().last;
     if (m.last > last && wanted) from.open(m).read(take, no_progress);
-    for (const auto& piece : pieces_after(std::max(m.last, last), all.log))
+    for (const auto& piece : log)
       if (wanted && piece.last > last) read_or_merged(from, piece, take_log);
   }
 }

@@ -3,6 +3,7 @@
 
 #include "base/clock.hpp"
 #include "base/hex.hpp"
+#include "cluster/members/members_record.hpp"
 #include "persistence/backup/new_timeline.hpp"
 
 namespace troupe::backup {
@@ -13,7 +14,8 @@ class time_limit {
 
   /// For each record after the restored tree, in zxid order.
   void add_left_out(const log_record& record) {
-    if (!time_ms_) return;
+    // The record that ends a membership change has the time at which the change began, and no restore keeps the members.
+    if (!time_ms_ || members::read_members(record)) return;
     const auto record_ms = time_of(record);
     if (record_ms != 0 && record_ms <= *time_ms_) last_earlier_ = std::max(last_earlier_, record.zxid);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hex.hpp"
+#include "cluster/members/members_record.hpp"
 #include "persistence/backup/corrupted_files.hpp"
 #include "persistence/directory/new_history.hpp"
 #include "persistence/directory/stopped_directory.hpp"
@@ -35,6 +36,7 @@ void oracle::require_point(const backup::moment& asked, const backup::restore_po
   for (const auto& range : backup::coverage_of(before).ranges) {
     if (point.zxid < range.first || point.zxid > range.last) continue;
     for (const auto& record : nodes_.history_up_to(range.last)) {
+      if (asked.time_ms && members::read_members(record)) continue;  // No restore keeps the members.
       const auto time_ms = backup::time_of(record);
       if (record.zxid > point.zxid && time_ms != 0 && time_ms <= asked.time_ms.value_or(INT64_MAX))
         wrong_loss(ends + ", without " + to_hex(record.zxid) + " from before the requested time");

@@ -2,6 +2,7 @@
 
 #include <fstream>
 #include <random>
+#include "cluster/members/members_record.hpp"
 #include "persistence/backup/corrupted_files.hpp"
 #include "persistence/backup/ensemble_restore.hpp"
 #include "persistence/backup/lease.hpp"
@@ -123,6 +124,39 @@ TEST_CASE_FIXTURE(operated_node, "a restore goes on when log files are merged af
   kept.merge(files);
   for (const auto& file : files) std::filesystem::remove(backups.path / file.name());
   CHECK(operation.plan().point.zxid == last());
+}
+
+TEST_CASE_FIXTURE(operated_node, "a search of the log ends with its listing, although a merged file goes further") {
+  fill_store();
+  auto listed = kept.list();
+  kept.merge(listed.log);
+  for (const auto& file : listed.log) std::filesystem::remove(backups.path / file.name());
+  listed.log.pop_back();
+  zxid_t found = 0;
+  for_each_record(kept, listed, 1, [&](const log_record& record) {
+    found = record.zxid;
+    return true;
+  });
+  CHECK(found == listed.last_listed());
+}
+
+TEST_CASE_FIXTURE(operated_node, "the end of a membership change does not make the time of a restore ambiguous") {
+  const auto began_ms = now_ms;
+  const auto before = last();
+  now_ms += 1000;
+  create();
+  capnp::MallocMessageBuilder message;
+  auto transaction = message.initRoot<wire::Transaction>();
+  transaction.setTimeMs(began_ms);
+  auto change = transaction.initChanges(1)[0];
+  change.setOp(static_cast<std::int32_t>(zk::op::reconfig));
+  change.setPath("/zookeeper/config");
+  change.initSetData().setData(wire::as_data("server.1=a:1:1:participant\nversion=100000001"));
+  ++counter;
+  REQUIRE(members::read_members({last(), wire::flatten(message)}));
+  commit(message);
+  kept.take(data.path, last(), now_ms);
+  CHECK(point_for({.when = {.time_ms = began_ms}}).zxid == before);
 }
 
 TEST_CASE_FIXTURE(operated_node, "check finds a corrupt file that would stop the start of a node") {
