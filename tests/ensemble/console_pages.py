@@ -56,6 +56,14 @@ class Pages(console.ConsoleTest):
         self.page.wait_for("""const { body } = Chart.getChart(document.querySelector("[data-metric=znodes]")).tooltip;
                               return body?.some(({ lines }) => /^Node \\d: \\d/.test(lines[0]))""", "the values are shown under the pointer")
 
+    def test_the_title_has_no_hash_and_times_have_their_offset(self):
+        self.go("events")
+        self.see("Node %d" % self.node, ".events")
+        self.see("Node %d" % self.node, "header")
+        self.assertEqual(self.page.run("return document.title"), "Troupe: node %d" % self.node)
+        shown = self.page.run("return document.querySelector('.events time').textContent")
+        self.assertRegex(shown, r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}[+-]\d\d:\d\d$")
+
     def test_the_death_of_a_follower_is_seen_at_each_node_and_its_own(self):
         leader = self.ensemble.leader()
         dying, other = self.ensemble.followers()

@@ -394,6 +394,7 @@ class HttpPort(harness.EnsembleTest):
             _, session, _ = silent.connect(timeout_ms=1000)
             self.assertTrue(silent.is_closed())
             said = self.why("0x%x" % (session & 0xffffffffffffffff))
+        self.assertRegex(said, r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}[+-]\d{4}  node ")  # without a zone, --to-time would read UTC
         self.assertRegex(said, r"node 1: began from 127\.0\.0\.1:\d+, timeout 1000 ms")
         self.assertRegex(said, r"node %d: expired: the leader had received nothing" % self.ensemble.leader())
         self.assertRegex(said, r"node 1: lost its connection from 127\.0\.0\.1:\d+: closed by the node")

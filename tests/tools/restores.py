@@ -132,6 +132,15 @@ class Archive(OneNode):
                           ("2025-10-26 02:30 local", "occurred twice"), ("10 ms ago", "is not a time")):
             self.assert_refused(self.run_troupe(*restore, f"--to-time={text}", TZ="CET-1CEST,M3.5.0,M10.5.0/3"), why)
 
+    def test_a_time_that_the_shell_prints_means_the_same_to_restore(self):
+        restore = ("restore", f"--from={self.store}", f"--into={self.dir}/new", "--dry-run")
+        berlin = "CET-1CEST,M3.5.0,M10.5.0/3"
+        # The refusal of a time in the future names its meaning. The clock shows the first two on the same night.
+        for text, meaning in (("Sun Oct 25 02:30:07 CEST 2099", "00:30:07.000"), ("Sun Oct 25 02:30:07 CET 2099", "01:30:07.000"),
+                              ("Sun Oct 25 02:30:07 UTC 2099", "02:30:07.000"), ("4096578607123", "02:30:07.123")):
+            self.assert_refused(self.run_troupe(*restore, f"--to-time={text}", TZ=berlin), f"it means 2099-10-25T{meaning}Z")
+        self.assert_refused(self.run_troupe(*restore, "--to-time=Sun Oct 25 02:30:07 PDT 2099", TZ=berlin), "PDT is not the time zone")
+
     def test_a_time_without_a_zone_is_utc_as_in_release_0_2(self):
         wanted, _ = self.write_archived(b"wanted")
         self.write_archived(b"last")

@@ -1,6 +1,6 @@
 // What can be restored: a timeline with base backups, gaps and restore tests, and the command for a point in time.
 import { badge, card, choice, code, command, complaint, empty, field, heading, make, notice, refresher, remark, table, tile, update } from "./dom.js";
-import { duration, moment, shellWord, size, timeTicks } from "./format.js";
+import { duration, localTime, moment, shellWord, size, timeTicks } from "./format.js";
 import { latest, read } from "./api.js";
 
 const periods = [[3600000, "1 hour"], [86400000, "1 day"], [Infinity, "All"]];
@@ -95,7 +95,7 @@ export function showBackups(main) {
   const [problem, tiles, timeline, restore, lists] = [{}, { class: "tiles" }, {}, { id: "restore" }, { class: "stack" }].map((given) => make("div", given));
   const time = make("input", { type: "datetime-local", step: 1, input: () => draw() });
   const pick = (at_ms) => {
-    time.value = moment(at_ms).replace(" ", "T");
+    time.value = localTime(at_ms).slice(0, 19);
     draw();
   };
   const draw = () => {

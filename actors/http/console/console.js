@@ -1,6 +1,7 @@
 // The frame around the pages: navigation, the state of the ensemble, signing in.
 import { ask, badge, field, make, update } from "./dom.js";
 import { latest, refreshLatest, signIn } from "./api.js";
+import { ensembleTitle } from "./format.js";
 import { showOverview } from "./overview.js";
 import { showTree } from "./tree.js";
 import { showClients } from "./clients.js";
@@ -65,9 +66,10 @@ function showIdentity() {
 
 function showFrame() {
   const { status } = latest;
-  document.getElementById("ensemble").textContent = status.ensemble;
+  const title = ensembleTitle(status.ensemble);
+  document.getElementById("ensemble").textContent = title;
   document.getElementById("release").textContent = "Troupe " + (status.nodes.find((node) => node.id === status.node)?.release ?? "");
-  document.title = `${status.ensemble}: node ${status.node}`;
+  document.title = `${title}: node ${status.node}`;
   update(state, `Node ${status.node}: ${roleText(latest)}`);
   update(health, badge(...healthBadges[status.state]));
   showIdentity();

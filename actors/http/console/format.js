@@ -24,9 +24,20 @@ export const duration = orUnknown((ms) => {
 
 const offset_ms = (ms) => new Date(ms).getTimezoneOffset() * 60000;
 
-// In the browser's time zone: "2026-01-31 23:59:59.999".
-export const exactMoment = (ms) => new Date(ms - offset_ms(ms)).toISOString().replace("T", " ").replace("Z", "");
-export const moment = orUnknown((ms) => exactMoment(ms).slice(0, 19));
+// In the browser's time zone, without an offset: "2026-01-31T23:59:59.999".
+export const localTime = (ms) => new Date(ms - offset_ms(ms)).toISOString().slice(0, -1);
+
+function offsetText(ms) {
+  const offset = offset_ms(ms);
+  return (offset > 0 ? "-" : "+") + new Date(Math.abs(offset)).toISOString().slice(11, 16);
+}
+
+// With the offset, because --to-time reads a time without a zone as UTC: "2026-01-31 23:59:59.999+01:00".
+export const exactMoment = (ms) => localTime(ms).replace("T", " ") + offsetText(ms);
+export const moment = orUnknown((ms) => exactMoment(ms).replace(/\.\d+/, ""));
+
+// `troupe up` names an ensemble by a hash of its directory, which means nothing to a reader.
+export const ensembleTitle = (name) => name.replace(/^troupe-\d{10,}/, "Troupe");
 
 const tickSteps_s = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200,
   ...[1, 2, 7, 14, 28, 91, 364].map((days) => days * 86400)];
@@ -38,7 +49,7 @@ export function timeTicks(first_ms, last_ms, most) {
   const offset = offset_ms(last_ms);
   const ticks = [];
   for (let value = Math.ceil((first_ms - offset) / step_ms) * step_ms + offset; value <= last_ms; value += step_ms) {
-    const time = exactMoment(value).slice(11, step_ms < 60000 ? 19 : 16);
+    const time = localTime(value).slice(11, step_ms < 60000 ? 19 : 16);
     const isDate = step_ms >= 86400000 || time === "00:00";
     ticks.push({ value, label: isDate ? new Date(value).toLocaleDateString("en-US", { month: "short", day: "numeric" }) : time });
   }

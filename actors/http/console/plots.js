@@ -74,7 +74,7 @@ class Plot {
   marksNear(at_ms) {
     const { x } = this.chart.scales;
     const near = this.marks.filter((mark) => Math.abs(x.getPixelForValue(mark.at_ms) - x.getPixelForValue(at_ms)) < 6);
-    return near.slice(-4).map((mark) => `${moment(mark.at_ms).slice(11)}  ${mark.text}`);
+    return near.slice(-4).map((mark) => `${moment(mark.at_ms)}  ${mark.text}`);
   }
 
   options(first_ms, last_ms, highest) {

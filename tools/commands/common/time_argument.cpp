@@ -109,8 +109,52 @@ bool parse_zone(time_scanner& in, written_time& to) {
   return in.rest().empty() && hours < 24 && minutes < 60;
 }
 
-std::optional<written_time> parse_written_time(std::string_view text, std::int64_t now_ms) {
-  time_scanner in(text.substr(std::min(text.find_first_not_of(" \t\n"), text.size())));
+/// "Sat Jan 31 23:59:59 CET 2026", as `troupe cli stat` and zkCli print it. Names of zones are not unique in the world, so
+/// only UTC and the names of this machine's zone are known.
+std::optional<written_time> parse_java_date(const std::string& text) {
+  written_time out;
+  const char* after_time = ::strptime(text.c_str(), "%a %b %d %H:%M:%S ", &out.fields);
+  if (after_time == nullptr) return {};
+  const std::string_view rest = after_time;
+  const auto blank = rest.find(' ');
+  if (blank == std::string_view::npos) return {};
+  time_scanner year(rest.substr(blank + 1));
+  if (!year.number(4, out.fields.tm_year) || !year.rest().empty()) return {};
+  out.fields.tm_year -= 1900;
+  out.second = std::exchange(out.fields.tm_sec, 0);
+  out.has_zone = true;
+  const auto zone = rest.substr(0, blank);
+  if (zone == "UTC" || zone == "GMT") return out;
+  for (const int daylight_saving : {0, 1}) {
+    auto local = out.fields;
+    local.tm_isdst = daylight_saving;
+    if (std::mktime(&local) == -1 || zone != local.tm_zone) continue;
+    out.offset_s = static_cast<int>(local.tm_gmtoff);
+    return out;
+  }
+  throw usage_error("'" + text + "': " + std::string(zone) +
+                    " is not the time zone of this machine at that time; set TZ, or write the time with an offset, "
+                    "such as 2026-01-31T23:59:59+02:00");
+}
+
+/// Milliseconds since 1970, as JSON output and the four-letter words have them.
+std::optional<written_time> parse_unix_ms(const std::string& text) {
+  constexpr std::size_t digits_from_2001_to_2286 = 13;
+  if (text.size() != digits_from_2001_to_2286 || time_scanner(text).digits_ahead() != text.size()) return {};
+  const std::int64_t time_ms = std::stoll(text);
+  const std::time_t seconds = time_ms / 1000;
+  written_time out;
+  ::gmtime_r(&seconds, &out.fields);
+  out.second = std::exchange(out.fields.tm_sec, 0);
+  out.millisecond = static_cast<int>(time_ms % 1000);
+  out.has_zone = true;
+  return out;
+}
+
+std::optional<written_time> parse_written_time(const std::string& text, std::int64_t now_ms) {
+  if (auto date = parse_java_date(text)) return date;
+  if (auto number = parse_unix_ms(text)) return number;
+  time_scanner in(std::string_view(text).substr(std::min(text.find_first_not_of(" \t\n"), text.size())));
   written_time out;
   const bool has_date = in.digits_ahead() == 4;
   if (has_date && !parse_date(in, out.fields)) return {};

@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cstdio>
+#include <ctime>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -33,15 +33,14 @@ struct told_event {
   std::string session;
 };
 
+/// Local time with its offset, because --to-time reads a time without a zone as UTC.
 std::string moment_text(std::int64_t at_ms) {
   const std::time_t seconds = at_ms / 1000;
   std::tm parts{};
   ::localtime_r(&seconds, &parts);
-  char text[32];
-  const auto size = std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &parts);
-  char all[48];
-  std::snprintf(all, sizeof all, "%.*s.%03d", static_cast<int>(size), text, static_cast<int>(at_ms % 1000));
-  return all;
+  const auto format = "%Y-%m-%d %H:%M:%S." + std::to_string(1000 + at_ms % 1000).substr(1) + "%z";
+  char text[48];
+  return {text, std::strftime(text, sizeof text, format.c_str(), &parts)};
 }
 
 /// What is wrong, or nothing.
