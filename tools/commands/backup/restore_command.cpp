@@ -151,10 +151,10 @@ run_command add_restore(CLI::App& app) {
                  "with --into: first moves a stopped node's files to DATA-DIR/before-TIME")
       ->needs(into);
   command
-      ->add_option("--ensemble-id,--mark", options->mark,
-                   "with --into: the mark that the first restore printed; only nodes with the same mark form an\n"
-                   "ensemble (a new mark)")
-      ->type_name("WORD")
+      ->add_option("--restore-id,--ensemble-id,--mark", options->mark,
+                   "with --into: the id that the first restore printed after --mark; only nodes with the same\n"
+                   "restore id form an ensemble (a new id)")
+      ->type_name("ID")
       ->needs(into);
   command
       ->add_option("--backup", options->name,
