@@ -10,35 +10,36 @@
 #include "tools/commands/ensemble/cli_command.hpp"
 #include "tools/commands/manual/manual.hpp"
 
-/// The table of subcommands, in the order of the help. The row NAME stands for the function
+/// The table of subcommands, in the order of the help. ROW(NAME, TASK) stands for the function
 /// `run_command add_NAME(CLI::App&)` in tools/commands, which adds one subcommand with its description and options.
-#define TROUPE_SUBCOMMANDS(ROW) \
-  ROW(node)                     \
-  ROW(up)                       \
-  ROW(down)                     \
-  ROW(status)                   \
-  ROW(why)                      \
-  ROW(simulate)                 \
-  ROW(migrate)                  \
-  ROW(import)                   \
-  ROW(export)                   \
-  ROW(log)                      \
-  ROW(tree)                     \
-  ROW(diff)                     \
-  ROW(check)                    \
-  ROW(backup)                   \
-  ROW(restore)                  \
-  ROW(undelete)                 \
-  ROW(recover)                  \
-  ROW(certs)                    \
-  ROW(member)                   \
-  ROW(transfer_leader)          \
-  ROW(limit)                    \
-  ROW(top)                      \
-  ROW(cli)
+/// TASK is the heading under which the help and the manual list the subcommand.
+#define TROUPE_SUBCOMMANDS(ROW)                     \
+  ROW(cli, "Everyday use")                          \
+  ROW(status, "Everyday use")                       \
+  ROW(why, "Everyday use")                          \
+  ROW(top, "Everyday use")                          \
+  ROW(up, "Run nodes")                              \
+  ROW(down, "Run nodes")                            \
+  ROW(node, "Run nodes")                            \
+  ROW(certs, "Run nodes")                           \
+  ROW(member, "Change a running ensemble")          \
+  ROW(transfer_leader, "Change a running ensemble") \
+  ROW(limit, "Change a running ensemble")           \
+  ROW(backup, "Back up and recover")                \
+  ROW(restore, "Back up and recover")               \
+  ROW(undelete, "Back up and recover")              \
+  ROW(recover, "Back up and recover")               \
+  ROW(migrate, "Migrate, import and export")        \
+  ROW(import, "Migrate, import and export")         \
+  ROW(export, "Migrate, import and export")         \
+  ROW(log, "Inspect stopped nodes and backups")     \
+  ROW(tree, "Inspect stopped nodes and backups")    \
+  ROW(diff, "Inspect stopped nodes and backups")    \
+  ROW(check, "Inspect stopped nodes and backups")   \
+  ROW(simulate, "Test Troupe")
 
 namespace troupe::tools {
-#define TROUPE_DECLARE(name) run_command add_##name(CLI::App&);
+#define TROUPE_DECLARE(name, task) run_command add_##name(CLI::App&);
 TROUPE_SUBCOMMANDS(TROUPE_DECLARE)
 }  // namespace troupe::tools
 
@@ -48,13 +49,14 @@ namespace tools = troupe::tools;
 
 std::map<std::string, tools::run_command> add_subcommands(CLI::App& app) {
   std::map<std::string, tools::run_command> by_name;
-  const auto add = [&](tools::run_command (*add_to)(CLI::App&)) {
+  const auto add = [&](tools::run_command (*add_to)(CLI::App&), const char* task) {
     const auto run = add_to(app);
-    const auto* added = app.get_subcommands([](CLI::App*) { return true; }).back();
+    auto* added = app.get_subcommands([](CLI::App*) { return true; }).back();
+    added->group(task);
     by_name[added->get_name()] = run;
     for (const auto& alias : added->get_aliases()) by_name[alias] = run;
   };
-#define TROUPE_ADD(name) add(tools::add_##name);
+#define TROUPE_ADD(name, task) add(tools::add_##name, task);
   TROUPE_SUBCOMMANDS(TROUPE_ADD)
   return by_name;
 }
@@ -73,7 +75,7 @@ int parse_and_run(int argc, char** argv) {
   // These two options serve the build and the developer, so the help omits them.
   const auto value = first.substr(first.find('=') + 1);
   if (first.starts_with("--write-manual=")) return tools::write_manual(app, value);
-  if (first.starts_with("--update-reference=")) return tools::update_reference(value);
+  if (first.starts_with("--update-reference=")) return tools::update_reference(app, value);
   // CLI11 would only say that a subcommand is required.
   if (!first.empty() && first.front() != '-' && !subcommands.contains(first)) {
     std::string names;

@@ -1,4 +1,5 @@
 import pathlib
+import re
 import subprocess
 import time
 import unittest
@@ -14,6 +15,17 @@ class CommandLine(harness.CommandTest):
             self.assertIn(f"\n  {name} ", out)
             self.assertEqual(harness.run(name, "--help")[0], 0)
 
+    def test_help_groups_the_subcommands_by_task(self):
+        out = harness.run("--help")[1]
+        self.assertIn("\nEveryday use:\n  cli ", out)
+        self.assertNotIn("\nSubcommands:\n", out)
+
+    def test_the_reference_of_subcommands_is_current(self):
+        committed = (harness.SOURCE / "docs/commands.md").read_text()
+        page = self.write(re.sub(r"(?s)(<!-- generated .*?\n).*?(?=<!-- end)", r"\1", committed), "commands.md")
+        self.assertEqual(harness.run(f"--update-reference={page}"), (0, "", ""))
+        self.assertEqual(committed, page.read_text(), "run: troupe --update-reference=docs/commands.md")
+
     def test_no_library_is_loaded_from_the_working_directory(self):
         self.write("not a library", "libc.so.6")
         self.assertEqual(harness.run("--version", cwd=self.dir)[::2], (0, ""))
@@ -27,7 +39,7 @@ class CommandLine(harness.CommandTest):
         self.assert_refused(harness.run(), "subcommand is required")
 
     def test_an_unknown_subcommand_is_named(self):
-        self.assert_refused(harness.run("upp"), "'upp'", "node, up, down, status")
+        self.assert_refused(harness.run("upp"), "'upp'", "cli, status, why, top")
 
     def test_an_unknown_option_is_named(self):
         self.assert_refused(harness.run("up", f"--dir={self.dir}/e", "--nodez=3"), "--nodez=3")

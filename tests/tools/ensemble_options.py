@@ -14,7 +14,9 @@ EXEMPT = {("migrate", "check")}
 
 
 def options_by_command(*command):
-    own, _, subcommands = harness.run(*command, "--help")[1].partition("\nSubcommands:\n")
+    # Only the program itself groups its subcommands by task.
+    first_heading = "\nSubcommands:\n" if command else "\nEveryday use:\n"
+    own, _, subcommands = harness.run(*command, "--help")[1].partition(first_heading)
     yield command, {name for names in re.findall(r"(?m)^  (-\S+)", own) for name in re.findall(r"--[a-z-]+", names)}
     for name in re.findall(r"(?m)^  ([a-z-]+) ", subcommands):
         yield from options_by_command(*command, name)

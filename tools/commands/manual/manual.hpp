@@ -14,8 +14,9 @@ namespace troupe::tools {
 /// The exit code; says on stderr what could not be written.
 int write_manual(const CLI::App&, const std::filesystem::path& directory);
 
-/// `troupe --update-reference=docs/configuration.md`: regenerates the tables of keys in that page. Returns the exit code.
-int update_reference(const std::filesystem::path& page);
+/// `troupe --update-reference=PAGE`: regenerates the tables of docs/configuration.md, docs/zoo-cfg.md or docs/commands.md.
+/// Returns the exit code.
+int update_reference(const CLI::App&, const std::filesystem::path& page);
 
 // ---- its parts
 

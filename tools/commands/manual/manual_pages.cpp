@@ -79,7 +79,10 @@ std::string manual_page(const CLI::App& app) {
   out << heading("troupe", 1, first_sentence("a coordination service for ZooKeeper's clients"));
   out << ".SH SYNOPSIS\n.B troupe\n.I SUBCOMMAND\n[\\fIOPTION\\fR...]\n.SH SUBCOMMANDS\n";
   std::string pages;
+  std::string task;
   for (const auto* one : app.get_subcommands([](const CLI::App*) { return true; })) {
+    if (one->get_group() != task) out << ".SS " << roff(one->get_group()) << "\n";
+    task = one->get_group();
     out << ".TP\n.B " << roff(one->get_name()) << "\n" << roff(one->get_description()) << "\n";
     pages += ".BR " + roff("troupe-" + one->get_name()) + " (1),\n";
   }
