@@ -32,7 +32,7 @@ def arguments():
         "\n\n./dev bench isolation --help: one client's latency during floods and faults")
     parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone)")
     parser.add_argument("--write", action="store_true",
-                        help="update the tables and the chart of docs/benchmarks.md; rows that other work disturbed are skipped")
+                        help="update docs/benchmarks.md and tests/bench/results.md; rows that other work disturbed are skipped")
     parser.add_argument("--quick", action="store_true", help="a first look: one run of a second, a hundredth of the sizes")
     parser.add_argument("--runs", type=int, default=3, help="runs of each point; the median counts (3)")
     parser.add_argument("--seconds", type=float, default=5, help="duration of each run (5)")
@@ -112,7 +112,7 @@ def measure(how, group, names, committed):
 def committed_rows(group):
     """Only those from this kind of CPU: a slower machine is not a regression."""
     try:
-        page = tables.PAGE.read_text()
+        page = tables.page_of(group).read_text()
         cpus = tables.cpus(page, group)
         for other in sorted(set(cpus.values()) - {servers.this_cpu()}):
             print("  (committed rows from %s are not compared)" % other)
@@ -123,9 +123,9 @@ def committed_rows(group):
 
 
 def write(group, rows):
-    page = tables.written(tables.PAGE.read_text(), group, rows, list(points.GROUPS[group]), servers.this_cpu())
-    tables.PAGE.write_text(page)
-    tables.PAGE.with_suffix(".svg").write_text(chart.svg(page))
+    page = tables.page_of(group)
+    page.write_text(tables.written(page.read_text(), group, rows, list(points.GROUPS[group]), servers.this_cpu()))
+    tables.PAGE.with_suffix(".svg").write_text(chart.svg(tables.PAGE.read_text()))
 
 
 def main():
@@ -141,7 +141,7 @@ def main():
         if not names:
             continue
         if how.write:
-            tables.replaced(tables.PAGE.read_text(), group, "")  # fails before the measurement if the table has no place
+            tables.replaced(tables.page_of(group).read_text(), group, "")  # fails before the measurement if the table has no place
         header = header_of(how, group)
         print("\n" + aligned(header, header))
         committed = committed_rows(group) if how.nodes == 3 and not how.against else {}  # the tables are of three nodes
@@ -162,4 +162,4 @@ if __name__ == "__main__":
     except KeyboardInterrupt:
         sys.exit("interrupted")
     except tables.Unreadable as e:
-        sys.exit("%s: %s" % (tables.PAGE, e))
+        sys.exit("%s or %s: %s" % (tables.PAGE, tables.DEVELOPERS_PAGE, e))

@@ -60,7 +60,8 @@ def main():
     print(table)
     if "--write" in sys.argv:
         caption = tables.caption(dict.fromkeys(LOADS, servers.this_cpu()))
-        tables.PAGE.write_text(tables.replaced(tables.PAGE.read_text(), "profiles", table + caption))
+        page = tables.page_of("profiles")
+        page.write_text(tables.replaced(page.read_text(), "profiles", table + caption))
 
 
 if __name__ == "__main__":

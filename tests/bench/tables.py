@@ -1,9 +1,11 @@
-"""The tables of docs/benchmarks.md that `./dev bench` makes: rows of figures as cells, and how new ones compare with those in the file."""
+"""The tables that `./dev bench` makes: rows of figures as cells, and how new ones compare with those in the pages."""
 import pathlib
 import re
 import statistics
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks.md"
+DEVELOPERS_PAGE = pathlib.Path(__file__).resolve().with_name("results.md")
+IN_THE_MANUAL = {"zookeeper", "stale-reads", "linearizable", "alone", "migration"}
 NOISE = 0.15
 NOISE_OF_SHARES = 2  # percentage points
 BUSY = 0.2  # of the machine; the kernel's work for its network is a tenth or more
@@ -15,6 +17,10 @@ SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": [
 
 class Unreadable(Exception):
     """The file has no such table, or something else in its place."""
+
+
+def page_of(group):
+    return PAGE if group in IN_THE_MANUAL else DEVELOPERS_PAGE
 
 
 def text_of(number):

@@ -60,11 +60,10 @@ class Tables(unittest.TestCase):
         self.assertEqual(share(1).fell(committed), "")
         self.assertIn("WORSE by 5.0", share(5).fell(committed))
 
-    def test_the_manual_has_every_table_with_its_cpu_and_the_matching_chart(self):
-        page = tables.PAGE.read_text()
+    def test_the_pages_have_every_table_with_its_cpu_and_the_matching_chart(self):
         for group in tables.SIDES:
-            self.assertNotIn("an unknown CPU", tables.cpus(page, group).values())
-        self.assertEqual(tables.PAGE.with_suffix(".svg").read_text(), chart.svg(page))
+            self.assertNotIn("an unknown CPU", tables.cpus(tables.page_of(group).read_text(), group).values())
+        self.assertEqual(tables.PAGE.with_suffix(".svg").read_text(), chart.svg(tables.PAGE.read_text()))
 
     def test_a_fall_is_more_than_noise(self):
         committed = row((2000, 2000, 2000)).cells()
