@@ -8,8 +8,9 @@ if(ZOOKEEPER_MT)
 endif()
 
 # Programs of actors: each in a folder of its own, with a README.md.
-foreach(program config_reload/config_reload distributed_lock/distributed_lock leader_election/leader_election
-        lock_with_kazoo/actor_worker node_actor/ask_tally service_discovery/service_discovery work_queue/work_queue)
+foreach(program client_actor/client_actor config_reload/config_reload distributed_lock/distributed_lock
+        leader_election/leader_election lock_with_kazoo/actor_worker node_actor/ask_tally
+        service_discovery/service_discovery work_queue/work_queue)
   get_filename_component(name ${program} NAME)
   add_executable(${name} ${program}.cpp)
   target_link_libraries(${name} PRIVATE troupe_recipes)

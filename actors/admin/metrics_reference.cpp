@@ -58,9 +58,17 @@ std::string reference_row(const request_type_metric& row) {
 
 std::string metrics_reference() {
   std::string text = "| metric | type | nodes | meaning |\n|---|---|---|---|\n";
-  // docs/configuration.md lists the former names.
-  for (const auto& row : metric_table())
-    if (!row.help.starts_with("Former name of ")) text += reference_row(row);
+  constexpr std::string_view operation_prefix = "op_count_";
+  std::string operations;
+  for (const auto& row : metric_table()) {
+    // docs/upgrade.md lists the former names.
+    if (row.help.starts_with("Former name of ")) continue;
+    if (row.name.starts_with(operation_prefix) && row.name != "op_count_total")
+      operations += fmt::format("{}`{}`", operations.empty() ? "" : ", ", row.name.substr(operation_prefix.size()));
+    else
+      text += reference_row(row);
+  }
+  text += fmt::format("| `op_count_NAME` | counter | all | Answered requests of one operation: {} |\n", operations);
   for (const auto& row : total_metric_table())
     text += fmt::format("| `{}` | count and sum | all | {} |\n", row.name, row.help);
   text += "\n| metric of each [request type](request-types.md) | in `/metrics`, with the label `type` | meaning |\n";

@@ -121,7 +121,7 @@ table<node_config> make_node_keys() {
       {"http-names", &c::http_names, string_list{"a list of names such as [\"zk1.example.org\"]"}, strings{},
        "Host names by which browsers may reach this node, in addition to its addresses and the names in this file."},
       {"console", &c::console, boolean{}, unset{"true if `http-address` is loopback"},
-       "Whether the HTTP port serves the [console](monitoring.md#the-console), a web page that shows the node and its "
+       "Whether the HTTP port serves the [console](console.md), a web page that shows the node and its "
        "tree."},
       {"metrics-port", &c::metrics_port, port_number, 0,
        "A second HTTP port that serves only metrics and health probes, without TLS. 0 disables the port."},
@@ -377,7 +377,7 @@ table<node_config> make_node_keys() {
       {"clickhouse-keeper", &c::clickhouse_keeper, boolean{}, false,
        "If true, the znodes below `/keeper` tell ClickHouse that it may use [Keeper's extensions](clickhouse.md)."},
       key<c>{"max-feature-level", &c::max_level, integer{0, 255}, 0,
-       "Highest feature level that the ensemble may reach during an [upgrade](ensembles.md#to-install-another-release). "
+       "Highest feature level that the ensemble may reach during an [upgrade](upgrade.md#rollback). "
        "With 0, the ensemble uses the highest level that all nodes support."}
        .formerly("max-level"),
 

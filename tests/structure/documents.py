@@ -1,5 +1,5 @@
 """What the documents say of the tree is true: links lead somewhere, files that are named exist, each folder's README.md has a
-map of its files, and README.md names every page of docs/. Run as: documents.py ROOT"""
+map of its files, quoted programs equal their files, and README.md names every page of docs/. Run as: documents.py ROOT"""
 import fnmatch
 import os
 import pathlib
@@ -13,6 +13,7 @@ CODE = re.compile(r"`([^`\n]+)`")
 LINK = re.compile(r"\[[^]\n]*\]\(([^)\s]+)\)")
 FENCE = re.compile(r"^```.*?^```", re.M | re.S)
 BLOCK = re.compile(r"^```.*?^```|^    [^\n]*$", re.M | re.S)
+QUOTE = re.compile(r"(?:^<!-- quoted from (\S+) -->\n)?^```cpp\n(.*?)^```", re.M | re.S)
 # What a document may name though it is not in the tree: generated, installed, or made by whoever reads.
 FOREIGN = ("caf/scheduled_actor.hpp", "report.cpp", "settings.cpp", "vote.cpp", "vote.capnp", "vote.py", "append.cpp")
 
@@ -82,6 +83,17 @@ def unnamed_files(page, text, files):
                 yield f"{page}: its map lacks {file.name}"
 
 
+def wrong_quotes(root, page, text):
+    """A page that quotes a program has no other C++, so every line of its C++ is built and run by the tests of the examples."""
+    if "<!-- quoted from " not in text:
+        return
+    for source, code in QUOTE.findall(text):
+        if not source:
+            yield f"{page}: a block of C++ lacks the line <!-- quoted from FILE -->"
+        elif not (root / source).is_file() or code not in (root / source).read_text():
+            yield f"{page}: the quote differs from {source}; copy it again"
+
+
 def errors(root):
     files = list(files_of(root))
     names = {str(file) for file in files}
@@ -92,6 +104,7 @@ def errors(root):
         text = (root / file).read_text(errors="replace")
         if file.suffix == ".md":
             yield from broken_links(root, file, text)
+            yield from wrong_quotes(root, file, text)
             code = FENCE.sub("", text)
             yield from missing_files(file, " ".join(CODE.findall(code)), names, by_name)
             yield from missing_paths(file, code, names)
@@ -109,7 +122,7 @@ def errors(root):
 def main():
     root = pathlib.Path(sys.argv[1])
     found = list(errors(root))
-    print("\n".join(found) or "links, named files and the folders' maps are in order")
+    print("\n".join(found) or "links, quotes, named files and the folders' maps are in order")
     sys.exit(1 if found else 0)
 
 

@@ -1,4 +1,4 @@
-"""The former names in the table of docs/configuration.md keep working."""
+"""The former names in the table of docs/upgrade.md keep working."""
 import os
 import re
 import unittest
@@ -15,7 +15,7 @@ VALUES = {"tls-authorities": '"/clients.pem"', "link-authorities": '"/peers.pem"
 
 def renamed(kind):
     """The current names by their former names."""
-    manual = (harness.SOURCE / "docs/configuration.md").read_text()
+    manual = (harness.SOURCE / "docs/upgrade.md").read_text()
     names = dict(re.findall(rf"(?m)^\| {kind} \| `(.*)` \| `(.*)` \|$", manual))
     assert names, kind
     return names
@@ -98,7 +98,7 @@ class FormerNames(SingleNodeTest):
     def test_the_other_commands_have_both_names_of_their_options(self):
         for command in "status", "why":
             self.assertIn("--tls-ca,--tls-authorities", harness.run(command, "--help")[1])
-        self.assertIn("--ensemble-id,--mark", harness.run("restore", "--help")[1])
+        self.assertIn("--restore-id,--ensemble-id,--mark", harness.run("restore", "--help")[1])
 
     def test_an_ensemble_runs_with_former_keys_subcommands_and_metrics(self):
         self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "127.0.0.1")[0], 0)

@@ -146,7 +146,7 @@ class RollingUpgrade(harness.EnsembleTest):
 
 @unittest.skipUnless(FORMER, "TROUPE_FORMER does not name the executable of an earlier release")
 class Rollback(harness.EnsembleTest):
-    """Follows "Rolling upgrade" of docs/ensembles.md with the page's own commands."""
+    """Follows docs/upgrade.md with the page's own commands."""
 
     processes = True
 
@@ -157,7 +157,7 @@ class Rollback(harness.EnsembleTest):
 
     def section(self, heading, node):
         file = self.ensemble.path(node, "node.conf")
-        return Runbook("ensembles.md", heading, self.ensemble.directory, {
+        return Runbook("upgrade.md", heading, self.ensemble.directory, {
             "/etc/troupe/node.conf": file, "zoo1:2181,zoo2:2182,zoo3:2183": self.ensemble.connect, "=ID": "=%d" % node,
             "= 5": "= %d" % self.former_level})
 
@@ -165,7 +165,7 @@ class Rollback(harness.EnsembleTest):
         return self.ensemble.followers() + [self.ensemble.wait_for_leader()]
 
     def stop(self, node):
-        page = self.section("To install another release", node)
+        page = self.section("Rolling upgrade", node)
         page.run(page.quoted("until troupe status").replace("status", "status " + page.quoted("--server")), TODAY)
         self.ensemble.signal(node, signal.SIGTERM)
         harness.wait_until(lambda: not self.ensemble.runs(node), "node %d has stopped" % node)
