@@ -13,12 +13,12 @@
 ///       caf::actor_system system{config};
 ///       client::connections troupe{system};  // one thread for all clients of the program
 ///       auto zk = troupe.spawn("127.0.0.1:3181,127.0.0.1:3182,127.0.0.1:3183");
-///       system.spawn([zk](caf::event_based_actor* self) {
+///       auto greeter = system.spawn([zk](caf::event_based_actor* self) {
 ///         client::perform(self, zk, 5s, client::create{"/hello", "world"})
 ///             .then([](const client::created& c) { std::cout << c.path << " is there" << std::endl; },
 ///                   [](const client::failure& f) { std::cerr << f.what() << std::endl; });
 ///       });
-///       system.await_all_actors_done();  // the client lives as long as somebody holds it
+///       caf::scoped_actor{system}->wait_for(greeter);  // The client ends when `troupe` is destroyed.
 ///     }
 ///
 /// Every request and what it promises: actors/client/messages.hpp. Options: actors/client/connections.hpp.

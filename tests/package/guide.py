@@ -1,12 +1,12 @@
 """docs/build-on-troupe.md, step by step: its files are written as they stand there, its commands are run, and print what it says, one node of
-three being killed on the way. Beside it, the programs in the heads of the public headers are compiled."""
+three being killed on the way."""
 
 import os
 import re
 import subprocess
 import sys
 
-from building import HERE, SOURCE, run
+from building import HERE, SOURCE
 
 sys.path.insert(0, str(HERE.parent / "examples"))
 from transcripts import blocks_of, local, pattern_of  # noqa: E402
@@ -56,23 +56,3 @@ def follow(directory, executables, **environment):
         harness.end_processes_of(str(directory))
         os.close(guard)
     print("the guide works as it stands there: %s" % ", ".join(files))
-
-
-def compile_headers(prefix, directory, compiler):
-    """All programs as one source: what they include first, each in a namespace of its own."""
-    includes, bodies = [], []
-    for header in sorted((prefix / "include" / "troupe").glob("*.hpp")):
-        head = header.read_text().split("\n#include")[0].splitlines()
-        code = "".join(line[8:] + "\n" for line in head if line.startswith("///     "))
-        assert code, "%s has no program in its head" % header.name
-        name = header.stem
-        includes += re.findall(r"^#include .*$", code, re.M)
-        code = re.sub(r"^#include .*$", "", code, flags=re.M)
-        code = re.sub(r"^(int main\(.*?)^}", r"\1  return 0;\n}", code, flags=re.M | re.S)  # under another name it needs one
-        code = code.replace("int main(", "int main_of_%s(" % name).replace("void troupe_plugin(", "void plugin_of_%s(" % name)
-        bodies.append("namespace example_%s {\n%s}\n" % (name, code))
-    source = directory / "headers.cpp"
-    source.write_text("\n".join(includes) + "\n" + "\n".join(bodies))
-    run(compiler, "-std=c++20", "-fsyntax-only", "-Wall", "-Werror", "-isystem", prefix / "include", "-isystem",
-        prefix / "include" / "troupe", source)
-    print("the programs in the heads of %d headers compile" % len(bodies))

@@ -11,8 +11,8 @@ import pathlib
 import sys
 import tempfile
 
-import guide
-from building import HERE, SOURCE, actor_ports, cached, configure, run
+import header_examples
+from building import HERE, SOURCE, actor_ports, configure, run
 
 
 def installed_files(prefix):
@@ -51,6 +51,7 @@ def main():
         for project, to in (source, outside), (HERE / "neighbour", neighbour):
             configure(build, project, to, "-DCMAKE_PREFIX_PATH=%s" % prefix)
             run("cmake", "--build", to)
+        examples = header_examples.build(build, prefix, directory / "headers")
         os.environ["TROUPE"] = str(prefix / "bin" / "troupe")
         import harness
         plugins = [outside / "liboutside_plugin.so", outside / "request_type" / "libbank.so"]
@@ -60,10 +61,10 @@ def main():
         try:
             for program in outside / "outside", neighbour / "neighbour":
                 print(run(program, actor_ports(ensemble), timeout=120), end="")
+            header_examples.check(examples, actor_ports(ensemble))
             failed = False
         finally:
             ensemble.close(failed)
-        guide.compile_headers(prefix, directory, cached(build, "CMAKE_CXX_COMPILER"))
 
 
 if __name__ == "__main__":
