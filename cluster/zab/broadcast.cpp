@@ -91,6 +91,7 @@ void leader::propose(log_records records, std::int64_t now_ms, effects& fx) {
   auto commit = self_.log.committed();
   bool same = false;
   for (auto& [id, learner] : learners_) {
+    if (learner.copied_ms) learner.gained_bytes -= static_cast<std::int64_t>(diff_bytes(records));
     if (learner.at < stage::new_leader_sent) continue;  // stream() takes it from our log, in its place
     if (learner.acked >= learner.sent) learner.progress_ms = now_ms;
     learner.sent = records.back().zxid;

@@ -54,10 +54,25 @@ void leader::end_costly_copy(effects& fx) {
        fx);
 }
 
+/// After a copy the log is kept from that checkpoint on, until the learner has caught up. A learner that is slower than the writes
+/// never does, and the log would fill the disk. It goes on with what the usual retention keeps.
+void leader::end_futile_retention(std::int64_t now_ms, effects& fx) {
+  for (auto& [id, learner] : learners_) {
+    if (learner.at != stage::streaming || !learner.copied_ms || learner.gained_bytes >= 0) continue;
+    if (now_ms - *learner.copied_ms <= self_.settings.init_timeout_ms) continue;
+    learner.copied_ms.reset();
+    self_.checkpoints.close(id, fx);
+    fx.warnings.push_back("node " + std::to_string(id) +
+                          " catches up more slowly than clients write, so the transaction log is no longer kept for "
+                          "it beyond log-retain; check its network connection and disk");
+  }
+}
+
 void leader::review_health(std::int64_t now_ms, effects& fx) {
   expects_voters_ = now_ms - started_ms_ < self_.settings.sync_timeout_ms;
   if (phase_ != phase::serving || self_.ended || heir_ != 0) return;
   end_costly_copy(fx);
+  end_futile_retention(now_ms, fx);
   const auto now = health_of_voters();
   announce_write_limits(now, fx);
   if (!self_.members.settled()) return;

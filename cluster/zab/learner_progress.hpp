@@ -12,6 +12,13 @@
 
 namespace troupe::zab {
 
+/// About how much a connection has to carry for these records.
+inline std::size_t diff_bytes(const log_records& records) {
+  std::size_t bytes = 0;
+  for (const auto& record : records) bytes += record.payload.size() + 32;
+  return bytes;
+}
+
 struct learner_progress {
   /// In the order in which a learner passes through them; from `finding_place` to `streaming` it may go back.
   enum class stage {
@@ -52,7 +59,11 @@ struct learner_progress {
   std::size_t in_flight_bytes = 0;
   std::uint64_t log_read = 0;  ///< serial of the read of our log for it; 0: none is in flight
 
+  // ---- our checkpoint, as it copies it and catches up from there
   health::node_health leader_health_before_copy;
+  std::optional<std::int64_t> copied_ms;  ///< set from the end of the copy for as long as the log is kept for it
+  std::int64_t gained_bytes = 0;          ///< since then: what it was sent, less what was proposed
+
   bool up_to_date = false;  ///< it was sent UpToDate: it serves clients
 
   // ---- pings, by their serials

@@ -26,12 +26,6 @@ namespace {
 /// queue.
 constexpr std::size_t max_chunks_in_flight = 4;
 
-std::size_t bytes_of(const log_records& records) {
-  std::size_t bytes = 0;
-  for (auto& record : records) bytes += record.payload.size() + 32;
-  return bytes;
-}
-
 }  // namespace
 
 // ---- leader: where does the learner's history leave ours?
@@ -127,7 +121,11 @@ void leader::on_snap_ack(learner_progress& learner, std::uint32_t index, std::in
     return accuse(learner.id, "it sent an unexpected SnapAck", fx);
   learner.progress_ms = now_ms;
   const bool is_complete = chunk->last;
-  if (is_complete) learner.last = chunk->zxid;
+  if (is_complete) {
+    learner.last = chunk->zxid;
+    learner.copied_ms = now_ms;
+    learner.gained_bytes = 0;
+  }
   self_.checkpoints.on_acknowledged(learner.id, now_ms, fx);
   if (is_complete) start_sync(learner, now_ms, fx);
 }
@@ -135,7 +133,8 @@ void leader::on_snap_ack(learner_progress& learner, std::uint32_t index, std::in
 // ---- leader: DIFF, then NEWLEADER
 
 void leader::send_chunk(learner_progress& learner, log_records records, effects& fx) {
-  auto bytes = bytes_of(records);
+  auto bytes = diff_bytes(records);
+  learner.gained_bytes += static_cast<std::int64_t>(bytes);
   learner.sent = records.back().zxid;
   learner.in_flight.push_back({learner.sent, bytes});
   learner.in_flight_bytes += bytes;
@@ -149,6 +148,7 @@ void leader::stream(learner_progress& learner, std::int64_t now_ms, effects& fx)
   while (learner.at == stage::streaming && !learner.log_read) {
     if (learner.sent == log.last()) {
       self_.checkpoints.close(learner.id, fx);  // not before: until now the log has to reach back to it
+      learner.copied_ms.reset();
       if (needs_witnesses(learner)) return ask_for_witnesses(learner, now_ms, fx);
       return send_new_leader(learner, now_ms, fx);
     }

@@ -545,3 +545,39 @@ TEST_CASE("a leader whose disk fills up during a copy releases its checkpoint") 
   CHECK(n.dropped(4));
   CHECK(n.fx.snapshot_reads.back().close);
 }
+
+TEST_CASE("a leader keeps its log back to a copied checkpoint only for a learner that gains on the writes") {
+  const auto checkpoint = make_zxid(1, 100);
+  const auto large = shared_bytes::copy_of(std::string(zab_settings{}.chunk_bytes, 'x'));
+  for (const bool gains : {true, false}) {
+    CAPTURE(gains);
+    node n(1, 5, {1, 1, checkpoint, checkpoint + 50});
+    gather(n);
+    for (node_id id : {2, 3}) n.hear(id, 2, ack_epoch{1, checkpoint + 50});
+    n.disk();
+    for (node_id id : {2, 3}) n.hear(id, 2, ack_new_leader{});
+    n.hear(4, 2, ack_epoch{1, make_zxid(1, 1)});
+    needs_snapshot(n);
+    n.peer.on_snapshot_chunk(4, {checkpoint, 0, true, shared_bytes::copy_of("all")}, n.now_ms, n.fx);
+    n.hear(4, 2, snap_ack{0});
+    auto read = n.fx.log_reads.at(0);
+    bool is_released = false;
+    // In each step the learner is sent one large record, and the clients write either a small one or two large ones.
+    while (n.now_ms <= zab_settings{}.init_timeout_ms) {
+      n.now_ms += zab_settings{}.sync_timeout_ms;
+      n.hear(4, 2, pong{});
+      n.peer.on_log_read(read, {read.after, {{read.after + 1, large}}, false}, n.now_ms, n.fx);
+      read = n.fx.log_reads.at(0);
+      n.hear(4, 2, ack{read.after});
+      for (int i = 0; i < (gains ? 1 : 2); ++i)
+        n.peer.submit({{gains ? payload() : large, 1, {}, false}}, n.now_ms, n.fx);
+      n.disk();
+      for (node_id id : {2, 3}) n.hear(id, 2, ack{n.peer.last_logged()});
+      CHECK_FALSE(is_released);
+      n.peer.tick(n.now_ms, n.fx);
+      REQUIRE_FALSE(n.dropped(4));
+      is_released = std::ranges::any_of(n.fx.snapshot_reads, [](const auto& one) { return one.close; });
+    }
+    CHECK(is_released == !gains);
+  }
+}
