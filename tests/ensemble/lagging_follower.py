@@ -1,5 +1,7 @@
-"""A follower on a slow connection is reported as lagging and releases its clients, and serves again once it has caught up."""
+"""A follower on a slow connection is reported as lagging and releases its clients, and serves again once it has caught up.
+One whose connection keeps breaking resumes its snapshot."""
 
+import itertools
 import json
 import re
 import urllib.error
@@ -13,7 +15,7 @@ SLOW = 1
 FAST = (2, 3)
 
 
-class LaggingFollower(harness.EnsembleTest):
+class ProxiedFollowerTest(harness.EnsembleTest):
     processes = True
     settings = {"ballast": "false"}
 
@@ -62,6 +64,8 @@ class LaggingFollower(harness.EnsembleTest):
         with open(self.ensemble.path(self.leader, "log"), encoding="utf-8") as file:
             return file.read().count(text)
 
+
+class LaggingFollower(ProxiedFollowerTest):
     def test_a_follower_on_a_slow_connection_is_reported_as_lagging_until_it_catches_up(self):
         writer = self.client(self.leader)
         path = self.place(writer)
@@ -85,6 +89,41 @@ class LaggingFollower(harness.EnsembleTest):
         wait_until(self.is_ready, "the slow node serves again")
         wait_until(lambda: self.times_logged("node %d is in sync again" % SLOW) == 1, "the recovery is logged")
         self.assertEqual(wait_until(lambda: self.times_logged("node %d is lagging:" % SLOW), "it is logged"), 1)
+
+
+class InterruptedSnapshot(ProxiedFollowerTest):
+    """With this memory, all but the first 4 MiB of a snapshot wait in a file."""
+
+    settings = {"ballast": "false", "memory": '"128MiB"', "log-retain": "10", "snapshot-distance": "100"}
+
+    def test_a_snapshot_arrives_although_no_connection_carries_half_of_it(self):
+        self.ensemble.kill(SLOW)
+        writer = self.client(self.leader)
+        top = self.place(writer)
+        missed = writer.exists(top).czxid
+        for i in range(100):
+            writer.create("%s/n%d" % (top, i), bytes([i]) * 90_000)
+
+        def is_trimmed():
+            for _ in range(100):
+                writer.set(top, bytes(30_000))
+            return self.metric("log_base") > missed
+
+        wait_until(is_trimmed, "the leader has trimmed its log")
+        pieces = itertools.count(1)
+        for proxy in self.proxies:
+            proxy.alter = lambda piece: piece if next(pieces) % 3000 else b""  # An empty piece ends the connection.
+        self.ensemble.restart(SLOW)
+        wait_until(self.serves, "the node has the snapshot")
+        harness.wait_for_log(lambda: self.ensemble.log(SLOW), re.compile("resuming at chunk [5-9]"))
+        for proxy in self.proxies:
+            proxy.alter = lambda piece: piece
+        wait_until(self.serves, "the node serves")
+        copy = harness.tree_through(self.client(SLOW), top)
+        self.assertTrue(copy == harness.tree_through(writer, top))  # assertEqual takes minutes to show a difference.
+
+    def serves(self):
+        return self.ensemble.mode(SLOW) == "follower"
 
 
 if __name__ == "__main__":
