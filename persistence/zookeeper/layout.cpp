@@ -53,6 +53,20 @@ std::optional<std::int64_t> number_in(const fs::path& file) {
   return number;
 }
 
+/// A server stores its accepted epoch before it writes a file of that epoch. A rehearsal continues a copy of the same history
+/// in a later epoch, so its files would otherwise pass for the newest ones.
+void refuse_mixed_files(const file_list& listed) {
+  const auto accepted = read_epochs(listed.folder).accepted;
+  if (accepted == 0) return;
+  for (const auto* files : {&listed.snapshots, &listed.logs}) {
+    if (files->empty() || epoch_of(files->back().zxid) <= accepted) continue;
+    throw storage_error(files->back().path.string() + ": is of a later epoch than the server's acceptedEpoch, " +
+                        std::to_string(accepted) +
+                        ", so it is left over from another copy, such as a rehearsal's; copy the server's files again "
+                        "into empty directories. For a standalone server, leave out acceptedEpoch and currentEpoch");
+  }
+}
+
 }  // namespace
 
 std::optional<zxid_t> number_of(const std::string& name, std::string_view prefix) {
@@ -89,6 +103,7 @@ file_list list_files(const server_files& files) {
     throw storage_error(log_folder.string() +
                         ": contains no transaction log, and the snapshot may lack the latest writes; name the "
                         "dataLogDir of zoo.cfg with --zookeeper-log, or add --without-log");
+  refuse_mixed_files(out);
   return out;
 }
 

@@ -99,6 +99,31 @@ class MixUps(MigrationCase):
         self.troupe.wait_for_all()
         self.passed = True
 
+    def test_files_that_a_rehearsal_has_left_in_a_copy_do_not_extend_the_history(self):
+        single = "standaloneEnabled=false\ndigest.enabled=false"
+        self.start_zookeeper(single, size=1)
+        self.troupe.start()
+        self.troupe.wait_until_ready()
+        rehearsal = self.close_later(ZooKeeperEnsemble(single, size=1))
+        shutil.copytree(self.zookeeper.data(1), rehearsal.data(1), dirs_exist_ok=True)
+        rehearsal.start()
+        rehearsal.wait_for_leader()
+        for zookeeper, path in (rehearsal, "/rehearsal"), (self.zookeeper, "/production"):
+            writer = clients.connect(zookeeper.connect)
+            writer.create(path)
+            harness.close_client(writer)
+        self.troupe.migrate("cutover", "--guided")
+        for zookeeper in rehearsal, self.zookeeper:
+            zookeeper.kill()
+            copy = shutil.copytree(zookeeper.data(1), self.dir / "zk1-data", dirs_exist_ok=True)
+        self.assert_fails(self.troupe.attempt("cutover", "--guided", "--zookeeper-data=%s" % copy), "left over from another copy")
+        self.assert_fails(harness.run("import", "--dry-run", "--zookeeper=%s" % copy), "left over from another copy")
+        self.troupe.migrate("cutover", "--guided", *files_of(self.zookeeper))
+        reader = clients.connect(self.troupe.connect)
+        self.addCleanup(harness.close_client, reader)
+        self.assertEqual(sorted(reader.get_children("/")), ["production", "zookeeper"])
+        self.passed = True
+
     def test_the_import_tells_a_missing_log_from_an_epoch_without_transactions(self):
         zookeeper = self.close_later(ZooKeeperEnsemble("standaloneEnabled=false", size=1))
         for path in "/first", "/second", None, "/last":

@@ -285,6 +285,15 @@ class SeveralServers(ZooCfgTest):
         self.assert_refused(harness.run("import", one, self.server(2, 1, b"/a"), f"--zookeeper-log={self.dir}", "--dry-run"),
                             "one for each server")
 
+    def test_a_snapshot_of_an_epoch_that_the_server_has_not_accepted_is_refused(self):
+        mixed, killed_in_sync = self.server(1, 1, b"/a"), self.server(2, 1, b"/a", accepted=2)
+        for number in 1, 2:
+            (self.dir / f"data-{number}/version-2/snapshot.200000001").write_bytes(snapshot(b"/later"))
+        code, _, err = harness.run("import", mixed, "--dry-run")
+        self.assertEqual(code, 1, err)
+        self.assertIn("snapshot.200000001: is of a later epoch than the server's acceptedEpoch, 1", err)
+        self.assertIn("as of 0x200000001", harness.run("import", killed_in_sync, "--dry-run")[1])
+
     def test_corrupt_files_give_way_only_to_the_same_history(self):
         corrupt, same, older = self.server(1, 1, b"/a", b"/b"), self.server(2, 1, b"/a", b"/b"), self.server(3, 1, b"/a")
         (self.dir / "data-1/version-2/snapshot.0").write_bytes(snapshot()[:-20])
