@@ -49,7 +49,7 @@ class Runbook(MigrationCase):
                 self.troupe.start(int(found[1]))
             elif found := re.fullmatch(r"ssh zk(\d) systemctl mask --now zookeeper", command):
                 self.zookeeper.kill(int(found[1]))
-            elif found := re.fullmatch(r"rsync -a zk(\d):/var/lib/zookeeper/ (\S+)", command):
+            elif found := re.fullmatch(r"rsync -a --delete zk(\d):/var/lib/zookeeper/ (\S+)", command):
                 shutil.copytree(self.zookeeper.data(int(found[1])), self.dir / found[2])
             else:
                 self.run_troupe(self.localized(command), [self.localized(line) for line in expected])
