@@ -30,12 +30,16 @@ WRITE = re.compile(r"^\s*(?:(?:if|for) \(.*?\) |else )?(?:(?:\+\+|--)stats_\.\w+
 SHARING = r"reference_wrapper|shared_ptr<(?!const extension::request_types)|weak_ptr|function<(?!void)"
 # The meter turns messages into statistics. Its functions return nothing.
 METER = "actors/core/broadcast_meter.cpp"
+GLOBAL = r"^(?:\s*(?:inline|static) )?(?!concept|const|inline|static|using|namespace|class|struct|enum|template)\w[^(\n]*[=;{]"
+# Headers that every actor includes, and the fields in them that may lead to something which the receiver does not own.
+COMMON = ("actors/messages.hpp", "actors/inboxes.hpp", "actors/environment.hpp")
+SHARED_FIELDS = {"std::shared_ptr<const std::string> bytes", "const admin::four_letter_word* word", "std::shared_ptr<persistence::log_flush> flush"}
 FORBIDDEN = {
     r"\brecent_events\b": "reads the events of other actors; use event_log",
     r"\b(abstract_actor|registry|current_sender)\b|actor_cast<[^>]*\*|actor\(\)->": "reaches another actor; use the inbox of a recipient",
     r"(?<![.\w])((\w*_send|request|box)\(|send\(.*(actor\(\)|this))": "sends an unchecked message; use the inbox of a recipient",
     r"\b(std::atomic|std::mutex|relaxed|extern|thread_local)\b": "has a variable for sharing; send a message",
-    r"^(?:\s*(?:inline|static) )?(?!const|inline|static|using|namespace|class|struct|enum|template)\w[^(\n]*[=;{]": "has a global variable",
+    GLOBAL: "has a global variable",
 }
 
 
@@ -65,6 +69,8 @@ def errors_in(sources, name):
     for header in sorted(reachable(sources, name)):
         if header.startswith(SHARED) or owner_of(header) not in (None, actor):
             yield f"includes {header}, directly or indirectly"
+        if re.search(GLOBAL, code_of(sources[header]), re.M):
+            yield f"includes {header}, which has a global variable"
     for other in sorted(set(re.findall(r"\b\w+_stats\b(?!\()", code)) - {stats}):
         yield f"uses {other}, which belongs to another actor"
     if name != METER and len(re.findall(r"\bstats_?\b", code)) != len(WRITE.findall(code)):
@@ -79,6 +85,11 @@ def errors_in(sources, name):
     for pattern, complaint in FORBIDDEN.items():
         if re.search(pattern, code, re.M):
             yield complaint
+
+
+def shared_fields_in(text):
+    fields = re.findall(r"^ +(?!using |return )([^(\n=]*?\w)(?:\{.*\}| =.*)?;", code_of(text), re.M)
+    return [field for field in fields if re.search(r"[&*]|mutable|atomic|relaxed|" + SHARING, field) and field not in SHARED_FIELDS]
 
 
 BREACHES = [
@@ -97,10 +108,15 @@ def main():
     checked = sorted(name for name in sources if name.startswith(("actors/core/", "actors/peer/")))
     wrong = [f"{name}: {error}" for name in checked for error in errors_in(sources, name)]
     wrong += [f"{actor}: no such actor" for actor in ACTORS if actor not in map(owner_of, checked)]
+    wrong += [f"{name}: `{field}` may refer to another actor's state; send a value" for name in COMMON for field in shared_fields_in(sources[name])]
+    wrong += [f"this test overlooks: {field}" for field in ("const tree::database* tree = nullptr;", "std::shared_ptr<int> level;", "mutable int level{0};")
+              if not shared_fields_in("  " + field)]
     sample = "actors/core/broadcast_actor.cpp"
     for breach in BREACHES:
         if not any(errors_in(sources | {sample: f"{sources[sample]}\n{breach}\n"}, sample)):
             wrong.append(f"this test overlooks: {breach}")
+    if not any(errors_in(sources | {COMMON[0]: sources[COMMON[0]] + "inline int level = 0;"}, sample)):
+        wrong.append("this test overlooks a global variable in an included header")
     print("\n".join(wrong) or f"{len(ACTORS)} actors in {len(checked)} files are isolated")
     sys.exit(1 if wrong else 0)
 
