@@ -7,6 +7,7 @@
 
 #include "base/hex.hpp"
 #include "cluster/tree/compact_row.hpp"
+#include "persistence/backup/sha256.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::backup {
@@ -30,6 +31,15 @@ std::uint64_t hexadecimal_in(std::string_view text) {
   if (text.size() != number_digits || !number)
     throw std::runtime_error("'" + std::string(text) + "' is not a hexadecimal number of 16 digits");
   return *number;
+}
+
+/// One wrong digit in a zxid would make a restore skip transactions. The checksum is of the values, including those that only a later
+/// release knows, and not of their order or layout.
+std::string manifest_checksum(nlohmann::json fields) {
+  fields.erase("checksum");
+  sha256 sum;
+  sum.add(fields.dump());
+  return sum.text().substr(0, number_digits);
 }
 
 }  // namespace
@@ -92,6 +102,7 @@ std::string to_json(const manifest& m) {
   if (!m.key.empty()) out["key"] = m.key;
   if (!m.timeline.empty()) out["timeline"] = m.timeline;
   if (m.history.id != 0) out["history"] = m.history.text();
+  out["checksum"] = manifest_checksum(nlohmann::json::parse(out.dump()));
   return out.dump(2) + "\n";
 }
 
@@ -100,6 +111,10 @@ manifest parse_manifest(std::string_view text) {
     const auto in = nlohmann::json::parse(text);
     if (in.at("format").get<int>() > manifest_format || in.value("level", 0) > known_level)
       throw newer_format("the file has a newer format; use the release of Troupe that wrote it, or a later one");
+    // Earlier releases write no checksum.
+    if (in.contains("checksum") && in.at("checksum").get<std::string>() != manifest_checksum(in))
+      throw std::runtime_error(
+          "the manifest is corrupted: its checksum is wrong; use another backup, and take a new one");
     manifest m;
     m.name = in.at("name").get<std::string>();
     m.source = in.at("source").get<std::string>();
