@@ -22,6 +22,24 @@ std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std:
   return names;
 }
 
+/// A backup that was corrupted since its last restore test has no mark, and must not drive out the last intact one.
+void require_intact_survivor(const store& repository, const contents& all, const std::vector<manifest>& expired) {
+  std::string problem;
+  for (auto base = all.bases.rbegin(); base != all.bases.rend(); ++base) {
+    if (std::ranges::count(expired, base->name, &manifest::name) != 0) continue;
+    try {
+      return repository.open(*base).check_sum(*base, no_progress);
+    } catch (const damaged_file&) {
+      problem += (problem.empty() ? "" : ", ") + base->name;
+    } catch (const unreadable_file& e) {
+      if (e.kind() == problem_kind::key_mismatch) return;  // Pruning needs no key.
+      throw;
+    }
+  }
+  throw damaged_file("every backup that would be retained is corrupted: " + problem +
+                     ". Nothing was removed; run `troupe backup verify --all`, and take a new backup");
+}
+
 }  // namespace
 
 retention override_retention(retention configured, std::size_t keep, std::optional<std::int64_t> younger_than_ms) {
@@ -50,7 +68,10 @@ std::vector<manifest> expired_bases(const contents& all, const retention& rule, 
 }
 
 std::vector<manifest> prune_repository(environment& env, const retention& rule, bool dry_run) {
-  if (dry_run) return expired_bases(env.repository().list(), rule, env.now_ms());
+  const auto all = env.repository().list();
+  auto expired = expired_bases(all, rule, env.now_ms());
+  if (!expired.empty()) require_intact_survivor(env.repository(), all, expired);
+  if (dry_run) return expired;
   return env.repository().prune(rule.keep, rule.younger_than_ms, env.now_ms(), rule.period_ms);
 }
 

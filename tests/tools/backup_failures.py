@@ -467,7 +467,8 @@ class RememberedRepository(ScheduledBackups):
         self.back_up_and_stop()
         self.unmount()
         config = f"--config-file={self.ensemble.path(1, 'node.conf')}"
-        for command in (("backup", "list", config), ("backup", "verify", config), ("restore", config, f"--into={self.dir}/new"),
+        for command in (("backup", "list", config), ("backup", "verify", config), ("backup", "prune", config),
+                        ("restore", config, f"--into={self.dir}/new"),
                         ("recover", config, "--in-place"), ("backup", "now", f"--data={self.ensemble.data(1)}", "--to=./repository/")):
             code, _, err = harness.run(*command, cwd=self.dir)
             self.assertEqual(code, 1, command)
@@ -549,6 +550,8 @@ class Identity(ScheduledBackups):
         self.restart()
         self.wait_until("a refusal, or a backup", lambda: "another ensemble" in self.logs() or self.files("*.backup") != bases)
         self.assertEqual(self.files("*.backup"), bases)
+        prune = ("backup", "prune", f"--config-file={staging.path(1, 'node.conf')}", "--dry-run")
+        self.wait_until("its cron job is refused too", lambda: "Nothing was removed" in harness.run(*prune)[2])
 
     def test_a_backup_of_a_crashed_leader_has_nothing_uncommitted(self):
         self.start_without_schedule()

@@ -1,4 +1,5 @@
 """`backup verify --all`, `backup prune --dry-run`, `restore --timeline` and `restore --drill`."""
+import json
 import re
 import shutil
 import unittest
@@ -40,6 +41,35 @@ class ByHand(OneNode):
         self.assertEqual(files_in(self.store), before)
         self.assertEqual(predicted.count("would remove"), 2)
         self.assertEqual(self.output_of(*prune), predicted.replace("would remove", "removed"))
+
+    def test_prune_does_not_remove_the_last_intact_backup(self):
+        names = [self.back_up_value(b"%d" % number) for number in range(3)]
+        prune = ("backup", "prune", f"--repository={self.store}")
+        self.assertEqual(self.output_of(*prune, "--keep=1", "--keep-days=999999999999999"), "")
+        (self.store / f"{names[2]}.backup").write_bytes(b"corrupted")
+        for more in (["--dry-run"], []):
+            self.assert_fails((*prune, "--keep=1", *more), names[2], "Nothing was removed")
+        self.assertEqual(self.output_of(*prune, "--keep=2"), f"removed {names[0]}\n")
+
+    def test_a_manifest_with_a_wrong_digit_is_refused_and_one_without_a_checksum_is_read(self):
+        file = self.store / f"{self.back_up()}.json"
+        intact = json.loads(file.read_text())
+        restore = ("restore", f"--repository={self.store}", f"--into={self.dir}/new", "--dry-run")
+        for field in ("last", "checkpoint"):
+            file.write_text(json.dumps({**intact, field: hex(int(intact[field], 16) + 1)}))
+            self.assert_fails(restore, "the manifest is corrupted")
+        for fields in (intact, {key: value for key, value in intact.items() if key != "checksum"}):
+            file.write_text(json.dumps(fields, sort_keys=True))
+            self.output_of(*restore)
+
+    def test_a_repository_inside_the_data_directory_is_not_set_aside(self):
+        self.store = self.data / "backups"
+        name = self.back_up()
+        self.stop()
+        for command in (("recover", f"--data={self.data}", "--in-place"),
+                        ("restore", f"--repository={self.store}", f"--into={self.data}", "--replace", "--dry-run")):
+            self.assert_fails(command, "move the repository out")
+        self.assertTrue((self.store / f"{name}.backup").exists())
 
     def test_an_abandoned_timeline_is_restored_by_its_name(self):
         restore = ("restore", f"--repository={self.store}")

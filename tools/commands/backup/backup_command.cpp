@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <iostream>
 #include <memory>
@@ -10,6 +11,7 @@
 #include "actors/backup/backup_service.hpp"
 #include "base/clock.hpp"
 #include "persistence/backup/corrupted_files.hpp"
+#include "persistence/backup/known_repository.hpp"
 #include "persistence/backup/maintenance.hpp"
 #include "persistence/backup/manual_backup.hpp"
 #include "persistence/backup/manual_restore_test.hpp"
@@ -204,14 +206,26 @@ int verify(const backup_options& o) {
   return std::cout.flush() && result.failures.empty() ? 0 : 1;
 }
 
+/// A configuration that was copied from another ensemble names that ensemble's repository, and may retain fewer backups.
+void require_own_repository(backup::environment& env, const std::filesystem::path& data) {
+  backup::require_known_repository(env, data);
+  const auto recorded = backup::recorded_backups(env, data);
+  if (!recorded.unavailable) return;
+  throw std::runtime_error("the node in " + data.string() +
+                           " could not use this repository at its last attempt: " + recorded.problem +
+                           ". Nothing was removed; to prune it anyway, give --repository=WHERE and --keep=N");
+}
+
 int prune(const backup_options& o) {
   const auto& c = o.place.config;
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
   const backup::retention configured{o.place.source.empty() ? 0 : c.keep, c.keep_for_ms, when.period_ms()};
   const auto rule = backup::override_retention(
-      configured, o.keep, o.keep_days < 0 ? std::nullopt : std::optional(o.keep_days * ms_per_day));
+      configured, o.keep,
+      o.keep_days < 0 ? std::nullopt : std::optional(std::min(o.keep_days, INT64_MAX / ms_per_day) * ms_per_day));
   auto repository = open_store(o.place, o.dry_run);
   command_environment env(o.place, repository);
+  require_own_repository(env, o.place.configured_data());
   for (const auto& base : backup::prune_repository(env, rule, o.dry_run))
     std::cout << (o.dry_run ? "would remove " : "removed ") << base.name << "\n";
   warn_of_retention(o.place);
