@@ -5,6 +5,12 @@
 
 namespace troupe::subtrees {
 
+namespace {
+
+bool is_kept_by_server(const std::string& path) { return path == "/zookeeper" || path.starts_with("/zookeeper/"); }
+
+}  // namespace
+
 znode_line line_of(const tree::database& db, const std::string& path, const tree::znode& node) {
   znode_line out{path, {}, {}};
   if (const auto data = db.data_of(node); data.data() != nullptr) out.data = std::string(data);
@@ -15,8 +21,12 @@ znode_line line_of(const tree::database& db, const std::string& path, const tree
 
 earlier_subtree::earlier_subtree(const tree::database& earlier, std::string top)
     : top_(std::move(top)), zxid_(earlier.zxid()) {
+  // The subtree would seem to have been empty, and --delete would remove every quota.
+  if (is_kept_by_server(top_))
+    throw std::runtime_error(top_ + ": znodes in /zookeeper are not restored; `troupe tree --path=" + top_ +
+                             " --at=ZXID` prints them, so that you can set quotas and limits again");
   const auto copy = [&](znode_lines& to, const std::string& path, const tree::znode& node) {
-    if (path == "/zookeeper" || path.starts_with("/zookeeper/") || earlier.stat_of(node).ephemeral_owner != 0) return;
+    if (is_kept_by_server(path) || earlier.stat_of(node).ephemeral_owner != 0) return;
     auto line = line_of(earlier, path, node);
     line.sequence = earlier.creates_of(node);
     to.emplace(path, std::move(line));
