@@ -167,6 +167,15 @@ class Archive(OneNode):
         self.assert_fails(("backup", "verify", config), "are missing")
         self.assert_fails(("restore", config, f"--into={self.dir}/new"), "are missing")
 
+    def test_a_corrupted_log_file_does_not_hide_the_log_after_the_next_base_backup(self):
+        _, file = self.write_archived(b"second")
+        self.write_archived(b"third")
+        file.write_bytes(b"corrupted")
+        self.assert_fails(("backup", "verify", f"--repository={self.store}"), file.name)
+        self.back_up()
+        self.write_archived(b"fourth")
+        self.assertIn('"fourth"', self.output_of("log", f"--repository={self.store}"))
+
     def test_undelete_waits_for_the_archive_where_it_has_no_log_of_a_node(self):
         self.client.delete("/a")
         self.output_of("undelete", "/a", f"--repository={self.store}", *self.server)
@@ -289,6 +298,13 @@ class Undelete(OneNode):
         self.client.delete("/a")
         self.output_of(*self.undelete, "/a", key)
         self.assertEqual(self.client.get("/a")[0], b"secret")
+        self.assertIn('changed /a "secret"', self.output_of("log", f"--repository={self.store}", key))
+
+    def test_quotas_are_not_taken_for_newer_znodes(self):
+        self.output_of("cli", *self.server, "setquota", "-n", "100", "/a")
+        at = f"--at={self.client.set('/a', b'later').mzxid:#x}"
+        self.assert_fails((*self.undelete, "/zookeeper/quota/a", at, "--delete"), "are not restored")
+        self.assertTrue(self.client.exists("/zookeeper/quota/a/zookeeper_limits"))
 
     def test_what_cannot_be_found_is_said(self):
         self.assert_fails((*self.undelete, "/a"), "/a was not deleted since")

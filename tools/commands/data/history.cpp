@@ -1,8 +1,11 @@
 #include "tools/commands/data/history.hpp"
-#include "persistence/store/log_store.hpp"
 
+#include <algorithm>
+
+#include "persistence/backup/corrupted_files.hpp"
 #include "persistence/backup/known_repository.hpp"
 #include "persistence/directory/stopped_directory.hpp"
+#include "persistence/store/log_store.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/progress_bar.hpp"
@@ -55,6 +58,24 @@ backup::contents backups_in(const fs::path& place, backup::store& from) {
   return all;
 }
 
+/// The base backup that has replaced a corrupted file leads on to the later log.
+void omit_marked_files(backup::contents& all) {
+  auto intact = backup::without_marked_files(all);
+  if (intact.bases.empty()) return;
+  for (const auto& name : all.corrupted) complain(name + " is left out, because it has failed a restore test");
+  all = std::move(intact);
+}
+
+/// Backups from before encryption, or with a lost key, must not hide the later log until retention removes them.
+void omit_backups_without_key(const backup::store& from, backup::contents& all) {
+  const auto lacks_key = [&](const backup::manifest& base) { return !from.can_read(base); };
+  const auto last = std::find_if(all.bases.rbegin(), all.bases.rend(), lacks_key);
+  if (last == all.bases.rend() || last == all.bases.rbegin()) return;
+  complain("the backups up to " + last->name + " and their log are left out, because that backup needs " +
+           backup::key_text(last->key));
+  all.bases.erase(all.bases.begin(), last.base());
+}
+
 }  // namespace
 
 std::unique_ptr<tree::database> kept_history::tree_at(std::optional<zxid_t> zxid) const {
@@ -75,7 +96,9 @@ void kept_history::for_each_record(zxid_t first, const std::function<bool(const 
   const auto path = path_of(*this);
   if (!holds_node(path)) {
     auto from = store_at(*this);
-    const auto all = backups_in(path, from);
+    auto all = backups_in(path, from);
+    omit_marked_files(all);
+    omit_backups_without_key(from, all);
     command_environment env(repository, from);
     backup::warn_of_gaps(env, all, first);
     return backup::for_each_record(from, all, first, f);
