@@ -4,6 +4,7 @@
 
 #include "base/clock.hpp"
 #include "base/hex.hpp"
+#include "persistence/backup/corrupted_files.hpp"
 #include "persistence/backup/new_timeline.hpp"
 #include "persistence/backup/time_limit.hpp"
 
@@ -41,8 +42,9 @@ undelete_history::undelete_history(environment& env, undelete_request request)
     : env_(env),
       request_(std::move(request)),
       store_(env.repository()),
-      all_(list_known_repository(env, request_.configured_data, false)) {
-  if (all_.bases.empty()) throw invalid_request("undelete: the repository has no base backup yet");
+      all_(without_marked_files(list_known_repository(env, request_.configured_data, false))) {
+  if (all_.bases.empty())
+    throw invalid_request("undelete: the repository has no base backup yet, or only corrupted ones");
 }
 
 void undelete_history::catch_up(running_ensemble& ensemble) {
@@ -76,7 +78,7 @@ void undelete_history::wait_for(zxid_t needed, const own_transaction& own, runni
   const auto awaited = all_.log.empty() && request_.data.empty() ? needed : own.last;
   while (!reaches(awaited) && ensemble.monotonic_ms() < deadline_ms) {
     ensemble.idle_ms(500);
-    all_ = store_.list();
+    all_ = without_marked_files(store_.list());
     if (all_.bases.empty())
       throw std::runtime_error("the repository no longer lists a base backup; check `troupe backup list`");
   }

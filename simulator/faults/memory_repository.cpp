@@ -189,9 +189,9 @@ void memory_repository::inject_fault() {
     bytes.resize(chance_.draw(bytes.size()));
     world_.count("repository truncates an object");
   } else {
-    // The highest bit, because a manifest has no checksum that would tell one digit from another.
-    auto& byte = bytes[chance_.draw(bytes.size())];
-    byte = static_cast<char>(static_cast<unsigned char>(byte) ^ 0x80U);
+    const auto bit = chance_.draw(8 * bytes.size());
+    auto& byte = bytes[bit / 8];
+    byte = static_cast<char>(static_cast<unsigned char>(byte) ^ (1U << (bit % 8)));
     world_.count("repository corrupts an object");
   }
 }

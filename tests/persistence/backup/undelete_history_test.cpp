@@ -81,6 +81,15 @@ TEST_CASE_FIXTURE(node_after_deletion,
   CHECK(plan().undone.value().first == deleted);
 }
 
+TEST_CASE_FIXTURE(node_after_deletion, "undelete does without a corrupted log file that a base backup has replaced") {
+  const auto corrupted = kept.list().log.front().name();
+  archive();
+  kept.take(data.path, last(), now_ms);
+  cut_off(corrupted);
+  kept.mark_corrupted(corrupted, true);
+  CHECK(plan().undone.value().first == last());
+}
+
 TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a repository that is ahead of the ensemble") {
   counter = 1;
   CHECK_THROWS_WITH(plan(), doctest::Contains("another ensemble or timeline"));
