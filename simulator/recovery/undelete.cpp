@@ -71,6 +71,7 @@ void recovery_operator::undelete() {
     write_back(plan.earlier->tree(), deleted.first);
   };
   run("undelete", machine, command, [&](const std::string& error) {
+    if (mentions(error, {"znodes in /zookeeper are not restored"})) return deleted.first.starts_with("/zookeeper/");
     if (mentions(error, {"gap in the log archive"})) return saw_gap_;
     if (mentions(error, {"was not deleted since", "no backup reaches", "lacks transactions in between"}))
       return deleted.second <= backup::coverage_of(listing()).ranges.back().first;
