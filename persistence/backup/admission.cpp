@@ -4,6 +4,7 @@
 #include "persistence/backup/restoring.hpp"
 #include "persistence/backup/taking.hpp"
 #include "persistence/backup/timelines.hpp"
+#include "persistence/directory/instance_file.hpp"
 
 namespace troupe::backup {
 
@@ -90,6 +91,11 @@ class admission_check {
     });
   }
 
+  bool has_taken_newest() const {
+    const auto& node = request_.node;
+    return newest().instance != 0 && newest().instance == persistence::read_instance(node.data, *node.on);
+  }
+
   void check_restored_writer() {
     // An ensemble that has backups elsewhere was not restored just now: it has been given the wrong repository.
     const bool uses_another = !request_.by_hand && !request_.recorded.base_name.empty() && !is_recorded_repository();
@@ -136,7 +142,7 @@ class admission_check {
     find_end();
     result_.must_reach = result_.end ? result_.end->zxid : base.last;
     const bool holds_end = log_holds_end();
-    result_.proven = is_owner || holds_end || is_recorded_repository();
+    result_.proven = is_owner || holds_end || is_recorded_repository() || has_taken_newest();
     if (result_.proven || request_.take_over) return;
     const bool may_catch_up = !request_.by_hand && request_.committed < result_.must_reach;
     // A cron job of an earlier release has recorded nothing that could serve as proof, and must keep working.

@@ -3,7 +3,7 @@
 ///
 /// The repository belongs to the history of its newest base backup. That history may continue the log, and a relative that was restored
 /// or recovered may start a new timeline. Where the backup or the node has no id, the node needs other proof: its ensemble has recorded
-/// the repository's id, or its transaction log holds the last archived transaction. A higher epoch or zxid proves nothing.
+/// the repository's id, its log holds the last archived transaction, or it took the newest backup. A higher epoch or zxid proves nothing.
 
 #include <optional>
 #include <string>

@@ -102,6 +102,7 @@ std::string to_json(const manifest& m) {
   if (!m.key.empty()) out["key"] = m.key;
   if (!m.timeline.empty()) out["timeline"] = m.timeline;
   if (m.history.id != 0) out["history"] = m.history.text();
+  if (m.instance != 0) out["instance"] = to_hex_digits(m.instance, number_digits);
   out["checksum"] = manifest_checksum(nlohmann::json::parse(out.dump()));
   return out.dump(2) + "\n";
 }
@@ -137,6 +138,7 @@ manifest parse_manifest(std::string_view text) {
       if (!history) throw std::runtime_error("its 'history' is malformed");
       m.history = *history;
     }
+    if (in.contains("instance")) m.instance = hexadecimal_in(in.at("instance").get<std::string>());
     m.level = in.value("level", first_level);
     return m;
   } catch (const nlohmann::json::exception& e) {

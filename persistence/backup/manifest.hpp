@@ -32,6 +32,7 @@ struct manifest {
   /// The mark of the restore or recovery that founded the ensemble (ensemble_mark.hpp); empty: there was none.
   std::string timeline{};
   zab::history_identity history{};
+  std::uint64_t instance = 0;  ///< of the data directory that was backed up; 0: not known
 
   std::string file_name() const { return name + ".backup"; }
 };

@@ -9,6 +9,7 @@
 #include "persistence/checkpoint/state_sum.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/instance_file.hpp"
 
 namespace troupe::backup {
 
@@ -133,6 +134,7 @@ manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms
   m.source = persistence::describe_owner(data, *node.on);
   m.ensemble = ensemble_in(m.source);
   m.timeline = persistence::read_mark(data, *node.on);
+  m.instance = persistence::read_instance(data, *node.on);
   m.taken_ms = now_ms;
   copy_data(node, committed, to, m, told);
   if (m.last == 0)

@@ -25,14 +25,20 @@ std::string instance_line(zab::instance_id instance) {
 
 }  // namespace
 
+zab::instance_id read_instance(const std::filesystem::path& directory, medium& on) {
+  const auto stored = on.open(instance_path(directory), medium::mode::read);
+  if (!stored) return 0;
+  const auto line = first_line_of(*stored);
+  const auto id = parse_hex_digits(line.substr(0, line.find(' '))).value_or(0);
+  return line == instance_line(id) ? id : 0;
+}
+
 established_instance establish_instance(const std::filesystem::path& directory, bool copied, bool has_data,
                                         medium& on) {
   if (copied) return {zab::make_instance(on.fresh_id(), has_data)};
-  established_instance result;
-  if (const auto stored = on.open(instance_path(directory), medium::mode::read)) {
-    const auto line = first_line_of(*stored);
-    result.id = parse_hex_digits(line.substr(0, line.find(' '))).value_or(0);
-    if (line == instance_line(result.id)) return result;
+  established_instance result{read_instance(directory, on)};
+  if (result.id != 0) return result;
+  if (on.exists(instance_path(directory))) {
     result.warning = instance_path(directory).string() +
                      ": is corrupt, so this node gets a new instance id. It votes again once the other voters have "
                      "committed that id";

@@ -20,6 +20,8 @@ struct established_instance {
   std::string warning{};
 };
 
+/// 0 if the file is missing or corrupt.
+zab::instance_id read_instance(const std::filesystem::path& directory, medium&);
 /// A copy gets a new id, which the node stores only when it enters an epoch. Until then the operator can declare the copy to be the
 /// original (older_copies.hpp).
 established_instance establish_instance(const std::filesystem::path& directory, bool copied, bool has_data,

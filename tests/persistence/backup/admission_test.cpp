@@ -62,6 +62,15 @@ TEST_CASE_FIXTURE(two_ensembles, "the operator can give a repository to another 
                     doctest::Contains("another ensemble"));
 }
 
+TEST_CASE_FIXTURE(two_ensembles, "a take-over admits the worker of a node that has no id and no log to compare") {
+  std::filesystem::remove(data.path / persistence::history_file);
+  std::filesystem::remove(staging.data.path / persistence::history_file);
+  fill_store();
+  staging.node.state->write(staging.node.database->take_delta());
+  CHECK(back_up_by_hand(kept, {.data = staging.data.path, .take_over = true}, now_ms).records == 0);
+  CHECK_NOTHROW(work_as_staging(kept));
+}
+
 TEST_CASE_FIXTURE(kept_node, "a restore does not apply the log of another history, merged or not") {
   const auto base = kept.take(data.path, last(), now_ms);
   for (int i = 0; i < 2; ++i) {
