@@ -361,10 +361,17 @@ void backups::end_faults() {
   calm_ = true;
   repository_.end_faults();
   stop_second_ensemble();
-  // As an operator would, with `troupe backup init`.
+  if (!repository_.ever_disturbed()) return;
   auto store = repository_.inspect();
-  repository_id_lost_ = repository_.ever_disturbed() && !backup::read_repository_id(store);
-  if (repository_id_lost_) backup::write_repository_id(store, chance_() | 1);
+  const auto found = backup::read_repository_id(store);
+  // A flipped bit can turn the id into another valid one.
+  const auto knows_other_id = [&](node_id id) {
+    const auto known = recorded_by(id).repository_id;
+    return known != 0 && known != found;
+  };
+  repository_id_lost_ = !found || std::ranges::any_of(nodes_.ids(), knows_other_id);
+  // As an operator would, with `troupe backup init`.
+  if (!found) backup::write_repository_id(store, chance_() | 1);
 }
 
 bool backups::has_sound_node() const {
