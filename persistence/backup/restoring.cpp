@@ -250,7 +250,10 @@ void for_each_record(const store& from, const contents& all, zxid_t first,
           wanted = f(r);
         });
   };
-  for (const auto& m : all.bases) {
+  // A later base backup of another node may have an earlier checkpoint, and so hold earlier transactions.
+  auto bases = all.bases;
+  std::ranges::stable_sort(bases, {}, &manifest::checkpoint);
+  for (const auto& m : bases) {
     const auto end = all.end_of(m);
     const auto take_log = [&](container_reader& parts) {
       take(parts);

@@ -102,6 +102,8 @@ void undelete_history::skip_backups_without_key() {
 
 deletion undelete_history::last_deletion(const progress& told) const {
   const inherited_log inherited(all_);
+  auto starts = all_.bases;
+  std::ranges::sort(starts, {}, &manifest::checkpoint);
   // Most deletions are recent, so the search begins at the newest base backup, and doubles its reach.
   for (std::size_t bases = 1;; bases = std::min(2 * bases, all_.bases.size())) {
     deletion_search search(request_.path);
@@ -110,14 +112,14 @@ deletion undelete_history::last_deletion(const progress& told) const {
       if (inherited.contains(record.zxid)) search.add(record);
       return true;
     };
-    for_each_record(store_, all_, all_.bases[all_.bases.size() - bases].checkpoint + 1, add);
+    for_each_record(store_, all_, starts[starts.size() - bases].checkpoint + 1, add);
     read_node_log(add);
     if (!search.is_conclusive() && bases != all_.bases.size()) continue;
     const auto& found = search.found();
     require_no_gap_since(found ? found->first_ms - deletion_search::longest_pause_ms : 0);
     require_no_hidden_deletion(env_, request_, all_, found ? found->last : 0);
     if (found) return *found;
-    throw std::runtime_error(request_.path + " was not deleted since " + utc_text(all_.bases.front().checkpoint_ms) +
+    throw std::runtime_error(request_.path + " was not deleted since " + utc_text(starts.front().checkpoint_ms) +
                              ", where the repository begins; name the deleted znode itself, or a moment with --at");
   }
 }

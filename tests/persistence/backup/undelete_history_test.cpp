@@ -90,6 +90,25 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete does without a corrupted log fi
   CHECK(plan().undone.value().first == last());
 }
 
+TEST_CASE_FIXTURE(node_after_deletion, "undelete reads a later backup of a node with an earlier checkpoint") {
+  const auto deleted = last();
+  for (const auto& name : kept.file_names()) std::filesystem::remove(backups.path / name);
+  kept.forget_manifests();
+  const persistence::scratch other_node;
+  std::filesystem::copy(data.path / "state", other_node.path / "state");
+  node.state->write(node.database->take_delta());
+  kept.take(data.path, last(), now_ms);
+  record_proof();
+  now_ms += settings.when.log_every_ms;
+  create();
+  archive();
+  for (const auto& entry : std::filesystem::directory_iterator(data.path))
+    if (entry.path().filename() != "state")
+      std::filesystem::copy(entry, other_node.path / entry.path().filename(), std::filesystem::copy_options::recursive);
+  REQUIRE(kept.take(other_node.path, last(), now_ms).checkpoint < deleted);
+  CHECK(plan().undone.value().first == deleted);
+}
+
 TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a repository that is ahead of the ensemble") {
   counter = 1;
   CHECK_THROWS_WITH(plan(), doctest::Contains("another ensemble or timeline"));
