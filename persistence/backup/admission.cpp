@@ -54,9 +54,12 @@ class admission_check {
   const manifest& newest() const { return all_.bases.back(); }
   const lineage& writer() const { return result_.writer; }
 
+  /// True if the writer's ensemble was restored from a backup in this repository that had no history id.
+  bool descends_from_repository() const { return id_ && writer().history.descends_from(repository_ancestor(*id_).id); }
+
   /// The first base backup may be in progress, or the manifests may be lost.
   void check_log_without_base() const {
-    if (all_.log.empty() || request_.take_over) return;
+    if (all_.log.empty() || request_.take_over || descends_from_repository()) return;
     const auto last = std::ranges::max(all_.log, {}, &log_piece::last);
     lineage owner;
     const auto read_label = [&](container_reader& parts) {
@@ -109,7 +112,7 @@ class admission_check {
     if (newest().history.descends_from(history.id)) return false;
     const auto is_parent = [&](const manifest& base) { return history.descends_from(derived_id(base.sha256)); };
     if (are_related(history, newest().history) || std::ranges::any_of(all_.bases, is_parent)) return true;
-    if (id_ && history.descends_from(repository_ancestor(*id_).id)) return true;
+    if (descends_from_repository()) return true;
     if (newest().history.id != 0 && !history.ancestors.empty()) return false;
     if (is_recorded_repository()) return true;
     // Release 0.2 records no timeline, so these may be the writer's own backups.

@@ -71,6 +71,17 @@ TEST_CASE_FIXTURE(two_ensembles, "a take-over admits the worker of a node that h
   CHECK_NOTHROW(work_as_staging(kept));
 }
 
+TEST_CASE_FIXTURE(two_ensembles, "log files without a base backup admit only an ensemble from the same repository") {
+  fill_store();
+  auto listed = kept.list();
+  listed.bases.clear();
+  constexpr std::uint64_t repository_id = 5;
+  const write_request request{staging.data.path, staging.last()};
+  CHECK_THROWS_WITH(admit(kept, listed, repository_id, request), doctest::Contains("another ensemble"));
+  persistence::write_history_file(staging.data.path, repository_ancestor(repository_id).child(7, last()));
+  CHECK_NOTHROW(admit(kept, listed, repository_id, request));
+}
+
 TEST_CASE_FIXTURE(kept_node, "a restore does not apply the log of another history, merged or not") {
   const auto base = kept.take(data.path, last(), now_ms);
   for (int i = 0; i < 2; ++i) {

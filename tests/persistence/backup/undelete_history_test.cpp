@@ -92,7 +92,9 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete does without a corrupted log fi
 
 TEST_CASE_FIXTURE(node_after_deletion, "undelete reads a later backup of a node with an earlier checkpoint") {
   const auto deleted = last();
-  for (const auto& name : kept.file_names()) std::filesystem::remove(backups.path / name);
+  const auto earlier = kept.list();
+  std::filesystem::remove(backups.path / (earlier.bases.front().name + ".json"));
+  for (const auto& file : earlier.log) kept.remove(file);
   kept.forget_manifests();
   const persistence::scratch other_node;
   std::filesystem::copy(data.path / "state", other_node.path / "state");
