@@ -110,12 +110,12 @@ std::string to_json(const manifest& m) {
 manifest parse_manifest(std::string_view text) {
   try {
     const auto in = nlohmann::json::parse(text);
-    if (in.at("format").get<int>() > manifest_format || in.value("level", 0) > known_level)
-      throw newer_format("the file has a newer format; use the release of Troupe that wrote it, or a later one");
-    // Earlier releases write no checksum.
+    // Earlier releases write no checksum. It is checked first, because a wrong digit would pass for a newer format.
     if (in.contains("checksum") && in.at("checksum").get<std::string>() != manifest_checksum(in))
       throw std::runtime_error(
           "the manifest is corrupted: its checksum is wrong; use another backup, and take a new one");
+    if (in.at("format").get<int>() > manifest_format || in.value("level", 0) > known_level)
+      throw newer_format("the file has a newer format; use the release of Troupe that wrote it, or a later one");
     manifest m;
     m.name = in.at("name").get<std::string>();
     m.source = in.at("source").get<std::string>();

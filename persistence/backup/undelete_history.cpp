@@ -116,7 +116,7 @@ deletion undelete_history::last_deletion(const progress& told) const {
     read_node_log(add);
     if (!search.is_conclusive() && bases != all_.bases.size()) continue;
     const auto& found = search.found();
-    require_no_gap_since(found ? found->first_ms - deletion_search::longest_pause_ms : 0);
+    require_no_gap_since(found.value_or(deletion{}));
     require_no_hidden_deletion(env_, request_, all_, found ? found->last : 0);
     if (found) return *found;
     throw std::runtime_error(request_.path + " was not deleted since " + utc_text(starts.front().checkpoint_ms) +
@@ -191,13 +191,17 @@ void undelete_history::read_node_log(const std::function<bool(const log_record&)
     throw std::runtime_error(request_.data.string() + ": its transaction log was trimmed meanwhile; try again");
 }
 
-/// A gap could hide a later deletion, or the beginning of the one that was found.
-void undelete_history::require_no_gap_since(std::int64_t time_ms) const {
+/// A gap could hide a later deletion, or the beginning of the one that was found. Only zxids show that a gap lies before a
+/// deletion, because a clock may have gone back.
+void undelete_history::require_no_gap_since(const deletion& found) const {
+  const auto earliest_ms = found.first_ms - deletion_search::longest_pause_ms;
   const auto covered = coverage_of(all_);
   for (std::size_t i = 0; i < covered.ranges.size(); ++i) {
     const auto* gap = covered.gap_after(covered.ranges[i].last);
     if (gap == nullptr || gap->new_timeline) continue;
-    if (gap->resumes == 0 ? live_end_ != 0 : covered.ranges[i + 1].first_ms < time_ms) continue;
+    const bool is_closed = gap->resumes != 0;
+    if (is_closed ? gap->resumes < found.first && covered.ranges[i + 1].first_ms < earliest_ms : live_end_ != 0)
+      continue;
     const auto what = gap->text() + "; a deletion of " + request_.path + " may lie in the gap";
     if (!request_.when.allow_gap) throw archive_gap(what);
     env_.warn(what);

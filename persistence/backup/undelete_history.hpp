@@ -54,7 +54,7 @@ class undelete_history {
   bool reaches(zxid_t zxid);
   bool node_log_reaches(zxid_t zxid);
   void read_node_log(const std::function<bool(const log_record&)>& f) const;
-  void require_no_gap_since(std::int64_t time_ms) const;
+  void require_no_gap_since(const deletion&) const;
 
   environment& env_;
   undelete_request request_;

@@ -96,6 +96,13 @@ TEST_CASE("a manifest comes back from its JSON, and says what is wrong with anot
                     "the file has a newer format; use the release of Troupe that wrote it, or a later one");
 }
 
+TEST_CASE("a wrong digit in the format of a manifest is corruption, and not a newer format") {
+  auto json = to_json(manifest{});
+  const std::string_view format = R"("format": )";
+  json[json.find(format) + format.size()] = '9';
+  CHECK_THROWS_WITH(parse_manifest(json), doctest::Contains("corrupted"));
+}
+
 TEST_CASE("a manifest turns away the releases that can't read the rows of its backup, and no others") {
   const auto json_at = [](level_t level) {
     manifest m;

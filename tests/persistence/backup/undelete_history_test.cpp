@@ -57,7 +57,8 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete waits for the archive, and repo
 TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a gap that may hide a later deletion") {
   archive();
   const auto deleted = last();
-  now_ms += 60'000;
+  SUBCASE("a minute later") { now_ms += 60'000; }
+  SUBCASE("after the clock was set back") { now_ms -= 3'600'000; }
   lose_log();
   kept.take(data.path, last(), now_ms);
   CHECK_THROWS_AS(plan(), archive_gap);
