@@ -246,11 +246,13 @@ void worker::on_ended(const log_archiving& archiving) {
                                "raise log-retain-bytes");
   const auto& background = at(lane::background).running;
   const bool takes_base = background && std::holds_alternative<base_backup>(*background);
-  ledger_.on_archived(result, takes_base ? background_begun_at_ : 0);
+  const auto in_running_base = takes_base ? background_begun_at_ : 0;
+  // A stopped node takes no base backup. If it lacks the log of the previous one, it continues the newest.
+  ledger_.on_archived(result, order_.node_stopped ? ledger_.state().archived : in_running_base);
   at(lane::archive).failures = 0;
   if (order_.node_stopped) {
-    admitted_ = result.more_waits;
-    ended_ = !result.file;
+    admitted_ = result.more_waits || result.trimmed;
+    ended_ = !result.file && !result.trimmed;
   }
   if (!result.file) return;
   if (!unmerged_.empty() &&

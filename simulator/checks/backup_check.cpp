@@ -35,7 +35,8 @@ void backup_check::on_stopped(const backup::node_files& node, zxid_t committed) 
   if (all.bases.empty() || id == 0 || all.bases.back().history.id != id || log.is_replaced()) return;
   const auto end = all.end_of(all.bases.back());
   if (end >= committed) return world_.count("log archived at a graceful stop");
-  if (log.record_at(end))
+  // A trimmed record stays on disk until its whole page is trimmed, but the log cannot be read from there.
+  if (log.record_at(end) && log.read(end, end, [](const log_record&) { return false; }))
     world_.breach("backups_current", node.data.string() + " has stopped at " + persistence::zxid_text(committed) +
                                          ", and the archive ends at " + persistence::zxid_text(end));
 }
