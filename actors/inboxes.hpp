@@ -36,7 +36,7 @@ using broadcast_inbox =
 
 using commit_inbox =
     io::inbox<request_batch, msg::requeued, msg::local, msg::turn, msg::expired, msg::replaced, msg::peer_release,
-              msg::members, msg::checkpointed, msg::states_wanted, msg::read_past_records, msg::past_records,
+              msg::members, msg::checkpoint_accepted, msg::states_wanted, msg::read_past_records, msg::past_records,
               msg::committed_wanted, msg::progress_wanted, commit::kerberos_step, commit::mirror_order,
               commit::settings, msg::outcome, msg::report, msg::tenant_limits, msg::space, msg::install, msg::tick>;
 
@@ -54,7 +54,7 @@ using log_writer_inbox =
 using log_reader_inbox = io::inbox<msg::finish_read>;
 using log_flusher_inbox = io::inbox<msg::run_flush>;
 using checkpointer_inbox =
-    io::inbox<msg::checkpoint, msg::ensemble_level, msg::snapshot_read, msg::install, msg::role, msg::tick>;
+    io::inbox<msg::checkpoint, msg::ensemble_level, msg::snapshot_read, msg::install, msg::role, msg::turn, msg::tick>;
 
 using gateway_inbox =
     io::inbox<delivery_batch, msg::dealt_deliveries, msg::role, msg::throttled, msg::free_memory, gateway::reloaded,

@@ -310,11 +310,13 @@ struct checkpoint {
 struct ensemble_level {
   level_t level;
 };
-/// Checkpointer -> commit, log writer.
+/// Checkpointer -> log writer.
 struct checkpointed {
   zxid_t zxid;
   zxid_t keep_after = std::numeric_limits<zxid_t>::max();  ///< a learner still needs the log after it
 };
+/// Checkpointer -> commit: the checkpoint is written or queued, so the next one may begin.
+struct checkpoint_accepted {};
 /// Backup -> log writer.
 struct backed_up {
   zxid_t last = std::numeric_limits<zxid_t>::max();  ///< the backups still need the log after it

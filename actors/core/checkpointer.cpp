@@ -16,7 +16,10 @@ caf::behavior checkpointer::make_behavior() {
   return inbox::receive(
       [this](boxed<msg::checkpoint>& m) {
         if (m->changes.zxid() <= state_->zxid()) return;  // of the database that an install has replaced meanwhile
-        waiting_ = std::move(m->changes);
+        accept(m->changes.take_rows());
+      },
+      [this](boxed<msg::turn>&) {
+        turn_sent_ = false;
         write_waiting();
       },
       [this](boxed<msg::ensemble_level>& m) {
@@ -50,43 +53,44 @@ caf::behavior checkpointer::make_behavior() {
       [this](boxed<msg::role>& m) {
         if (m->what.role == commit::role::looking) return;
         installing_ = false;  // whether it came to its end or was given up: we serve
-        spool_.clear();
         state_->abandon_install();
         write_waiting();
       });
 }
 
 msg::installed checkpointer::install(const zab::snap_chunk& chunk) {
-  if (chunk.index == 0) {
-    spool_.clear();
-    received_bytes_ = 0;
-  }
   msg::installed done{chunk.index, chunk.last, chunk.zxid, nullptr};
-  if (!chunk.last) {
-    if (received_bytes_ < settings_.max_transient_bytes)
-      state_->install_chunk(chunk);
-    else
-      spool_.push(chunk);
-    received_bytes_ += chunk.chunk.size();
-    return done;
-  }
-  // The old tree, LMDB's pages and the new tree take the same memory in turn, but cannot reuse each other's free pages.
-  waiting_.reset();  // of the old tree
-  env_.release_memory();
-  while (!spool_.empty()) state_->install_chunk(spool_.pop());
-  state_->install_chunk(chunk);
-  env_.release_memory();
+  if (!state_->install_chunk(chunk)) return done;
+  waiting_.clear();       // These changes belong to the old tree.
+  env_.release_memory();  // The new tree cannot reuse the free pages of the old one.
   done.database = state_->load();
   return done;
 }
 
+void checkpointer::accept(tree::state_delta delta) {
+  if (may_write() && waiting_.empty()) {
+    write(delta);
+  } else {
+    waiting_.push(std::move(delta));
+    write_waiting();
+  }
+  to_.commit.send(msg::checkpoint_accepted{});
+}
+
+/// A checkpoint leaves the queue for each one that enters, and another one in each turn, so the queue drains under any load.
 void checkpointer::write_waiting() {
-  if (!waiting_ || !readers_.empty() || installing_) return;
-  const auto zxid = waiting_->zxid();
+  if (waiting_.empty() || !may_write()) return;
+  write(waiting_.pop());
+  if (waiting_.empty() || turn_sent_) return;
+  turn_sent_ = true;
+  own_inbox().send(msg::turn{});
+}
+
+void checkpointer::write(const tree::state_delta& delta) {
+  const auto zxid = delta.zxid;
   const auto before_us = env_.monotonic_us();
-  state_->write(waiting_->take_rows());
+  state_->write(delta);
   stats_.checkpoint_writes.add(static_cast<std::uint64_t>(env_.monotonic_us() - before_us));
-  waiting_.reset();
   stats_.checkpoint_zxid = zxid;
   stats_.checkpoint_wall_ms = env_.wall_ms();
   stats_.state_size = state_->size_bytes();
@@ -94,7 +98,6 @@ void checkpointer::write_waiting() {
   msg::checkpointed done{zxid};
   // A log that is trimmed past what a learner has just copied would make it copy again, for ever on a busy leader.
   for (auto& [learner, sent] : sent_to_) done.keep_after = std::min(done.keep_after, sent);
-  to_.commit.send(done);
   to_.log_writer.send(done);
 }
 

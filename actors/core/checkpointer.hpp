@@ -7,22 +7,21 @@
 /// a disk that is low.
 
 #include <map>
-#include <optional>
 #include <set>
 
 #include "actors/admin/core_stats.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
-#include "persistence/checkpoint/chunk_spool.hpp"
+#include "persistence/checkpoint/checkpoint_queue.hpp"
 #include "persistence/store/state_store.hpp"
 
 namespace troupe::actors {
 
 struct checkpointer_settings {
   std::size_t chunk_bytes;
-  std::size_t scrub_bytes;                     ///< per second
-  std::size_t max_transient_bytes = SIZE_MAX;  ///< of an install; further chunks wait in a file for the last one
-  std::filesystem::path spool_directory{};
+  std::size_t scrub_bytes;                  ///< per second
+  std::size_t max_queued_bytes = SIZE_MAX;  ///< of checkpoints that wait in memory; further ones wait in a file
+  std::filesystem::path queue_directory{};
 };
 
 struct checkpointer_recipients {
@@ -40,6 +39,9 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
 
  private:
   msg::installed install(const zab::snap_chunk&);
+  bool may_write() const { return readers_.empty() && !installing_; }
+  void accept(tree::state_delta);
+  void write(const tree::state_delta&);
   void write_waiting();
 
   const checkpointer_settings settings_;
@@ -49,10 +51,9 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   std::set<node_id> readers_;          ///< learners in the middle of a SNAP, each at its own piece
   std::map<node_id, zxid_t> sent_to_;  ///< those, and the ones that are sent what came after; of which checkpoint
   bool installing_ = false;
-  std::size_t received_bytes_ = 0;  ///< of that install
-  persistence::chunk_spool spool_{settings_.spool_directory};
   std::int64_t scrubbed_us_ = 0;  ///< when a part of the checkpoint was read again
-  std::optional<tree::state_changes> waiting_;
+  persistence::checkpoint_queue waiting_{settings_.queue_directory, settings_.max_queued_bytes};
+  bool turn_sent_ = false;
 };
 
 }  // namespace troupe::actors

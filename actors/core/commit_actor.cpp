@@ -67,7 +67,7 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::replaced>& m) { in_order([this, m] { on_replaced(std::move(m->database)); }); },
       [this](boxed<msg::peer_release>& m) { on_release(*m); },
       [this](boxed<msg::members>& m) { in_order([this, m] { on_members(m->now); }); },
-      [this](boxed<msg::checkpointed>&) {
+      [this](boxed<msg::checkpoint_accepted>&) {
         checkpoints_.written();
         checkpoint_if_due();
       },
@@ -413,7 +413,7 @@ void commit_actor::announce_sessions() {
 void commit_actor::checkpoint_if_due() {
   if (is_tree_released_) return;
   auto& db = processor_.database();
-  if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
+  if (!checkpoints_.begins(db.delta_size(), db.data_size(), db.delta_bytes())) return;
   // The log writer passes it on once the log on disk has caught up with the tree.
   to_.log_writer.send(msg::checkpoint{db.take_changes()});
 }

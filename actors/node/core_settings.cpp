@@ -48,7 +48,8 @@ persistence::checkpoint_limits limits_of(const node_config& c) {
   return {.transactions = c.snapshot_distance,
           .bytes = std::min<std::uint64_t>(c.snapshot_distance_bytes, transient_bytes),
           .entries = std::min(max_delta_entries, transient_bytes / page_bytes),
-          .growth = max_growth_bytes};
+          .growth = max_growth_bytes,
+          .changed_bytes = transient_bytes};
 }
 
 /// As ZooKeeper: so long a search for a leader is no election any more.

@@ -44,8 +44,8 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   all.log_flusher = spawn_blocking<log_flusher>(system, how, env, stats);
   const checkpointer_settings of_checkpointer{.chunk_bytes = config.chunk_bytes,
                                               .scrub_bytes = config.scrub_bytes,
-                                              .max_transient_bytes = max_transient_bytes(config.memory_bytes),
-                                              .spool_directory = config.data_dir / "state"};
+                                              .max_queued_bytes = max_transient_bytes(config.memory_bytes) / 4,
+                                              .queue_directory = config.data_dir / "state"};
   all.checkpointer = spawn_blocking<checkpointer>(system, how, of_checkpointer, env, stats, std::move(storage.state));
   const notifier_settings of_notifier{
       .step_work = config.step_work, .chunk_bytes = config.chunk_bytes, .subscriptions = how.subscriptions};

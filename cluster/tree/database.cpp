@@ -40,6 +40,7 @@ void database::impl::clear() {
   memory.clear();
   lent.clear();
   dirty.clear();
+  dirty_bytes = 0;
   expiring.clear();
   limited.clear();
   node_count = ephemeral_count = data_size = parent_path_size = 0;
@@ -155,6 +156,7 @@ void database::impl::relocate(const znode* from, znode* to, path_index::entry* e
 void database::impl::mark(znode* z) {
   if (z->dirty) return;
   dirty.push_back(z);
+  dirty_bytes += z->data_size;
   z->dirty = static_cast<std::uint32_t>(dirty.size());
 }
 

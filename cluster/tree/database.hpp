@@ -148,7 +148,8 @@ class database {
   state_delta take_delta();
   /// The same, but the rows are still to be made (state_changes.hpp).
   state_changes take_changes();
-  std::size_t delta_size() const;  ///< how many entries take_delta would yield now
+  std::size_t delta_size() const;   ///< how many entries take_delta would yield now
+  std::size_t delta_bytes() const;  ///< the sum of the data sizes that its znodes had at their first change
   /// Restores entries of a checkpoint into a fresh database: nodes by ascending key, the other tables before, after or
   /// between; then `loaded`, which checks what only the whole can tell. Both throw std::runtime_error with what is
   /// wrong when an entry cannot be right; the database is then of no use. Unknown keys of `meta` are ignored.

@@ -76,6 +76,8 @@ std::size_t database::delta_size() const {
          (d.next_serial != d.saved_serial ? 1 : 0) + (d.level != d.saved_level ? 1 : 0);
 }
 
+std::size_t database::delta_bytes() const { return impl_->dirty_bytes; }
+
 state_delta database::take_delta() { return take_changes().take_rows(); }
 
 state_changes database::take_changes() {
@@ -95,6 +97,7 @@ state_changes database::take_changes() {
   }
   d.removed.clear();
   d.dirty.clear();
+  d.dirty_bytes = 0;
   d.saved_serial = d.next_serial;
 
   for (auto id : d.changed_sessions) {

@@ -52,6 +52,7 @@ struct database::impl {
 
   // ---- since the last checkpoint
   std::deque<znode*> dirty;  ///< a deque, because it grows without copying; each znode knows its place
+  std::size_t dirty_bytes = 0;
   std::vector<std::uint64_t> removed;
   std::set<session_id> changed_sessions;
   std::uint64_t next_serial = 1;

@@ -18,6 +18,8 @@ struct checkpoint_limits {
   /// Bytes by which the tree has grown. New data are written once whenever it is, and in small pieces they do not keep the disk
   /// from the log.
   std::uint64_t growth = UINT64_MAX;
+  /// Data of the changed znodes. A checkpoint copies a whole znode even if a small transaction changed only its ACL or its children.
+  std::uint64_t changed_bytes = UINT64_MAX;
 };
 
 class checkpoint_schedule {
@@ -40,14 +42,15 @@ class checkpoint_schedule {
   }
 
   /// True: one begins now, and is under way until `written`. `entries`: that have changed; `data_bytes`: of all there are.
-  bool begins(std::size_t entries, std::uint64_t data_bytes) {
+  bool begins(std::size_t entries, std::uint64_t data_bytes, std::uint64_t changed_bytes = 0) {
     data_bytes_ = std::min(data_bytes_.value_or(data_bytes), data_bytes);
     if (under_way_ || transactions_ == 0) return false;
     // Values take whole pages, at most twice their size. A checkpoint that does not fit would end the node. However often
     // the same values were set, it holds each once.
     bool at_once = wanted_ && 2 * std::min(bytes_, data_bytes + bytes_around_entry * entries) <= free_;
     const bool has_grown = data_bytes - *data_bytes_ >= limits_.growth;
-    const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes || entries >= limits_.entries;
+    const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes ||
+                        entries >= limits_.entries || changed_bytes >= limits_.changed_bytes;
     if (!at_once && !has_grown && !is_far) return false;
     data_bytes_ = data_bytes;
     under_way_ = true, wanted_ = false;

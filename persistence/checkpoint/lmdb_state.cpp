@@ -1,7 +1,6 @@
 #include "persistence/checkpoint/lmdb_state.hpp"
 
 #include <array>
-#include <cstring>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -18,10 +17,6 @@ constexpr std::uint64_t key_checkpoint = 0;
 
 /// A transaction of more than this leaves LMDB with page buffers that are worth getting rid of.
 constexpr std::size_t state_reopen_after = std::size_t{16} << 20;
-/// What an install may need in the map: it cannot grow in the middle of a transaction. Address space, not disk.
-constexpr std::size_t install_room = std::size_t{16} << 30;
-/// Under a limit of address space (`ulimit -v`) it is less, but not too little for any state at all.
-constexpr std::size_t least_install_room = std::size_t{16} << 20;
 
 /// Of each table that has rows.
 std::array<std::optional<std::uint64_t>, table_count> last_keys(table_txn& txn) {
@@ -66,11 +61,6 @@ auto lmdb_state::guarded(F&& f) {
 
 zxid_t lmdb_state::zxid() const { return zxid_; }
 std::size_t lmdb_state::size_bytes() const { return env_->used_bytes(); }
-
-void lmdb_state::put_checkpoint(table_txn& txn, zxid_t zxid, bool installed, const state_sum& sum) {
-  auto bytes = encode({zxid, installed, sum});
-  txn.put(table_checkpoint, key_checkpoint, {bytes.data(), bytes.size()});
-}
 
 state_sum lmdb_state::sum_of(table_txn& txn) {
   state_sum out;
@@ -128,7 +118,8 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
         seal(e.where, e.key, e.value, p);
         sum.add(e.where, e.key, {p, sealed_header_bytes});
       }
-      put_checkpoint(*txn, delta.zxid, false, sum);
+      const auto record = encode({delta.zxid, false, sum});
+      txn->put(table_checkpoint, key_checkpoint, {record.data(), record.size()});
       txn->commit();
       done = true;
     } catch (const map_full&) {
@@ -255,43 +246,29 @@ bool lmdb_state::install_chunk(const zab::snap_chunk& chunk) {
   auto done = guarded([&] {
     if (chunk.index == 0) {
       abandon_install();
-      auto room = install_room;
-      while (room > least_install_room && !env_->can_make_room(room)) room /= 2;
-      env_->ensure_room(room);
-      install_.emplace(*env_, chunk.zxid);
-      for (auto t : table_order) install_->txn->clear(index_of(t));
+      install_.emplace(env_->begin_replacement(table_checkpoint + 1), chunk.zxid);
     }
     for (auto& e : entries) {
-      auto* p = install_->txn->reserve(index_of(e.where), e.key, e.stored.size(), true);
-      if (!p) return in_order = false;
-      std::memcpy(p, e.stored.data(), e.stored.size());
+      in_order = install_->rows->append(index_of(e.where), e.key, e.stored);
+      if (!in_order) return false;
       install_->sum.add(e.where, e.key, e.stored);
-      install_->bytes += e.stored.size() + 64;
     }
     ++install_->next;
     if (!chunk.last) return false;
-    put_checkpoint(*install_->txn, chunk.zxid, true, install_->sum);
-    install_->txn->commit();
-    auto bytes = install_->bytes;
+    const auto record = encode({chunk.zxid, true, install_->sum});
+    install_->rows->append(table_checkpoint, key_checkpoint, {record.data(), record.size()});
+    install_->rows->commit();
     sum_ = install_->sum;
     install_.reset();
     forget_places();
-    zxid_ = chunk.zxid, installed_ = true;
-    if (bytes > state_reopen_after) env_->reopen();
-    env_->drop_resident();
+    zxid_ = chunk.zxid;
+    installed_ = true;
     return true;
   });
   if (!in_order) refuse("entries are not in order");
   return done;
 }
 
-void lmdb_state::abandon_install() {
-  if (!install_) return;
-  guarded([&] {
-    auto bytes = install_->bytes;
-    install_.reset();
-    if (bytes > state_reopen_after) env_->reopen();
-  });
-}
+void lmdb_state::abandon_install() { install_.reset(); }
 
 }  // namespace troupe::persistence

@@ -5,9 +5,8 @@
 /// given to a learner. A file of an older release has no sum: its rows are taken as they are, and the next write or
 /// install adds it.
 ///
-/// Every `write`, and every install from its first chunk to its last, is one LMDB transaction: a crash leaves the
-/// former checkpoint or the new one. While an install is under way the former one can be read, and a `write` abandons
-/// it.
+/// Every `write` is one LMDB transaction, and every install is one table_replacement: a crash leaves the former checkpoint or the new
+/// one. During an install the former checkpoint can be read, and a `write` abandons the install.
 
 #include <memory>
 #include <optional>
@@ -53,11 +52,10 @@ class lmdb_state : public state_store {
     state_sum before;  ///< of the rows of all chunks before it
   };
   struct install {
-    install(table_store& env, zxid_t z) : txn(env.begin(table_txn::mode::write)), zxid(z) {}
-    std::unique_ptr<table_txn> txn;
+    install(std::unique_ptr<table_replacement> replacement, zxid_t z) : rows(std::move(replacement)), zxid(z) {}
+    std::unique_ptr<table_replacement> rows;
     zxid_t zxid;
     std::uint32_t next = 0;
-    std::size_t bytes = 0;
     state_sum sum;
   };
 
@@ -65,7 +63,6 @@ class lmdb_state : public state_store {
   auto guarded(F&& f);
   void write_unguarded(const tree::state_delta&);
   void read_checkpoint(table_txn&);
-  void put_checkpoint(table_txn&, zxid_t, bool installed, const state_sum&);
   static state_sum sum_of(table_txn&);
   /// Throws storage_error if there is a sum and `found` differs from it.
   void require_sum(const state_sum& found) const;

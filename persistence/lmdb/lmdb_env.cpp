@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <malloc.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 #include <memory>
 
 #include "persistence/lmdb/free_pages.hpp"
+#include "persistence/lmdb/lmdb_replacement.hpp"
 #include "persistence/lmdb/lmdb_trial.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/medium.hpp"
@@ -27,6 +29,22 @@ constexpr MDB_dbi free_pages = 0;
 MDB_val val(std::string_view s) { return {s.size(), const_cast<char*>(s.data())}; }
 MDB_val val(const std::uint64_t& key) { return {sizeof key, const_cast<std::uint64_t*>(&key)}; }
 
+/// LMDB's lock file selects the current root of data.mdb, so no process may open one of the two files before a replacement and the
+/// other one after it. The lock is on the directory, because both files are replaced.
+class file_pair_lock {
+ public:
+  file_pair_lock(const std::filesystem::path& directory, int operation)
+      : directory_(open_file(directory, O_RDONLY | O_DIRECTORY, true)) {
+    while (directory_ && ::flock(directory_.get(), operation) != 0)
+      if (errno != EINTR) fail_file(directory, "lock", errno);
+  }
+  /// Closing is not enough while a child process has a copy of the descriptor.
+  ~file_pair_lock() { ::flock(directory_.get(), LOCK_UN); }
+
+ private:
+  unique_fd directory_;
+};
+
 }  // namespace
 
 // ---- environment
@@ -38,6 +56,7 @@ lmdb_env::lmdb_env(std::filesystem::path directory, std::size_t map_size_bytes, 
       tables_(std::move(tables)),
       access_(a),
       map_size_(std::max<std::size_t>(map_size_bytes, 1u << 20)) {
+  if (access_ == access::read_write) system_medium().move(staging_directory(), {});
   open();
 }
 
@@ -58,6 +77,8 @@ void lmdb_env::fail(std::string_view operation, int code) const {
 }
 
 void lmdb_env::open() {
+  std::optional<file_pair_lock> lock;
+  if (access_ == access::beside_writer) lock.emplace(directory_, LOCK_SH);
   std::error_code ignored;
   const bool only_read = access_ != access::read_write;
   auto fresh = !only_read && !std::filesystem::exists(file_, ignored);
@@ -124,6 +145,20 @@ void lmdb_env::reopen() {
   open();
 }
 
+void lmdb_env::replace_file(const std::filesystem::path& complete) {
+  wait_for_readers();
+  const file_pair_lock lock(directory_, LOCK_EX);
+  close();
+  system_medium().move(directory_ / "lock.mdb", {});
+  if (::rename(complete.c_str(), file_.c_str()) != 0) fail_file(file_, "replace", errno);
+  sync_directory(directory_);
+  open();
+}
+
+std::unique_ptr<table_replacement> lmdb_env::begin_replacement(std::size_t) {
+  return std::make_unique<lmdb_replacement>(*this);
+}
+
 std::size_t lmdb_env::used_bytes() const {
   MDB_envinfo info;
   if (auto rc = mdb_env_info(env_, &info)) fail("read its description", rc);
@@ -158,15 +193,6 @@ std::size_t lmdb_env::map_size_for(std::size_t more_bytes) const {
 
 void lmdb_env::ensure_room(std::size_t bytes) {
   while (map_size_for(bytes) > map_size_) grow();
-}
-
-bool lmdb_env::can_make_room(std::size_t bytes) const {
-  const std::size_t more = map_size_for(bytes) - map_size_;
-  if (more == 0) return true;
-  void* trial = ::mmap(nullptr, more, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-  if (trial == MAP_FAILED) return false;
-  ::munmap(trial, more);
-  return true;
 }
 
 void lmdb_env::grow() {

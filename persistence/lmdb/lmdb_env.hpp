@@ -40,6 +40,7 @@ class lmdb_env : public table_store, public reads_ahead {
   lmdb_env& operator=(const lmdb_env&) = delete;
 
   std::unique_ptr<table_txn> begin(table_txn::mode) override;
+  std::unique_ptr<table_replacement> begin_replacement(std::size_t) override;
   const std::filesystem::path& file() const override { return file_; }
   std::size_t page_size() const { return page_size_; }
   std::size_t map_size() const { return map_size_; }
@@ -49,7 +50,6 @@ class lmdb_env : public table_store, public reads_ahead {
   void read_ahead(bool) override;
   void prefetch() override;
   void ensure_room(std::size_t bytes) override;
-  bool can_make_room(std::size_t bytes) const override;
   void grow() override;
 
   /// Gives back the resident pages of the map. File-backed pages count as the process's memory although they are only
@@ -65,6 +65,10 @@ class lmdb_env : public table_store, public reads_ahead {
  private:
   friend class lmdb_txn;
   friend class lmdb_cursor;
+  friend class lmdb_replacement;
+  std::filesystem::path staging_directory() const { return directory_ / "incoming"; }
+  /// Renames a closed environment's file to data.mdb. A process that reads beside us keeps the old file.
+  void replace_file(const std::filesystem::path& complete);
   void open();
   void close();
   void find_map();

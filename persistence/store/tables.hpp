@@ -55,6 +55,8 @@ class table_txn {
   /// Room for a value that the caller fills in at once. `append`: the key is above all of the table (faster, fills
   /// pages); returns nullptr if it is not.
   virtual char* reserve(std::size_t table, std::uint64_t key, std::size_t size, bool append) = 0;
+  /// Returns false if the key is not above all keys of the table.
+  bool append(std::size_t table, std::uint64_t key, std::string_view value);
   virtual bool erase(std::size_t table, std::uint64_t key) = 0;
   virtual void clear(std::size_t table) = 0;
   virtual std::unique_ptr<table_cursor> cursor(std::size_t table) = 0;
@@ -62,10 +64,22 @@ class table_txn {
   virtual void commit() = 0;
 };
 
+/// New rows for all tables of a store. Readers see the old rows until the commit, and a crash leaves the old rows or the new ones.
+/// It counts as the store's write transaction, and aborts unless committed.
+class table_replacement {
+ public:
+  virtual ~table_replacement() = default;
+  /// Returns false if the key is not above all keys that were appended to the table.
+  virtual bool append(std::size_t table, std::uint64_t key, std::string_view value) = 0;
+  virtual void commit() = 0;
+};
+
 class table_store {
  public:
   virtual ~table_store() = default;
   virtual std::unique_ptr<table_txn> begin(table_txn::mode) = 0;
+  /// `tables` is the number of the store's tables. The default is one write transaction.
+  virtual std::unique_ptr<table_replacement> begin_replacement(std::size_t tables);
 
   virtual const std::filesystem::path& file() const = 0;
   virtual std::size_t used_bytes() const = 0;  ///< end of the last page that was ever used
@@ -75,8 +89,6 @@ class table_store {
 
   /// Grows the map when a transaction that writes about so many bytes would leave less than a fifth of it.
   virtual void ensure_room(std::size_t bytes) = 0;
-  /// Whether the process may have the address space that this takes.
-  virtual bool can_make_room(std::size_t) const { return true; }
   /// Doubles the map: address space, not disk.
   virtual void grow() = 0;
   /// Gives back the resident pages of the map.

@@ -92,8 +92,6 @@ class LaggingFollower(ProxiedFollowerTest):
 
 
 class InterruptedSnapshot(ProxiedFollowerTest):
-    """With this memory, all but the first 4 MiB of a snapshot wait in a file."""
-
     settings = {"ballast": "false", "memory": '"128MiB"', "log-retain": "10", "snapshot-distance": "100"}
 
     def test_a_snapshot_arrives_although_no_connection_carries_half_of_it(self):

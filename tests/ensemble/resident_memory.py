@@ -5,6 +5,7 @@ import struct
 import threading
 
 import harness
+import lagging_follower
 import raw_client as raw
 from harness import wait_until
 
@@ -71,6 +72,18 @@ class SparseSlabs(MeasuredTest):
         wait_until(lambda: self.metric(1, "memory_used_bytes") > self.resident(1) - MIB, "the node reports what the kernel counts")
 
 
+class LargeParents(MeasuredTest):
+    size = 1
+    settings = SETTINGS
+
+    def test_small_changes_of_large_znodes_do_not_add_up_to_one_checkpoint(self):
+        self.create("parent", 240, 250_000)
+        for first in range(0, 240, 20):  # 20 parents are more than a checkpoint's share of the memory
+            zxid = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/mark%d" % first)))[2]
+            self.write_all(raw.CREATE, [raw.create_body("/parent%d/child" % i) for i in range(first, first + 20)])
+            wait_until(lambda: self.metric(1, "checkpoint_zxid") > zxid, "the changed parents are in a checkpoint")
+
+
 class SlowLearner(MeasuredTest):
     """No timeout drops the learner, as with one that reads a little all the time."""
 
@@ -98,7 +111,7 @@ class ReturnBySnapshot(MeasuredTest):
 
     def test_a_follower_that_returns_by_snapshot_holds_one_tree(self):
         away = self.ensemble.followers()[0]
-        self.create("n", 32_000, 1900)
+        self.create("n", 32_000, 2100)  # each takes a whole page of LMDB
         wait_until(lambda: self.metric(away, "znode_count") > 32_000, "the follower has the tree")
         self.ensemble.kill(away)
         missed = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/missed")))[2]
@@ -120,6 +133,35 @@ class ReturnBySnapshot(MeasuredTest):
         self.assertLess(max(samples), LIMIT)
         self.client(away).create("/back")
         self.assertEqual(self.metric(away, "approximate_data_size"), self.metric(self.leader, "approximate_data_size"))
+
+
+class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
+    settings = {**SETTINGS, "log-retain": "10", "snapshot-distance": "100", "peer-timeout": "300s", "sync-timeout": "300s"}
+
+    def setUp(self):
+        lagging_follower.ProxiedFollowerTest.setUp(self)
+        super().setUp()
+
+    def test_the_leader_stays_within_the_limit_when_all_znodes_change_during_a_slow_snapshot(self):
+        slow = lagging_follower.SLOW
+        self.ensemble.kill(slow)
+        missed = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/missed")))[2]
+        self.create("n", 20_000, 2100)
+        wait_until(lambda: self.metric(self.leader, "log_base") > missed, "the leader has trimmed its log")
+        self.limit_bandwidth(300_000)
+        self.ensemble.restart(slow)
+        harness.wait_for_log(lambda: self.ensemble.log(slow), "copying the leader's checkpoint")
+
+        samples = self.sample_resident(self.leader)
+        value = b"x" * 2100
+        self.write_all(raw.SET_DATA, [raw.string("/n%d" % i) + raw.string(value) + ANY_VERSION for i in range(20_000)], 20)
+        changed = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/changed")))[2]
+        self.write_all(raw.CREATE, [raw.create_body("/more", flags=SEQUENTIAL)] * 100, 1)
+        self.limit_bandwidth(None)
+        wait_until(lambda: self.metric(self.leader, "checkpoint_zxid") >= changed, "the leader has written its checkpoints")
+        self.assertLess(max(samples), LIMIT)
+        wait_until(lambda: self.ensemble.mode(slow) == "follower", "the slow node follows")
+        self.assertEqual(self.client(slow).get("/n19999")[0], value)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,10 @@
 #include <capnp/message.h>
 #include <capnp/serialize.h>
 #include <malloc.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include <csignal>
 #include <cstring>
 #include <random>
 
@@ -9,6 +12,7 @@
 #include "disk_faults.hpp"
 #include "fixture.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/memory_store.hpp"
 
@@ -167,7 +171,7 @@ TEST_CASE("a checkpoint that is opened again is the last that was written, and k
   CHECK(!other.installed());
 }
 
-TEST_CASE("an install that is abandoned gives its memory back, by request or for a checkpoint of our own") {
+TEST_CASE("an install needs little memory, and one that is abandoned leaves neither memory nor files") {
   memory_state giver;
   tree::state_delta large{.zxid = 5, .entries = {}};
   for (std::uint64_t key = 0; key < 20'000; ++key)
@@ -183,9 +187,67 @@ TEST_CASE("an install that is abandoned gives its memory back, by request or for
   };
   auto before = in_use();
   taker.install_chunk(chunk);
+  CHECK(in_use() < before + (std::size_t{8} << 20));
   SUBCASE("by request") { taker.abandon_install(); }
   SUBCASE("by a write") { taker.write({.zxid = 1, .entries = {}}); }
   CHECK(in_use() < before + (std::size_t{1} << 20));
+  CHECK_FALSE(std::filesystem::exists(dir.path / "incoming"));
+}
+
+TEST_CASE("an install that fails at any write or sync leaves the former checkpoint") {
+  memory_state giver;
+  tree::state_delta large{.zxid = 9, .entries = {}};
+  for (std::uint64_t key = 0; key < 5; ++key)
+    large.entries.push_back({tree::table::sessions, key, std::string(900'000, 'x')});
+  giver.write(large);
+  const auto chunks = all_chunks(giver, 1);
+  for (auto* fault : {&faults().fail_sync, &faults().fail_write}) {
+    scratch dir;
+    lmdb_state(dir.path, 1 << 20).write({.zxid = 5, .entries = {{tree::table::sessions, 7, "former"}}});
+    int failures = 0;
+    for (bool installed = false; !installed;) {
+      lmdb_state taker(dir.path, 1 << 20);
+      REQUIRE(taker.zxid() == 5);
+      REQUIRE(all_chunks(taker, 1).size() == 1);
+      *fault = failures;
+      try {
+        for (const auto& chunk : chunks) installed = taker.install_chunk(chunk);
+      } catch (const storage_error&) {
+        REQUIRE(++failures < 100);
+      }
+      reset_faults();
+    }
+    CHECK(failures >= 3);
+    CHECK(lmdb_state(dir.path, 1 << 20).rows() == 5);
+  }
+}
+
+TEST_CASE("a process that reads beside an install keeps the former checkpoint, and does not disturb the new one") {
+  tree::database db;
+  memory_state giver;
+  grow(db, 1, 50);
+  giver.write(db.take_delta());
+  // LMDB alternates between two roots, and its lock file says which one is current.
+  for (const zxid_t commits : {1, 2}) {
+    scratch dir;
+    std::optional<lmdb_state> taker(std::in_place, dir.path, 1 << 20);
+    for (zxid_t zxid = 1; zxid <= commits; ++zxid) taker->write({.zxid = zxid, .entries = {}});
+    taker.reset();
+    const auto reader = ::fork();
+    if (reader == 0) {
+      lmdb_state beside(dir.path, 1 << 20, reading_beside_a_node());
+      ::raise(SIGSTOP);
+      ::_exit(beside.for_each_row([](const stored_entry&) {}) == commits ? 0 : 1);
+    }
+    int status = 0;
+    REQUIRE(::waitpid(reader, &status, WUNTRACED) == reader);
+    taker.emplace(dir.path, 1 << 20);
+    for (const auto& chunk : all_chunks(giver, 2000)) taker->install_chunk(chunk);
+    CHECK_NOTHROW(check_same(*taker->load(), db));
+    ::kill(reader, SIGCONT);
+    REQUIRE(::waitpid(reader, &status, 0) == reader);
+    CHECK(status == 0);
+  }
 }
 
 TEST_CASE("an erased entry is gone from the checkpoint") {

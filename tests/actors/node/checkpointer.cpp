@@ -34,11 +34,11 @@ constexpr zxid_t former = make_zxid(1, 10), ours = make_zxid(1, 20), of_leader =
 
 /// The test stands for all other actors. Another state store gives the leader's checkpoint, in several chunks.
 struct checkpointer_fixture {
-  explicit checkpointer_fixture(std::size_t max_transient_bytes = SIZE_MAX) {
+  explicit checkpointer_fixture(std::size_t max_queued_bytes = SIZE_MAX) {
     const checkpointer_settings settings{.chunk_bytes = 1,  // an entry a chunk
                                          .scrub_bytes = 0,
-                                         .max_transient_bytes = max_transient_bytes,
-                                         .spool_directory = "."};
+                                         .max_queued_bytes = max_queued_bytes,
+                                         .queue_directory = "."};
     auto state = std::make_unique<memory_state>();
     state->write(delta(former, 2));
     checkpoint = spawn_for<checkpointer>({test, test, test, test}, system, settings, env, stats, std::move(state));
@@ -82,12 +82,13 @@ struct checkpointer_fixture {
     tell(msg::snapshot_read{{3, 0, true}});
     return zxid;
   }
-  /// What was reported as written, to commit and log writer, until now.
+  /// What was reported as written, to the log writer, until now.
   std::vector<zxid_t> reported() {
     std::vector<zxid_t> out;
     bool more = true;
     self->receive_while(more)(
-        unbox([&](boxed<msg::checkpointed>& m) { out.push_back(m->zxid), keep_after = m->keep_after; }),
+        unbox([&](boxed<msg::checkpointed>& m) { out.push_back(m->zxid), keep_after = m->keep_after; },
+              [&](boxed<msg::checkpoint_accepted>&) { ++accepted; }),
         caf::after(std::chrono::seconds(0)) >> [&] { more = false; });
     return out;
   }
@@ -101,6 +102,7 @@ struct checkpointer_fixture {
   const stand_in test{self};
   caf::actor checkpoint;
   zxid_t keep_after = 0;  ///< as reported last
+  int accepted = 0;
   std::vector<zab::snap_chunk> chunks;
 };
 
@@ -110,7 +112,8 @@ TEST_CASE("a checkpoint is written when it comes, and reported to commit and the
   checkpointer_fixture f;
   f.tell(msg::checkpoint{delta(ours, 1)});
   REQUIRE(f.stands() == ours);
-  CHECK(f.reported() == zxids{ours, ours});
+  CHECK(f.reported() == zxids{ours});
+  CHECK(f.accepted == 1);
 }
 
 TEST_CASE("a checkpoint that comes between two chunks of an install waits, and the install goes on") {
@@ -138,7 +141,7 @@ TEST_CASE("a checkpoint that waited for an install is dropped when the install c
   // What comes of the new one is written.
   f.tell(msg::checkpoint{delta(later, 1)});
   REQUIRE(f.stands() == later);
-  CHECK(f.reported() == zxids{later, later});
+  CHECK(f.reported() == zxids{later});
 }
 
 TEST_CASE("a checkpoint that waited for an install is written when the node serves again without it") {
@@ -151,7 +154,7 @@ TEST_CASE("a checkpoint that waited for an install is written when the node serv
     CHECK(f.reported().empty());
     f.role(serving);
     REQUIRE(f.stands() == ours);
-    CHECK(f.reported() == zxids{ours, ours});
+    CHECK(f.reported() == zxids{ours});
   }
 }
 
@@ -168,15 +171,17 @@ TEST_CASE("an install that begins anew after it was given up still keeps a check
   CHECK(f.reported().empty());
 }
 
-TEST_CASE("spooled chunks are installed in order, without those of an earlier attempt") {
-  checkpointer_fixture f(1);
-  f.install(0);
-  f.install(1);
-  const auto last = f.chunks.size() - 1;
-  for (std::size_t i = 0; i < last; ++i) CHECK_FALSE(f.install(i).last);
+TEST_CASE("checkpoints are accepted while a learner reads, and are written in order afterwards") {
+  checkpointer_fixture f(0);
+  f.tell(msg::snapshot_read{{2, 0, false}});
+  f.self->receive(unbox([&](boxed<msg::snapshot_chunk>& m) { REQUIRE_FALSE(m->chunk.last); }));
+  for (zxid_t i = 0; i < 5; ++i) f.tell(msg::checkpoint{delta(ours + i, 1)});
   REQUIRE(f.stands() == former);
-  CHECK(f.install(last).database->session_count() == 9);
-  CHECK(f.stands() == of_leader);
+  CHECK(f.reported().empty());
+  CHECK(f.accepted == 5);
+  f.tell(msg::snapshot_read{{2, 0, true}});
+  for (zxid_t i = 0; i < 5; ++i)
+    f.self->receive(unbox([&](boxed<msg::checkpointed>& m) { CHECK(m->zxid == ours + i); }));
 }
 
 TEST_CASE("a checkpoint waits while a learner reads the former one, and is written when the learner is gone") {
@@ -195,13 +200,13 @@ TEST_CASE("the log writer hears of the checkpoint that a learner was sent, until
   REQUIRE(f.read_by(3) == former);
   f.tell(msg::checkpoint{delta(ours, 1)});
   REQUIRE(f.read_by(2) == ours);
-  CHECK(f.reported() == zxids{ours, ours});  // commit, log writer
+  CHECK(f.reported() == zxids{ours});
   CHECK(f.keep_after == former);
   f.tell(msg::snapshot_read{{2, 0, true}});
   f.tell(msg::snapshot_read{{3, 0, true}});
   f.tell(msg::checkpoint{delta(later, 1)});
   REQUIRE(f.stands() == later);
-  CHECK(f.reported() == zxids{later, later});
+  CHECK(f.reported() == zxids{later});
   CHECK(f.keep_after > later);
 }
 

@@ -78,7 +78,7 @@ TEST_CASE("a checkpoint begins after snapshot-distance-bytes of log, and again w
   CHECK(f.begun(f.delivered(1, 2)).empty());
   CHECK(f.begun(f.delivered(3, 3)) == zxids{make_zxid(1, 3)});
   CHECK(f.begun(f.delivered(4, 9)).empty());
-  CHECK(f.begun(msg::checkpointed{make_zxid(1, 3)}) == zxids{make_zxid(1, 9)});
+  CHECK(f.begun(msg::checkpoint_accepted{}) == zxids{make_zxid(1, 9)});
 }
 
 TEST_CASE("a checkpoint begins at once when the disk becomes low, if there is something to write") {
@@ -87,7 +87,7 @@ TEST_CASE("a checkpoint begins at once when the disk becomes low, if there is so
   CHECK(f.begun(msg::space{false, 1 << 20}).empty());
   CHECK(f.begun(f.delivered(1, 2)).empty());
   CHECK(f.begun(msg::space{true, 1 << 20}) == zxids{make_zxid(1, 2)});
-  CHECK(f.begun(msg::checkpointed{make_zxid(1, 2)}).empty());
+  CHECK(f.begun(msg::checkpoint_accepted{}).empty());
 }
 
 TEST_CASE("the session tracker has a report at each tick, also if no client said anything: it has no other clock") {
