@@ -132,7 +132,8 @@ class ReturnBySnapshot(MeasuredTest):
         harness.wait_for_log(lambda: self.ensemble.log(away), "copying the leader's checkpoint")
         self.assertLess(max(samples), LIMIT)
         self.client(away).create("/back")
-        self.assertEqual(self.metric(away, "approximate_data_size"), self.metric(self.leader, "approximate_data_size"))
+        wait_until(lambda: self.metric(away, "approximate_data_size") == self.metric(self.leader, "approximate_data_size"),
+                   "both nodes have the same data")
 
 
 class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
