@@ -54,7 +54,7 @@ using log_writer_inbox =
 using log_reader_inbox = io::inbox<msg::finish_read>;
 using log_flusher_inbox = io::inbox<msg::run_flush>;
 using checkpointer_inbox =
-    io::inbox<msg::checkpoint, msg::ensemble_level, msg::snapshot_read, msg::install, msg::role, msg::turn, msg::tick>;
+    io::inbox<msg::checkpoint, msg::ensemble_level, msg::snapshot_read, msg::install, msg::role, msg::tick>;
 
 using gateway_inbox =
     io::inbox<delivery_batch, msg::dealt_deliveries, msg::role, msg::throttled, msg::free_memory, gateway::reloaded,

@@ -315,7 +315,7 @@ struct checkpointed {
   zxid_t zxid;
   zxid_t keep_after = std::numeric_limits<zxid_t>::max();  ///< a learner still needs the log after it
 };
-/// Checkpointer -> commit: the checkpoint is written or queued, so the next one may begin.
+/// Checkpointer -> commit: the checkpoint or its part is written, so the next one may begin.
 struct checkpoint_accepted {};
 /// Backup -> log writer.
 struct backed_up {

@@ -134,7 +134,7 @@ class ensemble::observed_state final : public persistence::state_store {
       : node_(n), observer_(o), inner_(std::move(inner)) {}
   zxid_t zxid() const override { return inner_->zxid(); }
   void write(const tree::state_delta& d) override {
-    observer_.on_checkpoint(node_, d.zxid, false);
+    if (!d.partial) observer_.on_checkpoint(node_, d.zxid, false);
     observer_.watching(node_, [&] { inner_->write(d); });
   }
   std::unique_ptr<tree::database> load() override {

@@ -16,10 +16,7 @@ caf::behavior checkpointer::make_behavior() {
   return inbox::receive(
       [this](boxed<msg::checkpoint>& m) {
         if (m->changes.zxid() <= state_->zxid()) return;  // of the database that an install has replaced meanwhile
-        accept(m->changes.take_rows());
-      },
-      [this](boxed<msg::turn>&) {
-        turn_sent_ = false;
+        waiting_ = std::move(m->changes);
         write_waiting();
       },
       [this](boxed<msg::ensemble_level>& m) {
@@ -61,36 +58,22 @@ caf::behavior checkpointer::make_behavior() {
 msg::installed checkpointer::install(const zab::snap_chunk& chunk) {
   msg::installed done{chunk.index, chunk.last, chunk.zxid, nullptr};
   if (!state_->install_chunk(chunk)) return done;
-  waiting_.clear();       // These changes belong to the old tree.
+  waiting_.reset();       // These changes belong to the old tree.
   env_.release_memory();  // The new tree cannot reuse the free pages of the old one.
   done.database = state_->load();
   return done;
 }
 
-void checkpointer::accept(tree::state_delta delta) {
-  if (may_write() && waiting_.empty()) {
-    write(delta);
-  } else {
-    waiting_.push(std::move(delta));
-    write_waiting();
-  }
-  to_.commit.send(msg::checkpoint_accepted{});
-}
-
-/// A checkpoint leaves the queue for each one that enters, and another one in each turn, so the queue drains under any load.
 void checkpointer::write_waiting() {
-  if (waiting_.empty() || !may_write()) return;
-  write(waiting_.pop());
-  if (waiting_.empty() || turn_sent_) return;
-  turn_sent_ = true;
-  own_inbox().send(msg::turn{});
-}
-
-void checkpointer::write(const tree::state_delta& delta) {
-  const auto zxid = delta.zxid;
+  if (!waiting_ || !readers_.empty() || installing_) return;
+  const auto zxid = waiting_->zxid();
+  const bool partial = waiting_->partial();
   const auto before_us = env_.monotonic_us();
-  state_->write(delta);
+  state_->write(waiting_->take_rows());
   stats_.checkpoint_writes.add(static_cast<std::uint64_t>(env_.monotonic_us() - before_us));
+  waiting_.reset();
+  to_.commit.send(msg::checkpoint_accepted{});
+  if (partial) return;
   stats_.checkpoint_zxid = zxid;
   stats_.checkpoint_wall_ms = env_.wall_ms();
   stats_.state_size = state_->size_bytes();

@@ -7,21 +7,19 @@
 /// a disk that is low.
 
 #include <map>
+#include <optional>
 #include <set>
 
 #include "actors/admin/core_stats.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
-#include "persistence/checkpoint/checkpoint_queue.hpp"
 #include "persistence/store/state_store.hpp"
 
 namespace troupe::actors {
 
 struct checkpointer_settings {
   std::size_t chunk_bytes;
-  std::size_t scrub_bytes;                  ///< per second
-  std::size_t max_queued_bytes = SIZE_MAX;  ///< of checkpoints that wait in memory; further ones wait in a file
-  std::filesystem::path queue_directory{};
+  std::size_t scrub_bytes;  ///< per second
 };
 
 struct checkpointer_recipients {
@@ -39,9 +37,6 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
 
  private:
   msg::installed install(const zab::snap_chunk&);
-  bool may_write() const { return readers_.empty() && !installing_; }
-  void accept(tree::state_delta);
-  void write(const tree::state_delta&);
   void write_waiting();
 
   const checkpointer_settings settings_;
@@ -52,8 +47,7 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   std::map<node_id, zxid_t> sent_to_;  ///< those, and the ones that are sent what came after; of which checkpoint
   bool installing_ = false;
   std::int64_t scrubbed_us_ = 0;  ///< when a part of the checkpoint was read again
-  persistence::checkpoint_queue waiting_{settings_.queue_directory, settings_.max_queued_bytes};
-  bool turn_sent_ = false;
+  std::optional<tree::state_changes> waiting_;
 };
 
 }  // namespace troupe::actors

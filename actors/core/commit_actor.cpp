@@ -413,9 +413,18 @@ void commit_actor::announce_sessions() {
 void commit_actor::checkpoint_if_due() {
   if (is_tree_released_) return;
   auto& db = processor_.database();
-  if (!checkpoints_.begins(db.delta_size(), db.data_size(), db.delta_bytes())) return;
+  if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
+  const auto part_bytes = checkpoint_parts_.bytes(db.memory_bytes());
+  auto changes = db.take_changes(part_bytes);
+  if (changes.partial()) {
+    checkpoints_.continues();
+    checkpoint_parts_.on_partial(part_bytes,
+                                 tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size()));
+  } else {
+    checkpoint_parts_.reset();
+  }
   // The log writer passes it on once the log on disk has caught up with the tree.
-  to_.log_writer.send(msg::checkpoint{db.take_changes()});
+  to_.log_writer.send(msg::checkpoint{std::move(changes)});
 }
 
 void commit_actor::update_stats() {

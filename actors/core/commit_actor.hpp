@@ -19,6 +19,7 @@
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/roll_call.hpp"
 #include "persistence/checkpoint/checkpoint_schedule.hpp"
+#include "persistence/checkpoint/part_limit.hpp"
 
 namespace troupe::actors {
 
@@ -33,6 +34,7 @@ struct commit_settings {
   std::uint64_t step_work;
   std::size_t chunk_bytes;
   std::size_t max_transient_bytes = SIZE_MAX;  ///< a larger tree is released before its replacement is loaded
+  persistence::part_limit checkpoint_parts{};
 };
 
 struct commit_recipients {
@@ -117,6 +119,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   next_turn turn_;
   std::deque<dump> dumps_;
   /// The processor has an empty placeholder, which must not be served, changed, reported or written to a checkpoint.
+  persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;
   bool is_tree_released_ = false;
   std::vector<std::function<void()>> waiting_for_tree_;
   io::rate_limit tenant_reports_;

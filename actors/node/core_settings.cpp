@@ -48,8 +48,12 @@ persistence::checkpoint_limits limits_of(const node_config& c) {
   return {.transactions = c.snapshot_distance,
           .bytes = std::min<std::uint64_t>(c.snapshot_distance_bytes, transient_bytes),
           .entries = std::min(max_delta_entries, transient_bytes / page_bytes),
-          .growth = max_growth_bytes,
-          .changed_bytes = transient_bytes};
+          .growth = max_growth_bytes};
+}
+
+/// The least is the cost of a checkpoint that begins in time. It depends on the chunks so that the simulator's small trees have parts too.
+persistence::part_limit part_limit_of(const node_config& c) {
+  return {std::max(16 * c.chunk_bytes, c.memory_bytes / 8), c.memory_bytes};
 }
 
 /// As ZooKeeper: so long a search for a leader is no election any more.
@@ -165,7 +169,8 @@ commit_settings commit_settings_of(const node_config& c, const zab::log_state& l
           .marked_new = log.is_new && log.current_epoch == 0,
           .step_work = c.step_work,
           .chunk_bytes = c.chunk_bytes,
-          .max_transient_bytes = 4 * c.chunk_bytes};  // so that the small trees of the simulator are released too
+          .max_transient_bytes = 4 * c.chunk_bytes,  // so that the small trees of the simulator are released too
+          .checkpoint_parts = part_limit_of(c)};
 }
 
 commit::settings accounts_of(const node_config& c) {

@@ -40,7 +40,6 @@ void database::impl::clear() {
   memory.clear();
   lent.clear();
   dirty.clear();
-  dirty_bytes = 0;
   expiring.clear();
   limited.clear();
   node_count = ephemeral_count = data_size = parent_path_size = 0;
@@ -145,7 +144,7 @@ void database::impl::relocate(const znode* from, znode* to, path_index::entry* e
   else
     root = to;
   if (auto* kids = to->kids()) kids->self = to;
-  if (to->dirty) dirty[to->dirty - 1] = to;
+  if (to->dirty) dirty_entry(*to) = to;
   if (to->has(znode::expires)) expiring.relocate(to);
   if (to->is_ephemeral()) {
     const auto owner = to->owner();
@@ -156,14 +155,13 @@ void database::impl::relocate(const znode* from, znode* to, path_index::entry* e
 void database::impl::mark(znode* z) {
   if (z->dirty) return;
   dirty.push_back(z);
-  dirty_bytes += z->data_size;
-  z->dirty = static_cast<std::uint32_t>(dirty.size());
+  z->dirty = dirty_taken + static_cast<std::uint32_t>(dirty.size());
 }
 
 void database::impl::unmark(znode* z) {
   if (z->dirty) {
     dirty.back()->dirty = z->dirty;
-    dirty[z->dirty - 1] = dirty.back();
+    dirty_entry(*z) = dirty.back();
     dirty.pop_back();
     z->dirty = 0;
   }

@@ -62,6 +62,8 @@ struct state_entry {
 struct state_delta {
   zxid_t zxid = 0;  ///< the database is as of here once the entries are written
   std::vector<state_entry> entries;
+  bool partial =
+      false;  ///< the entries are a state only together with the following deltas, up to one that is complete
 };
 
 class state_changes;
@@ -148,8 +150,10 @@ class database {
   state_delta take_delta();
   /// The same, but the rows are still to be made (state_changes.hpp).
   state_changes take_changes();
-  std::size_t delta_size() const;   ///< how many entries take_delta would yield now
-  std::size_t delta_bytes() const;  ///< the sum of the data sizes that its znodes had at their first change
+  /// Only the oldest changes whose checkpoint_cost() reaches `max_bytes`. If others remain, the delta is partial, and later ones may
+  /// erase keys that no delta had.
+  state_changes take_changes(std::size_t max_bytes);
+  std::size_t delta_size() const;  ///< how many entries take_delta would yield now
   /// Restores entries of a checkpoint into a fresh database: nodes by ascending key, the other tables before, after or
   /// between; then `loaded`, which checks what only the whole can tell. Both throw std::runtime_error with what is
   /// wrong when an entry cannot be right; the database is then of no use. Unknown keys of `meta` are ignored.

@@ -76,11 +76,11 @@ std::size_t database::delta_size() const {
          (d.next_serial != d.saved_serial ? 1 : 0) + (d.level != d.saved_level ? 1 : 0);
 }
 
-std::size_t database::delta_bytes() const { return impl_->dirty_bytes; }
-
 state_delta database::take_delta() { return take_changes().take_rows(); }
 
-state_changes database::take_changes() {
+state_changes database::take_changes() { return take_changes(SIZE_MAX); }
+
+state_changes database::take_changes(std::size_t max_bytes) {
   auto& d = *impl_;
   state_changes out(zxid_, d.level);
   if (d.next_serial != d.saved_serial) out.add({table::meta, next_serial_key, flat_meta(d.next_serial)});
@@ -90,14 +90,21 @@ state_changes database::take_changes() {
   for (auto& [id, jute] : d.acls.changes()) out.add({table::acls, id, jute ? flat_acl(*jute) : std::string{}});
   d.acls.clear_changes();
 
-  for (auto serial : d.removed) out.add_removed(serial);
-  for (auto* z : d.dirty) {
-    out.add(impl::fields_of(*z), z->name(), z->data());
-    z->dirty = 0;
+  std::size_t bytes = 0;
+  for (; !d.removed.empty() && bytes < max_bytes; d.removed.pop_back()) {
+    out.add_removed(d.removed.back());
+    bytes += checkpoint_cost(0, 1);
   }
-  d.removed.clear();
-  d.dirty.clear();
-  d.dirty_bytes = 0;
+  for (; !d.dirty.empty() && bytes < max_bytes; d.dirty.pop_front()) {
+    auto* const z = d.dirty.front();
+    out.add(impl::fields_of(*z), z->name(), z->data());
+    bytes +=
+        checkpoint_cost(sizeof(znode_fields) + z->name().size() + z->data().size(), z->serial < d.saved_serial ? 1 : 0);
+    z->dirty = 0;
+    ++d.dirty_taken;
+  }
+  if (d.dirty.empty()) d.dirty_taken = 0;
+  if (!d.dirty.empty() || !d.removed.empty()) out.set_partial();
   d.saved_serial = d.next_serial;
 
   for (auto id : d.changed_sessions) {

@@ -51,8 +51,9 @@ struct database::impl {
   expiry_queue expiring;
 
   // ---- since the last checkpoint
-  std::deque<znode*> dirty;  ///< a deque, because it grows without copying; each znode knows its place
-  std::size_t dirty_bytes = 0;
+  std::deque<znode*> dirty;       ///< a deque, because it grows without copying; each znode knows its place
+  std::uint32_t dirty_taken = 0;  ///< from the front by partial checkpoints; the places in the znodes include these
+  znode*& dirty_entry(const znode& z) { return dirty[z.dirty - 1 - dirty_taken]; }
   std::vector<std::uint64_t> removed;
   std::set<session_id> changed_sessions;
   std::uint64_t next_serial = 1;

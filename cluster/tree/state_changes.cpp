@@ -116,7 +116,7 @@ void state_changes::add(const znode_fields& fields, std::string_view name, std::
 }
 
 state_delta state_changes::take_rows() {
-  state_delta out{others_.zxid, {}};
+  state_delta out{others_.zxid, {}, others_.partial};
   auto& rows = out.entries;
   rows.reserve(others_.entries.size() + removed_.size() + nodes_);
   const auto nodes_at = others_.entries.begin() + static_cast<std::ptrdiff_t>(nodes_at_);

@@ -24,6 +24,12 @@ struct znode_fields {
   bool null_data = false;
 };
 
+/// The memory that it takes to write changed znodes: their rows, LMDB's pages of up to twice that size, and a page that LMDB copies
+/// for each row that existed before.
+constexpr std::size_t checkpoint_cost(std::size_t znode_bytes, std::size_t existing_rows) {
+  return 3 * znode_bytes + 4096 * existing_rows;
+}
+
 class state_changes {
  public:
   /// The level is that of the ensemble as of the zxid, and decides on the form of the rows.
@@ -32,6 +38,8 @@ class state_changes {
   state_changes(state_delta rows) : others_(std::move(rows)), nodes_at_(others_.entries.size()) {}
 
   zxid_t zxid() const { return others_.zxid; }
+  bool partial() const { return others_.partial; }
+  void set_partial() { others_.partial = true; }
   void add(const znode_fields&, std::string_view name, std::string_view data);
   void add_removed(std::uint64_t serial) { removed_.push_back(serial); }
   /// Of another table. Those that come before the znodes are added before the first of them.

@@ -18,8 +18,6 @@ struct checkpoint_limits {
   /// Bytes by which the tree has grown. New data are written once whenever it is, and in small pieces they do not keep the disk
   /// from the log.
   std::uint64_t growth = UINT64_MAX;
-  /// Data of the changed znodes. A checkpoint copies a whole znode even if a small transaction changed only its ACL or its children.
-  std::uint64_t changed_bytes = UINT64_MAX;
 };
 
 class checkpoint_schedule {
@@ -34,24 +32,27 @@ class checkpoint_schedule {
   /// the log may not be trimmed. `free`: what the checkpoint may take.
   void on_space(bool low, std::uint64_t free) { wanted_ = low, free_ = free; }
   void written() { under_way_ = false; }
+  /// What has just begun is only a part: the next part is due when this one is written.
+  void continues() { unfinished_ = true; }
   /// Another database took the place of the one that was to be written.
   void replaced() {
     under_way_ = false;
+    unfinished_ = false;
     transactions_ = bytes_ = 0;
     data_bytes_.reset();
   }
 
   /// True: one begins now, and is under way until `written`. `entries`: that have changed; `data_bytes`: of all there are.
-  bool begins(std::size_t entries, std::uint64_t data_bytes, std::uint64_t changed_bytes = 0) {
+  bool begins(std::size_t entries, std::uint64_t data_bytes) {
     data_bytes_ = std::min(data_bytes_.value_or(data_bytes), data_bytes);
-    if (under_way_ || transactions_ == 0) return false;
+    if (under_way_ || (transactions_ == 0 && !unfinished_)) return false;
     // Values take whole pages, at most twice their size. A checkpoint that does not fit would end the node. However often
     // the same values were set, it holds each once.
     bool at_once = wanted_ && 2 * std::min(bytes_, data_bytes + bytes_around_entry * entries) <= free_;
     const bool has_grown = data_bytes - *data_bytes_ >= limits_.growth;
-    const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes ||
-                        entries >= limits_.entries || changed_bytes >= limits_.changed_bytes;
-    if (!at_once && !has_grown && !is_far) return false;
+    const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes || entries >= limits_.entries;
+    if (!at_once && !has_grown && !is_far && !unfinished_) return false;
+    unfinished_ = false;
     data_bytes_ = data_bytes;
     under_way_ = true, wanted_ = false;
     transactions_ = bytes_ = 0;
@@ -64,6 +65,7 @@ class checkpoint_schedule {
   std::uint64_t transactions_ = 0, bytes_ = 0;  ///< applied since the last one began
   std::optional<std::uint64_t> data_bytes_;     ///< the least since then
   bool under_way_ = false, wanted_ = false;
+  bool unfinished_ = false;
   std::uint64_t free_ = 0;
 };
 

@@ -91,14 +91,39 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
   if (delta.zxid < zxid_)
     throw std::logic_error("checkpoint: " + zxid_text(delta.zxid) + " written after " + zxid_text(zxid_));
   abandon_install();
+  const auto sum = delta.partial || unfinished_ ? write_part(delta) : write_rows(*env_, delta, sum_);
+  if (delta.partial) return;
+  unfinished_.reset();
   forget_places();
+  zxid_ = delta.zxid;
+  installed_ = false;
+  sum_ = sum;
+}
+
+std::optional<state_sum> lmdb_state::write_part(const tree::state_delta& part) {
+  if (!unfinished_) unfinished_ = unfinished_checkpoint{env_->stage_copy(), sum_, {}};
+  auto& [copy, sum, collected] = *unfinished_;
+  if (copy) {
+    sum = write_rows(copy->tables(), part, sum);
+    if (!part.partial) copy->commit();
+    return sum;
+  }
+  for (const auto& entry : part.entries) collected[{entry.where, entry.key}] = entry.value;
+  if (part.partial) return std::nullopt;
+  tree::state_delta whole{part.zxid, {}};
+  for (auto& [row, value] : collected) whole.entries.push_back({row.first, row.second, std::move(value)});
+  return write_rows(*env_, whole, sum);
+}
+
+state_sum lmdb_state::write_rows(table_store& to, const tree::state_delta& delta,
+                                 const std::optional<state_sum>& before) const {
   std::size_t bytes = 0;
   for (auto& e : delta.entries) bytes += e.value.size() + 64;
-  env_->ensure_room(bytes);
+  to.ensure_room(bytes);
   state_sum sum;
   for (bool done = false; !done;) try {
-      auto txn = env_->begin(table_txn::mode::write);
-      sum = sum_ ? *sum_ : sum_of(*txn);
+      auto txn = to.begin(table_txn::mode::write);
+      sum = before ? *before : sum_of(*txn);
       auto last = last_keys(*txn);
       for (auto& e : delta.entries) {
         auto table = index_of(e.where);
@@ -123,11 +148,11 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
       txn->commit();
       done = true;
     } catch (const map_full&) {
-      env_->grow();
+      to.grow();
     }
-  zxid_ = delta.zxid, installed_ = false, sum_ = sum;
-  if (bytes > state_reopen_after) env_->reopen();
-  env_->drop_resident();
+  if (bytes > state_reopen_after) to.reopen();
+  to.drop_resident();
+  return sum;
 }
 
 std::string_view lmdb_state::verified(tree::table t, std::uint64_t key, std::string_view stored) const {
@@ -258,6 +283,7 @@ bool lmdb_state::install_chunk(const zab::snap_chunk& chunk) {
     const auto record = encode({chunk.zxid, true, install_->sum});
     install_->rows->append(table_checkpoint, key_checkpoint, {record.data(), record.size()});
     install_->rows->commit();
+    unfinished_.reset();
     sum_ = install_->sum;
     install_.reset();
     forget_places();

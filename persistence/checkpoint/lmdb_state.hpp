@@ -5,9 +5,10 @@
 /// given to a learner. A file of an older release has no sum: its rows are taken as they are, and the next write or
 /// install adds it.
 ///
-/// Every `write` is one LMDB transaction, and every install is one table_replacement: a crash leaves the former checkpoint or the new
-/// one. During an install the former checkpoint can be read, and a `write` abandons the install.
+/// A checkpoint is one LMDB transaction. One that comes in parts, and an install, go to a second file that replaces the first. So a
+/// crash leaves the former checkpoint or the new one. Meanwhile the former one can be read, and a `write` abandons an install.
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -59,9 +60,19 @@ class lmdb_state : public state_store {
     state_sum sum;
   };
 
+  struct unfinished_checkpoint {
+    std::unique_ptr<staged_tables> copy;
+    std::optional<state_sum> sum;  ///< of the copy
+    std::map<std::pair<tree::table, std::uint64_t>, std::string>
+        collected;  ///< the parts, if there is no space for a copy
+  };
+
   template <class F>
   auto guarded(F&& f);
   void write_unguarded(const tree::state_delta&);
+  state_sum write_rows(table_store&, const tree::state_delta&, const std::optional<state_sum>& before) const;
+  /// Returns the sum of the rows after the last part.
+  std::optional<state_sum> write_part(const tree::state_delta&);
   void read_checkpoint(table_txn&);
   static state_sum sum_of(table_txn&);
   /// Throws storage_error if there is a sum and `found` differs from it.
@@ -85,6 +96,7 @@ class lmdb_state : public state_store {
   std::size_t scrubbed_table_ = 0;  ///< where scrub goes on
   std::uint64_t scrubbed_key_ = 0;
   std::optional<install> install_;  ///< after env_: ends before it
+  std::optional<unfinished_checkpoint> unfinished_;
   std::optional<std::string> poisoned_;
 };
 

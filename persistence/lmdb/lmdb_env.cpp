@@ -56,7 +56,7 @@ lmdb_env::lmdb_env(std::filesystem::path directory, std::size_t map_size_bytes, 
       tables_(std::move(tables)),
       access_(a),
       map_size_(std::max<std::size_t>(map_size_bytes, 1u << 20)) {
-  if (access_ == access::read_write) system_medium().move(staging_directory(), {});
+  if (access_ == access::read_write) lmdb_staging::remove_unfinished(*this);
   open();
 }
 
@@ -145,18 +145,28 @@ void lmdb_env::reopen() {
   open();
 }
 
-void lmdb_env::replace_file(const std::filesystem::path& complete) {
+void lmdb_env::replace_file(const std::filesystem::path& complete, const std::filesystem::path& ours) {
   wait_for_readers();
   const file_pair_lock lock(directory_, LOCK_EX);
   close();
   system_medium().move(directory_ / "lock.mdb", {});
-  if (::rename(complete.c_str(), file_.c_str()) != 0) fail_file(file_, "replace", errno);
-  sync_directory(directory_);
+  if (::rename(complete.c_str(), ours.c_str()) != 0) fail_file(ours, "replace", errno);
+  sync_directory(ours.parent_path());
   open();
 }
 
 std::unique_ptr<table_replacement> lmdb_env::begin_replacement(std::size_t) {
   return std::make_unique<lmdb_replacement>(*this);
+}
+
+std::unique_ptr<staged_tables> lmdb_env::stage_copy() {
+  // The copy must not take the space that its changes and the transaction log need.
+  constexpr std::size_t reserve_bytes = std::size_t{256} << 20;
+  std::error_code error;
+  const auto space = std::filesystem::space(file_, error);
+  if (error || space.available < 2 * file_bytes() + reserve_bytes) return nullptr;
+  reopen();  // LMDB keeps the page buffers of earlier transactions, and the copy has its own.
+  return std::make_unique<lmdb_staging>(*this, lmdb_staging::start::copy);
 }
 
 std::size_t lmdb_env::used_bytes() const {

@@ -41,6 +41,7 @@ class lmdb_env : public table_store, public reads_ahead {
 
   std::unique_ptr<table_txn> begin(table_txn::mode) override;
   std::unique_ptr<table_replacement> begin_replacement(std::size_t) override;
+  std::unique_ptr<staged_tables> stage_copy() override;
   const std::filesystem::path& file() const override { return file_; }
   std::size_t page_size() const { return page_size_; }
   std::size_t map_size() const { return map_size_; }
@@ -65,10 +66,9 @@ class lmdb_env : public table_store, public reads_ahead {
  private:
   friend class lmdb_txn;
   friend class lmdb_cursor;
-  friend class lmdb_replacement;
-  std::filesystem::path staging_directory() const { return directory_ / "incoming"; }
-  /// Renames a closed environment's file to data.mdb. A process that reads beside us keeps the old file.
-  void replace_file(const std::filesystem::path& complete);
+  friend class lmdb_staging;
+  /// Renames a closed environment's file to ours. A process that reads beside us keeps the old file.
+  void replace_file(const std::filesystem::path& complete, const std::filesystem::path& ours);
   void open();
   void close();
   void find_map();

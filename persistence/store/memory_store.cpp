@@ -1,6 +1,7 @@
 #include "persistence/store/memory_store.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::persistence {
 
@@ -118,7 +119,9 @@ void memory_state::write(const tree::state_delta& delta) {
   if (delta.zxid < zxid_)
     throw std::logic_error("checkpoint: " + zxid_text(delta.zxid) + " written after " + zxid_text(zxid_));
   abandon_install(), places_.clear();
-  for (auto& e : delta.entries) {
+  parts_.insert(parts_.end(), delta.entries.begin(), delta.entries.end());
+  if (delta.partial) return;
+  for (auto& e : std::exchange(parts_, {})) {
     key k{position_of(e.where), e.key};
     if (e.value.empty())
       entries_.erase(k);
@@ -172,6 +175,7 @@ bool memory_state::install_chunk(const zab::snap_chunk& c) {
   ++incoming_next_;
   if (!c.last) return false;
   entries_ = std::move(incoming_);
+  parts_.clear();
   incoming_.clear(), places_.clear();
   zxid_ = c.zxid, incoming_zxid_ = 0, installed_ = true;
   return true;

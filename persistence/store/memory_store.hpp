@@ -47,6 +47,7 @@ class memory_state : public state_store {
   zxid_t zxid_ = 0, incoming_zxid_ = 0;
   std::uint32_t incoming_next_ = 0;
   bool installed_ = false;
+  std::vector<tree::state_entry> parts_;  ///< of an unfinished checkpoint
   std::vector<key> places_;
   std::size_t places_max_bytes_ = 0;
 };

@@ -20,7 +20,8 @@ class state_store {
  public:
   virtual ~state_store() = default;
   virtual zxid_t zxid() const = 0;  ///< what the checkpoint stands for; 0 = there is none
-  /// One transaction: all entries and the zxid.
+  /// Atomically: all entries and the zxid. A partial delta takes effect together with the next complete one; a finished install
+  /// discards it.
   virtual void write(const tree::state_delta&) = 0;
   /// The whole checkpoint as a new database.
   virtual std::unique_ptr<tree::database> load() = 0;

@@ -74,12 +74,24 @@ class table_replacement {
   virtual void commit() = 0;
 };
 
+class table_store;
+
+/// A second store that replaces the first one at the commit, atomically. It is discarded unless committed.
+class staged_tables {
+ public:
+  virtual ~staged_tables() = default;
+  virtual table_store& tables() = 0;
+  virtual void commit() = 0;
+};
+
 class table_store {
  public:
   virtual ~table_store() = default;
   virtual std::unique_ptr<table_txn> begin(table_txn::mode) = 0;
   /// `tables` is the number of the store's tables. The default is one write transaction.
   virtual std::unique_ptr<table_replacement> begin_replacement(std::size_t tables);
+  /// A copy of all rows, for a change that is too large for one transaction. Returns nullptr if there is no space for it.
+  virtual std::unique_ptr<staged_tables> stage_copy() { return nullptr; }
 
   virtual const std::filesystem::path& file() const = 0;
   virtual std::size_t used_bytes() const = 0;  ///< end of the last page that was ever used

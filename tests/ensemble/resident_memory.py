@@ -55,6 +55,10 @@ class MeasuredTest(harness.EnsembleTest):
             error, results = self.writer.request(raw.MULTI, multi)
             self.assertEqual((error, results[:4]), (0, header[:4]), "write %d was refused" % first)
 
+    def mark(self, path):
+        """Creates a znode and returns its zxid."""
+        return self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body(path)))[2]
+
     def create(self, prefix, count, size):
         self.write_all(raw.CREATE, [raw.create_body("/%s%d" % (prefix, i), bytes(size)) for i in range(count)], 300_000 // size)
 
@@ -74,14 +78,15 @@ class SparseSlabs(MeasuredTest):
 
 class LargeParents(MeasuredTest):
     size = 1
-    settings = SETTINGS
+    settings = {**SETTINGS, "snapshot-distance": "1"}
 
-    def test_small_changes_of_large_znodes_do_not_add_up_to_one_checkpoint(self):
+    def test_one_small_transaction_may_change_all_large_znodes(self):
         self.create("parent", 240, 250_000)
-        for first in range(0, 240, 20):  # 20 parents are more than a checkpoint's share of the memory
-            zxid = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/mark%d" % first)))[2]
-            self.write_all(raw.CREATE, [raw.create_body("/parent%d/child" % i) for i in range(first, first + 20)])
-            wait_until(lambda: self.metric(1, "checkpoint_zxid") > zxid, "the changed parents are in a checkpoint")
+        samples = self.sample_resident(1)
+        self.write_all(raw.CREATE, [raw.create_body("/parent%d/child" % i) for i in range(240)], 240)
+        changed = self.mark("/changed")
+        wait_until(lambda: self.metric(1, "checkpoint_zxid") >= changed, "the parents are in a checkpoint")
+        self.assertLess(max(samples), LIMIT)
 
 
 class SlowLearner(MeasuredTest):
@@ -114,7 +119,7 @@ class ReturnBySnapshot(MeasuredTest):
         self.create("n", 32_000, 2100)  # each takes a whole page of LMDB
         wait_until(lambda: self.metric(away, "znode_count") > 32_000, "the follower has the tree")
         self.ensemble.kill(away)
-        missed = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/missed")))[2]
+        missed = self.mark("/missed")
 
         def is_trimmed():
             """Each round also fills the leader's window of recent transactions."""
@@ -143,26 +148,29 @@ class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
         lagging_follower.ProxiedFollowerTest.setUp(self)
         super().setUp()
 
-    def test_the_leader_stays_within_the_limit_when_all_znodes_change_during_a_slow_snapshot(self):
+    def test_both_nodes_stay_within_the_limit_when_all_znodes_change_during_a_slow_snapshot(self):
         slow = lagging_follower.SLOW
         self.ensemble.kill(slow)
-        missed = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/missed")))[2]
-        self.create("n", 20_000, 2100)
+        missed = self.mark("/missed")
+        self.create("n", 30_000, 2100)
         wait_until(lambda: self.metric(self.leader, "log_base") > missed, "the leader has trimmed its log")
         self.limit_bandwidth(300_000)
         self.ensemble.restart(slow)
         harness.wait_for_log(lambda: self.ensemble.log(slow), "copying the leader's checkpoint")
 
         samples = self.sample_resident(self.leader)
+        slow_samples = self.sample_resident(slow)
         value = b"x" * 2100
-        self.write_all(raw.SET_DATA, [raw.string("/n%d" % i) + raw.string(value) + ANY_VERSION for i in range(20_000)], 20)
-        changed = self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/changed")))[2]
+        self.write_all(raw.SET_DATA, [raw.string("/n%d" % i) + raw.string(value) + ANY_VERSION for i in range(30_000)], 20)
+        changed = self.mark("/changed")
         self.write_all(raw.CREATE, [raw.create_body("/more", flags=SEQUENTIAL)] * 100, 1)
         self.limit_bandwidth(None)
         wait_until(lambda: self.metric(self.leader, "checkpoint_zxid") >= changed, "the leader has written its checkpoints")
         self.assertLess(max(samples), LIMIT)
         wait_until(lambda: self.ensemble.mode(slow) == "follower", "the slow node follows")
-        self.assertEqual(self.client(slow).get("/n19999")[0], value)
+        self.assertEqual(self.client(slow).get("/n29999")[0], value)
+        wait_until(lambda: self.metric(slow, "checkpoint_zxid") >= changed, "the slow node has written its checkpoints")
+        self.assertLess(max(slow_samples), LIMIT)
 
 
 if __name__ == "__main__":

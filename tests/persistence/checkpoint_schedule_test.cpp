@@ -1,6 +1,7 @@
 #include "persistence/checkpoint/checkpoint_schedule.hpp"
 
 #include "fixture.hpp"
+#include "persistence/checkpoint/part_limit.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;
@@ -110,4 +111,28 @@ TEST_CASE("on a low disk a value that was set again and again counts once") {
   s.on_space(true, 30'000);
   CHECK_FALSE(s.begins(1, much));
   CHECK(s.begins(1, 10'000));
+}
+
+TEST_CASE("the next part of a checkpoint is due without further transactions") {
+  checkpoint_schedule s(limits);
+  s.applied(applied(5));
+  REQUIRE(s.begins(1, much));
+  s.continues();
+  CHECK_FALSE(s.begins(1, much));
+  s.written();
+  CHECK(s.begins(1, much));
+  s.written();
+  CHECK_FALSE(s.begins(1, much));
+}
+
+TEST_CASE("parts shrink as the tree grows, and double while they cannot keep up with the clients") {
+  part_limit limit(10, 100);
+  CHECK(limit.bytes(20) == 20);
+  for (int part = 0; part < 6; ++part) {
+    CHECK(limit.bytes(200) == 10);
+    limit.on_partial(10, 30);
+  }
+  CHECK(limit.bytes(200) == 20);
+  limit.reset();
+  CHECK(limit.bytes(200) == 10);
 }

@@ -9,6 +9,7 @@
 #include <random>
 
 #include "base/crc32c.hpp"
+#include "cluster/tree/state_changes.hpp"
 #include "disk_faults.hpp"
 #include "fixture.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
@@ -191,7 +192,7 @@ TEST_CASE("an install needs little memory, and one that is abandoned leaves neit
   SUBCASE("by request") { taker.abandon_install(); }
   SUBCASE("by a write") { taker.write({.zxid = 1, .entries = {}}); }
   CHECK(in_use() < before + (std::size_t{1} << 20));
-  CHECK_FALSE(std::filesystem::exists(dir.path / "incoming"));
+  CHECK_FALSE(std::filesystem::exists(dir.path / "data.mdb.incoming"));
 }
 
 TEST_CASE("an install that fails at any write or sync leaves the former checkpoint") {
@@ -220,6 +221,50 @@ TEST_CASE("an install that fails at any write or sync leaves the former checkpoi
     CHECK(failures >= 3);
     CHECK(lmdb_state(dir.path, 1 << 20).rows() == 5);
   }
+}
+
+TEST_CASE("a checkpoint in parts takes effect with its last part, while the tree goes on changing") {
+  scratch dir;
+  scratch volume;
+  tree::database db;
+  grow(db, 1, 10);
+  lmdb_state(volume.path, 1 << 20).write(db.take_delta());
+  std::filesystem::create_symlink(volume.path / "data.mdb", dir.path / "data.mdb");
+  std::optional<lmdb_state> state(std::in_place, dir.path, 1 << 20);
+  const auto former = all_chunks(*state, 100);
+  std::uint32_t last = 100;
+  grow(db, 11, last);
+  const auto write_part = [&] {
+    ++last;
+    grow(db, last, last);
+    const auto part = db.take_changes(20'000).take_rows();
+    state->write(part);
+    return part.partial;
+  };
+  REQUIRE(write_part());
+  REQUIRE(write_part());
+  CHECK(state->load()->zxid() == make_zxid(1, 10));
+
+  SUBCASE("an abandoned install loses no part") {
+    state->install_chunk(former[0]);
+    while (write_part()) REQUIRE(last < 200);
+    state.emplace(dir.path, 1 << 20);
+    check_same(*state->load(), db);
+  }
+  SUBCASE("a finished install discards the parts") {
+    for (const auto& chunk : former) state->install_chunk(chunk);
+    const auto other = state->load();
+    grow(*other, 300, 301);
+    state->write(other->take_delta());
+    check_same(*state->load(), *other);
+  }
+  SUBCASE("a restart finds the former checkpoint") {
+    state.reset();
+    std::filesystem::create_directory(volume.path / "data.mdb.next");
+    CHECK(lmdb_state(dir.path, 1 << 20).load()->zxid() == make_zxid(1, 10));
+  }
+  CHECK(std::filesystem::is_symlink(dir.path / "data.mdb"));
+  CHECK_FALSE(std::filesystem::exists(volume.path / "data.mdb.next"));
 }
 
 TEST_CASE("a process that reads beside an install keeps the former checkpoint, and does not disturb the new one") {

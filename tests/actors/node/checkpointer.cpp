@@ -34,11 +34,8 @@ constexpr zxid_t former = make_zxid(1, 10), ours = make_zxid(1, 20), of_leader =
 
 /// The test stands for all other actors. Another state store gives the leader's checkpoint, in several chunks.
 struct checkpointer_fixture {
-  explicit checkpointer_fixture(std::size_t max_queued_bytes = SIZE_MAX) {
-    const checkpointer_settings settings{.chunk_bytes = 1,  // an entry a chunk
-                                         .scrub_bytes = 0,
-                                         .max_queued_bytes = max_queued_bytes,
-                                         .queue_directory = "."};
+  checkpointer_fixture() {
+    const checkpointer_settings settings{.chunk_bytes = 1, .scrub_bytes = 0};  // an entry a chunk
     auto state = std::make_unique<memory_state>();
     state->write(delta(former, 2));
     checkpoint = spawn_for<checkpointer>({test, test, test, test}, system, settings, env, stats, std::move(state));
@@ -171,17 +168,17 @@ TEST_CASE("an install that begins anew after it was given up still keeps a check
   CHECK(f.reported().empty());
 }
 
-TEST_CASE("checkpoints are accepted while a learner reads, and are written in order afterwards") {
-  checkpointer_fixture f(0);
-  f.tell(msg::snapshot_read{{2, 0, false}});
-  f.self->receive(unbox([&](boxed<msg::snapshot_chunk>& m) { REQUIRE_FALSE(m->chunk.last); }));
-  for (zxid_t i = 0; i < 5; ++i) f.tell(msg::checkpoint{delta(ours + i, 1)});
+TEST_CASE("the log may be trimmed only after the last part of a checkpoint") {
+  checkpointer_fixture f;
+  auto part = delta(ours, 1);
+  part.partial = true;
+  f.tell(msg::checkpoint{part});
   REQUIRE(f.stands() == former);
   CHECK(f.reported().empty());
-  CHECK(f.accepted == 5);
-  f.tell(msg::snapshot_read{{2, 0, true}});
-  for (zxid_t i = 0; i < 5; ++i)
-    f.self->receive(unbox([&](boxed<msg::checkpointed>& m) { CHECK(m->zxid == ours + i); }));
+  CHECK(f.accepted == 1);
+  f.tell(msg::checkpoint{delta(ours, 1)});
+  REQUIRE(f.stands() == ours);
+  CHECK(f.reported() == zxids{ours});
 }
 
 TEST_CASE("a checkpoint waits while a learner reads the former one, and is written when the learner is gone") {

@@ -1,0 +1,43 @@
+#pragma once
+/// How much memory one step of a checkpoint may take. Changes add up while a checkpoint is written or a learner copies it, and during
+/// a replay. A checkpoint that has grown too large is taken in parts, and ends with the first part that leaves no change behind.
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+namespace troupe::persistence {
+
+class part_limit {
+ public:
+  /// The default has no limit.
+  part_limit() = default;
+  part_limit(std::size_t least_bytes, std::size_t memory_bytes)
+      : least_bytes_(least_bytes), memory_bytes_(memory_bytes) {}
+
+  std::size_t bytes(std::size_t tree_bytes) const {
+    return std::max({least_bytes_, raised_bytes_, (memory_bytes_ - std::min(memory_bytes_, tree_bytes)) / 4});
+  }
+
+  /// A part of that limit left changes behind. `whole_bytes` is the cost of a checkpoint of all znodes. If the parts have covered
+  /// that twice, clients write faster than parts of this size, and the transaction log would never be trimmed.
+  void on_partial(std::size_t part_bytes, std::size_t whole_bytes) {
+    taken_bytes_ += part_bytes;
+    if (taken_bytes_ < 2 * whole_bytes) return;
+    taken_bytes_ = 0;
+    raised_bytes_ = 2 * part_bytes;
+  }
+
+  void reset() {
+    taken_bytes_ = 0;
+    raised_bytes_ = 0;
+  }
+
+ private:
+  std::size_t least_bytes_ = SIZE_MAX;
+  std::size_t memory_bytes_ = 0;
+  std::size_t raised_bytes_ = 0;
+  std::size_t taken_bytes_ = 0;
+};
+
+}  // namespace troupe::persistence

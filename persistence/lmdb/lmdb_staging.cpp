@@ -1,0 +1,60 @@
+#include "persistence/lmdb/lmdb_staging.hpp"
+
+#include <sys/stat.h>
+
+#include <cerrno>
+
+#include "persistence/store/file_io.hpp"
+#include "persistence/store/medium.hpp"
+
+namespace troupe::persistence {
+
+namespace {
+
+/// data.mdb may be a symbolic link to another volume.
+std::filesystem::path real_file(const lmdb_env& env) {
+  std::error_code error;
+  auto file = std::filesystem::weakly_canonical(env.file(), error);
+  if (error) fail_file(env.file(), "open", error.value());
+  return file;
+}
+
+std::filesystem::path staging_directory(const lmdb_env& target, lmdb_staging::start from) {
+  return real_file(target) += from == lmdb_staging::start::empty ? ".incoming" : ".next";
+}
+
+}  // namespace
+
+void lmdb_staging::remove_unfinished(const lmdb_env& target) {
+  for (const auto from : {start::empty, start::copy}) system_medium().move(staging_directory(target, from), {});
+}
+
+lmdb_staging::lmdb_staging(lmdb_env& target, start from)
+    : target_(target), directory_(staging_directory(target, from)) {
+  if (::mkdir(directory_.c_str(), 0700) != 0) fail_file(directory_, "create", errno);
+  if (from == start::copy) {
+    const auto copy = directory_ / "data.mdb";
+    std::error_code error;
+    std::filesystem::copy_file(target.file(), copy, error);
+    if (error) fail_file(copy, "write", error.value());
+    system_medium().open(copy, medium::mode::read)->sync();
+  }
+  staged_ = std::make_unique<lmdb_env>(directory_, 0, target_.tables_);
+}
+
+lmdb_staging::~lmdb_staging() {
+  if (!staged_) return;
+  staged_.reset();
+  std::error_code ignored;  // The next attempt reports a directory that is left.
+  std::filesystem::remove_all(directory_, ignored);
+}
+
+void lmdb_staging::commit() {
+  const auto complete = staged_->file();
+  staged_.reset();
+  target_.replace_file(complete, real_file(target_));
+  // If we stop before this line, the next writer removes the directory, and that removal also syncs the new name.
+  system_medium().move(directory_, {});
+}
+
+}  // namespace troupe::persistence
