@@ -1,5 +1,7 @@
 #include "actors/core/checkpointer.hpp"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 
 namespace troupe::actors {
@@ -69,7 +71,13 @@ void checkpointer::write_waiting() {
   const auto zxid = waiting_->zxid();
   const bool partial = waiting_->partial();
   const auto before_us = env_.monotonic_us();
+  const bool was_in_memory = state_->has_parts_in_memory();
   state_->write(waiting_->take_rows());
+  if (state_->has_parts_in_memory() && !was_in_memory)
+    spdlog::warn(
+        "a large checkpoint may exceed `memory`, because the disk has no room to write it in parts; keep twice the "
+        "checkpoint's {} MiB plus 64 MiB free",
+        state_->size_bytes() >> 20);
   stats_.checkpoint_writes.add(static_cast<std::uint64_t>(env_.monotonic_us() - before_us));
   waiting_.reset();
   to_.commit.send(msg::checkpoint_accepted{});

@@ -281,6 +281,7 @@ void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
   is_tree_released_ = false;
   processor_.on_database(std::move(database), effects_);
   checkpoints_.replaced();
+  checkpoint_parts_.reset();
   effects_.sessions.clear();
   dispatch();
   announce_sessions();
@@ -413,13 +414,15 @@ void commit_actor::announce_sessions() {
 void commit_actor::checkpoint_if_due() {
   if (is_tree_released_) return;
   auto& db = processor_.database();
+  const auto log_bytes = checkpoints_.log_bytes();
+  const bool space_low = checkpoints_.is_space_low();
   if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
   const auto part_bytes = checkpoint_parts_.bytes(db.memory_bytes());
   auto changes = db.take_changes(part_bytes);
   if (changes.partial()) {
     checkpoints_.continues();
-    checkpoint_parts_.on_partial(part_bytes,
-                                 tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size()));
+    const auto whole_bytes = tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size());
+    checkpoint_parts_.on_partial(part_bytes, whole_bytes, log_bytes, space_low);
   } else {
     checkpoint_parts_.reset();
   }

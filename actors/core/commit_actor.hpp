@@ -119,7 +119,6 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   next_turn turn_;
   std::deque<dump> dumps_;
   /// The processor has an empty placeholder, which must not be served, changed, reported or written to a checkpoint.
-  persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;
   bool is_tree_released_ = false;
   std::vector<std::function<void()>> waiting_for_tree_;
   io::rate_limit tenant_reports_;
@@ -131,6 +130,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   zab::history_identity inherited_;         ///< the parent of that ensemble
   level_t announced_level_ = 0;
   io::rate_limit level_warnings_{10'000};
+  persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;
   persistence::checkpoint_schedule checkpoints_;
   io::rate_limit client_warnings_;
   memory_reporter tree_memory_{&health::memory_use::tree};

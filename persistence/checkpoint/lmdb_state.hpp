@@ -31,6 +31,7 @@ class lmdb_state : public state_store {
   zxid_t zxid() const override;
   bool installed() const { return installed_; }  ///< the checkpoint came by install_chunk and was not written since
   void write(const tree::state_delta&) override;
+  bool has_parts_in_memory() const override { return unfinished_ && !unfinished_->copy; }
   std::unique_ptr<tree::database> load() override { return load(no_progress); }
   std::unique_ptr<tree::database> load(const progress& of_rows);
   std::uint64_t rows() const { return sum_ ? sum_->count : 0; }  ///< 0 if it does not say

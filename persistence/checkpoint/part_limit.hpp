@@ -19,17 +19,20 @@ class part_limit {
     return std::max({least_bytes_, raised_bytes_, (memory_bytes_ - std::min(memory_bytes_, tree_bytes)) / 4});
   }
 
-  /// A part of that limit left changes behind. `whole_bytes` is the cost of a checkpoint of all znodes. If the parts have covered
-  /// that twice, clients write faster than parts of this size, and the transaction log would never be trimmed.
-  void on_partial(std::size_t part_bytes, std::size_t whole_bytes) {
+  /// A part of that limit left changes behind. `whole_bytes` is the cost of a checkpoint of all znodes: if the parts have covered that
+  /// twice, clients write faster than parts of this size. Larger parts put the memory limit at risk, so they wait until the transaction
+  /// log has to be trimmed. `log_bytes` is its growth since the previous part.
+  void on_partial(std::size_t part_bytes, std::size_t whole_bytes, std::uint64_t log_bytes, bool space_low) {
     taken_bytes_ += part_bytes;
-    if (taken_bytes_ < 2 * whole_bytes) return;
+    log_bytes_ += log_bytes;
+    if (taken_bytes_ < 2 * whole_bytes || (log_bytes_ < 8 * memory_bytes_ && !space_low)) return;
     taken_bytes_ = 0;
     raised_bytes_ = 2 * part_bytes;
   }
 
   void reset() {
     taken_bytes_ = 0;
+    log_bytes_ = 0;
     raised_bytes_ = 0;
   }
 
@@ -38,6 +41,7 @@ class part_limit {
   std::size_t memory_bytes_ = 0;
   std::size_t raised_bytes_ = 0;
   std::size_t taken_bytes_ = 0;
+  std::uint64_t log_bytes_ = 0;
 };
 
 }  // namespace troupe::persistence

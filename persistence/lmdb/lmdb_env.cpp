@@ -161,7 +161,7 @@ std::unique_ptr<table_replacement> lmdb_env::begin_replacement(std::size_t) {
 
 std::unique_ptr<staged_tables> lmdb_env::stage_copy() {
   // The copy must not take the space that its changes and the transaction log need.
-  constexpr std::size_t reserve_bytes = std::size_t{256} << 20;
+  constexpr std::size_t reserve_bytes = std::size_t{64} << 20;
   std::error_code error;
   const auto space = std::filesystem::space(file_, error);
   if (error || space.available < 2 * file_bytes() + reserve_bytes) return nullptr;
