@@ -13,6 +13,7 @@ import tempfile
 
 QUORUM_MODEL = pathlib.Path(__file__).resolve().with_name("quorum.pml")
 INSTANCE_MODEL = QUORUM_MODEL.with_name("instances.pml")
+EARLY_MODEL = QUORUM_MODEL.with_name("early_commit.pml")
 MEMORY_LIMIT_MB = 3500
 DEPTH_LIMIT = 10_000
 
@@ -31,6 +32,7 @@ Property = enum.IntFlag("Property", constants("Properties"))
 Replacement = enum.IntFlag("Replacement", constants("Faults", INSTANCE_MODEL))
 InstanceAssumption = enum.IntFlag("InstanceAssumption", constants("Assumptions", INSTANCE_MODEL))
 InstanceSafeguard = enum.IntFlag("InstanceSafeguard", constants("Safeguards", INSTANCE_MODEL))
+EarlySafeguard = enum.IntFlag("EarlySafeguard", constants("Safeguards", EARLY_MODEL))
 
 SAFETY = Property.NO_LOST_WRITE | Property.ONE_HISTORY | Property.NO_DELETION
 EVERY_FAULT = Fault(sum(Fault))
@@ -87,6 +89,19 @@ class InstanceSearch(Parameters):
 
 
 @dataclasses.dataclass(frozen=True)
+class EarlySearch(Parameters):
+    """The parameters of early_commit.pml, which explains them."""
+    model = EARLY_MODEL
+    nodes: int = 3
+    records: int = 2
+    reads: int = 1
+    changes: int = 0
+    observer: bool = False
+    left_out: EarlySafeguard = EarlySafeguard(0)
+    properties: Property = Property.NO_LOST_WRITE | Property.ONE_HISTORY
+
+
+@dataclasses.dataclass(frozen=True)
 class Counterexample:
     """A search that must fail, with a trace that matches the regular expression `story`."""
     search: Parameters
@@ -112,6 +127,10 @@ FIVE_VOTERS = InstanceSearch(nodes=5, founders=5, faults=3, max_records=2)
 COPIES = InstanceSearch(fault_kinds=Replacement.COPY)
 MACHINES_RETURN = InstanceSearch(late_return=True, writes=2, max_records=4)
 
+EARLY_FIVE = EarlySearch(nodes=5)
+EARLY_OBSERVER = EarlySearch(nodes=4, observer=True)
+EARLY_CHANGE = EarlySearch(nodes=4, changes=1, records=3)
+
 SAFE = {
     "early-newcomers": ROW_1,
     "stale-file": ROW_2,
@@ -135,6 +154,10 @@ SAFE = {
     "instances-four": FOUR_VOTERS,
     "instances-copies": THREE_VOTERS.but(machines=3, fault_kinds=EMPTY_OR_COPY),
     "instances-change": InstanceSearch(founders=2, changes=1, faults=1),
+    "early-commit-three": EarlySearch(),
+    "early-commit-five": EARLY_FIVE.but(records=1),
+    "early-commit-observer": EARLY_OBSERVER.but(records=1),
+    "early-commit-change": EARLY_CHANGE.but(reads=0),
 }
 
 SAFE_LONG = {
@@ -156,6 +179,10 @@ SAFE_LONG = {
     "long-instances-five": FIVE_VOTERS,
     "long-instances-shrink": THREE_VOTERS.but(changes=1),
     "long-instances-grow": InstanceSearch(nodes=4, changes=1, faults=1),
+    "long-early-commit-three": EarlySearch(records=3),
+    "long-early-commit-five": EARLY_FIVE,
+    "long-early-commit-observer": EARLY_OBSERVER,
+    "long-early-commit-change": EARLY_CHANGE,
 }
 
 FAILING = {
@@ -193,6 +220,14 @@ FAILING = {
     "without-retirement": Counterexample(TWO_VOTERS.but(left_out=InstanceSafeguard.RETIRED_NEVER_COUNT)),
     "without-only-copies": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.ONLY_COPIES_MOVE)),
     "without-every-voter": Counterexample(FOUR_VOTERS.but(left_out=InstanceSafeguard.HALF_NEEDS_EVERY_VOTER)),
+    "without-leader-syncs": Counterexample(EarlySearch(reads=0, left_out=EarlySafeguard.LEADER_SYNCS), "is lost"),
+    "without-origin-syncs": Counterexample(EarlySearch(reads=0, left_out=EarlySafeguard.ORIGIN_SYNCS), "is lost"),
+    "without-same-epoch": Counterexample(EARLY_FIVE.but(reads=0, left_out=EarlySafeguard.SAME_EPOCH), "is lost"),
+    "without-voters-only": Counterexample(EARLY_OBSERVER.but(reads=0, left_out=EarlySafeguard.VOTERS_ONLY), "is lost"),
+    "without-new-members": Counterexample(EARLY_CHANGE.but(reads=0, left_out=EarlySafeguard.NEW_MEMBERS), "is lost"),
+    "without-reply-first": Counterexample(EarlySearch(left_out=EarlySafeguard.REPLY_FIRST), "overtakes"),
+    "without-last-proposed": Counterexample(EarlySearch(left_out=EarlySafeguard.LAST_PROPOSED), "is stale"),
+    "without-fresh-round": Counterexample(EARLY_FIVE.but(left_out=EarlySafeguard.FRESH_ROUND), "is stale"),
 }
 
 
