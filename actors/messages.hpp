@@ -249,6 +249,7 @@ struct persist {
 /// Log writer -> broadcast.
 struct durable {
   std::uint64_t token;
+  std::int64_t sync_us = 0;
 };
 /// Broadcast -> log writer.
 struct log_read {

@@ -107,6 +107,14 @@ inline constexpr level_row level_table[] = {
     {"AckEpoch.resumeZxid", 1},
     {"AckEpoch.resumeIndex", 1},
     {"Pong.receiving", 1},
+    {"Zab.progress", 6},
+    {"Zab.confirmed", 6},
+    {"Zab.origins", 6},
+    {"Zab.awaitedPing", 6},
+    {"Progress.instance", 6},
+    {"Progress.durable", 6},
+    {"Progress.ping", 6},
+    {"FollowerInfo.leaderPriority", 1},
 };
 
 /// For the log of a node that can't take part any more.

@@ -52,9 +52,20 @@ struct Zab {
     successor @21 :Successor;         # leader: it ends its leadership, and all shall vote for this one
     # From level 5 on, between any two nodes, in epoch 0:
     introduction @24 :Introduction;   # the first message on a link, and whenever another members record commits
+    # From level 6 on (cluster/zab/early_commit.cpp):
+    progress @25 :Progress;           # the leader or a voter, to a learner that counts a quorum by itself
+    confirmed @26 :UInt64;            # leader: a quorum has confirmed its leadership for this round of pings
   }
   noVote @22 :Bool;            # with leaderInfo: the learner is part of no quorum, whatever it has heard of the members
   reached @23 :List(Reach);    # with ping, now and then: of each voter that is in step
+  origins @27 :Data;           # with proposals or ping: ids of the learners to which voters send Progress
+  awaitedPing @28 :UInt64;     # with replies: they are valid once a quorum has confirmed this round; 0: at once
+}
+
+struct Progress {
+  instance @0 :UInt64;         # of the sender's data directory
+  durable @1 :Int64;           # everything up to this zxid is on the sender's disk
+  ping @2 :UInt64;             # the sender was still in this epoch after this round of pings began
 }
 
 struct Introduction {
@@ -85,6 +96,7 @@ struct FollowerInfo {
   lastZxid @1 :Int64;
   observer @2 :Bool;
   instance @3 :UInt64;         # of the speaker's data directory; 0: it does not say
+  leaderPriority @4 :UInt8;    # the key leader-priority
 }
 
 struct AckEpoch {

@@ -353,6 +353,8 @@ node_config ensemble::config_of(node_id id) const {
   c.window_bytes = o.window_bytes, c.chunk_bytes = o.chunk_bytes, c.max_counter = o.max_counter;
   c.min_free_bytes = min_free_bytes;
   c.slow_disk_ms = o.sync_timeout_ms / 10;
+  if (o.overlaps_batches) c.slow_sync_us = 0;  // No virtual time passes within a write.
+  if (o.leader_priorities) c.leader_priority = id % 3;
   c.max_unsynced_bytes = o.max_unsynced_bytes;
   if (o.small_memory != 0) {
     const auto least_bytes = static_cast<std::size_t>(o.small_memory) << 10;

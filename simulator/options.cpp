@@ -140,6 +140,8 @@ options random_options(std::uint64_t seed) {
     o.step_work = r.one_in(2) ? r.between<std::uint64_t>(1, 8) : r.between<std::uint64_t>(9, 100);
   if (of("write window").one_in(3)) o.write_window_bytes = r.between<std::size_t>(1, 100);
   if (of("request rate").one_in(8)) o.requests_per_second = r.between<std::uint64_t>(5, 100);
+  o.overlaps_batches = of("overlapping batches").one_in(2);
+  o.leader_priorities = of("leader priorities").one_in(8);
   o.groups = of("groups").one_in(3);
   o.super_user = o.identities > 1 && of("super user").one_in(4);
   o.sasl = o.identities > 0 && of("sasl").one_in(3);

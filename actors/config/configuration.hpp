@@ -124,6 +124,7 @@ struct node_config {
   std::int64_t election_finalize_ms{};
   std::int64_t link_heartbeat_ms{};
   std::int64_t link_timeout_ms{};
+  std::int64_t leader_priority{};
 
   // ---- storage
   std::uint64_t snapshot_distance{};
@@ -195,6 +196,7 @@ struct node_config {
   std::size_t window_bytes = std::size_t{8} << 20;    ///< of recent records that a leader keeps in memory
   std::size_t chunk_bytes = std::size_t{1} << 20;     ///< of one frame of records, of one piece of a checkpoint
   std::size_t max_unsynced_bytes = 0;                 ///< zab_settings; 0: derived from `memory`
+  std::optional<std::int64_t> slow_sync_us;           ///< zab_settings
   std::uint32_t max_counter = 0xffffffff;             ///< last zxid counter of an epoch
   std::uint16_t known_level = troupe::known_level;    ///< older releases are played by less
   std::uint64_t trim_step = 256;                      ///< records: the log keeps at most that many more than log_retain

@@ -138,6 +138,8 @@ table<node_config> make_node_keys() {
        "(\"voter\", the default, or \"observer\"), `weight` (default 1) and `group`. With groups, a quorum is a majority "
        "of the groups, each with a majority of its own voters. `election-port` and `clients` (\"host:port\") are only shown, in "
        "[/zookeeper/config](clients.md#zookeeperconfig)."},
+      {"leader-priority", &c::leader_priority, integer{0, 100}, 0,
+       "From 0 to 100. Leadership [returns](ensembles.md#preferred-leader) to the healthy voter with the highest value."},
       {"auto-bootstrap", &c::auto_bootstrap, boolean{}, true,
        "If false, nodes without data [bootstrap](ensembles.md#bootstrap) a new ensemble only if they are started with "
        "`--new`."},

@@ -91,7 +91,7 @@ caf::behavior broadcast_actor::begin_zab() {
       },
       [this](boxed<msg::durable>& m) {
         meter_.on_durable(m->token);
-        peer_.on_durable(m->token, env_.monotonic_ms(), effects_);
+        peer_.on_durable(m->token, env_.monotonic_ms(), effects_, m->sync_us);
         submit_gathered();
         dispatch();
       },
@@ -149,7 +149,7 @@ caf::behavior broadcast_actor::begin_zab() {
       [this](boxed<msg::checkpointer_alive>&) { peer_.on_state_store_alive(); },
       [this](boxed<msg::touched>& m) { peer_.touched(std::move(m->list)); },
       [this](boxed<msg::hand_over>&) {
-        if (!can_transfer_leadership_ || !peer_.hand_over(0, env_.monotonic_ms(), effects_))
+        if (level_ < level_since("Zab.successor") || !peer_.hand_over(0, env_.monotonic_ms(), effects_))
           to_.supervisor.send(msg::handed_over{});
         dispatch();
       },
@@ -160,7 +160,7 @@ caf::behavior broadcast_actor::begin_zab() {
       io::ignore<mirror::tail_answers>{}, io::ignore<msg::take_over>{},
       [this](boxed<msg::tick>&) {
         log_memory_.on_tick(to_.resources, peer_.log_memory_bytes());
-        peer_.on_resources(resources_, can_transfer_leadership_);  // This also updates the speed of the disk.
+        peer_.on_resources(resources_, level_);  // This also updates the speed of the disk.
         peer_.tick(env_.monotonic_ms(), effects_);
         publish_health();
         submit_gathered();
@@ -172,13 +172,13 @@ caf::behavior broadcast_actor::begin_zab() {
 }
 
 void broadcast_actor::on_level(level_t level) {
-  can_transfer_leadership_ = level >= level_since("Zab.successor");
-  peer_.on_resources(resources_, can_transfer_leadership_);
+  level_ = level;
+  peer_.on_resources(resources_, level_);
 }
 
 void broadcast_actor::on_resources(const health::node_health& now) {
   resources_ = now;
-  peer_.on_resources(resources_, can_transfer_leadership_);
+  peer_.on_resources(resources_, level_);
 }
 
 void broadcast_actor::on_send_queue(const msg::send_queue& queue) {

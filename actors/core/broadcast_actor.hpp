@@ -83,7 +83,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   zab::zab_peer peer_;
   zab::effects effects_;
   health::node_health resources_;  ///< as the resource actor last reported them
-  bool can_transfer_leadership_ = false;
+  level_t level_ = first_level;
   memory_reporter log_memory_{&health::memory_use::buffers};
   other_nodes::view others_;
   zxid_t durable_commit_;                   ///< the highest commit point so far; backups may read the log up to it

@@ -149,7 +149,7 @@ void log_writer::flush() {
   if (appended != 0) stats_.log_batches.add(appended);
   waiting_.clear();
   stats_.log_records = static_cast<std::uint64_t>(marks_.records());
-  to_.broadcast.send(msg::durable{token_});
+  to_.broadcast.send(msg::durable{token_, static_cast<std::int64_t>(us)});
   release_held();
   keep_flusher_busy(flush_when::due);
   if (marks_.bytes() - checked_at_ >= check_space_every(settings_)) check_space();

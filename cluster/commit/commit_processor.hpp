@@ -159,7 +159,8 @@ class commit_processor {
   /// that waited for their session. Applies the records from number `first` on until the budget is spent, and returns
   /// the number of the first one that it did not apply.
   std::size_t on_committed(const log_records&, effects&, std::size_t first = 0);
-  /// Following: the leader has proposed these. Reads of the znodes that they change wait a short time for their commit.
+  /// Another node may apply these proposals first. Reads of the znodes that they change, and new connections that have seen
+  /// them, wait a short time for their commit. A record without a payload holds no reads.
   void on_proposed(log_records);
   /// Outcomes of our requests that left no transaction. Each waits until its `after` is applied.
   void on_replies(std::vector<reply_only>, effects&);

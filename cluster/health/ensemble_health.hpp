@@ -14,6 +14,7 @@ struct follower_health {
   std::optional<node_health> health;  ///< nothing: its release does not report it
   bool in_sync = false;
   zxid_t logged = 0;
+  std::uint8_t leader_priority = 0;
 };
 
 struct ensemble_health {
@@ -23,6 +24,8 @@ struct ensemble_health {
   std::vector<follower_health> followers;  ///< the voters that are connected
   bool can_transfer = false;               ///< the feature level allows a transfer of leadership
   bool checkpoint_blocks_learner = false;  ///< a learner waits for a checkpoint whose disk does not respond
+  std::uint8_t leader_priority = 0;
+  zxid_t recently_committed = 0;  ///< about one ping interval ago
 };
 
 /// Disk space is low if the voters that have space are not a quorum: a minority may fill up and stop. Memory is different,

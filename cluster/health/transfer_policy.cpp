@@ -66,7 +66,12 @@ std::optional<transfer> transfer_policy::decide(const ensemble_health& now, cons
   else if (!low_since_ms_)
     low_since_ms_ = now_ms;
   if (!now.can_transfer) return std::nullopt;
-  const auto chosen = choose(now, members, now_ms);
+  auto chosen = choose(now, members, now_ms);
+  const auto preferred = preference_.stable_target(now, now_ms);
+  if (!chosen && preferred != 0 && has_paused(pause_factor * sync_timeout_ms_, now_ms)) {
+    chosen = transfer{preferred, transfer::reason::priority};
+    preference_.on_transfer(now_ms);
+  }
   if (chosen) {
     transferred_ms_ = now_ms;
     low_since_ms_.reset();

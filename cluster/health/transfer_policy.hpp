@@ -1,5 +1,5 @@
 #pragma once
-/// Decides when a leader with a slow or nearly full disk transfers leadership, and to which node.
+/// Decides when a leader transfers leadership, and to which node: away from a slow or nearly full disk, or to a preferred node.
 ///
 /// Three rules keep leadership from flapping. The fault must have lasted. The followers without that fault must be a quorum,
 /// or the new leader would depend on the same disk. And a transfer waits for some time after the previous one.
@@ -8,11 +8,12 @@
 #include <optional>
 
 #include "cluster/health/ensemble_health.hpp"
+#include "cluster/health/leader_preference.hpp"
 
 namespace troupe::health {
 
 struct transfer {
-  enum class reason : std::uint8_t { slow_disk, low_space, stalled_checkpoint };
+  enum class reason : std::uint8_t { slow_disk, low_space, stalled_checkpoint, priority };
   node_id to = 0;
   reason why = reason::slow_disk;
 };
@@ -36,6 +37,7 @@ class transfer_policy {
   std::int64_t sync_timeout_ms_;
   std::optional<std::int64_t> transferred_ms_;
   std::optional<std::int64_t> low_since_ms_;
+  leader_preference preference_{sync_timeout_ms_};
 };
 
 }  // namespace troupe::health

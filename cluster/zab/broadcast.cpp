@@ -3,11 +3,11 @@
 /// delivered, in the order of zxids. Learners forward what their clients write to the leader, and get its Replies.
 
 #include <algorithm>
-#include <functional>
 
 #include "base/assertion.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
+#include "cluster/zab/quorum_position.hpp"
 
 namespace troupe::zab {
 
@@ -38,17 +38,20 @@ std::size_t leader::pending() const {
 }
 
 bool leader::has_batch_in_flight() const {
-  return pending() != 0 && (pacing_.waits_for_commit() || !self_.durable(self_.log.issued()));
+  const auto unsynced = assigned_ - std::max(self_.log.durable(), make_zxid(epoch_, 0));
+  return pending() != 0 && (pacing_.waits_for_commit() || pacing_.waits_for_sync(unsynced));
 }
 
 /// Gives each transaction the next zxid, and puts what leaves none into its place between them.
 void leader::submit(std::vector<commit::prepared> list, std::int64_t now_ms, effects& fx) {
   if (phase_ != phase::serving || heir_ != 0) return;  // its preparer will hear that we look
+  begin_to_report_progress(fx);
   log_records records;
   records.reserve(list.size());
   std::size_t bytes = 0;
-  bool asks_quorum = false;
+  std::vector<node_id> ping_origins;
   for (auto& next : list) {
+    auto* origin = find(next.origin);
     if (next.hand_over_to != 0) {
       propose(std::move(records), now_ms, fx);
       records.clear();
@@ -57,13 +60,15 @@ void leader::submit(std::vector<commit::prepared> list, std::int64_t now_ms, eff
     }
     if (next.txn.empty()) {
       next.reply.after = counter_of(assigned_) == 0 ? initial_history_last_ : assigned_;
-      if (!next.confirm || self_.ensemble().quorum({self_.id()})) {
+      if (origin) origin->awaited = next.reply.after;
+      if (!next.confirm || is_quorum_with(next.origin)) {
         answer_origin(next.origin, std::move(next.reply), fx);
         continue;
       }
-      if (!asks_quorum) ++ping_serial_;
-      asks_quorum = true;
+      if (ping_origins.empty()) ++ping_serial_;
+      if (std::ranges::count(ping_origins, next.origin) == 0) ping_origins.push_back(next.origin);
       unconfirmed_.push_back({ping_serial_, next.origin, std::move(next.reply)});
+      send_unconfirmed(unconfirmed_.back(), fx);
       continue;
     }
     if (counter_of(assigned_) >= self_.settings.max_counter) {  // a new epoch starts the counter anew (ZOOKEEPER-1277)
@@ -77,9 +82,13 @@ void leader::submit(std::vector<commit::prepared> list, std::int64_t now_ms, eff
     }
     bytes += next.txn.size();
     records.push_back({++assigned_, std::move(next.txn)});
+    if (origin) origin->awaited = assigned_;
   }
   propose(std::move(records), now_ms, fx);
-  if (asks_quorum) send_pings(now_ms, fx);
+  report_progress(ping_origins, fx);
+  if (ping_origins.empty()) return;
+  std::erase_if(ping_origins, [this](node_id id) { return !reports_progress_ || find(id) == nullptr; });
+  send_pings(now_ms, fx, std::move(ping_origins));
 }
 
 void leader::propose(log_records records, std::int64_t now_ms, effects& fx) {
@@ -89,13 +98,14 @@ void leader::propose(log_records records, std::int64_t now_ms, effects& fx) {
               {{"epoch", epoch_}, {"proposed", records.front().zxid}, {"end of the log", self_.log.last()}});
   if (self_.append(records, now_ms, fx)) on_members();
   auto commit = self_.log.committed();
+  const auto origins = origins_from(records.front().zxid);
   bool same = false;
   for (auto& [id, learner] : learners_) {
     if (learner.copied_ms) learner.gained_bytes -= static_cast<std::int64_t>(diff_bytes(records));
     if (learner.at < stage::new_leader_sent) continue;  // stream() takes it from our log, in its place
     if (learner.acked >= learner.sent) learner.progress_ms = now_ms;
     learner.sent = records.back().zxid;
-    self_.send(id, epoch_, proposals{records, commit}, fx, same);
+    self_.send(id, epoch_, proposals{records, commit, origins}, fx, same);
     same = true;
   }
 }
@@ -122,11 +132,7 @@ void leader::on_ack(learner_progress& learner, zxid_t zxid, std::int64_t now_ms,
 /// The highest zxid that voters with more than half of all weight have on disk, as a prefix of our history; 0: there is
 /// none. Learners count only once they are synchronised: until then their acks may be of records that they truncate.
 zxid_t leader::durable_on_quorum() const {
-  struct voter_log {
-    zxid_t durable;
-    node_id id;
-  };
-  std::vector<voter_log> logs;
+  std::vector<voter_position<zxid_t>> logs;
   for (auto& member : self_.ensemble().members) {
     if (!self_.ensemble().votes(member.id)) continue;
     if (member.id == self_.id())
@@ -134,14 +140,7 @@ zxid_t leader::durable_on_quorum() const {
     else if (auto* learner = find(member.id); learner && learner->at == stage::synced)
       logs.push_back({learner->acked, member.id});
   }
-  std::sort(logs.begin(), logs.end(), [](auto& a, auto& b) { return a.durable > b.durable; });
-  std::vector<node_id> have;
-  have.reserve(logs.size());
-  for (auto& log : logs) {
-    have.push_back(log.id);
-    if (has_bound_quorum(have)) return log.durable;
-  }
-  return 0;
+  return quorum_position(std::move(logs), [this](const auto& ids) { return has_bound_quorum(ids); });
 }
 
 void leader::maybe_commit(effects& fx) {
@@ -176,7 +175,7 @@ void leader::on_requests(learner_progress& learner, requests body, effects& fx) 
   fx.local.push_back(forwarded{learner.id, std::move(body.list)});
 }
 
-void leader::answer_origin(node_id origin, commit::reply_only reply, effects& fx) {
+void leader::answer_origin(node_id origin, commit::reply_only reply, effects& fx, std::uint64_t awaited_ping) {
   if (origin == self_.id()) {
     auto* open = fx.local.empty() ? nullptr : std::get_if<answer>(&fx.local.back());
     if (!open) open = &std::get<answer>(fx.local.emplace_back(answer{}));
@@ -186,10 +185,23 @@ void leader::answer_origin(node_id origin, commit::reply_only reply, effects& fx
   auto* learner = find(origin);
   if (!learner || !learner->up_to_date) return;  // gone, and with it the client's connection
   auto* open = last_message<replies>(origin, fx);
-  if (open && open->list.size() < max_replies && reply.body.size() <= small_reply_bytes)
+  if (open && open->awaited_ping == awaited_ping && open->list.size() < max_replies &&
+      reply.body.size() <= small_reply_bytes)
     open->list.push_back(std::move(reply));
   else
-    self_.send(origin, epoch_, replies{{std::move(reply)}}, fx);
+    self_.send(origin, epoch_, replies{{std::move(reply)}, awaited_ping}, fx);
+}
+
+void leader::release_first(effects& fx) {
+  auto first = std::move(unconfirmed_.front());
+  unconfirmed_.pop_front();
+  if (!reports_progress_ || first.origin == self_.id()) return answer_origin(first.origin, std::move(first.reply), fx);
+  const auto* learner = find(first.origin);
+  if (!learner || !learner->up_to_date) return;
+  if (auto* open = last_message<confirmed>(first.origin, fx))
+    open->ping = first.ping_serial;
+  else
+    self_.send(first.origin, epoch_, confirmed{first.ping_serial}, fx);
 }
 
 /// A sync is answered once a quorum has answered a ping that was sent after it: only then do we know that no later
@@ -197,21 +209,17 @@ void leader::answer_origin(node_id origin, commit::reply_only reply, effects& fx
 void leader::release_confirmed(effects& fx) {
   while (!unconfirmed_.empty()) {
     auto& first = unconfirmed_.front();
-    bool confirmed = quorum_of(
+    const bool is_confirmed = quorum_of(
         [&](auto& learner) { return learner.at == stage::synced && learner.confirmed_ping >= first.ping_serial; });
-    if (!confirmed) return;
-    answer_origin(first.origin, std::move(first.reply), fx);
-    unconfirmed_.pop_front();
+    if (!is_confirmed) return;
+    release_first(fx);
   }
 }
 
 /// A quorum has just acked what was proposed after these: that confirms our leadership as well as a ping does. They go
 /// before the commit, so that an outcome is told as of its own place in the order, and shows nothing that came later.
 void leader::release_overtaken(effects& fx) {
-  while (!unconfirmed_.empty() && unconfirmed_.front().reply.after < self_.log.committed()) {
-    answer_origin(unconfirmed_.front().origin, std::move(unconfirmed_.front().reply), fx);
-    unconfirmed_.pop_front();
-  }
+  while (!unconfirmed_.empty() && unconfirmed_.front().reply.after < self_.log.committed()) release_first(fx);
 }
 
 // ---- learner
@@ -230,6 +238,8 @@ void learner::on_proposals(proposals body, std::int64_t now_ms, effects& fx) {
   self_.append(body.records, now_ms, fx);
   on_commit(body.commit, fx);
   if (at_ != stage::following) return;
+  for (const auto origin : body.origins) awaited_by_[origin] = last;
+  if (self_.commit_wait.is_long()) return fx.proposed.push_back({last, {}});
   fx.proposed.insert(fx.proposed.end(), std::make_move_iterator(body.records.begin()),
                      std::make_move_iterator(body.records.end()));
 }
@@ -238,6 +248,7 @@ void learner::on_commit(zxid_t up_to, effects& fx) {
   // During the DIFF the leader's commits run ahead of what it has sent us; from NewLeader on they cannot.
   if (at_ >= stage::persisting_history && up_to > self_.log.last())
     return refuse("it commits " + std::to_string(up_to) + ", which it never proposed to this node", fx);
+  release_replies(up_to, fx);
   self_.commit(up_to, fx);
   self_.log.deliver(fx);
   maybe_serve(fx);

@@ -105,6 +105,7 @@ void leader::on_follower_info(node_id from, const follower_info& info, std::int6
   learner_progress learner;
   learner.id = from;
   learner.instance = info.instance;
+  learner.leader_priority = info.leader_priority;
   learner.voter = self_.ensemble().votes(from);
   learner.accepted_epoch = info.accepted_epoch;
   learner.last = info.last;

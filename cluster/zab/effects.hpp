@@ -150,7 +150,8 @@ struct effects {
   std::vector<persist_op> persist;
   std::uint64_t persist_token = 0;  ///< report it by on_durable once `persist` is on disk; tokens grow
   std::vector<local_op> local;
-  log_records proposed;  ///< following: new proposals, which may never commit -> commit processor, for fresher reads
+  /// Proposals that another node may commit first, or that may never commit -> commit_processor::on_proposed
+  log_records proposed;
   std::vector<read_log> log_reads;
   std::vector<read_snapshot> snapshot_reads;
   std::vector<install_chunk> installs;

@@ -114,7 +114,7 @@ void leader::on_receiving(node_id from, std::int64_t now_ms) {
   if (auto* learner = find(from)) learner->heard_ms = now_ms;
 }
 
-void leader::on_durable(std::int64_t now_ms, effects& fx) {
+void leader::on_durable(std::int64_t sync_us, std::int64_t now_ms, effects& fx) {
   if (phase_ == phase::persisting_epoch && self_.durable(accepted_token_)) {
     phase_ = phase::collecting_ack_epochs;
     announce_epoch(fx);
@@ -122,7 +122,9 @@ void leader::on_durable(std::int64_t now_ms, effects& fx) {
   }
   if (phase_ == phase::synchronizing) check_established(fx);
   maybe_commit(fx);
-  if (phase_ == phase::serving) pacing_.on_own_sync(self_.log.committed() >= self_.log.durable());
+  if (phase_ != phase::serving) return;
+  pacing_.on_own_sync(self_.log.durable(), sync_us, self_.log.committed() >= self_.log.durable());
+  report_progress({}, fx);
 }
 
 // ---- who is given up
@@ -167,9 +169,9 @@ std::vector<reach> leader::reach_of_voters() const {
   return all;
 }
 
-void leader::send_pings(std::int64_t now_ms, effects& fx) {
+void leader::send_pings(std::int64_t now_ms, effects& fx, std::vector<node_id> origins) {
   pinged_ms_ = now_ms;
-  ping asked{ping_serial_};
+  ping asked{ping_serial_, {}, std::move(origins)};
   // Not with each: every sync of a client is a round of pings.
   if (phase_ == phase::serving && now_ms - told_reach_ms_ >= self_.settings.ping_ms) {
     told_reach_ms_ = now_ms;

@@ -24,7 +24,7 @@ class leader {
   void on_message(node_id from, message, std::int64_t now_ms, effects&);
   void on_link_down(node_id, effects&);
   void on_receiving(node_id from, std::int64_t now_ms);
-  void on_durable(std::int64_t now_ms, effects&);
+  void on_durable(std::int64_t sync_us, std::int64_t now_ms, effects&);
   void on_log_read(const read_log&, zab_peer::log_read_result, std::int64_t now_ms, effects&);
   void on_checkpoint_read(node_id, bool fits, std::int64_t now_ms, effects&);
   void submit(std::vector<commit::prepared>, std::int64_t now_ms, effects&);
@@ -59,7 +59,8 @@ class leader {
   };
   using stage = learner_progress::stage;
 
-  /// An answer that waits until a quorum has confirmed that we still lead.
+  /// An answer that waits until a quorum has confirmed that we still lead. With `reports_progress_`, a learner holds its
+  /// answers itself, and only `reply.after` is kept here.
   struct unconfirmed_reply {
     std::uint64_t ping_serial;
     node_id origin;
@@ -86,7 +87,7 @@ class leader {
   void forget(node_id, effects&);
   void check_quorum();
   std::vector<reach> reach_of_voters() const;
-  void send_pings(std::int64_t now_ms, effects&);
+  void send_pings(std::int64_t now_ms, effects&, std::vector<node_id> origins = {});
   std::int64_t patience_ms(const learner_progress&) const;
   std::int64_t gives_up_ms() const;
   void drop_the_stuck(std::int64_t now_ms, effects&);
@@ -140,10 +141,19 @@ class leader {
   zxid_t durable_on_quorum() const;
   void maybe_commit(effects&);
   void on_requests(learner_progress&, requests, effects&);
-  void answer_origin(node_id origin, commit::reply_only, effects&);
+  void answer_origin(node_id origin, commit::reply_only, effects&, std::uint64_t awaited_ping = 0);
+  void release_first(effects&);
   void release_confirmed(effects&);
   void release_overtaken(effects&);
   void tell_positions(effects&) const;
+
+  // ---- early_commit.cpp
+  void begin_to_report_progress(effects&);
+  bool is_quorum_with(node_id origin) const;
+  void send_unconfirmed(unconfirmed_reply&, effects&);
+  std::vector<node_id> origins_from(zxid_t first) const;
+  void report_progress(const std::vector<node_id>& ping_origins, effects&);
+  void publish_durable_proposals(effects&);
 
   peer_state& self_;
   phase phase_ = phase::gathering;
@@ -157,7 +167,9 @@ class leader {
   std::map<node_id, learner_progress> learners_;
   std::deque<unconfirmed_reply> unconfirmed_;
   tree_comparison trees_;
-  batch_pacing pacing_;
+  bool reports_progress_ = false;  ///< the feature level lets learners count quorums by themselves
+  zxid_t published_ = 0;           ///< the last of `effects::proposed`
+  batch_pacing pacing_{self_.settings.slow_sync_us};
   commit_timeline commits_{self_.settings.ping_ms, self_.settings.sync_timeout_ms};
   std::bitset<256> lagging_;  ///< by node id, also across connections: see update_lagging
   node_id heir_ = 0;          ///< whom we hand over to: we propose nothing more

@@ -13,10 +13,12 @@ health::ensemble_health leader::health_of_voters() const {
   now.leader = self_.id();
   now.expects_voters = expects_voters_;
   now.of_leader = self_.own_health;
-  now.can_transfer = self_.can_transfer;
+  now.can_transfer = self_.level >= level_since("Zab.successor");
+  now.leader_priority = self_.settings.leader_priority;
   for (const auto& [id, learner] : learners_)
     if (learner.voter)
-      now.followers.push_back({id, learner.health, learner.up_to_date && !lagging_[id], learner.acked});
+      now.followers.push_back(
+          {id, learner.health, learner.up_to_date && !lagging_[id], learner.acked, learner.leader_priority});
   const auto is_copying = [](const auto& entry) { return entry.second.at == stage::copying; };
   now.checkpoint_blocks_learner = self_.checkpoint_stalled && std::ranges::any_of(learners_, is_copying);
   return now;
@@ -73,12 +75,19 @@ void leader::review_health(std::int64_t now_ms, effects& fx) {
   if (phase_ != phase::serving || self_.ended || heir_ != 0) return;
   end_costly_copy(fx);
   end_futile_retention(now_ms, fx);
-  const auto now = health_of_voters();
+  auto now = health_of_voters();
+  now.recently_committed = commits_.committed_at(now_ms - self_.settings.ping_ms);
   announce_write_limits(now, fx);
   if (!self_.members.settled()) return;
   const auto transfer = self_.transfers.decide(now, self_.ensemble(), now_ms);
   if (!transfer) return;
   using reason = health::transfer::reason;
+  if (transfer->why == reason::priority) {
+    fx.log.push_back("node " + std::to_string(transfer->to) +
+                     " has a higher leader-priority, and is healthy and in sync");
+    hand_over(transfer->to, fx);
+    return;
+  }
   const auto* state = transfer->why == reason::slow_disk   ? "slow"
                       : transfer->why == reason::low_space ? "nearly full"
                                                            : "not responding, and another node needs its checkpoint";

@@ -20,7 +20,9 @@ void learner::on_link_up(std::int64_t now_ms, effects& fx) {
   if (at_ != stage::waiting_for_link) return;
   at_ = stage::informed;
   heard_ms_ = now_ms;
-  self_.send(leader_, 0, follower_info{self_.accepted_epoch, self_.log.last(), !self_.votes(), self_.settings.instance},
+  self_.send(leader_, 0,
+             follower_info{self_.accepted_epoch, self_.log.last(), !self_.votes(), self_.settings.instance,
+                           self_.settings.leader_priority},
              fx);
 }
 
@@ -37,6 +39,8 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
   if (auto* body = std::get_if<ping>(&said.body)) {
     // Only then our own log reaches as far, so that no voter whom we know to be outdated is elected over us.
     if (at_ == stage::following) self_.reached.learn(body->reached, fx);
+    last_ping_ = body->serial;
+    for (const auto origin : body->origins) send_progress(origin, fx);
     return send_pong(body->serial, said.epoch, now_ms, fx);
   }
   if (auto* body = std::get_if<leader_info>(&said.body))
@@ -51,10 +55,8 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
   }
   if (auto* body = std::get_if<proposals>(&said.body)) return on_proposals(std::move(*body), now_ms, fx);
   if (auto* body = std::get_if<commit_up_to>(&said.body)) return on_commit(body->commit, fx);
-  if (auto* body = std::get_if<replies>(&said.body)) {
-    if (at_ == stage::following) fx.local.push_back(answer{std::move(body->list)});
-    return;
-  }
+  if (auto* body = std::get_if<replies>(&said.body)) return on_replies(std::move(*body), fx);
+  if (auto* body = std::get_if<confirmed>(&said.body)) return on_confirmed(body->ping, fx);
   if (auto* body = std::get_if<differs>(&said.body)) {
     fx.fatal = "the tree of this node differs from the tree of the majority, at " + to_hex(body->zxid);
     fx.set_aside = true;
@@ -92,6 +94,8 @@ void learner::on_durable(std::int64_t now_ms, effects& fx) {
   if (at_ == stage::persisting_history && self_.durable(new_leader_token_)) send_ack_new_leader(fx);
   if (at_ == stage::installing) install_held_chunk(fx);
   send_ack(fx);
+  acknowledge_to_origins(fx);
+  commit_early(fx);
 }
 
 // ---- what goes to the leader for our clients

@@ -3,6 +3,8 @@
 /// conversation with that leader. The three phases are in discovery.cpp, synchronization.cpp and broadcast.cpp; what
 /// concerns its whole life is in learner.cpp.
 
+#include <deque>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -16,6 +18,8 @@ class learner {
 
   void start(std::int64_t now_ms, effects&);
   void on_message(message, std::int64_t now_ms, effects&);
+  /// The only message that may also come from another node than the leader.
+  void on_progress(node_id from, epoch_t, const progress&, effects&);
   void on_link_up(std::int64_t now_ms, effects&);
   void on_link_down();
   void on_receiving(std::int64_t now_ms, effects&);
@@ -69,6 +73,16 @@ class learner {
   void on_proposals(proposals, std::int64_t now_ms, effects&);
   void on_commit(zxid_t, effects&);
   void send_ack(effects&);
+  // ---- early_commit.cpp
+  bool counts_in_quorums() const;
+  void send_progress(node_id to, effects&) const;
+  void acknowledge_to_origins(effects&);
+  template <class Position>
+  Position reached_by_quorum(Position progress::*, Position own) const;
+  void commit_early(effects&);
+  void on_replies(replies, effects&);
+  void on_confirmed(std::uint64_t round, effects&);
+  void release_replies(zxid_t committed, effects&);
 
   peer_state& self_;
   node_id leader_;
@@ -83,6 +97,16 @@ class learner {
   std::uint64_t log_read_ = 0;        ///< serial of the read that finds where to truncate
   zxid_t truncate_to_ = 0;            ///< what it was sent for
   std::optional<zxid_t> up_to_date_;  ///< commit of UpToDate: once it is delivered here, we serve
+
+  struct held_reply {
+    std::uint64_t awaited_ping;
+    commit::reply_only reply;
+  };
+  std::map<node_id, progress> reports_;   ///< the last one of each node in this epoch
+  std::map<node_id, zxid_t> awaited_by_;  ///< origins, and the records that they want acknowledged
+  std::deque<held_reply> held_replies_;   ///< at most one for each request that this node has forwarded
+  std::uint64_t last_ping_ = 0;
+  std::uint64_t confirmed_ping_ = 0;
 
   std::vector<session_id> touched_;      ///< sessions heard of since the last pong; some of them several times
   std::size_t unique_at_ = 1u << 16;     ///< size at which it is made unique again

@@ -39,6 +39,7 @@ struct learner_progress {
 
   // ---- what it told of itself
   instance_id instance = 0;
+  std::uint8_t leader_priority = 0;
   epoch_t accepted_epoch = 0;
   discovery_answer answer;  ///< its AckEpoch
   zxid_t last = 0;          ///< where its log ends
@@ -65,6 +66,10 @@ struct learner_progress {
   std::int64_t gained_bytes = 0;          ///< since then: what it was sent, less what was proposed
 
   bool up_to_date = false;  ///< it was sent UpToDate: it serves clients
+
+  // ---- early_commit.cpp
+  zxid_t awaited = 0;   ///< its clients wait for the commit of this record
+  zxid_t reported = 0;  ///< it knows that this record is on the leader's disk
 
   // ---- pings, by their serials
   std::uint64_t answered_ping = 0;   ///< the last one that it answered since its AckEpoch

@@ -19,6 +19,7 @@ struct follower_info {
   zxid_t last = 0;
   bool observer = false;
   instance_id instance = 0;
+  std::uint8_t leader_priority = 0;
 };
 struct leader_info {
   bool no_vote = false;  ///< the learner is part of no quorum, whatever it has heard of the members
@@ -60,6 +61,7 @@ struct snap_ack {
 struct proposals {
   log_records records;
   zxid_t commit = 0;
+  std::vector<node_id> origins{};  ///< voters send `progress` to these learners once the records are on disk
 };
 struct new_leader {
   zxid_t last = 0;
@@ -83,7 +85,8 @@ struct reach {
 };
 struct ping {
   std::uint64_t serial = 0;
-  std::vector<reach> reached{};  ///< now and then
+  std::vector<reach> reached{};    ///< now and then
+  std::vector<node_id> origins{};  ///< voters send `progress` to these learners at once
 };
 struct pong {
   std::uint64_t serial = 0;
@@ -99,6 +102,18 @@ struct requests {
 };
 struct replies {
   std::vector<commit::reply_only> list;
+  std::uint64_t awaited_ping = 0;  ///< the replies are valid once a quorum has confirmed this round; 0: at once
+};
+
+/// From the leader or a voter, to a learner that counts a quorum by itself (early_commit.cpp).
+struct progress {
+  instance_id instance = 0;
+  zxid_t durable = 0;
+  std::uint64_t ping = 0;  ///< the sender was still in this epoch after this round of pings began
+};
+/// Leader: a quorum has confirmed its leadership for this round of pings.
+struct confirmed {
+  std::uint64_t ping = 0;
 };
 
 /// To anyone: these records of our own log can't be read (mending.hpp).
@@ -132,7 +147,7 @@ struct message {
   epoch_t epoch = 0;
   std::variant<follower_info, leader_info, ack_epoch, trunc, truncated, snap_chunk, snap_ack, proposals, new_leader,
                ack_new_leader, up_to_date, ack, commit_up_to, ping, pong, requests, replies, records_wanted,
-               records_found, differs, successor, introduction>
+               records_found, differs, successor, introduction, progress, confirmed>
       body;
 };
 

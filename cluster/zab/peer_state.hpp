@@ -10,6 +10,7 @@
 #include "cluster/health/disk_speed.hpp"
 #include "cluster/health/transfer_policy.hpp"
 #include "cluster/zab/checkpoint_transfers.hpp"
+#include "cluster/zab/commit_delay.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "cluster/zab/log_window.hpp"
 #include "cluster/zab/member_history.hpp"
@@ -84,7 +85,8 @@ struct peer_state {
   health::disk_speed disk{settings.slow_disk_ms, settings.sync_timeout_ms};
   health::node_health own_health;
   health::transfer_policy transfers{settings.sync_timeout_ms};
-  bool can_transfer = false;
+  level_t level = first_level;  ///< of the ensemble
+  commit_delay commit_wait;
   bool stands_aside = false;          ///< this leadership ends because of our disk or our data
   health::write_limits write_limits;  ///< as the commit processor was last told
 

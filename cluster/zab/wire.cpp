@@ -76,11 +76,12 @@ std::size_t body_words(const message& what) {
                                  words(body.members.payload.size());
                         },
                         [](const successor&) { return struct_words<wire::Successor>(); },
+                        [](const progress&) { return struct_words<wire::Progress>(); },
                         [](const proposals& body) {
                           auto count =
                               struct_words<wire::Proposals>() + 1 + body.records.size() * struct_words<wire::Record>();
                           for (auto& one : body.records) count += words(one.payload.size());
-                          return count;
+                          return count + words(body.origins.size());
                         },
                         [](const records_wanted& body) { return body.zxids.size(); },
                         [](const records_found& body) {
@@ -89,7 +90,9 @@ std::size_t body_words(const message& what) {
                           for (auto& one : body.records) count += words(one.payload.size());
                           return count;
                         },
-                        [](const ping& body) { return 1 + body.reached.size() * struct_words<wire::Reach>(); },
+                        [](const ping& body) {
+                          return 1 + body.reached.size() * struct_words<wire::Reach>() + words(body.origins.size());
+                        },
                         [](const pong& body) {
                           return struct_words<wire::Pong>() + struct_words<wire::Health>() + body.touched.size();
                         },
@@ -124,6 +127,7 @@ void write_records(capnp::List<wire::Record>::Builder list, const log_records& r
 
 void write_ping(wire::Zab::Builder out, const ping& body) {
   out.setPing(body.serial);
+  if (!body.origins.empty()) out.setOrigins(raw(body.origins));
   if (body.reached.empty()) return;
   auto list = out.initReached(static_cast<unsigned>(body.reached.size()));
   for (unsigned i = 0; i < list.size(); ++i) {
@@ -151,6 +155,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setLastZxid(body.last);
                    to.setObserver(body.observer);
                    to.setInstance(body.instance);
+                   to.setLeaderPriority(body.leader_priority);
                  },
                  [&](const leader_info& body) {
                    out.setLeaderInfo();
@@ -185,6 +190,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                  [&](const proposals& body) {
                    auto to = out.initProposals();
                    to.setCommit(body.commit);
+                   if (!body.origins.empty()) out.setOrigins(raw(body.origins));
                    write_records(to.initRecords(static_cast<unsigned>(body.records.size())), body.records);
                  },
                  [&](const new_leader& body) { out.setNewLeader(body.last); },
@@ -222,6 +228,13 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.getMembers().setPayload(raw(body.members.payload));
                    to.setServing(body.serving);
                  },
+                 [&](const progress& body) {
+                   auto to = out.initProgress();
+                   to.setInstance(body.instance);
+                   to.setDurable(body.durable);
+                   to.setPing(body.ping);
+                 },
+                 [&](const confirmed& body) { out.setConfirmed(body.ping); },
                  [&](const differs& body) { out.setDiffers(body.zxid); },
                  [&](const successor& body) {
                    auto to = out.initSuccessor();
@@ -247,6 +260,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    }
                  },
                  [&](const replies& body) {
+                   out.setAwaitedPing(body.awaited_ping);
                    auto list = out.initReplies(static_cast<unsigned>(body.list.size()));
                    unsigned i = 0;
                    for (auto& one : body.list) {
@@ -312,8 +326,15 @@ log_records read_records(capnp::List<wire::Record>::Reader list, const frame_rea
   return out;
 }
 
-proposals read_proposals(wire::Proposals::Reader in, const frame_reader& frame) {
-  return {read_records(in.getRecords(), frame), zxid(in.getCommit())};
+std::vector<node_id> read_origins(wire::Zab::Reader in) {
+  const auto ids = in.getOrigins();
+  if (ids.size() > 255) throw std::runtime_error("a zab message names more than 255 origins");
+  return {ids.begin(), ids.end()};
+}
+
+proposals read_proposals(wire::Zab::Reader in, const frame_reader& frame) {
+  const auto body = in.getProposals();
+  return {read_records(body.getRecords(), frame), zxid(body.getCommit()), read_origins(in)};
 }
 
 health::node_health read_health(wire::Health::Reader in) {
@@ -333,7 +354,7 @@ health::node_health read_health(wire::Health::Reader in) {
 }
 
 ping read_ping(wire::Zab::Reader in) {
-  ping out{in.getPing()};
+  ping out{in.getPing(), {}, read_origins(in)};
   for (auto one : in.getReached()) out.reached.push_back({one.getNode(), zxid(one.getZxid())});
   return out;
 }
@@ -371,8 +392,9 @@ requests read_requests(capnp::List<wire::Request>::Reader list) {
   return out;
 }
 
-replies read_replies(capnp::List<wire::Reply>::Reader list) {
-  replies out;
+replies read_replies(wire::Zab::Reader in) {
+  const auto list = in.getReplies();
+  replies out{{}, in.getAwaitedPing()};
   out.list.reserve(list.size());
   for (auto r : list)
     out.list.push_back({r.getId(), static_cast<zk::err>(r.getError()), zxid(r.getAfter()), bytes(r.getBody())});
@@ -395,8 +417,8 @@ message decode_message(const shared_bytes& bytes_of_frame) {
   switch (in.which()) {
     case wire::Zab::FOLLOWER_INFO: {
       auto body = in.getFollowerInfo();
-      out.body =
-          follower_info{body.getAcceptedEpoch(), zxid(body.getLastZxid()), body.getObserver(), body.getInstance()};
+      out.body = follower_info{body.getAcceptedEpoch(), zxid(body.getLastZxid()), body.getObserver(),
+                               body.getInstance(), body.getLeaderPriority()};
       break;
     }
     case wire::Zab::LEADER_INFO:
@@ -434,7 +456,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       out.body = snap_ack{in.getSnapAck()};
       break;
     case wire::Zab::PROPOSALS:
-      out.body = read_proposals(in.getProposals(), frame);
+      out.body = read_proposals(in, frame);
       break;
     case wire::Zab::NEW_LEADER:
       out.body = new_leader{zxid(in.getNewLeader())};
@@ -469,7 +491,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       out.body = read_requests(in.getRequests());
       break;
     case wire::Zab::REPLIES:
-      out.body = read_replies(in.getReplies());
+      out.body = read_replies(in);
       break;
     case wire::Zab::RECORDS_WANTED: {
       records_wanted wanted;
@@ -485,6 +507,14 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       break;
     case wire::Zab::SUCCESSOR:
       out.body = successor{in.getSuccessor().getNode(), zxid(in.getSuccessor().getLastZxid())};
+      break;
+    case wire::Zab::PROGRESS: {
+      const auto body = in.getProgress();
+      out.body = progress{body.getInstance(), zxid(body.getDurable()), body.getPing()};
+      break;
+    }
+    case wire::Zab::CONFIRMED:
+      out.body = confirmed{in.getConfirmed()};
       break;
     case wire::Zab::INTRODUCTION:
       out.body = read_introduction(in.getIntroduction());

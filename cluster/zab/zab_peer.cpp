@@ -56,6 +56,7 @@ struct zab_peer::impl {
       if (leading) leading->finish_handing_over(fx);
       if (leading) leading->tell_who_is_in_step(fx);
     }
+    self.commit_wait.observe(self.log.durable(), self.log.committed(), now_ms);
     introducing.announce_commit(now_ms, fx);
     if (fx.members && fx.members->identity.instances.is_retired(self.settings.instance)) retire(fx);
     if (self.ended) end_conversation(now_ms, fx);
@@ -184,6 +185,10 @@ void zab_peer::on_message(node_id from, message said, std::int64_t now_ms, effec
     if (impl_->mends.under_way()) impl_->mends.on_found(from, std::move(*found), now_ms, fx);
     return impl_->settle(now_ms, fx);
   }
+  if (const auto* report = std::get_if<progress>(&said.body)) {
+    if (impl_->learning) impl_->learning->on_progress(from, said.epoch, *report, fx);
+    return impl_->settle(now_ms, fx);
+  }
   if (impl_->leading)
     impl_->leading->on_message(from, std::move(said), now_ms, fx);
   else if (impl_->learning && impl_->learning->leader_id() == from && !std::holds_alternative<follower_info>(said.body))
@@ -221,7 +226,7 @@ void zab_peer::on_joined_history(effects& fx) {
 
 // ---- from our own disk
 
-void zab_peer::on_durable(std::uint64_t token, std::int64_t now_ms, effects& fx) {
+void zab_peer::on_durable(std::uint64_t token, std::int64_t now_ms, effects& fx, std::int64_t sync_us) {
   impl_->self.log.on_durable(token);
   auto& install = impl_->self.install;
   if (install.reset && impl_->self.durable(install.reset)) {
@@ -230,7 +235,7 @@ void zab_peer::on_durable(std::uint64_t token, std::int64_t now_ms, effects& fx)
   }
   impl_->maybe_look(now_ms, fx);
   impl_->mends.on_durable(fx);
-  if (impl_->leading) impl_->leading->on_durable(now_ms, fx);
+  if (impl_->leading) impl_->leading->on_durable(sync_us, now_ms, fx);
   if (impl_->learning) impl_->learning->on_durable(now_ms, fx);
   impl_->settle(now_ms, fx);
 }
@@ -311,11 +316,11 @@ void zab_peer::on_tree_sums(const std::vector<tree::tree_sum>& list, effects& fx
   if (impl_->leading) impl_->leading->compare_trees(fx);
 }
 
-void zab_peer::on_resources(const health::node_health& measured, bool can_transfer) {
+void zab_peer::on_resources(const health::node_health& measured, level_t level) {
   auto& self = impl_->self;
   self.own_health = measured;
   self.own_health.disk_speed = impl_->disk_speed();
-  self.can_transfer = can_transfer;
+  self.level = level;
 }
 
 bool zab_peer::has_batch_in_flight() const { return impl_->leading && impl_->leading->has_batch_in_flight(); }

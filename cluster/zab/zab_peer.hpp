@@ -17,6 +17,7 @@
 #include "cluster/tree/tree_sum.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "cluster/zab/effects.hpp"
+#include "schema/levels.hpp"
 
 namespace troupe::zab {
 
@@ -40,8 +41,10 @@ struct zab_settings {
   bool delivers_before_sync = false;  ///< while we serve, committed records do not wait for our own disk
   /// How far our disk may fall behind the commits. Beyond that a leader waits for its disk, and a learner leaves.
   std::size_t max_unsynced_bytes = std::size_t{256} << 20;
-  std::int64_t slow_disk_ms = 0;  ///< health::disk_speed; 0: our disk never counts as slow
-  instance_id instance = 0;       ///< of our data directory
+  std::int64_t slow_disk_ms = 0;    ///< health::disk_speed; 0: our disk never counts as slow
+  instance_id instance = 0;         ///< of our data directory
+  std::int64_t slow_sync_us = 750;  ///< batch_pacing.hpp
+  std::uint8_t leader_priority = 0;
 };
 
 class zab_peer {
@@ -66,7 +69,8 @@ class zab_peer {
   void on_joined_history(effects&);
 
   // ---- from our own disk
-  void on_durable(std::uint64_t token, std::int64_t now_ms, effects&);
+  /// `sync_us`: how long the disk took for this write, without the wait for earlier writes.
+  void on_durable(std::uint64_t token, std::int64_t now_ms, effects&, std::int64_t sync_us = 0);
   /// `position`: largest zxid <= read.after that is in the log (or its base); -1 if read.after is below the base.
   struct log_read_result {
     zxid_t position = 0;
@@ -93,8 +97,8 @@ class zab_peer {
   void touched(std::vector<session_id>);  ///< following: for the next pong
   void on_tree_sums(const std::vector<tree::tree_sum>&, effects&);
 
-  /// Before a tick: our disk space and memory. `can_transfer`: all nodes know level 3.
-  void on_resources(const health::node_health& measured, bool can_transfer);
+  /// Before a tick: our disk space and memory, and the feature level of the ensemble.
+  void on_resources(const health::node_health& measured, level_t);
   void tick(std::int64_t now_ms, effects&);
 
   /// Leading: further proposals should gather into one batch, because the last ones are in progress (batch_pacing.hpp).

@@ -377,6 +377,11 @@ void observer::on_send(const node& n, node_id to, const zab::message& m) {
   auto& d = v.disk;
   if (auto* a = std::get_if<zab::ack>(&m.body); a && a->last > d.last())
     breach("ack_durable", n, "acknowledges " + z(a->last) + " but has " + z(d.last()) + " on disk");
+  if (const auto* report = std::get_if<zab::progress>(&m.body)) {
+    if (report->durable > d.last())
+      breach("ack_durable", n, "reports " + z(report->durable) + " but has " + z(d.last()) + " on disk");
+    if (d.current < m.epoch) breach("epoch_durable", n, "Progress before the current epoch is on disk");
+  }
   if (auto* a = std::get_if<zab::ack_epoch>(&m.body)) {
     if (d.accepted < m.epoch) breach("epoch_durable", n, "AckEpoch before the accepted epoch is on disk");
     if (a->current_epoch > d.current) breach("epoch_durable", n, "AckEpoch tells a current epoch that is not on disk");
@@ -584,7 +589,11 @@ void observer::check_decision(const node& n, node_view& v) {
     breach("commit_logged", n, "takes " + z(now) + " for committed, its log ends at " + z(n.zab->last_logged()));
   if (now == v.decided) return;
   v.decided = now;
-  if (n.role != commit::role::leading || epoch_of(now) != n.epoch) return;
+  // A learner is judged only if it is the first to decide: otherwise the members may have changed since the decision.
+  const bool is_first = now > std::exchange(last_decided_, std::max(last_decided_, now));
+  if (n.role == commit::role::looking || epoch_of(now) != n.epoch) return;
+  if (n.role == commit::role::following && !is_first) return;
+  if (n.role == commit::role::following) world_.count("committed before the leader");
   std::vector<node_id> have;
   auto position = position_after(now);  // a log that begins later is that of a checkpoint, of committed transactions
   bool committed_before = position && committed_[position - 1].zxid == now;

@@ -156,6 +156,7 @@ class observer {
     shared_bytes payload;
   };
   std::map<zxid_t, proposal> proposals_;  ///< also those whose write a crash cut off
+  zxid_t last_decided_ = 0;               ///< by any node
   log_records committed_;
   std::map<epoch_t, node_id> established_, announced_;  ///< announced: to whom a quorum has promised the epoch
   std::map<epoch_t, epoch_history> histories_;

@@ -26,6 +26,7 @@ if(TARGET troupe)
   troupe_python_test(ensemble status_command.py)
   troupe_python_test(ensemble work_budgets.py)
   troupe_python_test(ensemble linearizable_reads.py)
+  troupe_python_test(ensemble leader_priority.py)
   if(NOT TROUPE_SANITIZE)  # a sanitizer must be the first library of a process, and it multiplies the memory
     troupe_python_test(ensemble memory_limit.py)
     troupe_python_test(ensemble resident_memory.py)

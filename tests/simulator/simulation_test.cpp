@@ -110,6 +110,7 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "disk stalled",
                                 "slow disk",
                                 "delivered ahead of the disk",
+                                "committed before the leader",
                                 "writes beside a stalled leader's disk",
                                 "leadership left a slow disk",
                                 "leadership left a nearly full disk",

@@ -18,7 +18,7 @@ void proposal_wait::on_proposed(log_records records) {
   for (auto& record : records) {
     if (record.zxid <= last_proposed_) continue;
     last_proposed_ = record.zxid;
-    unindexed_.push_back(std::move(record));
+    if (!record.payload.empty()) unindexed_.push_back(std::move(record));
   }
 }
 
@@ -29,8 +29,11 @@ bool proposal_wait::hold(connection& client, zk::op op, std::string_view body, z
   find_request_paths(op, body, paths_);
   zxid_t awaited = 0;
   for (const auto path : paths_) awaited = std::max(awaited, last_change_of(path, with_children));
-  awaited = std::min(awaited, last);
-  if (!is_pending(awaited)) return false;
+  return hold_until(client, std::min(awaited, last));
+}
+
+bool proposal_wait::hold_until(connection& client, zxid_t awaited) {
+  if (!is_pending(awaited) || awaited > last_proposed_) return false;
   client.is_held = true;
   held_.emplace(awaited, client.id);
   return true;

@@ -1,5 +1,5 @@
 #pragma once
-/// Fresher reads on a follower. The leader may acknowledge a write before this node hears of the commit, but this node
+/// Fresher reads. Another node may acknowledge a write before this node hears of the commit, but this node
 /// has nearly always received the proposal by then. So a read of a znode that a proposal changes waits until that
 /// proposal is applied.
 ///
@@ -30,6 +30,8 @@ class proposal_wait {
   bool is_pending(zxid_t proposal) const { return proposal > released_; }
   /// Holds the connection and returns true if a proposal changes what the read returns. It waits at most for `last`.
   bool hold(connection&, zk::op, std::string_view body, zxid_t last);
+  /// The same if this zxid is a pending proposal.
+  bool hold_until(connection&, zxid_t awaited);
   /// The proposals up to here are applied, or are not waited for any longer. Returns whether that released a read.
   bool release_up_to(zxid_t);
   void on_tick() { release_up_to(std::exchange(proposed_at_last_tick_, last_proposed_)); }

@@ -6,6 +6,7 @@
 #include "cluster/commit/call.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/extension/form.hpp"
+#include "cluster/session/password.hpp"
 #include "schema/linearizable_reads.hpp"
 
 namespace troupe::commit {
@@ -44,7 +45,17 @@ bool request_router::is_linearizable_read(const connection& client, zk::op op, s
   return is_call(client, op, body) ? to_.reads.is_read_only(decode_call(op, body)) : reads_tree(op);
 }
 
+/// A client that has seen a write at its former node would be turned away, even by the leader, just before the commit arrives.
+bool request_router::hold_connect_request(connection& client, std::string_view frame) {
+  const auto request = decode_connect(frame, on_actor_port(client.id));
+  if (!request || request->last_zxid_seen <= replica_.zxid()) return false;
+  if (!to_.proposals.hold_until(client, request->last_zxid_seen)) return false;
+  if (session::password_fits(request->session, request->password)) sessions_.touch(request->session);
+  return true;
+}
+
 bool request_router::hold_read(connection& client, std::string_view frame, frame_arrival arrival) {
+  if (client.phase == connection::state::fresh) return hold_connect_request(client, frame);
   // A read behind a write of its own connection waits for a commit anyway. Holding it would stall the writes after it.
   const bool may_await_proposal = to_.proposals.is_pending(arrival.last_proposed) && client.queue.empty();
   if (!may_await_proposal && !to_.barrier.applies_to(client)) return false;

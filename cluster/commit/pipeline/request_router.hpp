@@ -59,8 +59,9 @@ class request_router {
   /// Whether its next frame has to wait for another event, and not only for a turn.
   bool is_blocked(const connection&) const;
   frame_arrival arrival_now() const { return {to_.barrier.next_round(), to_.proposals.last_proposed()}; }
-  /// Holds the connection and returns true if the frame is a read that has to wait for a fresher tree.
+  /// Holds the connection and returns true if the frame is a read or a ConnectRequest that has to wait for a fresher tree.
   bool hold_read(connection&, std::string_view frame, frame_arrival);
+  bool hold_connect_request(connection&, std::string_view frame);
   bool is_linearizable_read(const connection&, zk::op, std::string_view body) const;
   void refuse_linearizable_read(connection&, std::int32_t xid, effects&);
   void route(connection&, std::string_view frame, effects&);

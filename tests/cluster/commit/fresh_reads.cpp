@@ -81,3 +81,25 @@ TEST_CASE_FIXTURE(proposal_fixture, "a read between pipelined writes does not ho
   reader.send(op::set_data, set_body("/a", "second"));
   CHECK(e.in_flight() == 2);
 }
+
+TEST_CASE_FIXTURE(proposal_fixture,
+                  "a client that has seen a proposal committed elsewhere waits for it, but not for long") {
+  writer.send(op::set_data, set_body("/a", "new"));
+  e.at(1).on_proposed({{e.last_assigned(), {}}});
+  client moved(e);
+  const auto password = session::password_of(reader.session);
+  moved.ask_session(10000, reader.session, {password.data(), password.size()}, e.last_assigned());
+  CHECK_FALSE(moved.ended());
+  SUBCASE("the commit arrives") {
+    e.commit();
+    e.take_turn(1);
+    e.commit();
+    CHECK(moved.take_session());
+  }
+  SUBCASE("the commit does not arrive") {
+    e.tick(100);
+    e.tick(100);
+    e.take_turn(1);
+    CHECK(moved.ended());
+  }
+}

@@ -113,6 +113,39 @@ TEST_CASE_FIXTURE(three_voters, "a leader that stays low on space transfers soon
   CHECK(target_within(sync_timeout_ms) == 0);
 }
 
+constexpr std::int64_t preference_wait_ms = leader_preference::first_wait_factor * sync_timeout_ms;
+
+TEST_CASE_FIXTURE(three_voters, "leadership goes to the highest priority once that node has stayed in sync") {
+  follower(2).leader_priority = 9;
+  CHECK(target_within(preference_wait_ms) == 0);
+  follower(2).in_sync = false;
+  CHECK(target_within(tick_ms) == 0);
+  follower(2).in_sync = true;
+  follower(3).leader_priority = 5;
+  CHECK(target_within(preference_wait_ms) == 0);
+  CHECK(target_within(tick_ms) == 2);
+  CHECK(target_within(pause_ms) == 0);
+}
+
+TEST_CASE_FIXTURE(three_voters, "a priority does not move leadership to a node that is unfit or no better") {
+  follower(2).leader_priority = 9;
+  SUBCASE("equal priority") { now.leader_priority = 9; }
+  SUBCASE("slow disk") { report(2, &node_health::disk_speed, state::warning); }
+  SUBCASE("little space") { report(2, &node_health::disk_space, state::warning); }
+  SUBCASE("no memory") { report(2, &node_health::memory, state::critical); }
+  SUBCASE("behind") { now.recently_committed = follower(2).logged + 1; }
+  CHECK(target_within(2 * pause_ms) == 0);
+}
+
+TEST_CASE_FIXTURE(three_voters, "a preferred node that keeps losing leadership waits longer each time") {
+  follower(2).leader_priority = 9;
+  for (int i = 0; i < 10; ++i) CHECK(target_within(100 * pause_ms) == 2);
+  CHECK(target_within(leader_preference::max_wait_factor * sync_timeout_ms) == 0);
+  CHECK(target_within(tick_ms) == 2);
+  now_ms += (leader_preference::reset_factor + 1) * sync_timeout_ms;
+  CHECK(target_within(preference_wait_ms + tick_ms) == 2);
+}
+
 TEST_CASE_FIXTURE(three_voters, "a transfer that a node saw as a follower starts its pause") {
   policy.on_transfer(0);
   now.of_leader.disk_speed = state::critical;

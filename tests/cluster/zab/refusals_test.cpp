@@ -540,7 +540,7 @@ TEST_CASE("a leader whose disk fills up during a copy releases its checkpoint") 
   needs_snapshot(n);
   n.peer.tick(n.now_ms, n.fx);
   CHECK_FALSE(n.dropped(4));
-  n.peer.on_resources({.disk_space = health::state::warning}, true);
+  n.peer.on_resources({.disk_space = health::state::warning}, known_level);
   n.peer.tick(n.now_ms, n.fx);
   CHECK(n.dropped(4));
   CHECK(n.fx.snapshot_reads.back().close);

@@ -43,15 +43,18 @@ struct leader_with_stalled_disk {
   void hear_from_both(const message& said) {
     for (const auto id : followers) peer.on_message(id, said, 0, fx);
   }
-  void sync() {
+  void sync(std::int64_t takes_us = 0) {
     carry_out();
-    peer.on_durable(token, 0, fx);
+    peer.on_durable(token, 0, fx, takes_us);
   }
-  void propose_one() {
+  void submit_one() {
     carry_out();
     std::vector<commit::prepared> list(1);
     list[0].txn = shared_bytes::copy_of(std::string(record_bytes, 'x'));
     peer.submit(std::move(list), 0, fx);
+  }
+  void propose_one() {
+    submit_one();
     CHECK(peer.has_batch_in_flight());
   }
   void acknowledge_all() {
@@ -106,6 +109,21 @@ TEST_CASE_FIXTURE(leader_with_stalled_disk,
   CHECK(peer.delivered() == make_zxid(2, 4));
   CHECK(peer.commit_point() == make_zxid(2, 4));
   CHECK(peer.log_memory_bytes() < 2 * record_bytes);
+}
+
+TEST_CASE_FIXTURE(leader_with_stalled_disk, "while syncs are slow, proposals leave at once unless the load is heavy") {
+  for (int i = 0; i < batch_pacing::remembered_syncs; ++i) {
+    commit_one();
+    sync(5000);
+  }
+  for (int i = 0; i < batch_pacing::large_batch; ++i) {
+    CHECK_FALSE(peer.has_batch_in_flight());
+    submit_one();
+  }
+  CHECK(peer.has_batch_in_flight());
+  sync(100);
+  submit_one();
+  CHECK(peer.has_batch_in_flight());
 }
 
 TEST_CASE("a pong carries the health of its node, or none from an earlier release") {

@@ -1,0 +1,24 @@
+"""Leadership returns to the node with the highest leader-priority."""
+
+import harness
+
+
+class PreferredLeader(harness.EnsembleTest):
+    processes = True
+    settings = {"ballast": "false"}
+
+    def test_a_restarted_node_with_a_higher_priority_takes_over(self):
+        leader = self.ensemble.wait_for_all()
+        preferred, other = self.ensemble.followers()
+        client = self.client(other)
+        path = self.place(client)
+        self.ensemble.kill(preferred)
+        self.ensemble.configure(preferred, {"leader-priority": 1})
+        self.ensemble.restart(preferred)
+        harness.wait_for_log(lambda: self.ensemble.log(leader), "node %d has a higher leader-priority" % preferred)
+        harness.wait_until(lambda: self.ensemble.leader() == preferred, "the preferred node leads")
+        client.retry(client.set, path, b"after the transfer")
+
+
+if __name__ == "__main__":
+    harness.main()
