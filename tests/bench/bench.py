@@ -13,7 +13,7 @@ import points
 import servers
 import tables
 
-BESIDE_ZOOKEEPER = ("zookeeper", "stale-reads")  # the groups whose second side --against and --without-zookeeper replace
+BESIDE_ZOOKEEPER = ("deployed", "zookeeper", "stale-reads")  # the groups whose second side --against and --without-zookeeper replace
 
 
 class How(argparse.Namespace):
@@ -40,11 +40,11 @@ def arguments():
     parser.add_argument("--nodes", type=int, default=3, help="nodes in each ensemble (3)")
     parser.add_argument("--without-zookeeper", action="store_true", help="do not start ZooKeeper")
     parser.add_argument("--against", metavar="EXECUTABLE", type=os.path.abspath,
-                        help="measure another troupe executable in ZooKeeper's place (groups zookeeper and stale-reads)")
+                        help="measure another troupe executable in ZooKeeper's place (groups deployed, zookeeper and stale-reads)")
     how = parser.parse_args(namespace=How())
     default = [name for name in (*points.SELECTIONS["headline"], "fill", "alone") if how.nodes > 1 or name != "stale-reads"]
     wanted = []
-    for name in how.points or (BESIDE_ZOOKEEPER if how.against else default):
+    for name in how.points or (("zookeeper", "stale-reads") if how.against else default):
         if name not in everything and name not in points.SELECTIONS:
             parser.error("there is no point %s; there are: %s" % (name, " ".join(dict.fromkeys([*points.SELECTIONS, *everything]))))
         wanted += points.SELECTIONS.get(name, [name])
@@ -71,7 +71,7 @@ def header_of(how, group):
 
 
 def aligned(cells, header):
-    widths = [32, *(max(len(title), 15 if title in tables.MEASURES else 10) for title in header[1:])]
+    widths = [42 if "p50 / floor" in header else 32, *(max(len(title), 15 if title in tables.MEASURES else 10) for title in header[1:])]
     return "  ".join(cell.strip("*").ljust(width) for cell, width in zip(cells, widths)).rstrip()
 
 
@@ -102,7 +102,7 @@ def measure(how, group, names, committed):
                 machine.stop()
                 continue
             for title, (unit, sides) in found.items():
-                kind = tables.ShareRow if unit == "%" else tables.Row
+                kind = tables.ShareRow if unit == "%" else tables.FloorRow if group == "deployed" else tables.Row
                 rows.append(kind(title, unit, sides))
                 if show(rows[-1], committed, header_of(how, group)):
                     fallen.append(title)

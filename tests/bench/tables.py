@@ -5,14 +5,15 @@ import statistics
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks.md"
 DEVELOPERS_PAGE = pathlib.Path(__file__).resolve().with_name("results.md")
-IN_THE_MANUAL = {"zookeeper", "stale-reads", "linearizable", "alone", "migration"}
+IN_THE_MANUAL = {"deployed", "zookeeper", "linearizable", "alone", "migration"}
 NOISE = 0.15
 NOISE_OF_SHARES = 2  # percentage points
 BUSY = 0.2  # of the machine; the kernel's work for its network is a tenth or more
 MEASURES = ["p50 us", "p99 us", "server CPU s / 100 k", "resident MB"]
 SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": ["during", "without"], "growth": ["whole", "a tenth"],
          "tls": ["with TLS", "without"], "log-reads": ["during", "without"], "migration": ["figure"],
-         "write-limit": ["Troupe", "the limit"], "stale-reads": ["Troupe", "ZooKeeper"], "linearizable": ["linearizable", "default"]}
+         "write-limit": ["Troupe", "the limit"], "stale-reads": ["Troupe", "ZooKeeper"], "linearizable": ["linearizable", "default"],
+         "deployed": ["Troupe", "ZooKeeper"]}
 
 
 class Unreadable(Exception):
@@ -92,13 +93,22 @@ class ShareRow(Row):
         return "WORSE by %.1f percentage points" % rise if rise > NOISE_OF_SHARES else ""
 
 
+class FloorRow(Row):
+    """Runs may have a `floor`: the least latency that their network and disks allow."""
+
+    def cells(self):
+        floor = self._median(self.sides[0], "floor")
+        ratios = ["%.2f" % (self._median(side, "p50") / floor) for side in self.sides if floor]
+        return [*super().cells()[:1 - len(MEASURES)], " / ".join(ratios)]
+
+
 def header(group, sides=None):
     sides = sides or SIDES[group]
     if group == "stale-reads":
         return ["write to read", "unit", *sides, "reads"]
     ratio = ["ratio"] if len(sides) > 1 else []
     measures = {"tls": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1],
-                "write-limit": MEASURES[:3], "linearizable": MEASURES[:3]}.get(group, MEASURES)
+                "write-limit": MEASURES[:3], "linearizable": MEASURES[:3], "deployed": ["p50 us", "p50 / floor"]}.get(group, MEASURES)
     return ["point", "unit", *sides, *ratio, *measures]
 
 

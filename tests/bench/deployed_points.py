@@ -1,0 +1,89 @@
+"""The points with the disk and network latency of a deployment, in the form of points.py.
+
+The latency is injected, for both sides alike. The data is on tmpfs, so that the real disk adds nothing."""
+import contextlib
+import os
+import struct
+import subprocess
+import tempfile
+from unittest import mock
+
+import load_points
+import servers
+
+PROFILES = {"zones": (1000, 1000), "slow disks": (200, 5000), "regions": (30_000, 1000)}  # round trip and sync, in us
+LOADS = {
+    "set-1x1 at the leader": load_points.LOADS["set-1x1"],
+    "set-1x1 at a follower": load_points.LOADS["set-1x1"],
+    "set-6x1": "--mix set=100 --clients 6 --depth 1",
+    "set-32x1": load_points.LOADS["set-32x1"],
+    "set-32x32": load_points.LOADS["set-32x32"],
+    "hot-32x1": "--mix get=90,set=10 --clients 32 --depth 1 --keys 10 --base /hot",
+}
+LOADS_OF_FIVE = ("set-1x1 at a follower", "set-32x1", "hot-32x1")
+PEER_PORT_DISTANCE = 500
+
+
+def start(stack, command, **options):
+    child = stack.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, **options))
+    stack.callback(child.kill)
+    return child.pid
+
+
+def keep_cores_awake(stack):
+    """Spins at idle priority, because a virtual core that sleeps can take a millisecond to wake up."""
+    return [start(stack, ["chrt", "--idle", "0", "sh", "-c", "while kill -0 $PPID; do :; done"]) for _ in os.sched_getaffinity(0)]
+
+
+class Deployment:
+    """Restarts an ensemble behind the relay and the shim. Its latency starts at zero."""
+
+    def __init__(self, stack, ensemble):
+        self.ensemble = stack.enter_context(contextlib.closing(ensemble))
+        self._file = stack.enter_context(tempfile.NamedTemporaryFile())
+        self.set_latency(0, 0)
+        ensemble.kill_all()
+        with mock.patch.dict(os.environ, LATENCY_FILE=self._file.name):
+            self.relay_pid = start(stack, [servers.PROGRAMS / "delay_relay"])
+            os.environ["LD_PRELOAD"] = str(servers.PROGRAMS / "libdelay_shim.so")
+            ensemble.start_all()
+        ensemble.wait_for_all()
+
+    def set_latency(self, round_trip_us, sync_us):
+        """As in latency/injected_latency.hpp. Troupe counts its peer ports from 0, and ZooKeeper from 1."""
+        first_port = self.ensemble.address(1)[1] + PEER_PORT_DISTANCE
+        os.pwrite(self._file.fileno(), struct.pack("4i", round_trip_us, sync_us, first_port, len(self.ensemble.nodes) + 1), 0)
+
+    def load(self, name, how, spinners):
+        ensemble = self.ensemble
+        connect = ensemble.connect
+        if " at " in name:
+            connect = ensemble.host(ensemble.wait_for_all() if name.endswith("leader") else ensemble.followers()[0])
+        own_pids = ",".join(map(str, [*ensemble.pids(), self.relay_pid, *spinners]))  # All other work counts as a disturbance.
+        return load_points.run_of(servers.run("zkload", "--keys", how.size(1000), *LOADS[name].split(), "--seconds", how.seconds,
+                                              "--warmup", min(how.seconds, 0.5), "--pids", own_pids, connect)[0])
+
+
+def warm_up(ensemble, how):
+    seconds = max(how.seconds * 2, 15 if how.write else 0)
+    for name in "mixed-32x32", "set-32x1":
+        servers.zkload(ensemble, *load_points.LOADS[name].split(), "--keys", how.size(1000), "--seconds", seconds, "--warmup", 0)
+
+
+def deployed(nodes, loads, machine, how):
+    rows = {}
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(mock.patch.object(tempfile, "tempdir", "/dev/shm"))
+        stack.enter_context(mock.patch.dict(os.environ, ENSEMBLE_SETTINGS="ballast=false"))
+        sides = [Deployment(stack, kind(nodes)) for kind in machine.kinds]
+        if isinstance(sides[-1].ensemble, servers.ZooKeeper):
+            warm_up(sides[-1].ensemble, how)
+        spinners = keep_cores_awake(stack)
+        for profile, latency in PROFILES.items():
+            for side in sides:
+                side.set_latency(*latency)
+            for name in loads:
+                floor = {"floor": sum(latency)} if name.startswith("set") else {}
+                turns = [[side.load(name, how, spinners) | floor for side in sides] for _ in range(how.runs)]
+                rows["%d nodes, %s: %s" % (nodes, profile, name)] = "ops/s", list(zip(*turns))
+    return rows
