@@ -19,25 +19,23 @@ namespace troupe::zab {
 
 class batch_pacing {
  public:
-  /// For how many of the leader's syncs one commit ahead of its disk, or one fast sync, counts.
+  /// For how many of the leader's syncs one commit ahead of its disk, or one fast or large sync, counts.
   static constexpr int remembered_syncs = 16;
   /// From so many records in one sync on, the load counts as heavy.
   static constexpr std::int64_t large_batch = 64;
 
   explicit batch_pacing(std::int64_t slow_sync_us) : slow_sync_us_(slow_sync_us) {}
 
-  bool waits_for_commit() const { return syncs_left_ > 0 && !has_slow_disk(); }
+  bool waits_for_commit() const { return syncs_left_ > 0 && !sends_at_once(); }
   bool waits_for_sync(std::int64_t unsynced_records) const {
-    return unsynced_records >= (has_slow_disk() ? large_batch : 1);
+    return unsynced_records >= (sends_at_once() ? large_batch : 1);
   }
 
   /// `is_committed`: the records of this sync of the leader need no further acknowledgement.
   void on_own_sync(zxid_t durable, std::int64_t sync_us, bool is_committed) {
     const auto records = durable - std::max(std::exchange(durable_, durable), make_zxid(epoch_of(durable), 0));
-    if (sync_us < slow_sync_us_)
-      slow_in_a_row_ = 0;
-    else if (records < large_batch)  // A large batch takes long on any disk.
-      slow_in_a_row_ = std::min(slow_in_a_row_ + 1, remembered_syncs);
+    const bool is_slow_and_small = sync_us >= slow_sync_us_ && records < large_batch;
+    slow_in_a_row_ = is_slow_and_small ? std::min(slow_in_a_row_ + 1, remembered_syncs) : 0;
     if (is_committed)
       syncs_left_ = remembered_syncs;
     else if (syncs_left_ > 0)
@@ -50,7 +48,7 @@ class batch_pacing {
   }
 
  private:
-  bool has_slow_disk() const { return slow_in_a_row_ == remembered_syncs; }
+  bool sends_at_once() const { return slow_in_a_row_ == remembered_syncs; }
 
   std::int64_t slow_sync_us_;
   int slow_in_a_row_ = 0;

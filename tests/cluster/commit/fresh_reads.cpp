@@ -97,8 +97,8 @@ TEST_CASE_FIXTURE(proposal_fixture,
     CHECK(moved.take_session());
   }
   SUBCASE("the commit does not arrive") {
-    e.tick(100);
-    e.tick(100);
+    commit::effects ignored;
+    for (int i = 0; i < 2; ++i) e.at(1).on_tick(e.now_ms, ignored);
     e.take_turn(1);
     CHECK(moved.ended());
   }

@@ -154,7 +154,8 @@ TEST_CASE("a follower commits only what is on its own disk and on the leader's")
     lockstep_ensemble three(3);
     three.silence({2, 3}, 1);
     three.at(stalled).is_stalled = true;
-    three.hops(2, zk::op::create);
+    three.prepare(2, zk::op::create);
+    three.run();
     CHECK(three.at(2).peer.committed() < three.at(2).peer.last_logged());
     three.at(stalled).is_stalled = false;
     three.carry_out(stalled);

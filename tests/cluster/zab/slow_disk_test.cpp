@@ -121,7 +121,7 @@ TEST_CASE_FIXTURE(leader_with_stalled_disk, "while syncs are slow, proposals lea
     submit_one();
   }
   CHECK(peer.has_batch_in_flight());
-  sync(100);
+  sync(5000);
   submit_one();
   CHECK(peer.has_batch_in_flight());
 }
