@@ -24,8 +24,8 @@ LOADS_OF_FIVE = ("set-1x1 at a follower", "set-32x1", "hot-32x1")
 PEER_PORT_DISTANCE = 500
 
 
-def start(stack, command, **options):
-    child = stack.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, **options))
+def start(stack: contextlib.ExitStack, command: list) -> int:
+    child = stack.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL))
     stack.callback(child.kill)
     return child.pid
 

@@ -98,7 +98,7 @@ class FloorRow(Row):
 
     def cells(self):
         floor = self._median(self.sides[0], "floor")
-        ratios = ["%.2f" % (self._median(side, "p50") / floor) for side in self.sides if floor]
+        ratios = ["%.2f" % ((self._median(side, "p50") or 0) / floor) for side in self.sides if floor]
         return [*super().cells()[:1 - len(MEASURES)], " / ".join(ratios)]
 
 
