@@ -26,6 +26,7 @@ class batch_pacing {
 
   explicit batch_pacing(std::int64_t slow_sync_us) : slow_sync_us_(slow_sync_us) {}
 
+  bool has_heavy_load() const { return has_heavy_load_; }
   bool waits_for_commit() const { return syncs_left_ > 0 && !sends_at_once(); }
   bool waits_for_sync(std::int64_t unsynced_records) const {
     return unsynced_records >= (sends_at_once() ? large_batch : 1);
@@ -34,7 +35,8 @@ class batch_pacing {
   /// `is_committed`: the records of this sync of the leader need no further acknowledgement.
   void on_own_sync(zxid_t durable, std::int64_t sync_us, bool is_committed) {
     const auto records = durable - std::max(std::exchange(durable_, durable), make_zxid(epoch_of(durable), 0));
-    const bool is_slow_and_small = sync_us >= slow_sync_us_ && records < large_batch;
+    has_heavy_load_ = records >= large_batch;
+    const bool is_slow_and_small = sync_us >= slow_sync_us_ && !has_heavy_load_;
     slow_in_a_row_ = is_slow_and_small ? std::min(slow_in_a_row_ + 1, remembered_syncs) : 0;
     if (is_committed)
       syncs_left_ = remembered_syncs;
@@ -51,6 +53,7 @@ class batch_pacing {
   bool sends_at_once() const { return slow_in_a_row_ == remembered_syncs; }
 
   std::int64_t slow_sync_us_;
+  bool has_heavy_load_ = false;
   int slow_in_a_row_ = 0;
   zxid_t durable_ = 0;
   int syncs_left_ = 0;

@@ -24,6 +24,9 @@ void leader::begin_to_report_progress(effects& fx) {
   for (auto& waiting : unconfirmed_) send_unconfirmed(waiting, fx);
 }
 
+/// Under a heavy load on a fast network, early replies save little time and split the next batch.
+bool leader::prefers_throughput() const { return pacing_.has_heavy_load() && !self_.commit_wait.is_long(); }
+
 /// Such an origin needs no round of pings. It accepts a reply only while it follows this leader, so both nodes were in this epoch
 /// after the client had sent the request.
 bool leader::is_quorum_with(node_id origin) const {
@@ -44,14 +47,14 @@ void leader::send_unconfirmed(unconfirmed_reply& waiting, effects& fx) {
 std::vector<node_id> leader::origins_from(zxid_t first) const {
   std::vector<node_id> origins;
   // With fast disks on a fast network, a message from each voter to each origin costs more than the hop that it saves.
-  if (!reports_progress_ || pacing_.waits_for_commit()) return origins;
+  if (!reports_progress_ || pacing_.waits_for_commit() || prefers_throughput()) return origins;
   for (const auto& [id, learner] : learners_)
     if (learner.awaited >= first && !is_quorum_with(id)) origins.push_back(id);
   return origins;
 }
 
 void leader::report_progress(const std::vector<node_id>& ping_origins, effects& fx) {
-  if (!reports_progress_ || self_.ended) return;
+  if (!reports_progress_ || self_.ended || (ping_origins.empty() && prefers_throughput())) return;
   const progress own{self_.settings.instance, self_.log.durable(), ping_serial_};
   for (auto& [id, learner] : learners_) {
     if (!learner.up_to_date) continue;

@@ -149,6 +149,7 @@ class leader {
 
   // ---- early_commit.cpp
   void begin_to_report_progress(effects&);
+  bool prefers_throughput() const;
   bool is_quorum_with(node_id origin) const;
   void send_unconfirmed(unconfirmed_reply&, effects&);
   std::vector<node_id> origins_from(zxid_t first) const;

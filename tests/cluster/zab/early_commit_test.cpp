@@ -182,6 +182,19 @@ TEST_CASE("reports of another epoch, an unbound instance, an observer or an earl
   }
 }
 
+TEST_CASE("a large batch is committed early only where commits take long") {
+  for (const auto hop_ms : {0, 15}) {
+    lockstep_ensemble three(3);
+    three.hop_ms = hop_ms;
+    for (int i = 0; i < commit_delay::samples; ++i) three.hops(1, zk::op::create);
+    const std::vector<commit::prepared> batch(batch_pacing::large_batch, {payload(), 2, {}});
+    three.at(1).peer.submit(batch, three.now_ms, three.fx);
+    three.carry_out(1);
+    three.hop();
+    CHECK((three.at(2).peer.committed() == three.at(1).peer.last_logged()) == (hop_ms != 0));
+  }
+}
+
 TEST_CASE("an observer does not confirm a leader that has lost its voters") {
   lockstep_ensemble three(3);
   for (const auto to : {node_id{2}, node_id{3}}) three.silence({1}, to);
