@@ -15,10 +15,10 @@
 #include <string>
 #include <vector>
 
-#include "actors/client/codec.hpp"
+#include "actors/client/core/codec.hpp"
 #include "actors/client/connections.hpp"
-#include "actors/client/framing.hpp"
-#include "actors/client/machine.hpp"
+#include "actors/client/core/framing.hpp"
+#include "actors/client/core/machine.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/pinned_actor.hpp"
 #include "actors/io/resolver.hpp"

@@ -22,8 +22,8 @@
 #include <vector>
 
 #include "actors/client/messages.hpp"
-#include "actors/client/sasl_user.hpp"
-#include "actors/client/tls_files.hpp"
+#include "actors/client/core/sasl_user.hpp"
+#include "actors/client/core/tls_files.hpp"
 
 namespace troupe::client {
 

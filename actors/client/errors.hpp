@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/client/values.hpp"
+#include "actors/client/core/values.hpp"
 
 namespace troupe::client {
 

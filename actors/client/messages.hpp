@@ -31,7 +31,7 @@
 #include <caf/error.hpp>
 
 #include "actors/client/errors.hpp"
-#include "actors/client/values.hpp"
+#include "actors/client/core/values.hpp"
 
 namespace troupe::client {
 

@@ -1,6 +1,6 @@
 #include "actors/recipes/barrier.hpp"
 
-#include "actors/recipes/gathering.hpp"
+#include "actors/recipes/logic/gathering.hpp"
 
 namespace troupe::recipes {
 

@@ -19,7 +19,7 @@
 #include <memory>
 #include <optional>
 
-#include "actors/recipes/mirror.hpp"
+#include "actors/recipes/logic/mirror.hpp"
 #include "actors/recipes/recipe_actor.hpp"
 
 namespace troupe::recipes {

@@ -1,6 +1,6 @@
 #include "actors/recipes/counter.hpp"
 
-#include "actors/recipes/counting.hpp"
+#include "actors/recipes/logic/counting.hpp"
 
 namespace troupe::recipes {
 

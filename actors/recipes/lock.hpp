@@ -22,7 +22,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
 
-#include "actors/recipes/contender.hpp"
+#include "actors/recipes/logic/contender.hpp"
 #include "actors/recipes/recipe_actor.hpp"
 
 namespace troupe::recipes {

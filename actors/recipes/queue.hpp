@@ -20,7 +20,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
 
-#include "actors/recipes/queueing.hpp"
+#include "actors/recipes/logic/queueing.hpp"
 #include "actors/recipes/recipe_actor.hpp"
 
 namespace troupe::recipes {

@@ -18,7 +18,7 @@
 
 #include "actors/client/messages.hpp"
 #include "actors/recipes/owed.hpp"
-#include "actors/recipes/surroundings.hpp"
+#include "actors/recipes/logic/surroundings.hpp"
 
 namespace troupe::recipes {
 

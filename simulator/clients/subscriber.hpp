@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/client/machine.hpp"
+#include "actors/client/core/machine.hpp"
 #include "actors/gateway/actor_translator.hpp"
 #include "simulator/checks/subscription_check.hpp"
 #include "simulator/ensemble.hpp"

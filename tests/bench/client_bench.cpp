@@ -32,8 +32,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/client/codec.hpp"
-#include "actors/client/machine.hpp"
+#include "actors/client/core/codec.hpp"
+#include "actors/client/core/machine.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"
 #include "troupe/blocking.hpp"

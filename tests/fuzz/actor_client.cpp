@@ -17,8 +17,8 @@
 #include <set>
 #include <vector>
 
-#include "actors/client/codec.hpp"
-#include "actors/client/machine.hpp"
+#include "actors/client/core/codec.hpp"
+#include "actors/client/core/machine.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/without_stacks.hpp"
 

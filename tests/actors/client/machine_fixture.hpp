@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "actors/client/machine.hpp"
+#include "actors/client/core/machine.hpp"
 #include "tests/actors/client/scripted_node.hpp"
 
 namespace troupe::testing {

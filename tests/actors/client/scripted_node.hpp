@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/client/framing.hpp"
+#include "actors/client/core/framing.hpp"
 #include "schema/client.capnp.h"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"

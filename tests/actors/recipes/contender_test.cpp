@@ -1,4 +1,4 @@
-#include "actors/recipes/contender.hpp"
+#include "actors/recipes/logic/contender.hpp"
 
 #include <doctest/doctest.h>
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/recipes/surroundings.hpp"
+#include "actors/recipes/logic/surroundings.hpp"
 
 namespace troupe::recipes_test {
 

@@ -1,4 +1,4 @@
-#include "actors/recipes/gathering.hpp"
+#include "actors/recipes/logic/gathering.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "actors/recipes/queueing.hpp"
+#include "actors/recipes/logic/queueing.hpp"
 
 #include <doctest/doctest.h>
 

@@ -22,7 +22,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/recipes/surroundings.hpp"
+#include "actors/recipes/logic/surroundings.hpp"
 
 namespace troupe::recipes {
 

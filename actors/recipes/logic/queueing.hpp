@@ -20,7 +20,7 @@
 #include <random>
 #include <string>
 
-#include "actors/recipes/exactly_once.hpp"
+#include "actors/recipes/logic/exactly_once.hpp"
 
 namespace troupe::recipes {
 

@@ -1,4 +1,4 @@
-#include "actors/client/machine.hpp"
+#include "actors/client/core/machine.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-#include "actors/recipes/exactly_once.hpp"
+#include "actors/recipes/logic/exactly_once.hpp"
 
 #include <algorithm>
 

@@ -10,7 +10,7 @@
 #include <functional>
 #include <string>
 
-#include "actors/recipes/exactly_once.hpp"
+#include "actors/recipes/logic/exactly_once.hpp"
 
 namespace troupe::recipes {
 

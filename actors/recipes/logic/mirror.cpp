@@ -1,4 +1,4 @@
-#include "actors/recipes/mirror.hpp"
+#include "actors/recipes/logic/mirror.hpp"
 
 #include <set>
 

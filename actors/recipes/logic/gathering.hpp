@@ -20,8 +20,8 @@
 
 #include <string>
 
-#include "actors/recipes/mirror.hpp"
-#include "actors/recipes/surroundings.hpp"
+#include "actors/recipes/logic/mirror.hpp"
+#include "actors/recipes/logic/surroundings.hpp"
 
 namespace troupe::recipes {
 

@@ -1,4 +1,4 @@
-#include "actors/recipes/belonging.hpp"
+#include "actors/recipes/logic/belonging.hpp"
 
 namespace troupe::recipes {
 

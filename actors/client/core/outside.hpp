@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "actors/client/request_queue.hpp"
-#include "actors/client/subscriptions.hpp"
+#include "actors/client/core/request_queue.hpp"
+#include "actors/client/core/subscriptions.hpp"
 
 namespace troupe::client {
 

@@ -1,4 +1,4 @@
-#include "actors/client/codec.hpp"
+#include "actors/client/core/codec.hpp"
 
 #include <capnp/message.h>
 #include <capnp/serialize.h>

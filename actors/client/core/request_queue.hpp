@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/client/ring.hpp"
+#include "actors/client/core/ring.hpp"
 #include "schema/zookeeper.hpp"
 
 namespace troupe::client {

@@ -4,8 +4,8 @@
 
 #include <optional>
 
-#include "actors/client/outside.hpp"
-#include "actors/client/values.hpp"
+#include "actors/client/core/outside.hpp"
+#include "actors/client/core/values.hpp"
 
 namespace troupe::client {
 

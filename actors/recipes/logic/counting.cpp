@@ -1,4 +1,4 @@
-#include "actors/recipes/counting.hpp"
+#include "actors/recipes/logic/counting.hpp"
 
 #include <charconv>
 #include <limits>

@@ -17,10 +17,10 @@
 #include <string>
 #include <vector>
 
-#include "actors/client/framing.hpp"
-#include "actors/client/node_choice.hpp"
-#include "actors/client/outside.hpp"
-#include "actors/client/sasl_user.hpp"
+#include "actors/client/core/framing.hpp"
+#include "actors/client/core/node_choice.hpp"
+#include "actors/client/core/outside.hpp"
+#include "actors/client/core/sasl_user.hpp"
 
 namespace troupe::client {
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/client/values.hpp"
+#include "actors/client/core/values.hpp"
 #include "schema/client.capnp.h"
 
 namespace troupe::client {

@@ -17,7 +17,7 @@
 #include <cstdint>
 #include <string>
 
-#include "actors/recipes/surroundings.hpp"
+#include "actors/recipes/logic/surroundings.hpp"
 
 namespace troupe::recipes {
 

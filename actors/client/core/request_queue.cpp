@@ -1,4 +1,4 @@
-#include "actors/client/request_queue.hpp"
+#include "actors/client/core/request_queue.hpp"
 
 namespace troupe::client {
 

@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
-#include "actors/client/codec.hpp"
-#include "actors/client/machine.hpp"
+#include "actors/client/core/codec.hpp"
+#include "actors/client/core/machine.hpp"
 #include "schema/flat_message.hpp"
 
 namespace troupe::client {

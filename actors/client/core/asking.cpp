@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "actors/client/codec.hpp"
-#include "actors/client/machine.hpp"
+#include "actors/client/core/codec.hpp"
+#include "actors/client/core/machine.hpp"
 #include "schema/linearizable_reads.hpp"
 
 namespace troupe::client {

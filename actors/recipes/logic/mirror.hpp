@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/client/values.hpp"
+#include "actors/client/core/values.hpp"
 
 namespace troupe::recipes {
 

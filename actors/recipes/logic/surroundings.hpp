@@ -14,7 +14,7 @@
 #include <utility>
 #include <variant>
 
-#include "actors/client/values.hpp"
+#include "actors/client/core/values.hpp"
 
 namespace troupe::recipes {
 

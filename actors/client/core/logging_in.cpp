@@ -3,7 +3,7 @@
 
 #include <stdexcept>
 
-#include "actors/client/machine.hpp"
+#include "actors/client/core/machine.hpp"
 #include "cluster/tree/digest_md5.hpp"
 #include "schema/flat_message.hpp"
 

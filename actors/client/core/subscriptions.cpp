@@ -1,4 +1,4 @@
-#include "actors/client/subscriptions.hpp"
+#include "actors/client/core/subscriptions.hpp"
 
 #include <capnp/message.h>
 #include <capnp/serialize.h>

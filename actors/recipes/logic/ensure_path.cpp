@@ -1,4 +1,4 @@
-#include "actors/recipes/surroundings.hpp"
+#include "actors/recipes/logic/surroundings.hpp"
 
 namespace troupe::recipes {
 
