@@ -42,6 +42,17 @@ void append_frame(std::string& out, std::size_t size, F&& build) {
   message.requireFilled();
 }
 
+void append_refusal(std::string& out, std::string_view why, std::uint16_t oldest, std::uint16_t newest) {
+  auto size = capnp::sizeInWords<wire::ToClient>() + capnp::sizeInWords<wire::Refused>() + text_words(why.size());
+  append_frame(out, size, [&](wire::ToClient::Builder to) {
+    auto r = to.initRefused();
+    r.setOldest(oldest);
+    r.setNewest(newest);
+    auto text = r.initWhy(static_cast<unsigned>(why.size()));
+    std::memcpy(text.begin(), why.data(), why.size());
+  });
+}
+
 }  // namespace
 
 void actor_translator::collect(std::string_view bytes) {
@@ -146,13 +157,11 @@ void actor_translator::write_welcome(const piece& p, std::string& out) const {
 }
 
 void actor_translator::write_refused(std::string& out, std::string_view why) {
-  auto size = capnp::sizeInWords<wire::ToClient>() + capnp::sizeInWords<wire::Refused>() + text_words(why.size());
-  append_frame(out, size, [&](wire::ToClient::Builder to) {
-    auto r = to.initRefused();
-    r.setOldest(oldest_client_version), r.setNewest(newest_client_version);
-    auto text = r.initWhy(static_cast<unsigned>(why.size()));
-    std::memcpy(text.begin(), why.data(), why.size());
-  });
+  append_refusal(out, why, oldest_client_version, newest_client_version);
+}
+
+void actor_translator::write_wrong_port(std::string& out) {
+  append_refusal(out, "this address is a client-port, for ZooKeeper clients; connect to the node's actor-port", 0, 0);
 }
 
 }  // namespace troupe::gateway

@@ -75,6 +75,13 @@ bool actor_translator::refuse(std::string why) {
   return false;
 }
 
+bool actor_translator::begins_with_frame(std::string_view bytes) {
+  header h;
+  if (bytes.size() < sizeof h) return false;
+  std::memcpy(&h, bytes.data(), sizeof h);
+  return h.what == frame_kind && h.zero == 0;
+}
+
 std::string_view actor_translator::first_frame(std::string_view bytes) {
   header h;
   if (bytes.size() < sizeof h) return {};

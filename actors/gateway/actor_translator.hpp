@@ -36,6 +36,7 @@ class actor_translator {
   explicit actor_translator(limits l) : limits_(l) {}
 
   // ---- in
+  static bool begins_with_frame(std::string_view bytes);
   /// The first frame of `bytes`, header included. Empty: it is not whole yet, or `refused`.
   std::string_view first_frame(std::string_view bytes);
   /// Appends what it asks for, as items of `conn`. False: `refused`, and some of it may have been appended.
@@ -53,6 +54,8 @@ class actor_translator {
   void write_frame(std::string& out);
   void forget_collected() { pieces_.clear(), next_ = 0; }
   static void write_refused(std::string& out, std::string_view why);
+  /// Offers no protocol version, so a client that gets this from all its addresses fails its requests instead of retrying.
+  static void write_wrong_port(std::string& out);
 
  private:
   enum class kind : std::uint8_t { welcome, response, event, notification, alive };

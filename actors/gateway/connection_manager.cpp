@@ -172,6 +172,13 @@ void connection_manager::refuse_with_reply(connection& conn, const std::string& 
   close_after_flush(conn);
 }
 
+void connection_manager::refuse_wrong_port(connection& conn) {
+  record_refusal(conn, "it speaks the actor protocol; give that client the actor-port");
+  actor_translator::write_wrong_port(conn.out);
+  flow_.add_output(conn.out.size());
+  close_after_flush(conn);
+}
+
 void connection_manager::record_refusal(connection& conn, const std::string& reason) {
   ++port_.stats.connections_dropped;
   conn.end = reason;

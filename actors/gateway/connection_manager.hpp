@@ -55,6 +55,8 @@ class connection_manager {
   void refuse(connection&, const std::string& reason);
   /// The same on the actor port, where a client that speaks the protocol gets the reason first.
   void refuse_with_reply(connection&, const std::string& reason);
+  /// For a client of the actor protocol at the ZooKeeper port.
+  void refuse_wrong_port(connection&);
   /// Counts and logs why the caller is about to close the connection.
   void record_refusal(connection&, const std::string& reason);
   void close_all();

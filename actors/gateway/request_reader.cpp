@@ -112,7 +112,10 @@ std::size_t request_reader::read_zookeeper_frames(connection& conn, std::string_
     const std::size_t size = static_cast<std::uint32_t>(jute::reader(bytes.substr(at)).i32());
     const bool is_first = conn.state == phase::fresh;
     if (size > port_.opts.max_frame || (is_first && size > port_.opts.max_first_frame)) {
-      refuse_frame(conn, size);
+      if (is_first && actor_translator::begins_with_frame(bytes))
+        connections_.refuse_wrong_port(conn);
+      else
+        refuse_frame(conn, size);
       return bytes.size();
     }
     if (bytes.size() - at - length_size < size || yields(conn)) break;
