@@ -7,18 +7,32 @@ if(troupe_skip_library_headers)
   add_compile_options(-O0 ${troupe_skip_library_headers})
 endif()
 
-# The I/O thread, for nodes and for clients.
-troupe_add_folder(troupe_io STATIC actors/io PIC HEADERS client)
-target_link_libraries(troupe_io PUBLIC troupe_base caf::core Threads::Threads PRIVATE OpenSSL::SSL)
+# The client library without CAF.
+set(socket_sources "^actors/io/(socket|tls_)")
+troupe_add_folder(troupe_sockets STATIC actors/io INCLUDE ${socket_sources} PIC)
+target_link_libraries(troupe_sockets PUBLIC troupe_base PRIVATE OpenSSL::SSL)
+troupe_add_folder(troupe_client_core STATIC actors/client/core PIC)
+target_link_libraries(troupe_client_core PUBLIC troupe_schema PRIVATE troupe_sockets troupe_tree)
+troupe_add_folder(troupe_recipe_logic STATIC actors/recipes/logic PIC)
+target_link_libraries(troupe_recipe_logic PUBLIC troupe_schema)
+troupe_add_folder(troupe_async STATIC actors/async PIC)
+target_include_directories(troupe_async PUBLIC $<${TROUPE_TREE_INTERFACE}:${PROJECT_SOURCE_DIR}/include>)
+target_link_libraries(troupe_async PUBLIC troupe_recipe_logic troupe_client_core Threads::Threads)
+troupe_add_folder(troupe_testing STATIC actors/testing PIC COLD)
+target_link_libraries(troupe_testing PUBLIC troupe_async PRIVATE troupe_sockets)
 
-# What a program needs to be a client.
-troupe_add_folder(troupe_client STATIC actors/client PIC HEADERS client)
-target_include_directories(troupe_client PUBLIC $<${TROUPE_TREE_INTERFACE}:${PROJECT_SOURCE_DIR}/include>)
-target_link_libraries(troupe_client PUBLIC troupe_io troupe_schema PRIVATE troupe_tree)
-
-# What is made of it.
-troupe_add_folder(troupe_recipes STATIC actors/recipes PIC HEADERS client)
-target_link_libraries(troupe_recipes PUBLIC troupe_client)
+# The I/O thread of nodes and client actors; the client and the recipes as actors.
+if(TARGET caf::core)
+  troupe_add_folder(troupe_io STATIC actors/io EXCLUDE ${socket_sources} PIC HEADERS client)
+  target_link_libraries(troupe_io PUBLIC troupe_sockets caf::core Threads::Threads)
+  troupe_add_folder(troupe_client STATIC actors/client EXCLUDE /core/ PIC HEADERS client)
+  target_include_directories(troupe_client PUBLIC $<${TROUPE_TREE_INTERFACE}:${PROJECT_SOURCE_DIR}/include>)
+  target_link_libraries(troupe_client PUBLIC troupe_io troupe_client_core)
+  troupe_add_folder(troupe_recipes STATIC actors/recipes EXCLUDE /logic/ PIC HEADERS client)
+  target_link_libraries(troupe_recipes PUBLIC troupe_client troupe_recipe_logic)
+elseif(PROJECT_IS_TOP_LEVEL)
+  message(FATAL_ERROR "A node needs CAF 0.17. Install libcaf-dev.")
+endif()
 
 # What plug-ins (actors/extension/plugin.hpp) are built against: headers, and Cap'n Proto. Of Troupe itself they link nothing:
 # what they share with the node, they find in it.
@@ -60,9 +74,9 @@ set(libraries troupe_io troupe_zkclient troupe_commit troupe_watch troupe_zab tr
     troupe_operations_migration spdlog::spdlog PkgConfig::microhttpd PkgConfig::systemd OpenSSL::SSL ${CMAKE_DL_LIBS})
 set(cold_folders admin backup config http mirror node)
 add_library(troupe_actors STATIC)
-target_link_libraries(troupe_actors PUBLIC ${libraries})
+target_link_libraries(troupe_actors PUBLIC ${libraries} PRIVATE troupe_client)
 troupe_subfolders(folders */*.cpp)
-list(REMOVE_ITEM folders io client recipes kerberos zkclient)
+list(REMOVE_ITEM folders io async client recipes testing kerberos zkclient)
 foreach(folder IN LISTS folders)
   if(folder IN_LIST cold_folders)
     troupe_add_folder(troupe_actors_${folder} OBJECT actors/${folder} EXCLUDE ^actors/mirror/protocol/ HEADERS node COLD)

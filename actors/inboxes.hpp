@@ -72,6 +72,6 @@ using backup_inbox = io::inbox<msg::progress, msg::peer_frames, msg::tick>;
 using port_mover_inbox = io::inbox<msg::members, msg::role, msg::tick>;
 using kerberos_inbox = io::inbox<commit::kerberos_step>;
 using feed_inbox = io::inbox<msg::committed, msg::past_records>;
-using node_actors_inbox = io::inbox<msg::questions, msg::restart_actor>;
+using node_actors_inbox = io::inbox<msg::questions, msg::restart_actor, msg::role>;
 
 }  // namespace troupe

@@ -64,12 +64,15 @@ function(troupe_compile name)
   target_compile_options(${name} PRIVATE ${precompiled_headers_are_no_system_headers})
 endfunction()
 
-# troupe_add_folder(TARGET STATIC|OBJECT FOLDER [EXCLUDE REGEX] [ONE_BATCH] [arguments of troupe_compile]): a library of all sources in
+# troupe_add_folder(TARGET STATIC|OBJECT FOLDER [INCLUDE REGEX] [EXCLUDE REGEX] [ONE_BATCH] [arguments of troupe_compile]): a library of all sources in
 # and below the folder. In a unity build each directory is one batch, so a new file changes no batch of another directory. ONE_BATCH
 # is for subfolders that would each compile the same expensive templates.
 function(troupe_add_folder name type folder)
-  cmake_parse_arguments(PARSE_ARGV 3 arg "ONE_BATCH" "EXCLUDE" "")
+  cmake_parse_arguments(PARSE_ARGV 3 arg "ONE_BATCH" "INCLUDE;EXCLUDE" "")
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
+  if(arg_INCLUDE)
+    list(FILTER sources INCLUDE REGEX ${arg_INCLUDE})
+  endif()
   if(arg_EXCLUDE)
     list(FILTER sources EXCLUDE REGEX ${arg_EXCLUDE})
   endif()

@@ -1,12 +1,12 @@
-# Troupe for programs outside this tree, by two targets: troupe::troupe is what a client needs, troupe::plugin what a plug-in is built
-# against: plugin.cmake has a function for it. They are found by find_package(troupe), and in a project that has Troupe as a part (FetchContent, add_subdirectory).
+# Troupe for programs outside this tree, by find_package(troupe), FetchContent or add_subdirectory. troupe::async and troupe::testing
+# need no CAF, troupe::troupe has all clients, and troupe::plugin is for plug-ins (plugin.cmake).
 #
 #   include/troupe/*.hpp                       the public headers: <troupe/client.hpp>
 #   include/troupe/{base,schema,cluster,actors} what these include; programs may name them as in this tree: "actors/client/messages.hpp"
-#   lib/libtroupe_*.a, lib/cmake/troupe
+#   lib/libtroupe_*.a, lib/cmake/troupe, lib/pkgconfig
 set(package_include ${PROJECT_BINARY_DIR}/package/include)
 set(package_headers)
-foreach(folder include/troupe base schema cluster/tree cluster/extension actors/client actors/recipes actors/extension)
+foreach(folder include/troupe base schema cluster/tree cluster/extension actors/client actors/recipes actors/extension actors/async actors/testing)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.hpp ${PROJECT_SOURCE_DIR}/${folder}/*.capnp)
   list(APPEND package_headers ${headers})
 endforeach()
@@ -21,18 +21,23 @@ add_dependencies(troupe_package_headers troupe_schema_sources)
 
 add_library(troupe_library INTERFACE)
 set_target_properties(troupe_library PROPERTIES EXPORT_NAME troupe)
-target_link_libraries(troupe_library INTERFACE troupe_client troupe_tree troupe_recipes)
+target_link_libraries(troupe_library INTERFACE troupe_client troupe_tree troupe_recipes troupe_async caf::core)
 add_library(troupe::troupe ALIAS troupe_library)
+add_library(troupe::async ALIAS troupe_async)
+add_library(troupe::testing ALIAS troupe_testing)
 
 if(NOT PROJECT_IS_TOP_LEVEL)
-  foreach(target troupe_library troupe_plugin)
+  foreach(target troupe_async troupe_plugin)
     target_include_directories(${target} SYSTEM INTERFACE ${package_include} ${package_include}/troupe)
     add_dependencies(${target} troupe_package_headers)
   endforeach()
   return()
 endif()
 
-set(package_libraries troupe_client troupe_recipes troupe_io troupe_tree troupe_schema troupe_base)
+# In link order.
+set(actor_libraries troupe_recipes troupe_client troupe_io)
+set(async_libraries troupe_testing troupe_async troupe_recipe_logic troupe_client_core troupe_sockets troupe_tree troupe_schema troupe_base)
+set(package_libraries ${actor_libraries} ${async_libraries})
 set(package_targets troupe_library troupe_plugin troupe_warnings ${package_libraries})
 foreach(target IN LISTS package_targets)
   string(REGEX REPLACE "^troupe_(library$)?" "" name ${target})
@@ -57,3 +62,15 @@ write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake
 install(FILES ${PROJECT_BINARY_DIR}/troupeConfig.cmake ${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake
               ${PROJECT_SOURCE_DIR}/cmake/caf.cmake ${PROJECT_SOURCE_DIR}/cmake/plugin.cmake DESTINATION ${package_dir} COMPONENT dev)
 install(DIRECTORY ${package_include}/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT dev)
+
+# The paths in a pkg-config file are relative to the file, so that `cmake --install --prefix` works.
+function(troupe_pkg_config pc_name pc_description pc_requires)
+  list(TRANSFORM ARGN PREPEND -l)
+  list(JOIN ARGN " " pc_libraries)
+  cmake_path(RELATIVE_PATH CMAKE_INSTALL_PREFIX BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig OUTPUT_VARIABLE pc_prefix)
+  file(RELATIVE_PATH pc_includedir ${CMAKE_INSTALL_PREFIX} ${CMAKE_INSTALL_FULL_INCLUDEDIR})
+  configure_file(${PROJECT_SOURCE_DIR}/cmake/troupe.pc.in ${pc_name}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/${pc_name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+endfunction()
+troupe_pkg_config(troupe-async "Troupe's asynchronous client and test ensemble, without CAF" "capnp-json capnp openssl" ${async_libraries})
+troupe_pkg_config(troupe "All clients of Troupe, with CAF 0.17" troupe-async ${actor_libraries} caf_core)

@@ -3,7 +3,7 @@
 # In this tree headers name each other from its root: "schema/ids.hpp". A program may have such a file itself, so in the copies they
 # stand below troupe/.
 cmake_minimum_required(VERSION 3.25)
-set(folders base schema cluster/tree cluster/extension actors/client actors/recipes actors/extension)
+set(folders base schema cluster/tree cluster/extension actors/client actors/recipes actors/extension actors/async actors/testing)
 set(wanted)
 
 function(troupe_package_header text to)

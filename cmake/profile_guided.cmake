@@ -12,7 +12,7 @@ get_property(node_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)
 list(FILTER node_targets INCLUDE REGEX "_(core|gateway|peer|log|lmdb|store|checkpoint)$")
 list(APPEND node_targets troupe_commit troupe_zab troupe_watch troupe_session troupe_members troupe_checksum)
 # Programs link these archives with their own compiler, so they must hold machine code.
-set(installed_targets troupe_tree troupe_io)
+set(installed_targets troupe_tree troupe_io troupe_sockets)
 
 foreach(target IN LISTS node_targets installed_targets)
   # The shared precompiled headers have other options. Warnings depend on inlining, and so on the profile; the release build checks them.

@@ -25,7 +25,7 @@ function(troupe_executable name library)
   # Of a template that several objects instantiate, the linker keeps the first copy. Hot code comes first, so that it does not call the
   # less optimized copies of cold code.
   foreach(target troupe_commit troupe_tree troupe_zab troupe_watch troupe_session troupe_extension ${hot_targets} troupe_io troupe_backup
-          troupe_zookeeper ${ARGN})
+          troupe_sockets troupe_zookeeper ${ARGN})
     target_sources(${name} PRIVATE $<TARGET_OBJECTS:${target}>)
   endforeach()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${TROUPE_EXECUTABLE_DIRECTORY})
@@ -37,11 +37,15 @@ endfunction()
 troupe_executable(troupe troupe_commands)
 # Plug-ins (actors/extension/plugin.hpp) find in the executable what their types and exceptions share with it.
 set_target_properties(troupe PROPERTIES ENABLE_EXPORTS ON)
+# A plug-in may contain the client library of another release, whose classes have other layouts. It must keep calling its own copy.
+file(CONFIGURE OUTPUT exports.map CONTENT "{ local: *6troupe6client*; *12client_actor*; };\n")
+target_link_options(troupe PRIVATE LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)
+set_target_properties(troupe PROPERTIES LINK_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/exports.map)
 
-# `troupe simulate` starts this program, so a node can be built without the simulator and the client library.
+# `troupe simulate` starts this program, so a node can be built without the simulator.
 troupe_add_folder(troupe_simulate_main STATIC tools/simulate HEADERS pure COLD)
 target_link_libraries(troupe_simulate_main PUBLIC troupe_sim CLI11::CLI11)
-troupe_executable(troupe-simulate troupe_simulate_main troupe_client troupe_sim troupe_sim_disk troupe_history)
+troupe_executable(troupe-simulate troupe_simulate_main troupe_client_core troupe_sim troupe_sim_disk troupe_history)
 
 install(FILES ${CMAKE_SOURCE_DIR}/monitoring/alerts.yml ${CMAKE_SOURCE_DIR}/monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe/monitoring COMPONENT troupe)

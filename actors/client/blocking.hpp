@@ -19,12 +19,10 @@
 #include <variant>
 
 #include "actors/client/connections.hpp"
+#include "actors/client/core/typed_call.hpp"
 #include "actors/client/replies.hpp"
 
 namespace troupe::client {
-
-/// What a subscription tells.
-using event = std::variant<changes, state, subscription_ended>;
 
 /// A subscription whose events wait to be fetched. Ends with the object; must not outlive its client.
 class feed {
@@ -95,6 +93,10 @@ class blocking_client {
 
   // ---- request types of one's own, actors inside a node
   reply call(client::call);
+  template <class Request, class Reply>
+  typed_reply<Reply> call(const typed_call<Request, Reply>& typed) {
+    return typed_reply<Reply>(call(typed.encoded()));
+  }
   reply ask(std::string actor, std::string message);
 
   // ---- the session

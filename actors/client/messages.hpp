@@ -30,8 +30,8 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/error.hpp>
 
-#include "actors/client/errors.hpp"
 #include "actors/client/core/values.hpp"
+#include "actors/client/errors.hpp"
 
 namespace troupe::client {
 

@@ -19,11 +19,13 @@
 #include <type_traits>
 #include <utility>
 
+#include "actors/client/core/typed_call.hpp"
 #include "actors/client/replies.hpp"
 
 namespace troupe::client {
 
-template <class Self, class Handle, class Request>
+/// The handler gets a `Decoded`, which differs from the reply only for a typed_call.
+template <class Self, class Handle, class Request, class Decoded = reply_to<Request>>
 class performance {
  public:
   using reply = reply_to<Request>;
@@ -51,8 +53,11 @@ class performance {
  private:
   template <class F>
   static auto taking(F done) {
-    static_assert(std::is_invocable_v<F&, reply&>, "this request is answered by another type: reply_to<Request>");
-    return [done = std::move(done)](reply& r) mutable { done(r); };
+    static_assert(std::is_invocable_v<F&, Decoded&>, "this request is answered by another type: reply_to<Request>");
+    return [done = std::move(done)](reply& r) mutable {
+      Decoded decoded(std::move(r));
+      done(decoded);
+    };
   }
   template <class G>
   static auto telling(G failed) {
@@ -71,6 +76,14 @@ auto perform(Self&& self, const Handle& client, std::chrono::milliseconds time, 
   auto* asker = &*self;
   const auto left = std::max(time, std::chrono::milliseconds(1));  // 0 would stand for the client's own
   return performance<decltype(asker), Handle, Request>(asker, client, {std::move(what), left, 0});
+}
+
+template <class Self, class Handle, class Request, class Reply>
+auto perform(Self&& self, const Handle& client, std::chrono::milliseconds time,
+             const typed_call<Request, Reply>& what) {
+  auto* asker = &*self;
+  const auto left = std::max(time, std::chrono::milliseconds(1));
+  return performance<decltype(asker), Handle, call, typed_reply<Reply>>(asker, client, {what.encoded(), left, 0});
 }
 
 }  // namespace troupe::client

@@ -13,6 +13,9 @@
 /// What has happened it gets from the feed, by asking: `feed::next` is answered when there is something, so an actor that is
 /// slow gets more at a time, and holds nobody up. It keeps for itself how far it has come, and goes on from there.
 ///
+/// With the option `leader-only = true`, the actor starts when its node becomes the leader, and gets an exit message when the node
+/// stops leading.
+///
 /// Actor clients may ask it (client.capnp, Ask), if it says so: it gets `asked` and responds with `answered`, or with an
 /// error, whose text the client gets.
 
@@ -89,6 +92,9 @@ struct node_actor_setup {
   /// Throws std::invalid_argument, which says what is missing.
   const std::string& required(const std::string& key) const;
   std::string option(const std::string& key, const std::string& otherwise) const;
+  /// A client actor (<troupe/client.hpp>) of this node, logged in as the option `client-identity`. Each start of the custom actor gets
+  /// a new session, which the node closes when the actor ends. Throws std::invalid_argument without that option.
+  caf::actor client() const;
 };
 struct node_actor {
   caf::actor handle;

@@ -46,6 +46,12 @@ const std::string& node_actor_setup::required(const std::string& key) const {
   return it->second;
 }
 
+caf::actor node_actor_setup::client() const {
+  required("client-identity");
+  const caf::actor_id id = std::stoull(required(client_id_option));
+  return feed.home_system().registry().get<caf::actor>(id);
+}
+
 std::string node_actor_setup::option(const std::string& key, const std::string& otherwise) const {
   auto it = options.find(key);
   return it == options.end() ? otherwise : it->second;

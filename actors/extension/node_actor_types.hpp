@@ -8,6 +8,10 @@
 
 namespace troupe {
 
+/// Built plug-ins fix the layout of node_actor_setup, so it has no field for the client. This option holds the client's id in
+/// CAF's registry.
+inline constexpr const char* client_id_option = "troupe.client";
+
 class node_actor_types {
  public:
   node_actor_types();  ///< those that ship: troupe.change-feed

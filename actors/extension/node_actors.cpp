@@ -26,6 +26,7 @@ node_actors::node_actors(caf::actor_config& cfg, const node_config& config, cons
     a.setup.name = c.name, a.setup.node = config.id, a.setup.directory = config.directory;
     for (auto& [key, value] : c.options) a.setup.options[key] = value.text;
     a.setup.feed = feed.actor();
+    a.options = read_node_actor_options(config, c);
   }
 }
 
@@ -33,34 +34,71 @@ caf::behavior node_actors::make_behavior() {
   end_only_with_node();
   set_down_handler([this](caf::down_msg& down) {
     for (auto& [name, a] : actors_)
-      if (a.handle && a.handle.address() == down.source) {
-        a.handle = nullptr;
-        if (down.reason && down.reason != caf::exit_reason::normal)
-          ended(a, home_system().render(down.reason));
-        else
-          spdlog::info(fmt::format("actor '{}' has ended", name));
-        return;
-      }
+      if (a.handle && a.handle.address() == down.source) return on_down(a, down.reason);
   });
   for (auto& [name, a] : actors_) spawn_one(name);
   return inbox::receive(
       [this](boxed<msg::questions>& m) {
         for (auto& q : m->list) ask(q);
       },
-      [this](boxed<msg::restart_actor>& m) { spawn_one(m->name); });
+      [this](boxed<msg::restart_actor>& m) { spawn_one(m->name); },
+      [this](boxed<msg::role>& m) { on_role(m->what.role == commit::role::leading); });
 }
 
 void node_actors::on_exit() {
   for (auto& [name, a] : actors_) {
     if (a.handle) caf::anon_send_exit(a.handle, caf::exit_reason::user_shutdown);
-    a.handle = nullptr, a.setup.feed = nullptr;
+    // The node's ports are closing too, so the session is left to its timeout.
+    if (a.client) caf::anon_send_exit(a.client, caf::exit_reason::user_shutdown);
+    a.handle = nullptr;
+    a.client = nullptr;
+    a.setup.feed = nullptr;
   }
+  clients_.reset();
+}
+
+void node_actors::on_role(bool leads) {
+  if (std::exchange(leads_, leads) == leads) return;
+  for (auto& [name, a] : actors_) {
+    if (!a.options.leader_only) continue;
+    if (leads) {
+      spawn_one(name);
+    } else if (a.handle) {
+      spdlog::info(fmt::format("stopping actor '{}', because this node is no longer the leader", name));
+      a.stopping = true;
+      caf::anon_send_exit(a.handle, caf::exit_reason::user_shutdown);
+      close_client(a);
+    }
+  }
+}
+
+void node_actors::on_down(one& a, const caf::error& reason) {
+  a.handle = nullptr;
+  close_client(a);
+  if (std::exchange(a.stopping, false)) return spawn_one(a.setup.name);  // The node may lead again by now.
+  if (client::code_of(reason) != 0) return ended(a, client::failure_of(reason).what());
+  if (reason && reason != caf::exit_reason::normal) return ended(a, home_system().render(reason));
+  spdlog::info(fmt::format("actor '{}' has ended", a.setup.name));
+}
+
+void node_actors::open_client(one& a) {
+  if (!clients_) clients_.emplace(home_system());
+  a.client = clients_->spawn(*a.options.client);
+  home_system().registry().put(a.client.id(), a.client);  // The registry drops an actor when it exits.
+  a.setup.options[client_id_option] = std::to_string(a.client.id());
+}
+
+void node_actors::close_client(one& a) {
+  if (a.client)
+    caf::anon_send(std::exchange(a.client, nullptr), client::limited<client::close>{{}, std::chrono::seconds(1)});
 }
 
 void node_actors::spawn_one(const std::string& name) {
   auto& a = actors_.at(name);
+  if (a.handle || !may_run(a)) return;
   a.since = std::chrono::steady_clock::now();
   try {
+    if (a.options.client) open_client(a);
     auto made = (*a.make)(home_system(), a.setup);
     if (!made.handle) throw std::runtime_error("its factory returned no actor");
     a.handle = std::move(made.handle), a.may_be_asked = made.may_be_asked;
@@ -76,6 +114,7 @@ void node_actors::spawn_one(const std::string& name) {
 }
 
 void node_actors::ended(one& a, const std::string& why) {
+  close_client(a);
   auto lived = std::chrono::steady_clock::now() - a.since;
   a.pause = lived >= settings_.healthy || a.pause.count() == 0 ? settings_.first_pause
                                                                : std::min(2 * a.pause, settings_.longest_pause);
@@ -93,6 +132,8 @@ void node_actors::ask(commit::question& q) {
   if (it == actors_.end() || (it->second.handle && !it->second.may_be_asked))
     return settle(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node accepts requests");
   auto& a = it->second;
+  if (!may_run(a))
+    return settle(q.id, zk::err::no_node, "actor '" + q.actor + "' runs only on the leader; connect to that node");
   if (!a.handle) return settle(q.id, zk::err::system_error, not_there(q.actor));
   if (a.questions >= settings_.max_questions)
     return settle(q.id, zk::err::quota_exceeded, "too many requests to actor '" + q.actor + "' wait for an answer");

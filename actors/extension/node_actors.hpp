@@ -9,7 +9,8 @@
 #include <map>
 #include <memory>
 
-#include "actors/config/configuration.hpp"
+#include "actors/client/connections.hpp"
+#include "actors/extension/node_actor_options.hpp"
 #include "actors/extension/node_actor_types.hpp"
 #include "actors/isolated_actor.hpp"
 
@@ -41,12 +42,20 @@ class node_actors : public isolated_actor<node_actors_inbox, node_actors_recipie
     node_actor_setup setup;
     const node_actor_factory* make = nullptr;
     caf::actor handle;  ///< null: has ended, or waits to be spawned again
+    node_actor_options options;
+    caf::actor client;
+    bool stopping = false;  ///< It was sent an exit message because the node stopped leading.
     bool may_be_asked = false;
     std::size_t questions = 0;
     std::chrono::milliseconds pause{0};
     std::chrono::steady_clock::time_point since;
   };
   void spawn_one(const std::string& name);
+  bool may_run(const one& actor) const { return leads_ || !actor.options.leader_only; }
+  void on_role(bool leads);
+  void on_down(one&, const caf::error& reason);
+  void open_client(one&);
+  void close_client(one&);
   void ended(one&, const std::string& why);
   void ask(commit::question&);
   void settle(std::uint64_t id, zk::err, std::string body);
@@ -54,6 +63,8 @@ class node_actors : public isolated_actor<node_actors_inbox, node_actors_recipie
   std::shared_ptr<std::atomic<int>> alive_;
   node_actors_settings settings_;
   std::map<std::string, one> actors_;
+  std::optional<client::connections> clients_;
+  bool leads_ = false;
 };
 
 }  // namespace troupe::actors

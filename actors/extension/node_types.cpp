@@ -4,6 +4,7 @@
 
 #include <stdexcept>
 
+#include "actors/extension/node_actor_options.hpp"
 #include "actors/extension/plugin_loader.hpp"
 #include "cluster/extension/types/shipped.hpp"
 
@@ -55,6 +56,8 @@ node_types open_node_types(const node_config& config) {
     if (!out.actors.find(a.type))
       throw std::runtime_error("actors: '" + a.name + "' is of type '" + a.type +
                                "', which is unknown; the known types are " + out.actors.names());
+  for (const auto& actor : config.actors)
+    read_node_actor_options(config, actor);  // Fails before the node opens its data.
   return out;
 }
 

@@ -62,6 +62,7 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
 void connect_core(const node_inboxes& all, std::function<void(std::vector<audited>)> audit) {
   auto role_listeners = all.role_listeners();
   role_listeners.emplace_back(all.port_mover);
+  role_listeners.emplace_back(all.node_actors);
   const std::vector<io::inbox<msg::members>> member_listeners{all.election, all.links, all.commit, all.supervisor,
                                                               all.port_mover};
   election_actor::connect(all.election, {all.supervisor, all.links, all.broadcast});

@@ -62,8 +62,7 @@ class recipe {
   caf::actor actor_;
 };
 
-/// Held from the constructor on. Stands in kazoo's line: its Lock and this one exclude each other. Whoever is to lead a group holds its
-/// lock, too.
+/// Held from the constructor on. With lock_options::kind it is a read lock, a write lock or a lease of a semaphore.
 class lock : public recipe {
  public:
   /// Waits until it is held, at most for `wait`: then deadline_passed is thrown. 0: for ever.

@@ -19,7 +19,7 @@
 #include <memory>
 #include <optional>
 
-#include "actors/recipes/logic/mirror.hpp"
+#include "actors/recipes/logic/cache_state.hpp"
 #include "actors/recipes/recipe_actor.hpp"
 
 namespace troupe::recipes {
@@ -29,24 +29,11 @@ struct cache_options {
   caf::actor who{};
 };
 
-struct cache_changed {
-  zxid_t zxid = 0;
-  std::vector<std::string> paths;  ///< sorted
-};
-
 // ---- each is answered once there is a state
 struct ask_entry {
   std::string path{};
-};  ///< answered by `entry`; by BADARGUMENTS for a path that lies outside of the cache's
-struct entry {
-  zxid_t zxid = 0;               ///< of the state that it is from
-  std::optional<mirrored> node;  ///< nothing: no such znode
-};
+};                       ///< answered by `entry`; by BADARGUMENTS for a path that lies outside of the cache's
 struct ask_snapshot {};  ///< answered by `snapshot`
-struct snapshot {
-  zxid_t zxid = 0;
-  mirror::contents nodes;  ///< by path
-};
 
 caf::actor spawn_cache(caf::actor_system&, const caf::actor& client, cache_options);
 

@@ -6,13 +6,6 @@ namespace troupe::recipes {
 
 namespace {
 
-/// Where the counter's own logic has failed, the code's usual words would mislead.
-std::string reason_of(std::int32_t code) {
-  if (code == counting::malformed) return "the znode holds something else than a whole number";
-  if (code == counting::out_of_range) return "the sum does not fit into 64 bits, or the node rejects this path";
-  return {};
-}
-
 class counter_actor final : public recipe_actor {
  public:
   counter_actor(caf::actor_config& cfg, caf::actor client, counter_options o)
@@ -34,7 +27,7 @@ class counter_actor final : public recipe_actor {
 
   static counting::teller teller(owed promise) {
     return [promise](std::int32_t code, std::int64_t value) mutable {
-      code ? promise.deliver(client::make_error(code, reason_of(code))) : promise.deliver(count{value});
+      code ? promise.deliver(client::make_error(code, counting::reason_of(code))) : promise.deliver(count{value});
     };
   }
 

@@ -2,6 +2,8 @@
 
 #include <stdexcept>
 
+#include "actors/recipes/logic/lock_state.hpp"
+
 namespace troupe::recipes {
 
 namespace {
@@ -89,8 +91,8 @@ class candidate_actor final : public recipe_actor, contender::port {
 }  // namespace
 
 caf::actor spawn_candidate(caf::actor_system& system, const caf::actor& client, candidate_options o) {
-  o.line.path = checked_path(std::move(o.line.path));
-  if (o.line.patience.count() < 0) throw std::invalid_argument("`patience` must not be negative");
+  check_lock_options(o.line);
+  if (o.line.kind != lock_kind::mutex) throw std::invalid_argument("an election has one leader: leave `kind` unset");
   return system.spawn<candidate_actor>(client, std::move(o));
 }
 

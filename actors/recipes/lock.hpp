@@ -5,8 +5,8 @@
 ///     self->request(lock, caf::infinite, recipes::acquire{}).then([](const recipes::lock_held& h) { ... h.fencing ... });
 ///     self->send(lock, recipes::release{});
 ///
-/// One lock actor is one contender: who wants the lock several times at once spawns several. The line is kazoo's
-/// (contender.hpp): its Lock and this one exclude each other.
+/// One lock actor is one contender: who wants the lock several times at once spawns several. With `kind` it is a read lock, a write
+/// lock or a lease of a semaphore. lock_entries.hpp lists the locks of kazoo and Curator that each kind excludes.
 ///
 /// Promises     First come, first served. Who asked is told once: lock_held, or an error. The holder is told `lock_lost`
 ///              when the session has expired, when somebody has deleted the entry, and when there was no connection for
@@ -22,28 +22,16 @@
 #include <caf/actor_system.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
 
-#include "actors/recipes/logic/contender.hpp"
+#include "actors/recipes/logic/lock_state.hpp"
 #include "actors/recipes/recipe_actor.hpp"
 
 namespace troupe::recipes {
 
-using lock_options = contender::settings;
-
-struct lock_held {
-  zxid_t fencing = 0;
-  std::string entry;  ///< the name of its znode
-};
 struct acquire {
   std::chrono::milliseconds wait{0};  ///< then it is answered by deadline_passed; 0: for ever
 };                                    ///< answered by lock_held
 struct release {};                    ///< or gives up waiting. Answered by client::done, when the entry is gone
 struct lock_lost {};                  ///< to whoever acquired
-
-/// The first operation of a multi of which the rest is to happen only while this holder has the lock: a holder who comes late, after a
-/// long pause say, finds its entry gone, and nothing is done.
-///
-///     client::multi{{recipes::fence("/locks/printer", held), client::set_data{"/printer/job", "7"}}}
-inline client::check fence(const std::string& path, const lock_held& held) { return {child(path, held.entry), -1}; }
 
 caf::actor spawn_lock(caf::actor_system&, const caf::actor& client, lock_options);
 

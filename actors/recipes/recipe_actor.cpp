@@ -1,11 +1,8 @@
 #include "actors/recipes/recipe_actor.hpp"
 
 #include <caf/send.hpp>
-#include <random>
-#include <stdexcept>
 
 #include "actors/client/replies.hpp"
-#include "base/hex.hpp"
 
 namespace troupe::recipes {
 
@@ -168,19 +165,7 @@ surroundings::number recipe_actor::after(std::chrono::milliseconds delay, std::f
   return n;
 }
 
-std::string recipe_actor::token() {
-  std::random_device random;
-  std::string out;
-  for (int i = 0; i < 4; ++i) out += to_hex_digits(random(), 8);
-  return out;
-}
-
-std::string checked_path(std::string path) {
-  const bool whole =
-      path.starts_with('/') && (path.size() == 1 || !path.ends_with('/')) && path.find("//") == path.npos;
-  if (!whole) throw std::invalid_argument("'" + path + "' is not a znode path such as /app/lock");
-  return path;
-}
+std::string recipe_actor::token() { return random_token(); }
 
 std::int32_t code_in(const caf::error& e) {
   auto code = client::code_of(e);

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "actors/client/messages.hpp"
-#include "actors/recipes/owed.hpp"
 #include "actors/recipes/logic/surroundings.hpp"
+#include "actors/recipes/owed.hpp"
 
 namespace troupe::recipes {
 
@@ -80,9 +80,6 @@ class recipe_actor : public caf::event_based_actor, protected surroundings {
   std::vector<std::pair<std::int64_t, happening>> early_;  ///< told before the subscription was answered
   std::map<number, std::function<void()>> timers_;
 };
-
-/// The path as it is. Throws std::invalid_argument if no znode can have it: a recipe would wait for it for ever.
-std::string checked_path(std::string);
 
 /// The code of an error, also of CAF's own: then the client has ended.
 std::int32_t code_in(const caf::error&);

@@ -1,2 +1,2 @@
-# A plug-in that brings an actor: it links to CAF's library as the node does, and to nothing of Troupe.
+# A plug-in that brings an actor.
 troupe_add_plugin(tally tally.cpp ACTORS)

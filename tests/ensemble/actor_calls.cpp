@@ -275,3 +275,16 @@ TEST_CASE(
   CHECK(acknowledged <= value);
   CHECK(value <= asked);
 }
+
+TEST_CASE("the blocking and actor clients make typed calls") {
+  program p;
+  c::blocking_client zk(p.system, p.links, {.nodes = actor_ports()});
+  c::typed_call<wire::CounterRequest, wire::CounterReply> increment("troupe.counter");
+  increment->setPath(fresh_path("typed"));
+  increment->setAdd(2);
+  increment->setCreate(true);
+  CHECK(zk.call(increment)->getValue() == 2);
+  c::perform(p.self, zk.actor(), patience, increment)
+      .receive([](const c::typed_reply<wire::CounterReply>& sum) { CHECK(sum->getValue() == 4); },
+               [](const c::failure& error) { FAIL(error.what()); });
+}

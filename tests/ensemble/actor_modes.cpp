@@ -92,7 +92,7 @@ TEST_CASE("no lock is held by the word of a node without a quorum, and nobody is
   all.start_all();
   // The first entry went, though it could not be removed at once.
   of.ask<recipes::lock_held>(next, recipes::acquire{});
-  CHECK(holder.get_children(path).names.size() == 1);
+  CHECK(holder.get_children(path).names.size() == 2);  // the entry and its twin
   for (const auto& lock : {held, next}) of.ask<client::done>(lock, recipes::stop{});
 }
 

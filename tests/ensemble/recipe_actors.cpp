@@ -65,7 +65,7 @@ TEST_CASE("who holds a lock is told that it is lost when there is no connection 
   p.ask<r::lock_held>(lock, r::acquire{});
   proxy.cut();
   p.next<r::lock_lost>();
-  CHECK(p.children(path) == 1);  // the entry goes with the connection's return
+  CHECK(p.children(path) == 2);  // the entry and its twin go with the connection's return
   proxy.mend();
   p.wait_until([&] { return p.children(path) == 0; });
   p.ask<c::done>(lock, r::stop{});
@@ -77,7 +77,7 @@ TEST_CASE("a holder that ends releases the lock, and the next in line holds it")
   auto first = r::spawn_lock(p.system, p.client, {path, "", 1'000ms});
   auto second = r::spawn_lock(p.system, p.client, {path, "", 1'000ms});
   auto who = holder(p, first);
-  p.wait_until([&] { return p.children(path) == 1; });
+  p.wait_until([&] { return p.children(path) == 2; });
   caf::anon_send_exit(who, caf::exit_reason::user_shutdown);
   p.ask<r::lock_held>(second, r::acquire{});
   p.ask<c::done>(first, r::stop{});
@@ -95,7 +95,7 @@ TEST_CASE("the time that an acquire would wait is over when it is refused: it do
   p.ask<c::done>(p.client, c::remove{path, -1});
   p.ask<r::lock_held>(lock, r::acquire{10'000ms});
   std::this_thread::sleep_for(500ms);
-  CHECK(p.children(path) == 1);
+  CHECK(p.children(path) == 2);
   p.ask<c::done>(lock, r::stop{});
 }
 

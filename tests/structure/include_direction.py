@@ -40,8 +40,12 @@ ALLOWED = {
     "actors/tls": "actors/io",
     "actors/kerberos": "",
     "actors/zkclient": "cluster/tree actors/io actors/kerberos",
-    "actors/client": "cluster/tree actors/io",
-    "actors/recipes": "actors/client",
+    "actors/client/core": "cluster/tree actors/io",
+    "actors/recipes/logic": "actors/client/core",
+    "actors/async": "actors/io actors/client/core actors/recipes/logic",
+    "actors/testing": "actors/io actors/client/core",
+    "actors/client": "actors/io actors/client/core",
+    "actors/recipes": "actors/client actors/client/core actors/recipes/logic",
     "actors/operations/data": "cluster/tree actors/zkclient",
     "actors/operations/status": "cluster/members cluster/status",
     "actors/admin": "cluster/*",
@@ -53,7 +57,7 @@ ALLOWED = {
     "actors/peer": "cluster/* actors actors/io actors/tls actors/admin",
     "actors/config": "cluster/* persistence/store persistence/directory actors/io actors/tls actors/audit actors/admin actors/gateway "
                      "actors/peer actors/kerberos",
-    "actors/extension": "cluster/* actors actors/io actors/admin actors/config",
+    "actors/extension": "cluster/* actors actors/io actors/admin actors/config actors/client actors/client/core",
     "actors/http": "cluster/* actors actors/io actors/tls actors/zkclient actors/admin actors/gateway actors/config actors/extension",
     "actors/backup": "cluster/* persistence/* actors actors/io actors/admin actors/config",
     "actors/mirror/protocol": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/directory "
@@ -73,7 +77,7 @@ ALLOWED = {
     "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration",
     "tools": "tools/commands",
 
-    "include/troupe": "cluster/extension actors/client actors/recipes actors/extension",
+    "include/troupe": "cluster/extension actors/client actors/recipes actors/extension actors/async actors/testing",
 }
 
 # The includes that go against the table, and so close a cycle: the headers that a folder may include nevertheless.

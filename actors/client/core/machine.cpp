@@ -23,7 +23,7 @@ session_event machine::session() const {
   auto s = phase_ == phase::up && !without_quorum_ ? session_state::connected
            : phase_ == phase::closed               ? session_state::closed
                                                    : session_state::disconnected;
-  return {s, session_, std::chrono::milliseconds(session_ ? timeout_ms_ : 0), only_reads()};
+  return {s, session_, std::chrono::milliseconds(session_ ? timeout_ms_ : 0), only_reads(), password_};
 }
 
 void machine::start(std::int64_t now_ms) {

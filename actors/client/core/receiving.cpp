@@ -95,7 +95,8 @@ void machine::take_refused(std::int64_t now_ms, wire::Refused::Reader r) {
   std::string why(r.getWhy().begin(), r.getWhy().size());
   if (phase_ == phase::greeting && (r.getNewest() < 1 || r.getOldest() > wire::CLIENT_VERSION)) {
     refused_by_.insert(choice_.current());
-    if (refused_by_.size() == options_.nodes) return end("no node supports this client's protocol version: " + why);
+    if (refused_by_.size() == options_.nodes)
+      return end(r.getNewest() < 1 ? why : "no node supports this client's protocol version: " + why);
   }
   out_.note("refused: " + why);
   if (phase_ == phase::up) refuse_on_their_way(why);

@@ -179,6 +179,7 @@ struct session_event {
   /// Only with options::read_only: a node without a quorum answers reads, perhaps stale ones, and writes with NOTREADONLY. The
   /// state is `disconnected` meanwhile, for nothing keeps the session alive.
   bool read_only = false;
+  std::string password{};  ///< With the id, it lets another connection take over or close the session. Do not log it.
 };
 
 // ---- subscriptions: watches that lose nothing (schema/client.capnp, Subscribe)
@@ -221,6 +222,8 @@ struct subscription_ended {
   std::int64_t subscription = 0;
   std::string why{};
 };
+/// What a subscription delivers.
+using event = std::variant<changes, state, subscription_ended>;
 
 // ---- request types of one's own, and actors inside a node
 struct call {
@@ -273,7 +276,7 @@ struct cancelled {
   std::size_t requests = 0;
 };  ///< to cancel: how many
 
-// ---- several steps in one request (errands.hpp)
+// ---- several steps in one request (compound_request.hpp)
 // Each step is a transaction of its own; other clients' may come in between. Not in the order of the sender's other requests.
 
 /// Sets the data, or makes the znode, with those above it that are missing.

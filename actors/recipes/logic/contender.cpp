@@ -4,6 +4,23 @@
 
 namespace troupe::recipes {
 
+namespace {
+
+struct multi_error {
+  std::int32_t code = 0;
+  std::size_t operation = 0;
+};
+
+multi_error first_error_of(const answer& of_multi) {
+  if (!of_multi.ok()) return {of_multi.code};
+  const auto& results = of_multi.as<client::multi_result>().results;
+  for (std::size_t i = 0; i < results.size(); ++i)
+    if (results[i].error != zk::err::ok) return {static_cast<std::int32_t>(results[i].error), i};
+  return {};
+}
+
+}  // namespace
+
 contender::contender(surroundings& out, port& p, settings s) : out_(out), port_(p), settings_(std::move(s)) {}
 
 void contender::enter() {
@@ -27,33 +44,42 @@ void contender::leave() {
 }
 
 void contender::begin() {
-  name_ = out_.token() + "__lock__";
+  prefixes_ = entry_prefixes(settings_.kind, out_.token());
   create_entry();
 }
 
 void contender::create_entry() {
   if (!wanted_) return gone();
   state_ = state::entering;
-  out_.ask(client::create{child(settings_.path, name_), settings_.data, client::create_mode::ephemeral_sequential, {}},
-           current([this](const answer& a) { on_created(a); }));
+  client::multi all;
+  for (const auto& prefix : prefixes_)
+    all.operations.emplace_back(
+        client::create{child(settings_.path, prefix), settings_.data, client::create_mode::ephemeral_sequential});
+  out_.ask(std::move(all), current([this](const answer& a) { on_created(a); }));
 }
 
 void contender::on_created(const answer& a) {
-  if (a.ok()) {
-    auto& c = a.as<client::created>();
-    entry_ = name_of(c.path), fencing_ = c.stat.czxid, owner_ = c.stat.ephemeral_owner;
-    return entered();
+  const auto error = first_error_of(a).code;
+  if (error == 0) {
+    const auto& results = a.as<client::multi_result>().results;
+    znodes_.clear();
+    for (const auto& one : results) znodes_.push_back(name_of(one.path));
+    if (znodes_.size() != prefixes_.size()) return find_entry();
+    fencing_ = results.front().stat.czxid;
+    owner_ = results.front().stat.ephemeral_owner;
+    // Through a mirror, ZooKeeper's reply to a multi may lack the stat.
+    return fencing_ != 0 ? entered() : read_entry(&contender::entered);
   }
-  if (a.is(zk::err::no_node))
+  if (error == static_cast<std::int32_t>(zk::err::no_node))
     return ensure_path(out_, settings_.path,
                        current([this](std::int32_t code) { code ? refuse(code) : create_entry(); }));
-  switch (fate_of(a.code)) {
+  switch (fate_of(error)) {
     case fate::unknown:
       return find_entry();
     case fate::nothing_done:
       return pause(&contender::create_entry);
     default:
-      return refuse(a.code);
+      return refuse(error);
   }
 }
 
@@ -73,21 +99,22 @@ void contender::find_entry() {
 }
 
 void contender::on_found(const client::children& c) {
-  for (auto& one : line_of(c.names))
-    if (one.starts_with(name_)) {
-      entry_ = one;
-      return read_entry(&contender::entered);
-    }
-  create_entry();
+  znodes_.clear();
+  for (const auto& prefix : prefixes_)
+    for (const auto& name : c.names)
+      if (name.starts_with(prefix)) znodes_.push_back(name);
+  if (znodes_.empty()) return create_entry();
+  if (znodes_.size() != prefixes_.size()) return remove_entry();
+  read_entry(&contender::entered);
 }
 
 /// The fencing token and the owner of an entry that we know by its name only.
 void contender::read_entry(void (contender::*next)()) {
-  out_.ask(client::exists{child(settings_.path, entry_)}, current([this, next](const answer& a) {
+  out_.ask(client::exists{child(settings_.path, znodes_.front())}, current([this, next](const answer& a) {
              if (fate_of(a.code) >= fate::refused) return refuse(a.code);
              if (!a.ok()) return pause(&contender::find_entry);
              auto& stat = a.as<client::existing>().stat;
-             if (!stat) return start_over();
+             if (!stat) return remove_entry();
              fencing_ = stat->czxid, owner_ = stat->ephemeral_owner;
              (this->*next)();
            }));
@@ -115,37 +142,38 @@ void contender::look() {
 }
 
 void contender::on_line(const client::children& c) {
-  auto line = line_of(c.names);
-  auto mine = std::find(line.begin(), line.end(), entry_);
-  if (mine == line.end()) return start_over();  // somebody has deleted it
-  if (mine == line.begin()) return hold(c.zxid);
-  wait_for(*(mine - 1), c.zxid);
+  for (const auto& name : znodes_)
+    if (std::count(c.names.begin(), c.names.end(), name) == 0)
+      return remove_entry();  // It was deleted: queue up again.
+  const auto ahead = blockers_of(znodes_.front(), settings_.kind, c.names);
+  if (ahead.size() < settings_.leases) return hold(c.zxid);
+  if (settings_.kind == lock_kind::semaphore) return wait_for(settings_.path, client::scope::children, c.zxid);
+  wait_for(child(settings_.path, ahead.back()), client::scope::node, c.zxid);
 }
 
-void contender::wait_for(const std::string& entry, zxid_t since) {
+void contender::wait_for(const std::string& path, client::scope where, zxid_t since) {
   state_ = state::waiting;
-  watch_ =
-      out_.watch(child(settings_.path, entry), client::scope::node, since, false, current([this](const happening& h) {
-                   if (std::holds_alternative<std::int32_t>(h)) return end_watch(), pause(&contender::look);
-                   look();
-                 }));
+  watch_ = out_.watch(path, where, since, false, current([this](const happening& h) {
+                        if (std::holds_alternative<std::int32_t>(h)) return end_watch(), pause(&contender::look);
+                        look();
+                      }));
 }
 
 void contender::hold(zxid_t as_of) {
   state_ = state::holding;
   watch_own_entry(as_of);
   if (!connected_) timer_ = out_.after(settings_.patience, [this] { timer_ = 0, lose(); });
-  port_.held(fencing_, entry_);
+  port_.held(fencing_, znodes_.front());
 }
 
 void contender::watch_own_entry(zxid_t since) {
-  watch_ = out_.watch(child(settings_.path, entry_), client::scope::node, since, false,
+  watch_ = out_.watch(child(settings_.path, znodes_.front()), client::scope::node, since, false,
                       current([this](const happening& h) { on_own_entry(h); }));
 }
 
 /// The node went on no longer with the watch: we hold it all the same, unless the entry went meanwhile.
 void contender::look_at_own_entry() {
-  out_.ask(client::exists{child(settings_.path, entry_)}, current([this](const answer& a) {
+  out_.ask(client::exists{child(settings_.path, znodes_.front())}, current([this](const answer& a) {
              if (fate_of(a.code) == fate::closed) return refuse(a.code);
              if (!a.ok()) return pause(&contender::look_at_own_entry);
              auto& e = a.as<client::existing>();
@@ -216,17 +244,20 @@ void contender::lose() {
 void contender::remove_entry() {
   end_watch(), end_timer();
   state_ = state::leaving;
-  out_.ask(client::remove{child(settings_.path, entry_), -1}, current([this](const answer& a) {
-             switch (fate_of(a.code)) {
-               case fate::unknown:
-               case fate::nothing_done:
-                 return pause(&contender::remove_entry);
-               case fate::closed:
-                 return refuse(a.code);
-               default:
-                 return a.is(zk::err::no_auth) ? refuse(a.code) : gone();  // refused: it is still there
-             }
-           }));
+  client::multi all;
+  for (const auto& name : znodes_) all.operations.emplace_back(client::remove{child(settings_.path, name), -1});
+  out_.ask(std::move(all), current([this](const answer& a) { on_removed(a); }));
+}
+
+void contender::on_removed(const answer& a) {
+  const auto error = first_error_of(a);
+  if (error.code == 0) return gone();
+  if (error.code == static_cast<std::int32_t>(zk::err::no_node) && error.operation < znodes_.size()) {
+    znodes_.erase(znodes_.begin() + static_cast<std::ptrdiff_t>(error.operation));
+    return znodes_.empty() ? gone() : remove_entry();
+  }
+  if (fate_of(error.code) >= fate::refused) return refuse(error.code);
+  pause(&contender::remove_entry);
 }
 
 void contender::gone() {
@@ -256,21 +287,6 @@ void contender::end_watch() {
 
 void contender::end_timer() {
   if (timer_) out_.forget(std::exchange(timer_, 0));
-}
-
-std::vector<std::string> line_of(const std::vector<std::string>& names) {
-  constexpr std::size_t digits = 10;
-  auto is_entry = [](const std::string& n) {
-    // kazoo's WriteLock and its ReadLock stand in the same line.
-    auto at = n.find("__lock__"), shared = n.find("__rlock__");
-    if (at == n.npos && shared == n.npos) return false;
-    return n.size() > digits && std::all_of(n.end() - digits, n.end(), [](char c) { return c >= '0' && c <= '9'; });
-  };
-  std::vector<std::string> out;
-  std::copy_if(names.begin(), names.end(), std::back_inserter(out), is_entry);
-  auto number = [](const std::string& n) { return std::string_view(n).substr(n.size() - digits); };
-  std::sort(out.begin(), out.end(), [&](auto& a, auto& b) { return number(a) < number(b); });
-  return out;
 }
 
 }  // namespace troupe::recipes

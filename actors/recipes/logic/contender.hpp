@@ -1,15 +1,13 @@
 #pragma once
 /// One place in the line before a lock: what the lock and the election are made of.
 ///
-/// Entries are ephemeral sequential znodes `<token>__lock__<10 digits>` below the lock's path, in the order of their
-/// digits, as kazoo's Lock makes them: both stand in the same line. The first one holds; everybody else watches the one
-/// before it, so that one who goes wakes one. The fencing token is the czxid of the holder's entry: it grows from holder
-/// to holder, and never begins anew.
+/// lock_entries.hpp defines the entries and their order. A waiter watches only the nearest entry that blocks it. The fencing token is
+/// the czxid of the holder's entry, so it grows from holder to holder.
 ///
 /// Owns    its entry, found again by its token when the answer to the create was lost
 /// Takes   enter, leave; session events
 /// Gives   held (with the fencing token), lost, left, refused
-/// Invariants: `held` is told only of an entry that stood first as of some zxid after it was made. After `held` comes
+/// Invariants: `held` is told only of an entry that nothing blocked as of some zxid after it was made. After `held` comes
 /// `lost` as soon as the session has expired, the entry is gone, or there was no connection for `patience`: so long as
 /// the session outlives a disconnection by more than that, nobody else holds before. After `left` no entry of ours
 /// is there. An entry that nobody knows of is never left behind in a living session.
@@ -17,6 +15,7 @@
 #include <cstdint>
 #include <string>
 
+#include "actors/recipes/logic/lock_entries.hpp"
 #include "actors/recipes/logic/surroundings.hpp"
 
 namespace troupe::recipes {
@@ -29,6 +28,8 @@ class contender {
     /// Without a connection, how long the lock still counts as held: below a third of the session's timeout. One that is longer than
     /// the timeout is refused with BADARGUMENTS: others would hold the lock meanwhile.
     std::chrono::milliseconds patience{1'000};
+    lock_kind kind = lock_kind::mutex;
+    std::size_t leases = 1;  ///< of a semaphore; all its users must give the same number
   };
   /// Called back last in an event: it may call the contender.
   class port {
@@ -66,12 +67,13 @@ class contender {
   void entered();
   void look();
   void on_line(const client::children&);
-  void wait_for(const std::string& entry, zxid_t since);
+  void wait_for(const std::string& path, client::scope, zxid_t since);
   void hold(zxid_t as_of);
   void watch_own_entry(zxid_t since);
   void look_at_own_entry();
   void on_own_entry(const happening&);
   void remove_entry();
+  void on_removed(const answer&);
   void start_over();
   void lose();
   void gone();
@@ -96,14 +98,11 @@ class contender {
   std::int32_t refusal_ = 0;  ///< why we leave, to be told instead of `left`; 0: we were told to, or lost it
   session_id session_ = 0;
   std::uint64_t round_ = 0;
-  std::string name_;   ///< of our entries in this session, without digits
-  std::string entry_;  ///< with them
+  std::vector<std::string> prefixes_;  ///< the names of this attempt's znodes, without their numbers
+  std::vector<std::string> znodes_;    ///< the entry, then its twin
   zxid_t fencing_ = 0;
   session_id owner_ = 0;
   surroundings::number watch_ = 0, timer_ = 0;
 };
-
-/// The entries among `names`, in their order.
-std::vector<std::string> line_of(const std::vector<std::string>& names);
 
 }  // namespace troupe::recipes

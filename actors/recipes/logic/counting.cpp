@@ -18,6 +18,12 @@ std::optional<std::int64_t> number_in(const std::string& text) {
 
 }  // namespace
 
+std::string counting::reason_of(std::int32_t code) {
+  if (code == malformed) return "the znode holds something else than a whole number";
+  if (code == out_of_range) return "the sum does not fit into 64 bits, or the node rejects this path";
+  return {};
+}
+
 counting::counting(surroundings& out, std::string path)
     : out_(out), path_(std::move(path)), writer_(out, child(path_, "clients"), out.token()) {}
 

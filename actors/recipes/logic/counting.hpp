@@ -20,6 +20,9 @@ class counting {
   static constexpr auto malformed = static_cast<std::int32_t>(zk::err::marshalling_error);
   static constexpr auto out_of_range = static_cast<std::int32_t>(zk::err::bad_arguments);
 
+  /// The reason for an error whose usual text would mislead; otherwise empty.
+  static std::string reason_of(std::int32_t code);
+
   counting(surroundings&, std::string path);
 
   void add(std::int64_t delta, teller);

@@ -3,7 +3,11 @@
 namespace troupe::recipes {
 
 void ensure_path(surroundings& out, std::string path, std::function<void(std::int32_t)> then) {
-  if (path.empty() || path == "/") return then(0);
+  if (path.empty() || path == "/") {  // The root is missing if it is a chroot that nobody has created.
+    return out.ask(client::exists{"/"}, [then = std::move(then)](const answer& a) {
+      then(a.ok() && !a.as<client::existing>().stat ? static_cast<std::int32_t>(zk::err::no_node) : 0);
+    });
+  }
   // From below: most of the time it is there, and who may not write above need not.
   auto create = client::create{path, {}, client::create_mode::persistent, {}};
   out.ask(std::move(create), [&out, path, then = std::move(then)](const answer& a) mutable {

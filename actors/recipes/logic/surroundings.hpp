@@ -105,6 +105,12 @@ inline std::string parent_of(std::string_view path) {
 }
 inline std::string name_of(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
 
+/// The path as it is. Throws std::invalid_argument if no znode can have it: a recipe would wait for it for ever.
+std::string checked_path(std::string);
+
+/// For surroundings::token.
+std::string random_token();
+
 /// Sees to it that `path` and everything above it exist; `then` gets 0 or the error that is in the way.
 void ensure_path(surroundings&, std::string path, std::function<void(std::int32_t)> then);
 

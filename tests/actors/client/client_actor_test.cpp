@@ -70,8 +70,8 @@ struct client_by_name {
 
   explicit client_by_name(name_server answer) {
     c::client_actor::settings s;
-    s.nodes = {{0, "node.example", 1}};
-    s.what.connect_timeout = 1h;  // no dial is given up for the clock's sake
+    s.options.nodes = {{"node.example", 1}};
+    s.options.given.connect_timeout = 1h;  // no dial is given up for the clock's sake
     s.resolver = f.system.spawn([answer](caf::event_based_actor* self) -> caf::behavior {
       return {unbox([self, answer, n = std::size_t{0}](boxed<io::resolve>& r) mutable {
         auto asker = caf::actor_cast<caf::actor>(self->current_sender());

@@ -118,9 +118,8 @@ TEST_SUITE("errors of a client") {
     program p;
     auto zk = p.links.spawn(p.log.options_for("127.0.0.1:1, " + p.server.address()));
     p.server.serve();
-    CHECK_THROWS_WITH(
-        p.links.spawn("127.0.0.1:3181/app"),
-        "'127.0.0.1:3181/app': a chroot path after the addresses is not supported; use full paths in requests");
+    for (const auto* connect : {"127.0.0.1:1/app/", "127.0.0.1:1/app,127.0.0.1:2/app"})
+      CHECK_THROWS_WITH(p.links.spawn(connect), doctest::Contains("is not a valid chroot"));
     CHECK_THROWS_WITH(p.links.spawn("127.0.0.1"),
                       "'127.0.0.1' is not a node address: use host:port, with the node's actor-port");
   }

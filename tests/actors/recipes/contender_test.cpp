@@ -14,6 +14,12 @@ using namespace recipes;
 
 struct worker;
 
+template <class Operation>
+bool is_multi_of(const client_request& request) {
+  const auto* many = std::get_if<client::multi>(&request);
+  return many && std::holds_alternative<Operation>(many->operations.front());
+}
+
 /// What all workers see.
 struct stage {
   std::set<worker*> holders;
@@ -123,7 +129,7 @@ TEST_CASE("a holder whose entry somebody deletes has lost the lock") {
   stage here;
   worker one(e, here, 1);
   REQUIRE(e.run([&] { return one.line.holding(); }, 100, never, 0, fault::answers_lost));
-  e.execute(1, client::remove{"/locks/a/" + e.children_of("/locks/a").front(), -1});
+  e.execute(1, client::remove{"/locks/a/" + line_of(e.children_of("/locks/a")).front(), -1});
   REQUIRE(e.run([&] { return one.losses == 1; }, 100, never, 0, fault::answers_lost));
 }
 
@@ -132,7 +138,7 @@ TEST_CASE("a holder whose subscription the node refuses to go on with holds on, 
   stage here;
   worker one(e, here, 1);
   REQUIRE(e.run([&] { return one.line.holding(); }, 100, never, 0, fault::answers_lost));
-  auto entry = "/locks/a/" + e.children_of("/locks/a").front();
+  auto entry = "/locks/a/" + line_of(e.children_of("/locks/a")).front();
   one.client.end_subscriptions(static_cast<std::int32_t>(zk::err::system_error));
   SUBCASE("before it has looked again") {}
   SUBCASE("after that") {
@@ -168,15 +174,13 @@ TEST_CASE("who is refused may enter again while it is told so, and is told again
   fake_client client(e);
   persistent p(client);
   client.on_session = [&](auto& event) { p.line.on_session(event); };
-  e.refuses = [&](const client_request& r) {
-    return p.refusals < 3 && std::holds_alternative<client::create>(r) ? no_auth : 0;
-  };
+  e.refuses = [&](const client_request& r) { return p.refusals < 3 && is_multi_of<client::create>(r) ? no_auth : 0; };
   p.line.enter();
   while (e.step()) {
   }
   CHECK(p.refusals == 3);
   CHECK(p.holds == 1);
-  CHECK(e.children_of("/locks/a").size() == 1);
+  CHECK(line_of(e.children_of("/locks/a")).size() == 1);
 }
 
 /// Keeps what it was told last.
@@ -214,7 +218,7 @@ TEST_CASE("who may not remove its entry is not told that it has left") {
   last_told port;
   contender line(client, port, {"/locks/a", "me"});
   client.on_session = [&](auto& event) { line.on_session(event); };
-  e.refuses = [](const client_request& r) { return std::holds_alternative<client::remove>(r) ? no_auth : 0; };
+  e.refuses = [](const client_request& r) { return is_multi_of<client::remove>(r) ? no_auth : 0; };
   line.enter();
   REQUIRE(e.run([&] { return port.told == "held"; }, 100, never, 0, fault::answers_lost));
   line.leave();
@@ -227,7 +231,7 @@ TEST_CASE("who goes wakes only the one behind it") {
   stage here;
   std::vector<std::unique_ptr<worker>> workers;
   for (int i = 0; i < 5; ++i) workers.push_back(std::make_unique<worker>(e, here, 1));
-  auto all_stand = [&] { return e.children_of("/locks/a").size() == 5; };
+  auto all_stand = [&] { return line_of(e.children_of("/locks/a")).size() == 5; };
   REQUIRE(e.run(all_stand, 500, never, 0, fault::answers_lost));
   auto line = line_of(e.children_of("/locks/a"));
   CHECK(std::is_sorted(line.begin(), line.end(),

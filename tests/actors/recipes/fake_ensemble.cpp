@@ -22,6 +22,13 @@ bool within(const std::string& path, const std::string& top, client::scope where
   return false;
 }
 
+/// The multis of a lock set no version. Like single creates, they are done before the next sync or never.
+bool is_multi_with_set(const client_request& request) {
+  const auto* many = std::get_if<client::multi>(&request);
+  return many && std::any_of(many->operations.begin(), many->operations.end(),
+                             [](auto& one) { return std::holds_alternative<client::set_data>(one); });
+}
+
 answer failed(zk::err e) { return {static_cast<std::int32_t>(e), {}}; }
 
 }  // namespace
@@ -329,7 +336,7 @@ void fake_client::suffer(fault what) {
       auto a = std::move(waiting_.front());
       waiting_.pop_front();
       auto* set = std::get_if<client::set_data>(&a.what);
-      if (what == fault::requests_late && (std::holds_alternative<client::multi>(a.what) || (set && set->version >= 0)))
+      if (what == fault::requests_late && (is_multi_with_set(a.what) || (set && set->version >= 0)))
         ensemble_.late_.push_back([this, r = a.what, s = session_] { ensemble_.execute(s, r); });
       answer(std::move(a), loss);
     }

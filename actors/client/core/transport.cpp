@@ -1,4 +1,4 @@
-/// A client's socket.
+#include "actors/client/core/transport.hpp"
 
 #include <netinet/in.h>
 #include <sys/epoll.h>
@@ -8,8 +8,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "actors/client/client_actor.hpp"
-#include "actors/io/boxed.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/io/tls_client.hpp"
 
@@ -19,24 +17,30 @@ namespace {
 
 constexpr std::size_t full_output = 256 << 10;  ///< with so many bytes not taken by the socket, requests wait elsewhere
 
-bool same(const io::address& a, const io::address& b) {
+bool same(const socket_address& a, const socket_address& b) {
   return a.size == b.size && std::memcmp(&a.where, &b.where, a.size) == 0;
 }
 
 }  // namespace
 
-void client_actor::dial(std::size_t node) {
-  to_dial_ = node;  // not from within the machine's event
-}
+transport::transport(const checked_options& settings, poller& host, machine& protocol)
+    : settings_(settings),
+      loop_(host),
+      machine_(protocol),
+      destinations_(settings.nodes.size()),
+      in_(settings.given.max_reply) {}
 
-void client_actor::hang_up() {
+void transport::hang_up() {
   to_dial_.reset();
-  awaits_name_ = false, untried_ = 0;
+  awaits_name_ = false;
+  untried_ = 0;
   drop_socket();
-  in_.clear(), out_.clear(), out_at_ = 0;
+  in_.clear();
+  out_.clear();
+  out_at_ = 0;
 }
 
-void client_actor::drop_socket() {
+void transport::drop_socket() {
   if (fd_) loop_.unwatch(fd_.get());
   if (secured_ && !connecting_) destinations_[node_].last_session = secured_->session();
   secured_ = nullptr;
@@ -46,41 +50,38 @@ void client_actor::drop_socket() {
 
 /// A look-up may take longer than a dial, or fail: a node is dialled where its name last led, and what the answer brings
 /// serves the next dial.
-void client_actor::begin_dial() {
+void transport::begin_dial() {
   node_ = *std::exchange(to_dial_, std::nullopt);
   awaits_name_ = true;
-  auto what = settings_.nodes[node_];
-  what.tag = node_;
-  if (auto r = io::look_up(what, true); !r.addresses.empty()) return on_resolved(r);
+  const auto& node = settings_.nodes[node_];
+  if (auto numeric = resolve_host(node.host, node.port, true); !numeric.addresses.empty())
+    return on_resolved(node_, numeric);
   auto& d = destinations_[node_];
-  if (!std::exchange(d.resolving, true)) {
-    if (!resolver_) resolver_ = io::spawn_resolver(system()).actor();
-    what.reply_to = io::inbox<io::resolved>(caf::actor_cast<caf::actor>(this));
-    send(resolver_, box(std::move(what)));
-  }
+  if (!std::exchange(d.resolving, true)) loop_.resolve(node_, node);
   if (!d.addresses.empty()) connect({});
 }
 
-void client_actor::on_resolved(const io::resolved& r) {
-  auto& d = destinations_[r.tag];
+void transport::on_resolved(std::size_t node, const host_addresses& r) {
+  auto& d = destinations_[node];
   d.resolving = false;
   // Name servers tell the same addresses in turn: taken over, that order could bring every dial to the same one.
   bool moved = !r.addresses.empty() && !std::is_permutation(r.addresses.begin(), r.addresses.end(), d.addresses.begin(),
                                                             d.addresses.end(), same);
   if (moved) d.addresses = r.addresses;
   // One that has moved does not answer where it was, perhaps without a word.
-  if (r.tag == node_ && (awaits_name_ || (moved && connecting_))) connect(r.error);
+  if (node == node_ && (awaits_name_ || (moved && connecting_))) connect(r.error);
 }
 
-void client_actor::connect(std::string why_not) {
+void transport::connect(std::string why_not) {
   drop_socket();
-  awaits_name_ = false, untried_ = destinations_[node_].addresses.size();
+  awaits_name_ = false;
+  untried_ = destinations_[node_].addresses.size();
   connect_next(std::move(why_not));
 }
 
 /// Tries the addresses of a node one after the other. The next dial goes on behind the last: that one may be dead without
 /// a word, which takes all the time that a dial has.
-void client_actor::connect_next(std::string why) {
+void transport::connect_next(std::string why) {
   auto& d = destinations_[node_];
   while (untried_) {
     --untried_;
@@ -91,23 +92,24 @@ void client_actor::connect_next(std::string why) {
       continue;
     }
     io::no_delay(fd.get());
-    if (!loop_.try_watch(fd.get(), events_ = EPOLLOUT, this)) {
+    if (!loop_.watch(fd.get(), events_ = EPOLLOUT)) {
       why = "cannot add the connection to epoll; check fs.epoll.max_user_watches";
       continue;
     }
-    fd_ = std::move(fd), connecting_ = true;
+    fd_ = std::move(fd);
+    connecting_ = true;
     return;
   }
   lost(why);
 }
 
-void client_actor::lost(std::string_view why) {
+void transport::lost(std::string_view why) {
   std::string kept(why);
   hang_up();
-  machine_.on_lost(now_ms(), kept);
+  machine_.on_lost(loop_.now_ms(), kept);
 }
 
-void client_actor::on_connected() {
+void transport::on_connected() {
   int error = 0;
   socklen_t size = sizeof error;
   ::getsockopt(fd_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
@@ -115,12 +117,12 @@ void client_actor::on_connected() {
     drop_socket();
     return connect_next(std::strerror(error));
   }
-  settings_.what.tls ? begin_tls() : on_open();
+  settings_.given.tls ? begin_tls() : on_open();
 }
 
 /// The files may have changed since the last connection.
-void client_actor::begin_tls() {
-  const auto& files = *settings_.what.tls;
+void transport::begin_tls() {
+  const auto& files = *settings_.given.tls;
   try {
     const auto context = io::tls_client_context(files.authorities, files.certificate, files.key);
     secured_ = std::make_unique<io::tls_stream>(*context, fd_.get(), io::tls_stream::side::dials);
@@ -131,7 +133,7 @@ void client_actor::begin_tls() {
   shake_hands();
 }
 
-void client_actor::shake_hands() {
+void transport::shake_hands() {
   using progress = io::tls_stream::progress;
   const auto now = secured_->shake_hands();
   if (now == progress::failed) return lost(secured_->trouble());
@@ -140,30 +142,30 @@ void client_actor::shake_hands() {
     return;
   }
   const auto& host = settings_.nodes[node_].host;
-  if (settings_.what.tls->checks_names && !secured_->is_for(host))
+  if (settings_.given.tls->checks_names && !secured_->is_for(host))
     return lost("its certificate is for " + secured_->names_of_other_end() + ", not for " + host);
   on_open();
 }
 
-void client_actor::on_open() {
+void transport::on_open() {
   connecting_ = false;
   // No TCP_USER_TIMEOUT: it takes a node that reads slowly for a dead one. Whether it lives, its answers say.
   loop_.modify(fd_.get(), events_ = EPOLLIN);
-  machine_.on_dialled(now_ms());
+  machine_.on_dialled(loop_.now_ms());
 }
 
-void client_actor::on_ready(int, std::uint32_t events) {
+void transport::on_ready(std::uint32_t events) {
   if (connecting_) return secured_ ? shake_hands() : on_connected();
   if (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) receive();
   if (fd_ && (events & EPOLLOUT)) output_waits_ = true;
 }
 
-void client_actor::receive() {
+void transport::receive() {
   do receive_some();
   while (secured_ && secured_->has_more());
 }
 
-void client_actor::receive_some() {
+void transport::receive_some() {
   auto space = in_.prepare();
   auto n = secured_ ? secured_->read(space.data(), space.size()) : ::recv(fd_.get(), space.data(), space.size(), 0);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
@@ -178,28 +180,28 @@ void client_actor::receive_some() {
             : why);
   }
   in_.add(static_cast<std::size_t>(n));
-  machine_.on_bytes(now_ms());
+  machine_.on_bytes(loop_.now_ms());
   std::span<const std::uint64_t> message;
   for (;;) {
     auto r = in_.next(message);
     if (r == frame_buffer::result::incomplete) return;
     if (r == frame_buffer::result::malformed) return lost("the node sent a malformed or oversized frame");
-    machine_.on_message(now_ms(), message);
+    machine_.on_message(loop_.now_ms(), message);
     if (!fd_) return;  // the machine hung up
   }
 }
 
-void client_actor::before_wait() {
+void transport::before_wait() {
   if (std::exchange(output_waits_, false)) flush();
   while (to_dial_) begin_dial();  // what fails at once comes back with another node, or not before a pause
 }
 
-void client_actor::flush() {
+void transport::flush() {
   unsent_ = 0;
   if (!fd_ || connecting_) return;
   bool more = true, blocked = false;
   while (more || out_at_ < out_.size() * 8) {
-    if (more && out_.size() * 8 - out_at_ < full_output) more = machine_.fill(now_ms(), out_, full_output);
+    if (more && out_.size() * 8 - out_at_ < full_output) more = machine_.fill(loop_.now_ms(), out_, full_output);
     auto left = out_.size() * 8 - out_at_;
     if (!left) break;
     const iovec part{reinterpret_cast<char*>(out_.data()) + out_at_, left};
@@ -211,11 +213,15 @@ void client_actor::flush() {
     }
     if (n < 0) return lost(secured_ && errno == EPROTO ? secured_->trouble() : std::strerror(errno));
     out_at_ += static_cast<std::size_t>(n);
-    if (out_at_ == out_.size() * 8) out_.clear(), out_at_ = 0;
+    if (out_at_ == out_.size() * 8) {
+      out_.clear();
+      out_at_ = 0;
+    }
   }
   if (out_at_ >= full_output) {
     auto words = out_at_ / 8;
-    out_.erase(out_.begin(), out_.begin() + static_cast<std::ptrdiff_t>(words)), out_at_ -= words * 8;
+    out_.erase(out_.begin(), out_.begin() + static_cast<std::ptrdiff_t>(words));
+    out_at_ -= words * 8;
   }
   std::uint32_t events = blocked ? EPOLLIN | EPOLLOUT : +EPOLLIN;
   if (events != events_) loop_.modify(fd_.get(), events_ = events);

@@ -1,0 +1,40 @@
+#pragma once
+/// Hands functions to one thread, which waits for them together with its sockets.
+
+#include <poll.h>
+
+#include <functional>
+#include <mutex>
+#include <vector>
+
+#include "actors/io/descriptor.hpp"
+
+namespace troupe::async::detail {
+
+class task_queue {
+ public:
+  task_queue();
+
+  // ---- from any thread
+  /// After `close` it returns false, and leaves the function with the caller.
+  bool try_post(std::function<void()>&);
+  void post(std::function<void()> task) { try_post(task); }
+  void wake();
+
+  // ---- on the thread that owns the queue
+  /// Returns when there is a task, a wake-up or an event of a socket. A timeout of -1 has no limit.
+  void wait(std::vector<pollfd>& sockets, int timeout_ms);
+  void run_tasks();
+  /// Runs tasks until none is left, and accepts no more.
+  void close();
+
+ private:
+  io::descriptor event_;
+  std::mutex mutex_;  ///< guards what follows
+  std::vector<std::function<void()>> tasks_;
+  bool woken_ = false;
+  bool sleeping_ = false;
+  bool closed_ = false;
+};
+
+}  // namespace troupe::async::detail

@@ -1,0 +1,60 @@
+#include "actors/extension/node_actor_options.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include "base/secret_file.hpp"
+
+namespace troupe {
+
+namespace {
+
+std::string option_text(const named_actor_config& actor, const std::string& key) {
+  const auto found = actor.options.find(key);
+  return found == actor.options.end() ? "" : found->second.text;
+}
+
+void add_identity(const std::string& identity, const std::filesystem::path& password_file, client::options& to) {
+  if (identity == "anonymous") return;
+  const bool is_digest = identity.starts_with("digest:");
+  const auto user = identity.substr(identity.find(':') + 1);
+  if ((!is_digest && !identity.starts_with("sasl:")) || user.empty() || user.find(':') != user.npos)
+    throw std::runtime_error(R"(client-identity must be "anonymous", "digest:USER" or "sasl:USER")");
+  if (password_file.empty())
+    throw std::runtime_error("the client-identity " + identity + " needs a client-password-file");
+  const auto password = password_text(read_secret_file(password_file));
+  if (is_digest)
+    to.auth.push_back({"digest", user + ":" + password});
+  else
+    to.sasl = {user, password};
+}
+
+std::optional<client::options> client_options_of(const node_config& config, const named_actor_config& actor) {
+  const auto identity = option_text(actor, "client-identity");
+  const auto password_file = option_text(actor, "client-password-file");
+  if (identity.empty()) return std::nullopt;
+  if (config.actor_port == 0)
+    throw std::runtime_error("client-identity needs the node's actor-port, which is disabled: set actor-port");
+  const bool listens_everywhere = config.actor_address == "0.0.0.0" || config.actor_address == "::";
+  client::options out;
+  out.nodes = {endpoint{listens_everywhere ? "127.0.0.1" : config.actor_address, config.actor_port}.text()};
+  out.log = [name = actor.name](std::string_view line) {
+    spdlog::info(fmt::format("the client of actor '{}': {}", name, line));
+  };
+  add_identity(identity, password_file.empty() ? "" : config.directory / password_file, out);
+  return out;
+}
+
+}  // namespace
+
+node_actor_options read_node_actor_options(const node_config& config, const named_actor_config& actor) {
+  try {
+    const auto leader_only = option_text(actor, "leader-only");
+    if (!leader_only.empty() && leader_only != "true" && leader_only != "false")
+      throw std::runtime_error("leader-only must be true or false, not " + leader_only);
+    return {leader_only == "true", client_options_of(config, actor)};
+  } catch (const std::runtime_error& e) {
+    throw std::runtime_error("actors: '" + actor.name + "': " + e.what());
+  }
+}
+
+}  // namespace troupe

@@ -1,0 +1,19 @@
+#pragma once
+/// The options of a custom actor that the node itself interprets: leader-only, client-identity and client-password-file.
+
+#include <optional>
+
+#include "actors/client/core/options.hpp"
+#include "actors/config/configuration.hpp"
+
+namespace troupe {
+
+struct node_actor_options {
+  bool leader_only = false;
+  std::optional<client::options> client;
+};
+
+/// Reads the password file. Throws std::runtime_error, which names the actor and the option.
+node_actor_options read_node_actor_options(const node_config&, const named_actor_config&);
+
+}  // namespace troupe

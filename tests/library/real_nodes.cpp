@@ -1,0 +1,204 @@
+#include <doctest/doctest.h>
+#include <sys/wait.h>
+
+#include <atomic>
+#include <fstream>
+#include <troupe/async.hpp>
+#include <troupe/testing.hpp>
+
+#include "actors/testing/scratch_directory.hpp"
+#include "schema/request_types.capnp.h"
+
+using namespace troupe;
+using namespace std::chrono_literals;
+using doctest::Contains;
+
+namespace {
+
+bool eventually(const std::function<bool()>& condition) {
+  const auto deadline = std::chrono::steady_clock::now() + 60s;
+  while (std::chrono::steady_clock::now() < deadline) {
+    if (condition()) return true;
+    std::this_thread::sleep_for(5ms);
+  }
+  return false;
+}
+
+bool some_process_mentions(const std::string& text) {
+  for (const auto& process : std::filesystem::directory_iterator("/proc")) {
+    std::string command;
+    std::getline(std::ifstream(process.path() / "cmdline"), command);
+    if (command.find(text) != command.npos) return true;
+  }
+  return false;
+}
+
+testing::ensemble_options with_reporter(int nodes, const std::string& options) {
+  const char* plugin = std::getenv("REPORTER_PLUGIN");
+  REQUIRE(plugin != nullptr);
+  return {nodes, {plugin}, {R"(actors=[{name="it", type="test.reporter", )" + options + "}]"}};
+}
+
+}  // namespace
+
+TEST_CASE("a test that crashes leaves neither nodes nor files") {
+  const testing::scratch_directory directory;
+  const pid_t test = ::fork();
+  if (test == 0) {
+    ::setenv("TMPDIR", directory.path().c_str(), 1);
+    const testing::ensemble nodes;
+    std::_Exit(some_process_mentions(directory.path() / "troupe-test") ? 0 : 1);
+  }
+  int status = -1;
+  ::waitpid(test, &status, 0);
+  CHECK(status == 0);
+  CHECK(eventually(
+      [&] { return is_empty(directory.path()) && !some_process_mentions(directory.path() / "troupe-test"); }));
+}
+
+TEST_CASE("a test ensemble reports why a node does not start") {
+  CHECK_THROWS_WITH(testing::ensemble({.settings = {"no-such-key=1"}}), Contains("no-such-key"));
+  CHECK_THROWS_WITH(testing::ensemble(with_reporter(1, R"(client-identity="sasl:ann")")),
+                    Contains("needs a client-password-file"));
+  CHECK_THROWS_WITH(testing::ensemble(with_reporter(1, "leader-only=1")), Contains("true or false"));
+}
+
+TEST_CASE("requests and recipes fail at the ZooKeeper port, even without a deadline") {
+  const testing::ensemble nodes;
+  async::client zk({.nodes = {nodes.zookeeper_connect_string()}, .deadline = 0s});
+  CHECK_THROWS_WITH(zk.get_data("/").get(), Contains("connect to the node's actor-port"));
+  CHECK_THROWS_WITH(async::lock(zk, "/lock").acquire().get(), Contains("connect to the node's actor-port"));
+}
+
+TEST_CASE("a chroot applies to requests, replies, errors, events and recipes") {
+  const testing::ensemble nodes;
+  std::promise<std::string> changed;
+  async::client root(nodes.connect_string());
+  async::client zk(nodes.connect_string() + "/app");
+  const async::lock lock(zk, "/lock");
+  CHECK_THROWS_WITH(zk.upsert("/a/b", "x").get(), Contains("the chroot /app does not exist"));
+  CHECK_THROWS_AS(lock.acquire().get(), client::failure);
+  root.create("/app", "").get();
+
+  zk.subscribe([&](const client::event& what) { changed.set_value(std::get<client::changes>(what).list.at(0).path); },
+               "/a/b");
+  zk.upsert("/a/b", "x").get();
+  CHECK(changed.get_future().get() == "/a/b");
+  CHECK(root.get_data("/app/a/b").get().bytes == "x");
+  CHECK(zk.create("/e", "", client::create_mode::ephemeral).get().path == "/e");
+  CHECK(zk.request(client::get_ephemerals{}).get().paths == std::vector<std::string>{"/e"});
+  CHECK(zk.request(client::linearizable<client::get_data>{{"/a/b"}}).get().bytes == "x");
+  CHECK(zk.request(client::multi_read{{client::get_data{"/a/b"}}}).get().results.at(0).bytes == "x");
+  CHECK(std::get<client::created>(zk.request(client::batch{{client::create{"/b"}}}).get().results.at(0)).path == "/b");
+  CHECK_THROWS_WITH(zk.remove("/none").get(), "remove /none: there is no such znode");
+  lock.acquire().get();
+  CHECK(zk.commit({lock.fence(), client::create{"/m"}}).get().results.at(1).path == "/m");
+}
+
+TEST_CASE("an expired session loses its lock, and its fence stops its writes") {
+  testing::ensemble nodes;
+  async::client first(nodes.connect_string());
+  async::client second(nodes.connect_string());
+  for (const auto kind : {recipes::lock_kind::mutex, recipes::lock_kind::semaphore}) {
+    std::promise<void> lost;
+    const async::lock holder(first, {.path = "/lock", .kind = kind}, [&] { lost.set_value(); });
+    const async::lock waiter(second, {.path = "/lock", .kind = kind});
+    const auto token = holder.acquire().get().fencing;
+    CHECK(first.commit({holder.fence()}).get().committed);
+    CHECK_THROWS_WITH(waiter.acquire(1ms).get(), Contains("timed out"));
+    auto waiting = waiter.acquire();
+    nodes.expire_session(first.session());
+    CHECK(waiting.get().fencing > token);
+    lost.get_future().wait();
+    CHECK_FALSE(holder.held());
+    CHECK_FALSE(second.commit({holder.fence()}).get().committed);
+  }
+}
+
+TEST_CASE("the other recipes, update and typed calls work with the asynchronous client") {
+  const testing::ensemble nodes;
+  async::client zk(nodes.connect_string());
+  const async::counter counter(zk, "/count");
+  CHECK(counter.add(2).get() == 2);
+  zk.update("/count", [](const client::data& now) { return now.bytes + "0"; }).get();
+  CHECK(counter.value().get() == 20);
+
+  client::typed_call<wire::CounterRequest, wire::CounterReply> add("troupe.counter");
+  add->setPath("/count");
+  add->setAdd(3);
+  CHECK(zk.call(add).get()->getValue() == 23);
+
+  const async::queue queue(zk, "/queue");
+  CHECK_THROWS_WITH(queue.take(1ms).get(), Contains("timed out"));
+  auto taking = queue.take();
+  queue.put("job").get();
+  CHECK(taking.get().data == "job");
+
+  std::atomic<bool> has_seen_ann = false;
+  const async::cache group(zk, "/group", [&](const recipes::cache_changed& change) {
+    if (std::count(change.paths.begin(), change.paths.end(), "/group/ann") != 0) has_seen_ann = true;
+  });
+  {
+    const async::member ann(zk, "/group", "ann");
+    ann.join("here").get();
+    CHECK(eventually([&] { return has_seen_ann.load(); }));
+    CHECK(group.get("/group/ann").get().node.value().data == "here");
+  }
+  CHECK(eventually([&] { return group.all().get().nodes.size() == 1; }));
+
+  const async::barrier one(zk, "/barrier", 2);
+  const async::barrier other(zk, "/barrier", 2);
+  for (const auto step : {&async::barrier::enter, &async::barrier::depart}) {
+    auto waiting = (one.*step)();
+    (other.*step)().get();
+    waiting.get();
+  }
+}
+
+TEST_CASE("a custom actor writes with its configured identity, and gets a new session at a restart") {
+  const testing::scratch_directory files;
+  std::ofstream(files.path() / "password") << "secret\n";
+  std::ofstream(files.path() / "jaas")
+      << "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann=\"secret\"; };\n";
+  for (const std::string scheme : {"digest", "sasl"}) {
+    auto options =
+        with_reporter(1, "leader-only=true, client-identity=\"" + scheme + ":ann\", client-password-file=\"" +
+                             (files.path() / "password").string() + "\"");
+    options.settings.push_back("sasl-users=" + (files.path() / "jaas").string());
+    const testing::ensemble nodes(options);
+    async::client zk(nodes.connect_string());
+    const auto owner = [&] { return zk.exists("/it-1").get().stat.value_or(zk::stat{}).ephemeral_owner; };
+    REQUIRE(eventually([&] { return owner() != 0; }));
+    CHECK_THROWS_WITH(zk.set_data("/it-1", "x").get(), Contains("permission denied"));
+    async::client ann(
+        {.nodes = {nodes.connect_string()}, .auth = {{"digest", "ann:secret"}}, .sasl = {{"ann", "secret"}}});
+    const auto first_owner = ann.set_data("/it-1", "x").get().stat.ephemeral_owner;
+    CHECK_THROWS_AS(zk.ask("it", "").get(), client::failure);
+    CHECK(eventually([&] { return owner() != first_owner && owner() != 0; }));
+  }
+}
+
+TEST_CASE("a leader-only actor follows the leadership") {
+  testing::ensemble nodes(
+      with_reporter(3, R"(leader-only=true, client-identity="digest:ann", client-password-file="node.conf")"));
+  const auto has_logged = [&](int node, const char* line) {
+    return nodes.server_log(node).find(line) != std::string::npos;
+  };
+  async::client zk(nodes.connect_string());
+  const auto leader_has_reported = [&] {
+    return zk.exists("/it-" + std::to_string(nodes.leader())).get().stat.has_value();
+  };
+  CHECK(eventually(leader_has_reported));
+  const int killed = nodes.kill_leader();
+  CHECK(eventually(leader_has_reported));
+
+  const int leader = nodes.leader();
+  const int follower = 1 + 2 + 3 - killed - leader;
+  CHECK_THROWS_WITH(async::client(nodes.connect_string(follower)).ask("it", "").get(), Contains("only on the leader"));
+  nodes.kill(follower);
+  CHECK(eventually([&] { return has_logged(leader, "stopping actor 'it'"); }));
+  const auto stopped_at = nodes.server_log(leader).size();
+  nodes.restart(killed);  // Its log is older, so the same node leads again.
+  CHECK(eventually(
+      [&] { return nodes.server_log(leader).find("actor 'it' has started", stopped_at) != std::string::npos; }));
+}

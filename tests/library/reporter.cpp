@@ -1,0 +1,21 @@
+/// A custom actor that creates the ephemeral znode /NAME-NODE, which only its own identity may write.
+
+#include <caf/event_based_actor.hpp>
+#include <troupe/client.hpp>
+#include <troupe/node_actor.hpp>
+#include <troupe/plugin.hpp>
+
+extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
+  using namespace troupe;
+  registry.add_actor("test.reporter", [](caf::actor_system& system, const node_actor_setup& setup) {
+    const client::create report{"/" + setup.name + "-" + std::to_string(setup.node),
+                                "",
+                                client::create_mode::ephemeral,
+                                {{zk::perm::all, {"auth", ""}}, {zk::perm::read, {"world", "anyone"}}}};
+    const auto body = [report, zk = setup.client()](caf::event_based_actor* self) -> caf::behavior {
+      client::perform(self, zk, std::chrono::seconds(30), report).then([](const client::created&) {});
+      return {[](const asked&) -> answered { throw std::runtime_error("asked to fail"); }};
+    };
+    return node_actor{system.spawn(body), true};
+  });
+}
