@@ -19,3 +19,6 @@ endforeach()
 
 add_subdirectory(request_type)
 add_subdirectory(node_actor)
+add_subdirectory(job_scheduler)
+troupe_compile(jobs COLD)
+troupe_compile(job_scheduler HEADERS client PIC COLD)
