@@ -32,9 +32,13 @@ def main():
         repository, project = pathlib.Path(name, "repository"), pathlib.Path(name, "project")
         make_repository(repository)
         shutil.copytree(HERE / "neighbour", project / "neighbour")
-        (project / "CMakeLists.txt").write_text(guide.fetching("file://%s" % repository) + "add_subdirectory(neighbour)\n")
-        guide.follow(project, pathlib.Path(os.environ["TROUPE"]).parent, CXX=cached(build, "CMAKE_CXX_COMPILER"), CXXFLAGS="-O0",
-                     CMAKE_GENERATOR="Ninja", CMAKE_BUILD_TYPE="Debug")
+        lists = project / "CMakeLists.txt"
+        lists.write_text(guide.fetching("file://%s" % repository))
+        guide.follow_without_caf(project, pathlib.Path(os.environ["TROUPE"]).parent, CXX=cached(build, "CMAKE_CXX_COMPILER"),
+                                 CXXFLAGS="-O0", CMAKE_BUILD_TYPE="Debug")
+        lists.write_text(lists.read_text() + "add_subdirectory(neighbour)\n")
+        run("cmake", "-UCAF_CORE_LIBRARY", project / "build")
+        run("cmake", "--build", project / "build")
         cache = (project / "build" / "CMakeCache.txt").read_text()
         assert not any(name in cache for name in NODE_ONLY), "it looks for what only nodes and tests need"
         built = {p.name for p in project.rglob("*.a")}

@@ -1,12 +1,12 @@
-"""docs/build-on-troupe.md, step by step: its files are written as they stand there, its commands are run, and print what it says, one node of
-three being killed on the way."""
+"""docs/build-on-troupe.md, step by step: its files are written as they stand there, its commands are run, and print what it says."""
 
+import atexit
 import os
 import re
 import subprocess
 import sys
 
-from building import HERE, SOURCE
+from building import HERE, SOURCE, run
 
 sys.path.insert(0, str(HERE.parent / "examples"))
 from transcripts import blocks_of, local, pattern_of  # noqa: E402
@@ -39,11 +39,14 @@ def follow(directory, executables, **environment):
     text = GUIDE.read_text()
     directory.mkdir(exist_ok=True)
     files = files_of(text)
+    plugin = GUIDE.with_name("request-types.md").read_text()
+    files.update(files_of(plugin[:plugin.index("## 3.")]))
     for name, content in files.items():
         if not (directory / name).exists():
             (directory / name).write_text(content)
     environment = dict(os.environ, PATH="%s:%s" % (executables, os.environ["PATH"]), **environment)
-    guard = harness.start_guard(str(directory))
+    # Once released, the guard would also kill the commands that the caller runs in this directory afterwards.
+    atexit.register(os.close, harness.start_guard(str(directory)))
     port = harness.free_ports(3)
     try:
         for command, expected in blocks_of(text):
@@ -54,5 +57,16 @@ def follow(directory, executables, **environment):
                 sys.exit("%s: exit code %d, not what %s says:\n%s%s" % (command, done.returncode, GUIDE.name, done.stdout, done.stderr))
     finally:
         harness.end_processes_of(str(directory))
-        os.close(guard)
     print("the guide works as it stands there: %s" % ", ".join(files))
+
+
+def follow_without_caf(directory, executables, **environment):
+    """CMake does not find CAF, and nothing that is built includes or links it."""
+    directory.mkdir(exist_ok=True)
+    toolchain = directory / "toolchain"
+    toolchain.write_text('set(CAF_CORE_LIBRARY OFF CACHE FILEPATH "")\n')
+    follow(directory, executables, CMAKE_TOOLCHAIN_FILE=str(toolchain), CMAKE_GENERATOR="Ninja", **environment)
+    toolchain.write_text("")
+    headers = run("ninja", "-C", directory / "build", "-t", "deps")
+    assert "troupe/async.hpp" in headers and "/caf/" not in headers, "the guide's programs include CAF"
+    assert "libcaf" not in run("ldd", directory / "build" / "failover_test"), "the guide's programs link to CAF"

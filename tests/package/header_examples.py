@@ -1,23 +1,19 @@
 """The examples at the top of the public headers compile, and those with a main function run to their end."""
 
+import os
 import re
 
-from building import configure, run
+from building import cached, run
 
 EXAMPLE_PORTS = "127.0.0.1:3181,127.0.0.1:3182,127.0.0.1:3183"
 EXPECTED_OUTPUT = {
+    "async": r"hello\n",
     "blocking": r"hello, once at a time\n",
     "client": r"/hello is there\n",
     "recipes": r"holder \d+\n",
+    "testing": r"(troupe client: .*\n)*still here\n(troupe client: .*\n)*",
     "typed": r"1 visits\n",
 }
-PROJECT = """cmake_minimum_required(VERSION 3.25)
-project(header_examples LANGUAGES CXX)
-find_package(troupe REQUIRED)
-add_executable(header_examples headers.cpp)
-target_compile_options(header_examples PRIVATE -Wall -Werror)
-target_link_libraries(header_examples PRIVATE troupe::troupe)
-"""
 
 
 def source_of(prefix):
@@ -32,21 +28,23 @@ def source_of(prefix):
         includes += re.findall(r"^#include .*$", code, re.M)
         code = re.sub(r"^#include .*$", "", code, flags=re.M)
         if name in EXPECTED_OUTPUT:
-            assert EXAMPLE_PORTS in code, "%s would not connect to the ensemble of the test" % header.name
+            assert EXAMPLE_PORTS in code or name == "testing", "%s would not connect to the ensemble of the test" % header.name
             calls.append('if (std::string_view(argv[1]) == "%s") example_%s::run(argv[2]);' % (name, name))
-        code = code.replace("int main()", "void run(const char* nodes)").replace('"%s"' % EXAMPLE_PORTS, "nodes")
+        code = code.replace("int main()", "void run(const char* actor_ports)").replace('"%s"' % EXAMPLE_PORTS, "actor_ports")
         code = code.replace("void troupe_plugin(", "void plugin_of_%s(" % name)
         bodies.append("namespace example_%s {\n%s}" % (name, code))
     return "\n".join([*includes, *bodies, "int main(int, char** argv) {", *calls, "}"])
 
 
 def build(troupe_build, prefix, directory):
+    """By pkg-config, because the other programs cover the CMake package."""
     directory.mkdir()
     (directory / "headers.cpp").write_text(source_of(prefix))
-    (directory / "CMakeLists.txt").write_text(PROJECT)
-    configure(troupe_build, directory, directory / "build", "-DCMAKE_PREFIX_PATH=%s" % prefix)
-    run("cmake", "--build", directory / "build")
-    return directory / "build" / "header_examples"
+    environment = dict(os.environ, PKG_CONFIG_PATH=str(next(prefix.rglob("troupe.pc")).parent))
+    assert "-lcaf" not in run("pkg-config", "--libs", "troupe-async", env=environment)
+    flags = run("pkg-config", "--cflags", "--libs", "troupe", env=environment).split()
+    run(cached(troupe_build, "CMAKE_CXX_COMPILER"), "-std=c++20", "-Wall", "-Werror", "headers.cpp", "-o", "examples", *flags, cwd=directory)
+    return directory / "examples"
 
 
 def check(program, nodes):

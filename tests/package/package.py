@@ -4,15 +4,17 @@ Installs to a temporary prefix from a build that lacks a library, as after ./dev
 against an ensemble of the installed executable:
   outside/    what programs of the first release look like: every operation, recipes, request types, by the names that they had then,
               with a copy of examples/request_type; the nodes load its two plug-ins
-  neighbour/  a program with folders named as Troupe's, whose client is a part of a shared library: what came later"""
+  neighbour/  a program with folders named as Troupe's, whose client is a part of a shared library: what came later
+It also runs the examples of the headers, and follows the guide (guide.py)."""
 
 import os
 import pathlib
 import sys
 import tempfile
 
+import guide
 import header_examples
-from building import HERE, SOURCE, actor_ports, configure, run
+from building import HERE, SOURCE, actor_ports, cached, configure, run
 
 
 def installed_files(prefix):
@@ -27,6 +29,8 @@ def install(build, directory):
     assert library.exists(), "the install did not build what was missing"
     whole = installed_files(prefix)
     assert "bin/troupe" in whole and "include/troupe/client.hpp" in whole, whole
+    exported = run("nm", "--dynamic", "--demangle", prefix / "bin" / "troupe")
+    assert "node_actor_setup::client" in exported and " troupe::client::" not in exported, "a plug-in would call the node's client library"
     # Each component alone, for packages of them.
     parts = []
     for component in "troupe", "dev":
@@ -53,6 +57,7 @@ def main():
             run("cmake", "--build", to)
         examples = header_examples.build(build, prefix, directory / "headers")
         os.environ["TROUPE"] = str(prefix / "bin" / "troupe")
+        guide.follow_without_caf(directory / "guide", prefix / "bin", CMAKE_PREFIX_PATH=str(prefix), CXX=cached(build, "CMAKE_CXX_COMPILER"))
         import harness
         plugins = [outside / "liboutside_plugin.so", outside / "request_type" / "libbank.so"]
         # Patient links: nobody dies here, and a machine that stands still for some seconds must not look like it.

@@ -15,7 +15,7 @@ FENCE = re.compile(r"^```.*?^```", re.M | re.S)
 BLOCK = re.compile(r"^```.*?^```|^    [^\n]*$", re.M | re.S)
 QUOTE = re.compile(r"(?:^<!-- quoted from (\S+) -->\n)?^```cpp\n(.*?)^```", re.M | re.S)
 # What a document may name though it is not in the tree: generated, installed, or made by whoever reads.
-FOREIGN = ("caf/scheduled_actor.hpp", "report.cpp", "settings.cpp", "vote.cpp", "vote.capnp", "vote.py", "append.cpp")
+FOREIGN = ("caf/scheduled_actor.hpp", "report.cpp", "settings.cpp", "failover_test.cpp", "append.cpp")
 
 
 def files_of(root):

@@ -3,6 +3,8 @@
 #include <capnp/message.h>
 #include <schema/request_types.capnp.h>
 
+#include <actors/client/values.hpp>
+#include <actors/recipes/contender.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/event_based_actor.hpp>
