@@ -38,6 +38,11 @@ class client {
   operation<api::reply_to<Request>> request(const Request& what, std::chrono::milliseconds deadline = {}) {
     return start<api::reply_to<Request>>(what, deadline);
   }
+  template <class Request>
+  operation_of_temporary<api::reply_to<Request>> request(const Request&& what,
+                                                         std::chrono::milliseconds deadline = {}) {
+    return request(what, deadline);
+  }
 
   // ---- writes
   operation<api::created> create(std::string path, std::string data,
@@ -75,6 +80,7 @@ class client {
 
   // ---- request types and custom actors
   operation<api::reply> call(const api::call& what) { return request(what); }
+  operation_of_temporary<api::reply> call(const api::call&& what) { return request(what); }
   template <class Request, class Reply>
   operation<api::typed_reply<Reply>> call(const api::typed_call<Request, Reply>& what,
                                           std::chrono::milliseconds deadline = {}) {

@@ -152,6 +152,24 @@ class operation {
   std::shared_ptr<detail::shared_state<T>> state_;
 };
 
+/// The operation of a request that was passed as a temporary. g++ 12 corrupts memory if such a struct is built inside a co_await
+/// expression, so there this type turns the crash into a compile error.
+#if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
+template <class T>
+struct operation_of_temporary : operation<T> {
+  operation_of_temporary(operation<T> started) : operation<T>(std::move(started)) {}
+  auto operator co_await() & { return operation<T>::operator co_await(); }
+  auto operator co_await() && {
+    static_assert(sizeof(T) == 0,
+                  "g++ 12 miscompiles a temporary request inside co_await: put the request into a variable first");
+    return operation<T>::operator co_await();
+  }
+};
+#else
+template <class T>
+using operation_of_temporary = operation<T>;
+#endif
+
 /// The return type of a coroutine. The coroutine starts when it is called.
 template <class T = void>
 using task = operation<T>;
