@@ -80,6 +80,7 @@ class ensemble_operator {
   steps remove_member();
   steps replace_member();
   steps shrink_to_one();
+  steps scale();
   steps change_role();
   steps move_machine();
   steps replace_two_machines();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/members/member_sync.hpp"
 #include "simulator/operator/ensemble_operator.hpp"
 
 namespace troupe::sim {
@@ -41,6 +42,7 @@ const std::vector<ensemble_operator::kind>& ensemble_operator::kinds() {
       {"remove a member", &ensemble_operator::remove_member},
       {"replace a member", &ensemble_operator::replace_member},
       {"shrink to one node", &ensemble_operator::shrink_to_one},
+      {"scale by member sync", &ensemble_operator::scale},
       {"promote or demote", &ensemble_operator::change_role},
       {"move to another machine", &ensemble_operator::move_machine},
       {"replace two machines", &ensemble_operator::replace_two_machines},
@@ -171,6 +173,30 @@ ensemble_operator::steps ensemble_operator::shrink_to_one() {
     stop(last);
     start(last);
   }));
+  return out;
+}
+
+/// As the Helm chart does it: `member sync --remove-only`, then machines stop or start, some on old disks, then `member sync`.
+ensemble_operator::steps ensemble_operator::scale() {
+  const bool grows = chance_.one_in(2);
+  auto ids = grows ? shuffled_spares() : shuffled_members();
+  if (!grows) ids.pop_back();
+  if (ids.empty()) return {};
+  ids.resize(1 + chance_.draw(ids.size()));
+  auto wanted = nodes_.membership().members;
+  for (const auto id : ids) grows ? add_entry(wanted, entry_of(id)) : remove_entry(wanted, id);
+  const auto sync = [&](bool remove_only) -> step {
+    const members::member_sync planner(wanted, remove_only);
+    const auto apply = change([planner](auto& list) { list = planner.plan({list}).members; });
+    return [this, planner, apply] { return planner.plan(nodes_.membership()).refusal.empty() && apply(); };
+  };
+  steps out{sync(true)};
+  if (grows) {
+    append(out, start_newcomers(ids, 0));
+  } else {
+    for (const auto id : ids) append(out, retire(id));
+  }
+  out.push_back(sync(false));
   return out;
 }
 

@@ -204,6 +204,7 @@ TEST_CASE("the operator completes every procedure in some seed, and gives up hal
                                 "operator: remove a member",
                                 "operator: replace a member",
                                 "operator: shrink to one node",
+                                "operator: scale by member sync",
                                 "operator: promote or demote",
                                 "operator: move to another machine",
                                 "operator: move to another port",

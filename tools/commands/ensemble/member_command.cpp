@@ -12,7 +12,9 @@
 #include "cluster/commit/connection.hpp"
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
+#include "cluster/members/member_sync.hpp"
 #include "cluster/members/members_record.hpp"
+#include "cluster/status/wording.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
@@ -31,7 +33,7 @@ struct member_options {
   ensemble_options where;
   int id = 0;
   std::string address, clients;
-  bool observer = false;
+  bool observer = false, remove_only = false, dry_run = false;
   std::optional<std::uint32_t> weight, group;
   int patience_s = 60;
 };
@@ -176,6 +178,64 @@ int move_to(const member_options& o) {
   return change_members(o, true, [&](member_list& all) { set_addresses(*known_member(all, o.id), o); });
 }
 
+void print_sync_plan(const members::sync_plan& plan, bool dry_run) {
+  const auto print = [&](const char* action, const std::vector<node_id>& ids) {
+    if (!ids.empty()) std::cout << (dry_run ? "would be " : "") << action << ": " << status::nodes_text(ids) << "\n";
+  };
+  print("added", plan.added);
+  print("updated", plan.updated);
+  print("removed", plan.removed);
+  if (plan.is_done()) std::cout << "unchanged\n";
+  print_members({plan.members});
+}
+
+/// Returns the obstacle that may pass, or nothing after success. Throws usage_error if another attempt would not help.
+std::optional<std::string> try_sync(const member_options& o, const client_options& server,
+                                    const members::member_sync& sync) try {
+  client to(server);
+  const auto now = members_of(to);
+  const auto plan = sync.plan(now);
+  if (!plan.refusal.empty()) throw usage_error("nothing was changed: " + plan.refusal);
+  if (!plan.is_done() && !o.dry_run) {
+    const auto error =
+        call(to, zkclient::requests::reconfig("", "", members::to_lines(plan.members), now.version)).error;
+    if (error == zk::err::no_auth || error == zk::err::bad_arguments || error == commit::reconfig_disabled)
+      throw usage_error("nothing was changed: " + why_refused(error));
+    if (error == zk::err::new_config_no_quorum && !plan.added.empty())
+      return status::nodes_text(plan.added) +
+             " must be in sync, and so must a quorum of the new voters: start the nodes that the leader's server log "
+             "names";
+    if (error != zk::err::ok) return why_refused(error);
+  }
+  print_sync_plan(plan, o.dry_run);
+  return std::nullopt;
+} catch (const usage_error&) {
+  throw;
+} catch (const std::runtime_error& e) {
+  return e.what();
+}
+
+int sync_members(const member_options& o) {
+  if (o.where.node.empty())
+    throw usage_error("member sync: give --config-file=FILE, whose `members` is the wanted membership");
+  const auto config = config_of(o.where.node);
+  if (config.members.empty())
+    throw usage_error(o.where.node.file().string() + ": has no `members`; list the wanted members there");
+  const members::member_sync sync(config.membership().members, o.remove_only);
+  const auto server = o.where.connection();
+  const auto deadline = steady::now() + std::chrono::seconds(o.patience_s);
+  std::string reported;
+  while (const auto obstacle = try_sync(o, server, sync)) {
+    if (steady::now() >= deadline)
+      throw std::runtime_error(*obstacle + "\nthe membership was not confirmed within " + std::to_string(o.patience_s) +
+                               " seconds; run the command again");
+    if (*obstacle != reported) complain("waiting: " + *obstacle);
+    reported = *obstacle;
+    std::this_thread::sleep_for(1s);
+  }
+  return std::cout.flush() ? 0 : 1;
+}
+
 int list_members(const member_options& o) {
   client of(o.where.connection());
   print_members(members_of(of));
@@ -237,7 +297,16 @@ run_command add_member(CLI::App& app) {
                          "machine, stop the node, move its data or begin without any, and start it there.",
                          true);
   add_address(moving);
+  auto* syncing = add_one("sync",
+                          "Makes the membership equal to `members` of the configuration, in one atomic change.\n"
+                          "Prints `unchanged` if it already is.",
+                          false);
+  syncing->add_flag("--remove-only", options->remove_only, "only removes the nodes that `members` does not list");
+  syncing->add_flag("--dry-run", options->dry_run, "only prints what would change");
+  syncing->add_option("--wait", options->patience_s, "how long to wait for a leader and for new voters (default: 60)")
+      ->type_name("SECONDS");
   return [=] {
+    if (*syncing) return sync_members(*options);
     if (*listing) return list_members(*options);
     if (*adding) return add_node(*options);
     if (*removing) return remove_node(*options);
