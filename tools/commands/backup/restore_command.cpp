@@ -3,7 +3,9 @@
 #include <iostream>
 #include <memory>
 #include <set>
+#include <thread>
 
+#include "actors/operations/status/lifecycle.hpp"
 #include "base/clock.hpp"
 #include "persistence/backup/ensemble_restore.hpp"
 #include "persistence/backup/timelines.hpp"
@@ -11,6 +13,7 @@
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/common/time_argument.hpp"
 #include "tools/commands/data/subtree_restore.hpp"
@@ -27,7 +30,7 @@ struct restore_options {
   std::vector<fs::path> into;
   std::string name, to_zxid, to_time, path, mark, timeline;
   ensemble_options ensemble;
-  bool replace = false, dry_run = false, remove = false, allow_gap = false, drill = false;
+  bool replace = false, dry_run = false, remove = false, allow_gap = false, drill = false, once = false;
 };
 
 backup::moment moment_of(const restore_options& o) {
@@ -107,9 +110,39 @@ void require_distinct_directories(const std::vector<fs::path>& into) {
   }
 }
 
+operations::restore_verdict ask_other_members(const restore_options& o, const node_config& node) try {
+  return operations::restore_once(node.membership(), node.id, survey_ensemble(o.ensemble).now.view);
+} catch (const operations::unknown_state& e) {
+  return {.reason = e.what()};
+}
+
+bool is_first_restore(const restore_options& o, const node_config& node) {
+  using action = operations::restore_verdict::action;
+  // A restore moves the identity into place last, and then removes `unfinished`.
+  const bool has_data = fs::exists(node.data_dir / "identity") && !fs::exists(node.data_dir / "unfinished");
+  auto verdict = operations::restore_once(node.membership(), node.id, has_data);
+  while (verdict.next == action::wait) {
+    const auto earlier = std::exchange(verdict, ask_other_members(o, node));
+    if (verdict.next != action::wait) break;
+    if (verdict.reason != earlier.reason) complain("waiting, because " + verdict.reason);
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+  if (verdict.next == action::skip) std::cout << "Nothing was restored: " << verdict.reason << ".\n";
+  return verdict.next == action::restore;
+}
+
 int restore_command(restore_options& o) {
   require_distinct_directories(o.into);
   complete(o.place, o.ensemble);
+  if (o.once) {
+    if (o.ensemble.node.empty())
+      throw usage_error("restore: --once needs the node's configuration; give --config-file=FILE");
+    const auto& node = *o.place.node;
+    if (o.into.size() != 1 ||
+        fs::weakly_canonical(fs::absolute(o.into.front())) / "" != fs::weakly_canonical(node.data_dir) / "")
+      throw usage_error("restore: --once restores only the configured node; give --into=" + node.data_dir.string());
+    if (!is_first_restore(o, node)) return std::cout.flush() ? 0 : 1;
+  }
   const bool is_subtree = !o.ensemble.servers.empty() || (o.ensemble.is_named() && !o.path.empty());
   if (o.into.empty() != is_subtree)
     throw usage_error(
@@ -167,6 +200,14 @@ run_command add_restore(CLI::App& app) {
       ->check([](const std::string& name) { return std::string(name.empty() ? "the value is empty" : ""); })
       ->excludes("--backup");
   command->add_flag("--drill", options->drill, "with --into: the restored ensemble never writes backups")->needs(into);
+  command
+      ->add_flag("--once", options->once,
+                 "with --into and --config-file, before each start of each node: restores only on the first\n"
+                 "voter, and only if all members are empty; waits until the others run")
+      ->needs(into)
+      ->excludes("--replace")
+      ->excludes("--server")
+      ->excludes("--dir");
   auto* zxid = command->add_option("--to-zxid", options->to_zxid, "restores the state right after this transaction")
                    ->type_name("ZXID");
   command

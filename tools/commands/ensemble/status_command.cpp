@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "actors/admin/status_json.hpp"
+#include "actors/operations/status/lifecycle.hpp"
 #include "base/clock.hpp"
 #include "base/printable.hpp"
 #include "cluster/status/findings.hpp"
@@ -29,6 +30,7 @@ struct status_options {
   bool json = false;
   bool watch = false;
   bool strict = false;
+  bool wait = false;
   std::optional<int> node_to_stop;
 };
 
@@ -64,8 +66,7 @@ int print_status(const status_options& options) try {
   throw;
 }
 
-int check_safe_to_stop(const status_options& options, int id) {
-  const auto view = survey_ensemble(options.ensemble).now.view;
+bool print_stop_verdict(const status_options& options, const status::ensemble_view& view, int id) {
   if (view.find(static_cast<node_id>(id)) == nullptr)
     throw usage_error("--safe-to-stop: the ensemble has no node " + std::to_string(id) + "; its members are " +
                       zab::ids_text(view.members));
@@ -74,7 +75,19 @@ int check_safe_to_stop(const status_options& options, int id) {
     return survey_ensemble(options.ensemble).now.view;
   });
   std::cout << "node " << id << (verdict.safe ? " is" : " is not") << " safe to stop: " << verdict.reason << std::endl;
-  return std::cout && verdict.safe ? 0 : 1;
+  return verdict.safe;
+}
+
+int check_safe_to_stop(const status_options& options, int id) {
+  operations::stop_delay delay(steady_clock_ms());
+  while (true) {
+    const auto view = survey_ensemble(options.ensemble).now.view;
+    if (print_stop_verdict(options, view, id)) return std::cout ? 0 : 1;
+    if (!options.wait ||
+        !delay.keeps_waiting(view.members, static_cast<node_id>(id), status::quorum_serves(view), steady_clock_ms()))
+      return 1;
+    std::this_thread::sleep_for(watch_interval);
+  }
 }
 
 /// Runs until a signal ends it, or until its output is closed.
@@ -122,6 +135,11 @@ run_command add_status(CLI::App& app) {
       ->excludes(json)
       ->excludes(watch)
       ->excludes(strict);
+  command
+      ->add_flag("--wait", options->wait,
+                 "with --safe-to-stop: waits until the node is safe to stop, unless the ensemble is down\n"
+                 "or has too few voters for that")
+      ->needs("--safe-to-stop");
   return [options] {
     if (options->node_to_stop) return check_safe_to_stop(*options, *options->node_to_stop);
     return options->watch ? watch_status(*options) : print_status(*options);

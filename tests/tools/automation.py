@@ -1,0 +1,85 @@
+"""The commands that Ansible and Kubernetes repeat without knowing the state: member sync, restore --once, --safe-to-stop --wait."""
+
+import re
+import shutil
+import subprocess
+
+import harness
+
+
+class Automation(harness.CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.nodes = harness.Ensemble(3)
+        self.addCleanup(self.nodes.close)
+        self.nodes.wait_for_all()
+
+    def config(self, node):
+        return "--config-file=" + self.nodes.path(node, "node.conf")
+
+    def begin(self, *arguments):
+        command = subprocess.Popen([harness.EXECUTABLE, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.addCleanup(command.kill)
+        return command
+
+    def finish(self, command):
+        output = command.communicate(timeout=90)[0]
+        self.assertEqual(command.returncode, 0, output)
+        return output
+
+    def test_member_sync_shrinks_to_one_node_and_takes_the_old_data_directories_back(self):
+        nodes = self.nodes
+        sync = "member", "sync", self.config(1)
+        alone = '--set=members=[{id = 1, address = "127.0.0.1:%d"}]' % (nodes.base_port + 500)
+        self.assert_refused(harness.run(*sync, alone.replace("127.0.0.1", "127.0.0.2")), "troupe member address 1")
+        self.assertIn("would be removed: nodes 2 and 3", nodes.tool(*sync, alone, "--dry-run"))
+        self.assertIn("unchanged", nodes.tool(*sync))
+        self.assertIn("removed: nodes 2 and 3", nodes.tool(*sync, alone))
+        nodes.kill(2)
+        nodes.kill(3)
+        self.assertIn("unchanged", nodes.tool(*sync, "--remove-only"))
+        self.assertEqual(harness.run(*sync, "--wait=0")[0], 1)
+        growing = self.begin(*sync)
+        self.assertIn("nodes 2 and 3 must be in sync", growing.stdout.readline())
+        nodes.restart(2)
+        nodes.restart(3)
+        self.assertEqual(re.findall(r"(?m)^(\d)  voter", self.finish(growing)), ["1", "2", "3"])
+
+    def test_a_stop_waits_for_the_voter_that_is_down(self):
+        self.nodes.kill(1)
+        self.nodes.wait_for_all([2, 3])
+        waiting = self.begin("status", self.config(3), "--safe-to-stop=3", "--wait")
+        self.assertIn("is not safe", waiting.stdout.readline())
+        self.nodes.restart(1)
+        self.assertIn("is safe", self.finish(waiting))
+
+    def test_restore_once_restores_only_an_empty_ensemble(self):
+        nodes = self.nodes
+        repository = '--set=backup={to = "%s"}' % self.dir
+        restore = "restore", "--once", self.config(1), repository, "--into=" + nodes.data(1)
+        nodes.tool("cli", "-server", nodes.host(1), "create /a saved")
+        nodes.down()
+        nodes.tool("backup", "now", self.config(1), repository)
+        self.assertIn("already in use", nodes.tool(*restore))
+        # As on three machines, all nodes have the same client port.
+        nodes.addresses = [(f"127.0.0.{node}", nodes.base_port) for node in nodes.nodes]
+        members = ", ".join('{id = %d, address = "127.0.0.%d:%d"}' % (node, node, nodes.base_port + 500) for node in nodes.nodes)
+        for node in nodes.nodes:
+            nodes.write_configuration(node, {"id": node, "data-dir": '"data"', "client-address": f'"127.0.0.{node}"',
+                                             "client-port": nodes.base_port, "members": f"[{members}]"})
+            shutil.rmtree(nodes.data(node))
+        nodes.restart(2)
+        restoring = self.begin(*restore)
+        self.assertIn("waiting", restoring.stdout.readline())
+        nodes.restart(3)
+        self.assertIn("ready for a node", self.finish(restoring))
+        nodes.restart(1)
+        nodes.wait_for_all()
+        self.assertIn("saved", nodes.tool("cli", "-server", nodes.host(3), "get /a"))
+        nodes.kill(1)
+        shutil.rmtree(nodes.data(1))
+        self.assertIn("so the ensemble exists", nodes.tool(*restore))
+
+
+if __name__ == "__main__":
+    harness.main()
