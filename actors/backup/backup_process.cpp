@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "actors/config/memory_limit.hpp"
+#include "base/bundle.hpp"
 #include "base/child_process.hpp"
 
 namespace troupe::actors {
@@ -41,7 +42,8 @@ pipe_ends open_pipe() {
 backup_process::backup_process(const node_config& config) {
   auto input = open_pipe();
   auto output = open_pipe();
-  id_ = spawn_process({.program = "/proc/self/exe",
+  // /proc/self/exe is this release even after an upgrade has replaced the file.
+  id_ = spawn_process({.program = bundle_directory().empty() ? "/proc/self/exe" : own_program().string(),
                        .arguments = backup_process_arguments(config),
                        .input = input.read.get(),
                        .output = output.write.get(),

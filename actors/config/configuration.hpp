@@ -190,6 +190,7 @@ struct node_config {
   std::size_t io_threads{};  ///< 0: not set
   bool host_actors_on_io_thread{};
   std::string log_level;
+  std::string log_format;
   std::filesystem::path pid_file;
 
   // ---- not in files: other values are for simulations, which are short
@@ -253,8 +254,8 @@ std::string own_address(const node_config&);
 /// killed a moment ago still holds its own until the kernel has taken it apart.
 std::vector<std::string> preflight(const node_config&, std::int64_t patience_ms = 1000);
 
-/// Of the names that the node is to listen at, those that nobody knows, one line each. Early in the life of a machine or of a pod that
-/// passes.
+/// The names that the node is to listen at and that do not resolve to an address of this machine, one line each. DNS often lags
+/// behind the start of a machine or pod.
 std::vector<std::string> unresolved_names(const node_config&);
 
 /// The effective configuration as a file that says the same, with CAF's groups after ours.

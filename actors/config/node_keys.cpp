@@ -405,6 +405,9 @@ table<node_config> make_node_keys() {
        choice<std::string>{{{"trace", "trace"}, {"debug", "debug"}, {"info", "info"}, {"warn", "warn"}, {"error", "error"}}},
        "info",
        "Level of the server log: \"trace\", \"debug\", \"info\", \"warn\" or \"error\"."},
+      {"log-format", &c::log_format, choice<std::string>{{{"text", "text"}, {"json", "json"}}}, "text",
+       "Format of the server log: \"text\", or \"json\" for one object per line with `time` (UTC), `level` and `message`. "
+       "Errors in the configuration and crash messages are always text."},
       {"pid-file", &c::pid_file, file_path{}, unset{},
        "File to which the node writes its process id at startup."},
   };

@@ -1,5 +1,6 @@
 /// What can be known to fail before a node creates anything.
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -49,6 +50,11 @@ host_addresses look_up(const listening_place& place) {
   if (!found.error.empty())
     found.error = "the host of '" + std::string(place.key) + "' (" + host + ") is unknown: " + found.error;
   return found;
+}
+
+bool is_numeric_host(const std::string& host) {
+  in_addr ignored{};
+  return host.find(':') != std::string::npos || ::inet_aton(host.c_str(), &ignored) != 0;
 }
 
 void check_port(const listening_place& place, std::chrono::steady_clock::time_point deadline,
@@ -181,6 +187,10 @@ std::vector<std::string> unresolved_names(const node_config& config) {
   std::vector<std::string> result;
   for (const auto& place : listening_places(config)) {
     auto found = look_up(place);
+    const auto& host = place.where.host;
+    if (found.error.empty() && !is_numeric_host(host) && try_bind(found.addresses) == EADDRNOTAVAIL)
+      found.error = "the host of '" + std::string(place.key) + "' (" + host +
+                    ") has no address of this machine: check `id` and the DNS record";
     if (!found.error.empty()) result.push_back(std::move(found.error));
   }
   return result;

@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "actors/io/tls_stream.hpp"
+#include "base/bundle.hpp"
 
 namespace troupe::io {
 namespace {
@@ -34,9 +35,10 @@ std::shared_ptr<SSL_CTX> tls_client_context(const std::string& authorities, cons
   SSL_CTX_set_verify(c, SSL_VERIFY_PEER, nullptr);
   // As in a Java trust store, an intermediate CA is a trust anchor without its root.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(c), X509_V_FLAG_PARTIAL_CHAIN);
-  const bool trusts = authorities.empty() ? SSL_CTX_set_default_verify_paths(c) == 1
-                                          : SSL_CTX_load_verify_file(c, authorities.c_str()) == 1;
-  if (!trusts) refuse(authorities, "certificates in PEM form");
+  const auto ca_file = ca_file_or_default(authorities);
+  const bool trusts =
+      ca_file.empty() ? SSL_CTX_set_default_verify_paths(c) == 1 : SSL_CTX_load_verify_file(c, ca_file.c_str()) == 1;
+  if (!trusts) refuse(ca_file, "certificates in PEM form");
   if (certificate.empty()) return context;
   if (SSL_CTX_use_certificate_chain_file(c, certificate.c_str()) != 1) refuse(certificate, "certificate in PEM form");
   const auto& with_key = key.empty() ? certificate : key;

@@ -8,13 +8,18 @@
 
 #include "actors/io/tls_stream.hpp"
 #include "actors/tls/key_store.hpp"
+#include "base/bundle.hpp"
 
 namespace troupe::tls {
 namespace {
 
 /// Java 8 and OpenSSL 1 encrypt certificates with RC2. Loading the provider adds no cipher suite to TLS.
 bool load_legacy_ciphers() {
-  static const auto* const provider = OSSL_PROVIDER_try_load(nullptr, "legacy", 1);
+  static const auto* const provider = [] {
+    if (const auto bundle = bundle_directory(); !bundle.empty())
+      OSSL_PROVIDER_set_default_search_path(nullptr, (bundle / "lib").c_str());
+    return OSSL_PROVIDER_try_load(nullptr, "legacy", 1);
+  }();
   return provider != nullptr;
 }
 

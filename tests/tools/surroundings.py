@@ -1,5 +1,6 @@
 """What a node's machine and its service manager do to it, and it to them: surroundings.py NAME_SERVER FULL_KERNEL, two libraries."""
 import fcntl
+import json
 import os
 import re
 import resource
@@ -96,6 +97,23 @@ members = [{{id = 1, address = "me.late:{base + 500}"}}, {{id = 2, address = "ot
         for address in ("127.0.0.1", "::1") if has_ipv6() else ("127.0.0.1",):
             socket.create_connection((address, base + 500), timeout=10).close()
             self.assertEqual(health(f"[{address}]" if ":" in address else address, base + 1000), b"ok\n")
+
+    def test_a_node_waits_while_its_name_has_its_old_address_and_logs_that_as_json(self):
+        updated = self.dir / "updated"
+        elsewhere = "192.0.2.1"  # The node only tries to bind it.
+        text = f'[troupe]\ndata-dir = "da\\"ta"\nballast = false\nclient-port = {harness.free_ports(1)}\nlog-format = "json"\n'
+        self.assert_refused(harness.run("node", f"--config-file={self.write(text)}", f"--set=client-address={elsewhere}"), "cannot listen")
+        node = self.start(text + 'client-address = "me.late"\n',
+                          env=dict(os.environ, LD_PRELOAD=NAME_SERVER, LATE_NAMES=str(updated), OLD_ADDRESS=elsewhere))
+        self.wait_for_line(node, "(me.late) has no address of this machine")
+        updated.touch()
+        self.wait_for_line(node, "node 1 leads epoch")
+        node.terminate()
+        self.assertEqual(node.wait(), 0)
+        lines = [json.loads(line) for line in self.log.read_text().splitlines()]
+        self.assertEqual({tuple(line) for line in lines}, {("time", "level", "message")})
+        self.assertEqual(lines[0]["level"], "warning")
+        self.assertTrue(any('da"ta' in line["message"] for line in lines), lines)
 
     def test_a_kernel_without_room_costs_the_links_that_it_refuses_and_nothing_else(self):
         base = harness.free_ports(2)

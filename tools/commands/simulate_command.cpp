@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <memory>
 
+#include "base/bundle.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/simulate/options.hpp"
 
@@ -16,7 +17,7 @@ namespace troupe::tools {
 namespace {
 
 [[noreturn]] void start_simulator(const CLI::App& command) {
-  const auto program = std::filesystem::read_symlink("/proc/self/exe").replace_filename("troupe-simulate").string();
+  const auto program = own_program().replace_filename("troupe-simulate").string();
   std::vector<std::string> words{program};
   for (const auto* option : command.get_options()) {
     for (const auto& value : option->results()) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/bundle.hpp"
 #include "base/clock.hpp"
 
 namespace troupe::tools {
@@ -50,8 +51,8 @@ CURLcode http_get(const std::string& url, const http_port& port, const std::stri
   curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &answer);
   if (!port.certificate.empty()) curl_easy_setopt(curl.get(), CURLOPT_SSLCERT, port.certificate.c_str());
   if (!login.empty()) curl_easy_setopt(curl.get(), CURLOPT_USERPWD, login.c_str());
-  if (!port.authorities.empty()) {
-    curl_easy_setopt(curl.get(), CURLOPT_CAINFO, port.authorities.c_str());
+  if (const auto ca_file = ca_file_or_default(port.authorities); !ca_file.empty()) {
+    curl_easy_setopt(curl.get(), CURLOPT_CAINFO, ca_file.c_str());
     curl_easy_setopt(curl.get(), CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
   return curl_easy_perform(curl.get());

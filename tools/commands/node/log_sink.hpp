@@ -6,6 +6,7 @@
 #include <spdlog/sinks/base_sink.h>
 
 #include "base/printable.hpp"
+#include "tools/commands/node/json_log.hpp"
 #include "tools/commands/node/patient_write.hpp"
 
 namespace troupe::tools {
@@ -13,10 +14,14 @@ namespace troupe::tools {
 /// Used by the one thread of the asynchronous logger.
 class log_sink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
-  explicit log_sink(int fd) : fd_(fd) {}
+  log_sink(int fd, bool json) : fd_(fd), json_(json) {}
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
+    if (json_) {
+      write_patiently(fd_, json_log_line(message));
+      return;
+    }
     // Messages quote paths and names that clients chose, which must neither forge a line nor control a terminal.
     const auto text = printable({message.payload.data(), message.payload.size()}, "\t");
     auto escaped = message;
@@ -28,6 +33,7 @@ class log_sink final : public spdlog::sinks::base_sink<spdlog::details::null_mut
   void flush_() override {}
 
   int fd_;
+  bool json_;
 };
 
 }  // namespace troupe::tools

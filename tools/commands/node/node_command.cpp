@@ -25,6 +25,7 @@
 #include "actors/config/processors.hpp"
 #include "actors/http/server.hpp"
 #include "actors/kerberos/environment.hpp"
+#include "base/bundle.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/node_source.hpp"
@@ -67,15 +68,21 @@ void hold_reload_signal() {
 }
 
 /// Lines wait in a bounded queue for a thread of their own; the oldest go when it is full.
-std::shared_ptr<spdlog::logger> open_log(const std::string& level) {
+std::shared_ptr<spdlog::logger> open_log(const node_config& config) {
   spdlog::init_thread_pool(log_queue_lines, 1);
-  auto logger =
-      std::make_shared<spdlog::async_logger>("troupe", std::make_shared<log_sink>(STDERR_FILENO), spdlog::thread_pool(),
-                                             spdlog::async_overflow_policy::overrun_oldest);
+  auto logger = std::make_shared<spdlog::async_logger>(
+      "troupe", std::make_shared<log_sink>(STDERR_FILENO, config.log_format == "json"), spdlog::thread_pool(),
+      spdlog::async_overflow_policy::overrun_oldest);
   logger->set_pattern("%Y-%m-%dT%H:%M:%S.%e%z %l %v");
-  logger->set_level(spdlog::level::from_str(level));
+  logger->set_level(spdlog::level::from_str(config.log_level));
   spdlog::set_default_logger(logger);
   return logger;
+}
+
+/// For the time before the server log is opened, and after it is closed.
+void log_directly(const node_config& config, spdlog::level::level_enum level, const std::string& text) {
+  write_patiently(STDERR_FILENO,
+                  config.log_format == "json" ? json_log_line({"troupe", level, text}) : complaint(text));
 }
 
 /// As many descriptors as the machine lets us have, and no more connections than those: each port may have half of them.
@@ -114,12 +121,13 @@ void wait_for_own_names(const node_config& config) {
   std::vector<std::string> said;
   for (auto missing = unresolved_names(config); !missing.empty(); missing = unresolved_names(config)) {
     if (missing != said) {
-      for (const auto& one : missing) complain(one + "; waiting until the name resolves");
+      for (const auto& one : missing)
+        log_directly(config, spdlog::level::warn, one + "; waiting until the name resolves");
       said = missing;
     }
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
-  if (!said.empty()) complain("all host names resolve now");
+  if (!said.empty()) log_directly(config, spdlog::level::info, "all host names resolve now");
 }
 
 /// A node that was killed keeps its ports and its lock until its last thread is back from the disk, which can take seconds.
@@ -134,7 +142,8 @@ void wait_for_predecessor(const node_config& config) {
     return true;
   };
   if (ends_within(std::chrono::seconds(1))) return;
-  complain(fmt::format("waiting for the exit of process {}, which was using {}", former, config.data_dir.string()));
+  log_directly(config, spdlog::level::info,
+               fmt::format("waiting for the exit of process {}, which was using {}", former, config.data_dir.string()));
   ends_within(std::chrono::seconds(60));  // if it does not, the port or the lock that it holds is named next
 }
 
@@ -167,13 +176,13 @@ void start_as_recorded(const node_options& options) {
   for (const auto& definition : source.definitions) words.push_back("--property=" + definition);
   if (options.is_new) words.emplace_back("--new");
   if (options.print_config) words.emplace_back("--print-config");
-  replace_process(std::filesystem::read_symlink("/proc/self/exe"), std::move(words));
+  replace_process(own_program(), std::move(words));
 }
 
 int run(node_config& config, node_actor_config& caf, const reload_source& source) {
   hold_signals();
   if (!config.pid_file.empty()) write_pid(config.pid_file, ::getpid());
-  const auto log = open_log(config.log_level);  // outlives the thread that writes it, which spdlog::shutdown() joins
+  const auto log = open_log(config);  // outlives the thread that writes it, which spdlog::shutdown() joins
   explain_crashes(config.data_dir);
   fit_connections(config);
   fit_memory(config);
@@ -183,7 +192,7 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
     code = run_node(config, caf, source);
   } catch (const std::exception& e) {
     spdlog::shutdown();
-    write_patiently(STDERR_FILENO, complaint(e.what()));
+    log_directly(config, spdlog::level::err, e.what());
     return 2;
   }
   if (code == starts_again) spdlog::info("restarting to repair the data");
@@ -225,7 +234,7 @@ int node_command(const node_options& options) {
   const auto starting = with_start_addresses(loaded.config);
   wait_for_own_names(starting);
   const auto obstacles = preflight(starting);
-  for (const auto& e : obstacles) complain(e);
+  for (const auto& e : obstacles) log_directly(starting, spdlog::level::err, e);
   if (!obstacles.empty()) return 2;
   const auto& directory = loaded.config.data_dir;
   if (options.is_new &&

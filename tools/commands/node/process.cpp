@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "actors/io/descriptor.hpp"
+#include "base/bundle.hpp"
 #include "base/child_process.hpp"
 
 namespace troupe::tools {
@@ -67,8 +68,13 @@ std::vector<std::string> arguments_of(const fs::path& process) {
 
 bool runs_node(const std::vector<std::string>& arguments, const fs::path& process, const fs::path& config_file) {
   const std::string option = "--config-file";
-  if (arguments.size() < 3 || arguments[1] != "node") return false;
-  for (std::size_t i = 2; i < arguments.size(); ++i) {
+  // In a bundle, the subcommand follows the arguments of the shell or of the loader.
+  const auto is_subcommand = [&](std::size_t i) {
+    return arguments[i] == "node" && (i == 1 || arguments[i - 1].ends_with("/troupe"));
+  };
+  std::size_t subcommand = 1;
+  while (subcommand < arguments.size() && !is_subcommand(subcommand)) ++subcommand;
+  for (std::size_t i = subcommand + 1; i < arguments.size(); ++i) {
     fs::path given;
     if (arguments[i].starts_with(option + "=")) given = arguments[i].substr(option.size() + 1);
     if (arguments[i] == option && i + 1 < arguments.size()) given = arguments[i + 1];
@@ -125,7 +131,7 @@ void write_pid(const fs::path& pid_file, pid_t pid) {
 pid_t start_node(const fs::path& config_file, const fs::path& log) {
   const io::descriptor log_file(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   if (!log_file) throw std::system_error(errno, std::generic_category(), "cannot write " + log.string());
-  return spawn_process({.program = fs::read_symlink("/proc/self/exe").string(),
+  return spawn_process({.program = own_program().string(),
                         .arguments = {"troupe", "node", "--config-file=" + config_file.string()},
                         .input = spawn_options::null_device,
                         .output = log_file.get(),
