@@ -1,0 +1,7 @@
+apiVersion: v2
+name: troupe
+description: A coordination service for ZooKeeper's clients
+type: application
+version: 0.4.0
+appVersion: 0.4.0
+keywords: [zookeeper]

@@ -1,0 +1,103 @@
+{{/* A value of `config`. Helm would print a large number with an exponent. */}}
+{{- define "troupe.value" -}}
+{{ kindIs "string" . | ternary . (toJson .) }}
+{{- end }}
+
+{{- define "troupe.members" -}}
+[{{ range $index, $host := include "troupe.hosts" . | splitList " " }}{{ if $index }}, {{ end }}{id = {{ add1 $index }}, address = "{{ $host }}:2681"}{{ end }}]
+{{- end }}
+
+{{/* The value of the key `backup`. Takes a list of the values of `backup` and the repository. */}}
+{{- define "troupe.repository" -}}
+{{- $backup := first . -}}
+{to = {{ last . | quote }}
+{{- if last . | hasPrefix "s3://" }}
+{{- with $backup.s3Region }}, s3-region = {{ quote . }}{{ end }}
+{{- with $backup.s3Endpoint }}, s3-endpoint = {{ quote . }}{{ end }}
+{{- if $backup.credentialsSecret }}, s3-credentials-file = "/etc/troupe-chart/s3/credentials"{{ end }}
+{{- end }}
+{{- if $backup.encryptionKeySecret }}, key-file = "/etc/troupe-chart/backup-key/key"{{ end }}
+{{- range $key, $value := $backup.config }}, {{ $key }} = {{ include "troupe.value" $value }}{{ end -}}
+}
+{{- end }}
+
+{{- define "troupe.chartKeys" -}}
+[troupe]
+ensemble = {{ include "troupe.fullname" . | quote }}
+data-dir = "/var/lib/troupe/data"
+members = {{ include "troupe.members" . }}
+peer-address = "0.0.0.0:2681"
+peer-secret = "/etc/troupe-chart/peer/peer-secret"
+client-address = "0.0.0.0"
+client-port = {{ .Values.service.disableBaseClientPort | ternary 0 2181 }}
+max-client-connections = {{ int .Values.maxClientCnxns }}
+four-letter-words = {{ regexSplit "[, ]+" (print "srvr,mntr,ruok,diag," .Values.fourlwCommandsWhitelist) -1 | compact | uniq | toJson }}
+http-port = 7000
+console = {{ .Values.console.enabled }}
+metrics-address = "0.0.0.0"
+metrics-port = 9141
+log-level = {{ lower .Values.logLevel | quote }}
+log-format = {{ quote .Values.logFormat }}
+{{- if .Values.actorPort.enabled }}
+{{ if .Values.tls.client.enabled }}secure-{{ end }}actor-port = 4181
+{{- end }}
+{{- if .Values.tls.client.enabled }}
+secure-client-port = 3181
+tls-certificate = "/etc/troupe-chart/client-tls/tls.crt"
+tls-key = "/etc/troupe-chart/client-tls/tls.key"
+tls-ca = "/etc/troupe-chart/client-tls/ca.crt"
+tls-client-certificates = {{ quote .Values.tls.client.auth }}
+{{- end }}
+{{- if .Values.tls.quorum.enabled }}
+peer-tls-certificate = "/etc/troupe-chart/quorum-tls/tls.crt"
+peer-tls-key = "/etc/troupe-chart/quorum-tls/tls.key"
+peer-tls-ca = "/etc/troupe-chart/quorum-tls/ca.crt"
+{{- end }}
+{{- if .Values.auth.client.enabled }}
+sasl-users = "/etc/troupe-chart/users/jaas.conf"
+{{- if .Values.auth.client.required }}
+enforce-auth-schemes = ["sasl"]
+{{- end }}
+{{- end }}
+{{- with .Values.backup.to }}
+backup = {{ include "troupe.repository" (list $.Values.backup .) }}
+{{- end }}
+{{- if .Values.restore.from }}
+auto-bootstrap = false
+{{- end }}
+{{- with .Values.mirror.servers }}
+mirror = {{ join "," . | quote }}
+{{- end }}
+{{- end }}
+
+{{- define "troupe.config" -}}
+{{- $own := include "troupe.chartKeys" . }}
+{{- $own }}
+{{- range $key, $value := .Values.config }}
+{{- if or (eq $key "id") (contains (printf "\n%s = " $key) $own) }}
+{{- fail (printf "config.%s is set by the chart: remove it, and use the chart's value for it" $key) }}
+{{- end }}
+{{ $key }} = {{ include "troupe.value" $value }}
+{{- end }}
+{{- end }}
+
+{{- define "troupe.jaas" -}}
+{{- with .Values.auth.client }}
+{{- if and .enabled (not .existingJaasSecret) }}
+{{- $users := regexSplit "[,;\\s]+" .serverUsers -1 | compact }}
+{{- $passwords := regexSplit "[,;\\s]+" .serverPasswords -1 | compact }}
+{{- if or (not $users) (ne (len $users) (len $passwords)) }}
+{{- fail "auth.client.enabled needs users: set serverUsers and as many serverPasswords, or existingJaasSecret" }}
+{{- end }}
+{{- if or (contains "${" .serverPasswords) (regexMatch "[^\\w.,;\\s-]" .serverUsers) }}
+{{- fail "auth.client does not fit into a JAAS file: use only letters, digits and ._- in serverUsers, and no ${ in serverPasswords" }}
+{{- end -}}
+Server {
+  org.apache.zookeeper.server.auth.DigestLoginModule required
+  {{- range $index, $user := $users }}
+  user_{{ $user }}={{ index $passwords $index | quote }}
+  {{- end }};
+};
+{{- end }}
+{{- end }}
+{{- end }}

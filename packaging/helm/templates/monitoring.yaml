@@ -1,0 +1,32 @@
+{{- with .Values.metrics }}
+{{- if .serviceMonitor.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata: {{- include "troupe.metadata" (list $ "" .serviceMonitor.additionalLabels) | nindent 2 }}
+spec:
+  selector:
+    matchLabels: {{- include "troupe.selector" $ | nindent 6 }}
+  endpoints:
+    - port: http-metrics
+      interval: {{ quote .serviceMonitor.interval }}
+      # The alert rules expect one job for each ensemble, with "troupe" in its name.
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: troupe/{{ $.Release.Namespace }}/{{ include "troupe.fullname" $ }}}
+        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+{{- end }}
+{{- if .prometheusRule.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata: {{- include "troupe.metadata" (list $ "" .prometheusRule.additionalLabels) | nindent 2 }}
+spec: {{- $.Files.Get "files/alerts.yml" | nindent 2 }}
+{{- end }}
+{{- if .dashboard.enabled }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "troupe.metadata" (list $ "-dashboard" .dashboard.labels) | nindent 2 }}
+data:
+  troupe.json: {{ $.Files.Get "files/dashboard.json" | toJson }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,9 @@
+{{- if .Values.serviceAccount.create }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ include "troupe.serviceAccount" . }}
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{ include "troupe.labels" (list .) }}
+  annotations: {{ toJson .Values.serviceAccount.annotations }}
+{{- end }}
