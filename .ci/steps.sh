@@ -6,8 +6,8 @@
   build_packages=(g++ cmake ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
     libmicrohttpd-dev libcurl4-openssl-dev libexpat1-dev libkrb5-dev libpcre2-dev libisal-dev libjs-chart.js libjs-codemirror node-diff
     libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev)
-  check_packages=(clang-14 mold python3)
-  sanitizer_packages=(ccache clang-14 libclang-rt-14-dev mold)
+  check_packages=(clang mold python3)
+  sanitizer_packages=(ccache clang libclang-rt-dev mold)
   test_packages=(ccache dpkg-dev git spin python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper
     python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit
     default-jdk-headless libcurator-recipes-java chromium chromium-driver)
@@ -26,6 +26,34 @@ when_apt_is_free() {
     sleep 5
   done
   [ -z "$errors" ] || echo "$errors" >&2
+}
+
+installed_version() {
+  case $1 in
+    cmake) cmake --version | sed -n 's/^cmake version //p' ;;
+    g++) "${CXX:-g++}" -dumpversion ;;
+    libcurl4-openssl-dev) pkg-config --modversion libcurl ;;
+    libssl-dev) pkg-config --modversion openssl ;;
+  esac 2> /dev/null || true
+}
+
+offered_version() { LC_ALL=C apt-cache policy "$1" | sed -nE 's/^ *Candidate: ([0-9]+:)?([0-9][0-9.]*).*/\2/p'; }
+
+# require_versions FUNCTION...: exits if the system is too old. The first function that prints a package's version counts.
+require_versions() {
+  local minimum source found problems=
+  for minimum in cmake=3.25 g++=12 libcurl4-openssl-dev=7.88 libssl-dev=3.0; do
+    for source in "$@"; do
+      found=$("$source" "${minimum%=*}")
+      [ -z "$found" ] || break
+    done
+    printf '%s\n' "${minimum#*=}" "$found" | sort --version-sort --check=quiet ||
+      problems+="  ${minimum/=/ } or later; this system has ${found:-none}"$'\n'
+  done
+  [ -n "$problems" ] || return 0
+  printf 'This system cannot build Troupe, which needs:\n%s' "$problems" >&2
+  echo "Build on Debian 12 or 13, also in a container. The result of './dev package archive' then runs here (docs/install.md)." >&2
+  exit 2
 }
 
 install_packages() {
@@ -55,11 +83,15 @@ install_packages() {
   echo "Installing: ${missing[*]}"
   local apt=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -q)
   when_apt_is_free "${apt[@]}" update
+  [[ " $* " != *" cmake "* ]] || require_versions installed_version offered_version
   when_apt_is_free "${apt[@]}" install -y --no-install-recommends "${missing[@]}"
 }
 
+# Without --fresh, CMake forgets a preset's variables when the preset names another compiler.
 configure() {
-  [ "build/$1/build.ninja" -nt CMakePresets.json ] || cmake --preset "$1"
+  [ "build/$1/build.ninja" -nt CMakePresets.json ] && return
+  require_versions installed_version
+  cmake --fresh --preset "$1"
 }
 
 # build PRESET [TARGET...]

@@ -9,6 +9,7 @@
 #include <new>
 #include <optional>
 
+#include "base/bundle.hpp"
 #include "base/printable.hpp"
 #include "persistence/store/file_io.hpp"
 
@@ -80,8 +81,9 @@ class curl_transfer : public http_transfer {
     set(CURLOPT_LOW_SPEED_TIME, stall_timeout_s);
     set(CURLOPT_TIMEOUT, static_cast<long>(std::clamp<std::int64_t>(request.timeout_ms / 1000, 1, 1'000'000)));
     if (request.bypass_proxy) set(CURLOPT_PROXY, "");
-    if (request.ca_file.empty()) return;
-    set(CURLOPT_CAINFO, request.ca_file.c_str());
+    const auto ca_file = ca_file_or_default(request.ca_file);
+    if (ca_file.empty()) return;
+    set(CURLOPT_CAINFO, ca_file.c_str());
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
 

@@ -125,7 +125,7 @@ def check(batch, wanted, build, version):
     """The findings in the wanted files, as text; None if the batch is known to be clean."""
     configuration = "tests/.clang-tidy" if batch.sources[0].startswith("tests/") else ".clang-tidy"
     reported = sorted(batch.inputs & wanted)
-    command = ["clang-tidy-14", "--quiet", f"--config-file={configuration}", "--warnings-as-errors=*",
+    command = ["clang-tidy", "--quiet", f"--config-file={configuration}", "--warnings-as-errors=*",
                "--checks=-bugprone-suspicious-include",  # a batch includes sources
                "--line-filter=" + json.dumps([{"name": "/" + name} for name in reported]),
                str(batch.file), "--", *batch.flags, "-Wno-unknown-warning-option"]
@@ -162,7 +162,7 @@ def main():
         print(f"{name}: not checked, because no target of {build} compiles it")
 
     CACHE.mkdir(parents=True, exist_ok=True)
-    version = output_of("clang-tidy-14", "--version").strip().splitlines()[0]  # the other lines name the CPU
+    version = output_of("clang-tidy", "--version").strip().splitlines()[0]  # the other lines name the CPU
     batches.sort(key=lambda batch: -len(batch.inputs))  # the slow ones first
     results = []
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:

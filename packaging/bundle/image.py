@@ -1,0 +1,73 @@
+"""The container image: the bundle, CA certificates, and the programs that the entry point and health checks need."""
+
+import shutil
+import tarfile
+from pathlib import Path
+
+from layout import PACKAGING, normalized
+from system import System, output
+
+USER = 10001
+WRITABLE = ["var/lib/troupe", "data", "datalog", "conf"]
+# BusyBox's mountpoint misses bind mounts, and its nc lacks options that health checks use.
+PROGRAMS = {"bash": "bash", "busybox": "busybox", "mountpoint": "mountpoint", "nc": "nc.openbsd"}
+FILES = {
+    "etc/passwd": f"root:x:0:0::/:/bin/sh\ntroupe:x:{USER}:{USER}::/var/lib/troupe:/bin/false\n",
+    "etc/group": f"root:x:0:\ntroupe:x:{USER}:\n",
+    "etc/nsswitch.conf": "hosts: files dns\n",
+    "etc/troupe/node.conf": '[troupe]\ndata-dir = "/var/lib/troupe"\nclient-address = "0.0.0.0"\n',
+}
+LINKS = {
+    "bin": "usr/bin",
+    "lib": "opt/troupe/lib",
+    "lib64": "opt/troupe/lib",
+    "usr/bin/sh": "bash",
+    "usr/bin/troupe": "/opt/troupe/bin/troupe",
+    "usr/local/bin/zkCli.sh": "/opt/troupe/bin/troupe",
+    "usr/local/bin/zkServer.sh": "/usr/share/troupe/container/entrypoint",
+}
+
+
+def complete_root(root: Path, system: System) -> None:
+    """`root` has the bundle in /opt/troupe."""
+    scripts = "usr/share/troupe/container"
+    for directory in *WRITABLE, scripts, "usr/bin", "usr/local/bin", "etc/troupe", "etc/ssl/certs", "tmp":
+        (root / directory).mkdir(parents=True)
+    for name, text in FILES.items():
+        (root / name).write_text(text)
+    for name, target in LINKS.items():
+        (root / name).symlink_to(target)
+    for name in "entrypoint", "troupe-pod":
+        shutil.copy(PACKAGING / "container" / name, root / scripts)
+    for name, program in PROGRAMS.items():
+        system.copy(Path("/bin", program), root / "usr/bin" / name, root / "opt/troupe/lib")
+    for name in set(output("/bin/busybox", "--list").split()) - {*PROGRAMS, "sh"}:
+        (root / "usr/bin" / name).symlink_to("busybox")
+    # The file in /etc/ssl may also have the builder's private CAs.
+    certificates = sorted(Path("/usr/share/ca-certificates/mozilla").glob("*.crt"))
+    system.record(certificates[0], "ca-certificates.crt")
+    (root / "etc/ssl/certs/ca-certificates.crt").write_text("\n".join(file.read_text() for file in certificates))
+
+
+def with_permissions(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    entry = normalized(entry)
+    if entry.name.removeprefix("./") in WRITABLE:
+        entry.uid = entry.gid = USER
+    if entry.name == "./tmp":
+        entry.mode = 0o1777
+    return entry
+
+
+def build(root: Path, work: Path, tag: str, to: Path) -> None:
+    context = work / "context"
+    context.mkdir()
+    with tarfile.open(context / "root.tar", "w") as archive:
+        archive.add(root, ".", filter=with_permissions)
+    buildah = ["buildah", f"--root={work}/storage", f"--runroot={work}/run", "--storage-driver=vfs"]
+    # Only Docker's variant of the format has the health check, and every engine loads it.
+    output(*buildah, "build", "--quiet", "--isolation=chroot", "--pull-never", "--format=docker", f"--tag={tag}",
+           f"--file={PACKAGING}/container/Containerfile.minimal", context)
+    output(*buildah, "push", "--quiet", tag, f"docker-archive:{work}/image.tar:{tag}")
+    output(*buildah, "rmi", tag)
+    # Some engines cannot load a compressed file.
+    shutil.move(work / "image.tar", to)

@@ -1,0 +1,46 @@
+"""The bundle: a directory with Troupe and all its libraries, which runs from any path on any distribution."""
+
+import shutil
+import tarfile
+from pathlib import Path
+
+from system import System, output
+
+PACKAGING = Path(__file__).resolve().parents[1]
+SOURCE = PACKAGING.parent
+# OpenSSL loads the first for old key stores, and plug-ins from older systems need the others.
+LOADED_LATER = ["ossl-modules/legacy.so", "libdl.so.2", "libpthread.so.0", "librt.so.1"]
+HEADER_ONLY = ["CLI/CLI.hpp", "nlohmann/json.hpp"]
+
+
+def add_program(bundle: Path, executable: Path, build: Path, system: System) -> None:
+    for directory in "bin", "lib", "libexec", "licenses":
+        (bundle / directory).mkdir(parents=True)
+    libraries = bundle / "lib"
+    shutil.copy(PACKAGING / "bundle/launcher", bundle / "bin/troupe")
+    output(f"{system.triplet}-strip", "-o", bundle / "libexec/troupe", executable)
+    system.copy_needed(executable, libraries)
+    for name in LOADED_LATER:
+        system.copy(system.library(name), libraries / Path(name).name, libraries)
+    for header in HEADER_ONLY:
+        system.record(system.root / "usr/include" / header, "(compiled in)")
+    loader, = libraries.glob("ld-linux*")
+    (libraries / "troupe").symlink_to(loader.name)
+    shutil.copy(build / "actors/console-licenses.txt", bundle / "licenses")
+
+
+def add_documents(bundle: Path, native_executable: Path) -> None:
+    documents = bundle / "share/doc/troupe"
+    for name in "docs", "monitoring":
+        shutil.copytree(SOURCE / name, documents / name)
+    for name in "README.md", "CHANGELOG.md", "packaging/node.conf", "packaging/troupe.service":
+        shutil.copy(SOURCE / name, documents)
+    output(native_executable, f"--write-manual={bundle}/share")
+
+
+def normalized(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    """The builder's user and umask must not reach the artifacts."""
+    entry.uid = entry.gid = 0
+    entry.uname = entry.gname = ""
+    entry.mode = 0o755 if entry.mode & 0o100 else 0o644
+    return entry

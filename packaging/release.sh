@@ -1,0 +1,100 @@
+# shellcheck shell=bash
+# `./dev package` and `./dev release`. ./dev sources this file, and defines what it uses.
+# shellcheck disable=SC2154
+
+artifacts=$PWD/build/release/packages
+
+# Sets preset, executable, package_release and parts.
+read_release_arguments() {
+  preset=optimized
+  executable=build/optimized/troupe
+  package_release=1
+  parts=()
+  local word
+  for word in "$@"; do
+    case "$command $word" in
+      *" --plain") preset=release executable=build/troupe ;;
+      *" deb" | *" archive" | *" rpm" | *" image" | *" chart" | "release embedded") parts+=("$word") ;;
+      "package "*[!0-9]*) refuse_argument "$word" ;;
+      "package "[1-9]*) package_release=$word ;;
+      *) refuse_argument "$word" ;;
+    esac
+  done
+}
+
+has_part() { [[ " ${parts[*]} " = *" $1 "* ]]; }
+
+# require_from_conda DIRECTORY PROGRAM PACKAGE...
+require_from_conda() {
+  install_from_conda "$@" && return
+  echo "$2 is missing, and Debian has no suitable package of it. Install micromamba, which fetches it from conda-forge." >&2
+  exit 2
+}
+
+install_for_parts() {
+  local needed=("${build_packages[@]}" python3 "$@")
+  ! has_part deb || needed+=(dpkg-dev file)
+  ! has_part rpm || needed+=(rpm)
+  ! has_part image || needed+=(buildah busybox-static netcat-openbsd ca-certificates)
+  install_packages "${needed[@]}"
+  ! has_part chart || require_from_conda helm helm kubernetes-helm
+}
+
+pack_parts() {
+  if [ "$preset" = optimized ]; then
+    optimize
+  else
+    step "build"
+    build release troupe
+  fi
+  mkdir -p "$artifacts"
+  local part
+  for part in "${parts[@]}"; do
+    [ "$part" != embedded ] || continue
+    step "pack $part"
+    case $part in
+      deb)
+        build "$preset" installed
+        (cd build/"$preset" && cpack -D CPACK_DEBIAN_PACKAGE_RELEASE="$package_release" -B "$artifacts")
+        ;;
+      chart) build/helm/bin/helm package packaging/helm --destination "$artifacts" ;;
+      *) packaging/bundle/pack "$part" --build=build/"$preset" --executable="$executable" --to="$artifacts" --release="$package_release" ;;
+    esac
+  done
+  [ "${parts[*]}" != embedded ] || return 0
+  (cd "$artifacts" && sha256sum troupe* > SHA256SUMS)
+  du -h "$artifacts"/troupe*
+}
+
+package() {
+  read_release_arguments "$@"
+  [ ${#parts[@]} != 0 ] || parts=(deb)
+  install_for_parts
+  pack_parts
+}
+
+release() {
+  read_release_arguments "$@"
+  if [ "$(id -u)" != 0 ]; then
+    echo "./dev release must run as root, because its tests make namespaces and scratch roots. ./dev package only packs." >&2
+    exit 2
+  fi
+  [ ${#parts[@]} != 0 ] || parts=(archive deb rpm image chart embedded)
+  local tests skipped=() needed=(python3-kazoo python3-pure-sasl python3-yaml openssl iproute2 debootstrap busybox-static git)
+  tests="^release/($(IFS='|' && echo "${parts[*]}"))\$"
+  ! has_part deb || tests+='|^package/debian$'
+  ! has_part embedded || tests+='|^package/'
+  has_part deb || skipped=(-E '^package/debian$')
+  ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
+  ! has_part chart || needed+=(zookeeper default-jre-headless)
+  step "install"
+  install_for_parts "${needed[@]}"
+  ! has_part chart || require_from_conda kubernetes kube-apiserver kubernetes-server etcd
+  ! has_part archive || install_rclone
+  pack_parts
+  step "tests"
+  build release troupe bank
+  ! has_part deb || build release installed
+  ctest --preset release -L release -R "$tests" "${skipped[@]}"
+  tests/support/skips.py --strict build/release/Testing/Temporary/LastTest.log
+}

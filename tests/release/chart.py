@@ -1,0 +1,217 @@
+"""The packaged chart and the image, with Helm and a real control plane. kubelet.py runs the pods."""
+
+import contextlib
+import json
+import logging
+import re
+import subprocess
+import threading
+import unittest
+
+from kazoo.client import KazooClient
+from kazoo.exceptions import ConnectionLoss
+from kazoo.handlers.threading import SequentialThreadingHandler
+
+import artifacts
+import harness
+import runbook
+from artifacts import VERSION, run
+from control_plane import ControlPlane
+from image import LoadedImage
+from kubelet import GATEWAY, Kubelet
+
+logging.getLogger("kazoo").setLevel(logging.CRITICAL)
+
+SHARED_VOLUME = {"extraVolumes": [{"name": "backups", "persistentVolumeClaim": {"claimName": "backups"}}],
+                 "extraVolumeMounts": [{"name": "backups", "mountPath": "/backups"}]}
+
+
+def domain(release):
+    return f"{release}-troupe-headless.default.svc.cluster.local"
+
+
+class ShortConnects(SequentialThreadingHandler):
+    """kazoo would dial the former address of a replaced pod until its session expires. Real clients use the service's address."""
+
+    def create_connection(self, *arguments, **options):
+        return super().create_connection(*arguments, **{**options, "timeout": 3})
+
+
+class Chart(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.api = ControlPlane()
+        cls.kubelet = Kubelet(cls.api, LoadedImage())
+        cls.chart = artifacts.artifact(f"troupe-{VERSION}.tgz")
+
+    def run(self, result=None):
+        problems = len(result.failures + result.errors)
+        super().run(result)
+        if len(result.failures + result.errors) > problems:
+            for pod in list(self.kubelet.history.values())[-8:]:
+                print(f"---- {pod.name}", *pod.log.read_text().splitlines()[-15:], sep="\n")
+            print(*self.kubelet.errors)
+
+    def setUp(self):
+        self.addCleanup(self.uninstall)
+
+    def uninstall(self):
+        self.api.shell("for release in $(helm list --short); do helm uninstall $release; done")
+        self.wait(lambda: all(pod.deleted.is_set() for pod in self.nodes()), "the pods are deleted")
+        for pod in self.nodes():
+            pod.process.kill()
+
+    def nodes(self):
+        return [pod for pod in self.kubelet.pods.values() if "lifecycle" in pod.container]
+
+    def wait(self, condition, what):
+        harness.wait_until(lambda: self.kubelet.errors or condition(), what, 180, 0.5)
+        self.assertEqual(self.kubelet.errors, [])
+
+    def helm(self, release, **values):
+        self.api.shell(f"helm upgrade --install --reuse-values {release} {self.chart} --values=-", input=json.dumps(values))
+
+    def troupe(self, pod, *arguments):
+        return run(*self.kubelet.pods[pod].inside(), "troupe", *arguments)
+
+    def settle(self, release, size):
+        def rolled_out():
+            found = self.api.call("GET", f"statefulsets/{release}-troupe", group="apis/apps/v1")
+            counts = {found["status"].get(key) for key in ("replicas", "readyReplicas", "updatedReplicas")}
+            return found["status"].get("observedGeneration") == found["metadata"]["generation"] and counts == {size}
+        self.wait(rolled_out, f"{release} has {size} current and ready pods")
+        status = [*self.kubelet.pods[f"{release}-troupe-0"].inside(), "troupe", "status"]
+        verdict = f"{size} of {size} voters in sync"
+        self.wait(lambda: verdict in subprocess.run(status, stdout=subprocess.PIPE, text=True).stdout, verdict)
+
+    def client(self, release, port=2181, **options):
+        client = KazooClient(",".join(f"{release}-troupe-{n}.{domain(release)}:{port}" for n in range(3)), timeout=40,
+                             handler=ShortConnects(), connection_retry={"max_tries": -1, "max_delay": 0.5}, **options)
+        client.start(60)
+        self.addCleanup(harness.close_client, client)
+        return client
+
+    @contextlib.contextmanager
+    def writes(self, client):
+        """The session and every acknowledged write survive the block."""
+        session = client.client_id
+        acknowledged = []
+        done = threading.Event()
+
+        def write():
+            while not done.wait(0.05):
+                with contextlib.suppress(ConnectionLoss):
+                    acknowledged.append(client.create("/w", sequence=True)[1:])
+        writer = threading.Thread(target=write, daemon=True)
+        writer.start()
+        try:
+            yield
+            count = len(acknowledged)
+            self.wait(lambda: len(acknowledged) > count or not writer.is_alive(), "writes go on")
+            self.assertTrue(writer.is_alive(), "a write has failed")
+        finally:
+            done.set()
+        writer.join()
+        self.assertEqual(client.client_id, session)
+        self.assertEqual(len(set(acknowledged)), len(acknowledged))
+        self.assertEqual(set(acknowledged) - set(client.get_children("/")), set())
+
+    def replace(self, name, lose_volume):
+        """Returns the log of the new pod."""
+        old = self.kubelet.pods[name]
+        if lose_volume:
+            self.api.call("DELETE", f"persistentvolumeclaims/data-{name}")
+        self.api.call("DELETE", f"pods/{name}")
+        self.wait(lambda: (new := self.kubelet.pods.get(name, old)) is not old and new.status == ("Running", True), f"{name} is back")
+        self.assertEqual(self.kubelet.pods[name].volumes["data"] != old.volumes["data"], lose_volume)
+        return self.kubelet.pods[name].log.read_text()
+
+    def test_a_release_is_scaled_and_rolled_under_writes(self):
+        self.api.shell(runbook.Runbook("install.md", "Kubernetes", None, {}).block("sh"))
+        self.settle("zk", 3)
+        with self.writes(self.client("zk")):
+            self.api.shell(runbook.Runbook("kubernetes.md", "Scaling", None, {}).block("sh"))
+            self.settle("zk", 5)
+            for size in 3, 1, 3:
+                self.helm("zk", replicaCount=size)
+                self.settle("zk", size)
+            self.replace("zk-troupe-1", lose_volume=True)
+            self.settle("zk", 3)
+
+            self.kubelet.unschedulable.add("zk-troupe-0")
+            self.api.call("DELETE", "pods/zk-troupe-0")
+            self.wait(lambda: "zk-troupe-0" not in self.kubelet.pods, "pod 0 is down")
+            held = self.kubelet.pods["zk-troupe-2"]
+            self.helm("zk", logFormat="json")
+            self.api.call("DELETE", "pods/zk-troupe-2")
+            self.wait(lambda: held.log.read_text().count("is not safe to stop") > 1, "pod 2 is held")
+            self.kubelet.unschedulable.clear()
+            self.settle("zk", 3)
+
+            self.api.shell("helm rollback zk 4")
+            self.settle("zk", 1)
+
+    def test_a_secured_release_is_restored_once_to_a_point_in_time(self):
+        files = artifacts.scratch()
+        claim = self.api.call("POST", "persistentvolumeclaims", {
+            "metadata": {"name": "backups"}, "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}})
+        repository = self.kubelet.storage / claim["metadata"]["uid"]
+        run("install", "-d", "-m", "777", repository / "old", repository / "new")
+
+        def install(release, **values):
+            run(harness.EXECUTABLE, "certs", f"--dir={files}", "*." + domain(release))
+            pem = files / f"*.{domain(release)}.pem"
+            self.api.call("POST", "secrets", {"metadata": {"name": release}, "stringData": {
+                "tls.crt": run("openssl", "x509", "-in", pem), "tls.key": run("openssl", "pkey", "-in", pem), "ca.crt": (files / "ca.pem").read_text()}})
+            tls = {"enabled": True, "existingSecret": release}
+            password = 'a"b\\c$(d)'
+            self.helm(release, tls={"client": {**tls, "auth": "need"}, "quorum": tls}, service={"disableBaseClientPort": True},
+                      auth={"client": {"enabled": True, "serverUsers": "ann,bob", "serverPasswords": "x," + password}},
+                      actorPort={"enabled": True}, backup={"to": "/backups/" + release}, **SHARED_VOLUME, **values)
+            self.settle(release, 3)
+            return self.client(release, 3181, use_ssl=True, ca=str(files / "ca.pem"), certfile=str(pem), keyfile=str(pem),
+                               sasl_options={"mechanism": "DIGEST-MD5", "username": "bob", "password": password})
+
+        old = install("old")
+        self.wait(lambda: list(repository.glob("old/*.backup")), "the first backup")
+        moment = old.create("/a", b"good", include_data=True)[1].mtime
+        self.wait(lambda: old.set("/", b"").mtime > moment, "the clock has moved on")
+        last = old.set("/a", b"bad").mzxid
+        self.wait(lambda: max(int(zxid, 16) for zxid in re.findall("0x[0-9a-f]+", self.troupe(
+            "old-troupe-0", "backup", "list", "--repository=/backups/old"))) >= last, "the bad write is archived")
+        with self.writes(old):
+            new = install("new", restore={"from": "/backups/old", "toTime": str(moment)})
+        self.assertEqual(new.get("/a")[0], b"good")
+        with self.writes(new):
+            self.assertIn("already in use", self.replace("new-troupe-0", lose_volume=False))
+            self.assertIn("the ensemble exists", self.replace("new-troupe-0", lose_volume=True))
+            self.helm("new", replicaCount=2)
+            self.settle("new", 2)
+        self.wait(lambda: list(repository.glob("new/*.backup")), "the restored release takes backups")
+
+    def test_a_release_mirrors_zookeeper_and_takes_over(self):
+        for n in 1, 2:
+            data = artifacts.scratch()
+            (data / "myid").write_text(str(n))
+            (data / "zoo.cfg").write_text(f"dataDir={data}\ntickTime=2000\ninitLimit=10\nsyncLimit=5\nreconfigEnabled=true\nskipACL=yes\n"
+                                          "admin.enableServer=false\n4lw.commands.whitelist=*\n"
+                                          + "".join(f"server.{i}={GATEWAY}:288{i}:388{i};218{i}\n" for i in (1, 2)))
+            server = subprocess.Popen(["java", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/zookeeper.jar",
+                                       "org.apache.zookeeper.server.quorum.QuorumPeerMain", data / "zoo.cfg"])
+            self.addCleanup(server.wait)
+            self.addCleanup(server.kill)
+        zookeeper = harness.External(f"{GATEWAY}:2181,{GATEWAY}:2182")
+        zookeeper.wait_for_all()
+        run(harness.EXECUTABLE, "cli", "-server", zookeeper.connect, "create /a migrated")
+        self.helm("copy", mirror={"servers": [f"{GATEWAY}:2881", f"{GATEWAY}:2882"]})
+        self.settle("copy", 3)
+        client = self.client("copy")
+        with self.writes(client):
+            self.troupe("copy-troupe-0", "migrate", "cutover", "--config-file=/etc/troupe/node.conf", "--zookeeper=" + zookeeper.connect)
+            self.helm("copy", mirror={"servers": []})
+            self.settle("copy", 3)
+        self.assertEqual(client.get("/a")[0], b"migrated")
+
+
+if __name__ == "__main__":
+    artifacts.main()

@@ -1,0 +1,67 @@
+"""The image under buildah. Its containers share the test's network, so each node has ports of its own."""
+
+import json
+import os
+import subprocess
+import unittest
+
+import artifacts
+import harness
+from artifacts import MACHINE, VERSION, run
+
+
+class LoadedImage:
+    def __init__(self):
+        storage = artifacts.scratch()
+        self.buildah = ["buildah", f"--root={storage}/root", f"--runroot={storage}/run", "--storage-driver=vfs"]
+        archive = artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar")
+        self.id = run(*self.buildah, "pull", "--quiet", f"docker-archive:{archive}").strip()
+        self.config = json.loads(run(*self.buildah, "inspect", "--type=image", self.id))["Docker"]["config"]
+
+    def create(self):
+        return run(*self.buildah, "from", "--pull-never", self.id).strip()
+
+
+class Image(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.image = LoadedImage()
+
+    def start(self, volume, **variables):
+        """Returns the beginning of a command in the same container."""
+        data = artifacts.scratch()
+        os.chown(data, 10001, 10001)
+        inside = [*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:{volume}",
+                  *(f"--env={name}={value}" for name, value in variables.items()), self.image.create(), "--"]
+        container = subprocess.Popen([*inside, *self.image.config["Entrypoint"]], stdin=subprocess.DEVNULL)
+        self.addCleanup(container.wait)
+        self.addCleanup(container.terminate)
+        harness.wait_until(lambda: list(data.rglob("identity")), "the node has its data in the volume")
+        return inside
+
+    def check(self, containers, ports):
+        nodes = harness.External(",".join(f"127.0.0.1:{port}" for port in ports))
+        harness.wait_until(lambda: all(map(nodes.mode, nodes.nodes)), "all nodes serve")
+        self.assertIn("Mode:", run(*containers[0], *self.image.config["Healthcheck"]["Test"][1:]))
+        run(*containers[0], "zkCli.sh", "-server", nodes.host(1), "create", "/a", "shared")
+        self.assertIn("shared", run(*containers[-1], "troupe", "cli", "-server", nodes.host(len(ports)), "sync /; get /a"))
+
+    def test_without_variables_it_is_one_unprivileged_node(self):
+        inside = self.start("/var/lib/troupe")
+        self.check([inside], [2181])
+        self.assertEqual(run(*inside, "sh", "-c", "id -u; echo ruok | nc -w 30 127.0.0.1 2181").split(), ["10001", "imok"])
+
+    def test_the_variables_of_the_official_image_make_an_ensemble(self):
+        servers = " ".join(f"server.{n}=127.0.0.1:{2810 + n}:{3810 + n};{2110 + n}" for n in (1, 2, 3))
+        self.check([self.start("/data", ZOO_MY_ID=n, ZOO_SERVERS=servers, ZOO_ADMINSERVER_ENABLED="false") for n in (1, 2, 3)],
+                   [2111, 2112, 2113])
+
+    def test_the_variables_of_bitnami_make_an_ensemble(self):
+        servers = ",".join(f"127.0.0.1:{2820 + n}:{3820 + n}" for n in (1, 2, 3))
+        self.check([self.start("/bitnami/zookeeper", ZOO_SERVER_ID=n, ZOO_SERVERS=servers, ZOO_PORT_NUMBER=2120 + n,
+                               ZOO_DATA_DIR="/bitnami/zookeeper/data", ALLOW_ANONYMOUS_LOGIN="yes", ZOO_ADMINSERVER_ENABLED="false")
+                    for n in (1, 2, 3)], [2121, 2122, 2123])
+
+
+if __name__ == "__main__":
+    artifacts.main()
