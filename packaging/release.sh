@@ -14,7 +14,7 @@ read_release_arguments() {
   for word in "$@"; do
     case "$command $word" in
       *" --plain") preset=release executable=build/troupe ;;
-      *" deb" | *" archive" | *" rpm" | *" image" | *" chart" | "release embedded") parts+=("$word") ;;
+      *" deb" | *" archive" | *" rpm" | *" image" | *" chart" | *" arm64" | "release embedded") parts+=("$word") ;;
       "package "*[!0-9]*) refuse_argument "$word" ;;
       "package "[1-9]*) package_release=$word ;;
       *) refuse_argument "$word" ;;
@@ -36,8 +36,20 @@ install_for_parts() {
   ! has_part deb || needed+=(dpkg-dev file)
   ! has_part rpm || needed+=(rpm)
   ! has_part image || needed+=(buildah busybox-static netcat-openbsd ca-certificates)
+  ! has_part arm64 || needed+=(g++-aarch64-linux-gnu)
   install_packages "${needed[@]}"
   ! has_part chart || require_from_conda helm helm kubernetes-helm
+}
+
+pack_arm64() {
+  local sysroot=build/arm64-sysroot name libraries=(libstdc++6)
+  for name in "${build_packages[@]}"; do
+    [[ $name != *-dev ]] || libraries+=("$name")
+  done
+  [ -e $sysroot/complete ] || packaging/bundle/arm64-sysroot $sysroot "${libraries[@]}"
+  build arm64 troupe
+  packaging/bundle/pack archive --build=build/arm64 --executable=build/arm64/troupe --to="$artifacts" \
+    --machine=aarch64 --sysroot=$sysroot --native="$executable"
 }
 
 pack_parts() {
@@ -58,6 +70,7 @@ pack_parts() {
         (cd build/"$preset" && cpack -D CPACK_DEBIAN_PACKAGE_RELEASE="$package_release" -B "$artifacts")
         ;;
       chart) build/helm/bin/helm package packaging/helm --destination "$artifacts" ;;
+      arm64) pack_arm64 ;;
       *) packaging/bundle/pack "$part" --build=build/"$preset" --executable="$executable" --to="$artifacts" --release="$package_release" ;;
     esac
   done
@@ -87,6 +100,7 @@ release() {
   has_part deb || skipped=(-E '^package/debian$')
   ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
   ! has_part chart || needed+=(zookeeper default-jre-headless)
+  ! has_part arm64 || needed+=(qemu-user)
   step "install"
   install_for_parts "${needed[@]}"
   ! has_part chart || require_from_conda kubernetes kube-apiserver kubernetes-server etcd
