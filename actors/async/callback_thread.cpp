@@ -1,5 +1,7 @@
 #include "actors/async/callback_thread.hpp"
 
+#include "actors/client/core/failure.hpp"
+
 namespace troupe::async::detail {
 
 void callback_thread::run() {
@@ -27,9 +29,23 @@ void callback_thread::post(std::function<void()> callback) {
   if (!tasks_.try_post(guarded)) guarded();
 }
 
+void callback_thread::notify(std::function<void()> callback) {
+  post([this, callback = std::move(callback)] {
+    if (notifies_) callback();
+  });
+}
+
 /// Once the client is destroyed, its log function may refer to objects that are gone, so later lines are dropped.
 void callback_thread::log(std::string line) {
-  if (log_) tasks_.post([this, line = std::move(line)] { log_(line); });
+  if (!log_) return;
+  tasks_.post([this, line = std::move(line)] {
+    try {
+      if (notifies_) log_(line);
+    } catch (...) {
+      troupe::client::say_on_stderr(line +
+                                    "; the log function threw an exception: " + describe(std::current_exception()));
+    }
+  });
 }
 
 std::string describe(const std::exception_ptr& thrown) {

@@ -21,12 +21,17 @@ class callback_thread {
   void stop();
   /// Logs an exception of the callback. After `run` has returned, the calling thread runs the callback.
   void post(std::function<void()>);
+  /// Like `post`, for an event that no operation waits for.
+  void notify(std::function<void()>);
+  /// A callback has destroyed the client, so the receivers of events and log lines may be gone too.
+  void drop_notifications() { notifies_ = false; }
   void log(std::string line);
 
  private:
   const std::function<void(std::string_view)> log_;
   task_queue tasks_;
   bool stopped_ = false;
+  bool notifies_ = true;
 };
 
 /// The message of any exception.

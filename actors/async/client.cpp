@@ -28,6 +28,8 @@ class compound_operation final : public api::compound_request,
         next);
   }
   void finish(const step_result& last) override {
+    // The update function may own the client or a recipe, whose destructors wait for the I/O thread.
+    if (auto request = take_update(); request.change) host_.callbacks()->post([request = std::move(request)] {});
     if (const auto* error = std::get_if<failure>(&last)) return then_->fail(*error);
     then_->succeed(Reply(std::get<Reply>(last)));
   }
@@ -54,7 +56,7 @@ class event_backlog : public std::enable_shared_from_this<event_backlog> {
     }
     const auto size = std::visit([](const auto& one) { return size_of(one); }, what);
     bytes_ += size;
-    host_.callbacks()->post([self = shared_from_this(), size, what = std::move(what)] {
+    host_.callbacks()->notify([self = shared_from_this(), size, what = std::move(what)] {
       self->bytes_ -= size;
       self->callback_(what);
     });
@@ -94,10 +96,12 @@ client::~client() {
   runtime_->shut_down();
   io_thread_.join();
   callbacks_->stop();
-  if (callback_thread_.get_id() == std::this_thread::get_id())
+  if (callback_thread_.get_id() == std::this_thread::get_id()) {
+    callbacks_->drop_notifications();
     callback_thread_.detach();
-  else
+  } else {
     callback_thread_.join();
+  }
 }
 
 operation<api::subscribed> client::subscribe(std::function<void(const api::event&)> callback, const std::string& path,
@@ -116,7 +120,7 @@ void client::on_session(std::function<void(const api::session_event&)> callback)
   const auto kept = std::make_shared<decltype(callback)>(std::move(callback));
   runtime_->post([this, kept] {
     runtime_->watch_session(
-        [this, kept](const api::session_event& change) { callbacks_->post([kept, change] { (*kept)(change); }); });
+        [this, kept](const api::session_event& change) { callbacks_->notify([kept, change] { (*kept)(change); }); });
   });
 }
 

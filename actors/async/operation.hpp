@@ -74,6 +74,7 @@ class operation {
   operation& operator=(operation&&) noexcept = default;
 
   /// Calls `callback(result<T>)` on the client's callback thread. The callback may be move-only.
+  /// A task belongs to no client: if it has finished already, the calling thread runs the callback.
   template <std::invocable<result<T>> Callback>
   void then(Callback callback) {
     const auto state = consume();

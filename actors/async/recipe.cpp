@@ -1,5 +1,7 @@
 #include "actors/async/recipe.hpp"
 
+#include <algorithm>
+
 namespace troupe::async::detail {
 
 namespace {
@@ -90,6 +92,10 @@ void recipe::fail_calls(std::int32_t code) {
 }
 
 failure recipe::failure_for(std::int32_t code, const std::string& why) const {
+  const auto has_chroot = [](const std::string& node) { return node.find('/') != std::string::npos; };
+  if (code == static_cast<std::int32_t>(zk::err::no_node) && why.empty() &&
+      std::ranges::any_of(host_->settings().nodes, has_chroot))
+    return {code, kind_, path_, "there is no such znode; check that the chroot exists"};
   return {code, kind_, path_, code == api::code::closed ? host_->why_closed() : why};
 }
 

@@ -70,6 +70,45 @@ TEST_CASE("requests and recipes fail at the ZooKeeper port, even without a deadl
   CHECK_THROWS_WITH(async::lock(zk, "/lock").acquire().get(), Contains("connect to the node's actor-port"));
 }
 
+TEST_CASE("functions of the program may own the client, destroy it, and throw") {
+  const testing::ensemble nodes;
+  client::options options{.nodes = {nodes.connect_string()}};
+  options.log = [](std::string_view) { throw std::runtime_error("no log"); };
+  auto zk = std::make_shared<async::client>(options);
+  zk->create("/a", "").then([](const auto&) { throw std::runtime_error("to be logged"); });
+  CHECK_THROWS_AS(zk->update("/a", [](const auto&) -> std::string { throw 1; }).get(), client::failure);
+
+  std::promise<void> go;
+  const auto may_go = go.get_future().share();
+  std::promise<void> released;
+  const auto all_released = released.get_future();
+  std::shared_ptr<int> calls(new int(0), [done = std::move(released)](const int* count) mutable {
+    CHECK(*count == 1);
+    delete count;
+    done.set_value();
+  });
+  SUBCASE("an update function has the last reference") {
+    auto update = zk->update("/a", [calls = std::exchange(calls, nullptr), zk, may_go](const auto&) {
+      may_go.wait();
+      return std::to_string(++*calls);
+    });
+    zk.reset();
+    go.set_value();
+    CHECK_NOTHROW(update.get());
+  }
+  SUBCASE("no event follows the callback that destroyed the client") {
+    auto destroy = [calls = std::exchange(calls, nullptr), &zk, may_go](const client::event&) {
+      may_go.wait();
+      ++*calls;
+      zk.reset();
+    };
+    zk->subscribe(std::move(destroy), "/a").get();
+    for (int i = 0; i < 3; ++i) zk->set_data("/a", "x").get();
+    go.set_value();
+  }
+  all_released.wait();
+}
+
 TEST_CASE("a chroot applies to requests, replies, errors, events and recipes") {
   const testing::ensemble nodes;
   std::promise<std::string> changed;
@@ -77,7 +116,8 @@ TEST_CASE("a chroot applies to requests, replies, errors, events and recipes") {
   async::client zk(nodes.connect_string() + "/app");
   const async::lock lock(zk, "/lock");
   CHECK_THROWS_WITH(zk.upsert("/a/b", "x").get(), Contains("the chroot /app does not exist"));
-  CHECK_THROWS_AS(lock.acquire().get(), client::failure);
+  CHECK_THROWS_WITH(lock.acquire().get(), Contains("chroot"));
+  CHECK_THROWS_WITH(zk.ensure_path("/").get(), Contains("the chroot does not exist"));
   root.create("/app", "").get();
 
   zk.subscribe([&](const client::event& what) { changed.set_value(std::get<client::changes>(what).list.at(0).path); },

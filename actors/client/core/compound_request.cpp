@@ -23,8 +23,14 @@ void compound_request::start(upsert request) {
 }
 
 void compound_request::start(const ensure_path& request) {
-  if (request.path == "/") return finish(done{});
-  create_path(request.path, [this](zxid_t zxid) { finish(done{zxid}); });
+  if (request.path != "/") return create_path(request.path, [this](zxid_t zxid) { finish(done{zxid}); });
+  run_step(exists{"/"}, [this](const step_result& lookup) {
+    const auto* found = std::get_if<existing>(&lookup);
+    if (found == nullptr) return finish(lookup);
+    if (found->stat) return finish(done{});
+    finish(failure(static_cast<std::int32_t>(zk::err::no_node), "ensure_path", "/",
+                   "the chroot does not exist; create it with a client that has no chroot"));
+  });
 }
 
 void compound_request::start(update request) {
@@ -93,6 +99,9 @@ void compound_request::write_changed(const data& current) {
   } catch (const std::exception& e) {
     return finish(failure(static_cast<std::int32_t>(zk::err::bad_arguments), "update", update_.path,
                           std::string("the update function threw an exception: ") + e.what()));
+  } catch (...) {
+    return finish(failure(static_cast<std::int32_t>(zk::err::bad_arguments), "update", update_.path,
+                          "the update function threw an exception of an unknown type"));
   }
   if (!next) return finish(changed{current.stat, current.zxid});
   run_step(set_data{update_.path, std::move(*next), current.stat.version}, [this](const step_result& result) {

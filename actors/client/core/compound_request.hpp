@@ -24,6 +24,8 @@ class compound_request {
   explicit compound_request(std::chrono::milliseconds deadline);
   ~compound_request() = default;
 
+  update take_update() { return std::move(update_); }
+
   virtual void send_step(step, std::chrono::milliseconds deadline, step_handler) = 0;
   /// Called once, with a failure or the reply type of the request.
   virtual void finish(const step_result&) = 0;
