@@ -139,6 +139,7 @@ struct Pong {
   digestForm @4 :UInt8;        # how it was made: those of different forms are not compared
   health @5 :Health;           # earlier releases do not send it
   receiving @6 :Bool;          # a long message of the leader is arriving
+  unreached @7 :Data;          # ids of the voters to which the speaker has no connection
 }
 
 struct Health {

@@ -15,6 +15,7 @@ struct follower_health {
   bool in_sync = false;
   zxid_t logged = 0;
   std::uint8_t leader_priority = 0;
+  bool reaches_followers = true;  ///< it is connected to all voters that follow the present leader
 };
 
 struct ensemble_health {

@@ -10,6 +10,7 @@ namespace {
 /// Writes stop during a transfer until the target has all of them, so the target must be close behind.
 bool is_eligible(const follower_health& follower, const ensemble_health& now) {
   if (!follower.in_sync || !follower.health || follower.logged < now.recently_committed) return false;
+  if (!follower.reaches_followers) return false;
   const auto& health = *follower.health;
   return health.disk_speed == state::ok && health.disk_space == state::ok && health.memory != state::critical;
 }

@@ -11,7 +11,7 @@ constexpr std::int64_t low_space_divisor = 5;
 
 /// Smaller is better.
 auto rank_of(const follower_health& follower, const node_health& health) {
-  return std::tuple(health.disk_space, health.disk_speed, health.memory, -follower.logged);
+  return std::tuple(!follower.reaches_followers, health.disk_space, health.disk_speed, health.memory, -follower.logged);
 }
 
 /// The best follower whose disk is good enough; null unless such followers are a quorum.

@@ -1,8 +1,8 @@
 #pragma once
 /// Whether commits reach this node long after its own sync, as they do between regions.
 ///
-/// Reads then do not wait for proposals. Each read of a hot znode would take a round trip, and gain little: the news of a write
-/// needs as long to travel from client to client as from node to node.
+/// Reads then do not wait for proposals. Each read of a hot znode would take a round trip, and gain little: the nodes of one site
+/// commit at about the same time, and between sites the news of a write travels no faster from client to client than from node to node.
 
 #include <algorithm>
 #include <cstdint>

@@ -48,8 +48,11 @@ std::vector<node_id> leader::origins_from(zxid_t first) const {
   std::vector<node_id> origins;
   // With fast disks on a fast network, a message from each voter to each origin costs more than the hop that it saves.
   if (!reports_progress_ || pacing_.waits_for_commit() || prefers_throughput()) return origins;
-  for (const auto& [id, learner] : learners_)
-    if (learner.awaited >= first && !is_quorum_with(id)) origins.push_back(id);
+  for (const auto& [id, learner] : learners_) {
+    // Between regions, another node of the origin's site would otherwise serve stale reads for a whole round trip.
+    const bool is_waiting = learner.awaited >= first || (learner.up_to_date && self_.commit_wait.is_long());
+    if (is_waiting && !is_quorum_with(id)) origins.push_back(id);
+  }
   return origins;
 }
 

@@ -64,7 +64,10 @@ void leader::on_message(node_id from, message said, std::int64_t now_ms, effects
   if (!learner) return;  // the rest of a conversation that has ended
   learner->heard_ms = now_ms;
   // Also from the first pong, before there is an epoch: the limits of the voters hold from the first write on.
-  if (const auto* body = std::get_if<pong>(&said.body)) learner->health = body->health;
+  if (const auto* body = std::get_if<pong>(&said.body)) {
+    learner->health = body->health;
+    learner->unreached = body->unreached;
+  }
   // What belongs to another epoch than ours is a sign of life, and no more.
   if (!epoch_announced_ || said.epoch != epoch_) return;
   if (auto* body = std::get_if<pong>(&said.body)) return on_pong(*learner, std::move(*body), now_ms, fx);

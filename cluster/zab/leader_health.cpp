@@ -15,10 +15,11 @@ health::ensemble_health leader::health_of_voters() const {
   now.of_leader = self_.own_health;
   now.can_transfer = self_.level >= level_since("Zab.successor");
   now.leader_priority = self_.settings.leader_priority;
+  const auto is_connected = [this](node_id id) { return learners_.contains(id); };
   for (const auto& [id, learner] : learners_)
     if (learner.voter)
-      now.followers.push_back(
-          {id, learner.health, learner.up_to_date && !lagging_[id], learner.acked, learner.leader_priority});
+      now.followers.push_back({id, learner.health, learner.up_to_date && !lagging_[id], learner.acked,
+                               learner.leader_priority, std::ranges::none_of(learner.unreached, is_connected)});
   const auto is_copying = [](const auto& entry) { return entry.second.at == stage::copying; };
   now.checkpoint_blocks_learner = self_.checkpoint_stalled && std::ranges::any_of(learners_, is_copying);
   return now;

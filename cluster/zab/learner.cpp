@@ -107,6 +107,8 @@ void learner::send_pong(std::uint64_t serial, epoch_t epoch, std::int64_t now_ms
   if (at_ == stage::installing) answer.health->tree_limit_bytes = health::unlimited;
   reported_health_ = *answer.health;
   if (at_ == stage::following) {
+    for (const auto& one : self_.ensemble().members)
+      if (!one.observer && one.id != self_.id() && !self_.links.test(one.id)) answer.unreached.push_back(one.id);
     answer.touched.swap(touched_);
     const auto sum = self_.sums.next_to_tell();
     answer.digest_zxid = sum.zxid;

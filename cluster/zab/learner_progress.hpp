@@ -40,6 +40,7 @@ struct learner_progress {
   // ---- what it told of itself
   instance_id instance = 0;
   std::uint8_t leader_priority = 0;
+  std::vector<node_id> unreached{};  ///< from its last pong
   epoch_t accepted_epoch = 0;
   discovery_answer answer;  ///< its AckEpoch
   zxid_t last = 0;          ///< where its log ends

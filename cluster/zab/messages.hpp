@@ -96,6 +96,7 @@ struct pong {
   std::uint8_t digest_form = 0;
   std::optional<health::node_health> health{};  ///< earlier releases do not send it
   bool receiving = false;                       ///< a long message of the leader is arriving
+  std::vector<node_id> unreached{};             ///< the voters to which the sender has no connection
 };
 struct requests {
   std::vector<commit::forwarded_request> list;

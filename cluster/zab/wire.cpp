@@ -94,7 +94,8 @@ std::size_t body_words(const message& what) {
                           return 1 + body.reached.size() * struct_words<wire::Reach>() + words(body.origins.size());
                         },
                         [](const pong& body) {
-                          return struct_words<wire::Pong>() + struct_words<wire::Health>() + body.touched.size();
+                          return struct_words<wire::Pong>() + struct_words<wire::Health>() + body.touched.size() +
+                                 words(body.unreached.size());
                         },
                         [](const requests& body) {
                           auto count = 1 + body.list.size() * struct_words<wire::Request>();
@@ -208,6 +209,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setDigest(body.digest);
                    to.setDigestForm(body.digest_form);
                    to.setReceiving(body.receiving);
+                   if (!body.unreached.empty()) to.setUnreached(raw(body.unreached));
                    if (body.health) write_health(to.initHealth(), *body.health);
                  },
                  [&](const records_wanted& body) {
@@ -326,15 +328,14 @@ log_records read_records(capnp::List<wire::Record>::Reader list, const frame_rea
   return out;
 }
 
-std::vector<node_id> read_origins(wire::Zab::Reader in) {
-  const auto ids = in.getOrigins();
-  if (ids.size() > 255) throw std::runtime_error("a zab message names more than 255 origins");
+std::vector<node_id> read_node_ids(capnp::Data::Reader ids) {
+  if (ids.size() > 255) throw std::runtime_error("a zab message names more than 255 nodes");
   return {ids.begin(), ids.end()};
 }
 
 proposals read_proposals(wire::Zab::Reader in, const frame_reader& frame) {
   const auto body = in.getProposals();
-  return {read_records(body.getRecords(), frame), zxid(body.getCommit()), read_origins(in)};
+  return {read_records(body.getRecords(), frame), zxid(body.getCommit()), read_node_ids(in.getOrigins())};
 }
 
 health::node_health read_health(wire::Health::Reader in) {
@@ -354,7 +355,7 @@ health::node_health read_health(wire::Health::Reader in) {
 }
 
 ping read_ping(wire::Zab::Reader in) {
-  ping out{in.getPing(), {}, read_origins(in)};
+  ping out{in.getPing(), {}, read_node_ids(in.getOrigins())};
   for (auto one : in.getReached()) out.reached.push_back({one.getNode(), zxid(one.getZxid())});
   return out;
 }
@@ -481,6 +482,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       auto list = body.getTouched();
       pong answer{body.getSerial(), {}, zxid(body.getDigestZxid()), body.getDigest(), body.getDigestForm()};
       answer.receiving = body.getReceiving();
+      answer.unreached = read_node_ids(body.getUnreached());
       answer.touched.reserve(list.size());
       for (auto id : list) answer.touched.push_back(id);
       if (body.hasHealth()) answer.health = read_health(body.getHealth());

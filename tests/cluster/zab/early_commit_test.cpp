@@ -36,12 +36,13 @@ struct lockstep_ensemble {
   std::int64_t now_ms = 0;
   std::int64_t hop_ms = 0;
 
-  explicit lockstep_ensemble(int voters, level_t level = known_level, bool is_founded = true) {
+  explicit lockstep_ensemble(int voters, level_t level = known_level, bool is_founded = true, node_id preferred = 0) {
     auto settings = node::settings(1, voters + 1);
     settings.ensemble.members.back().observer = true;
     ensemble_identity identity{.id = 7};
     for (const auto& one : settings.ensemble.members) {
       settings.self = one.id;
+      settings.leader_priority = one.id == preferred ? 1 : 0;
       settings.instance = make_instance(one.id, false);
       identity.instances.bind({one.id, settings.instance});
       nodes.try_emplace(one.id, settings);
@@ -118,6 +119,35 @@ struct lockstep_ensemble {
     return results.empty() ? never : count;
   }
 };
+
+TEST_CASE("between regions, the other followers commit together with the origin") {
+  lockstep_ensemble five(5);
+  five.hop_ms = 15;
+  for (int i = 0; i < 2 * commit_delay::samples; ++i) five.hops(2, zk::op::create);
+  five.silence({2, 3, 4, 5}, 1);  // The leader cannot commit.
+  five.at(3).results.clear();
+  CHECK(five.hops(1, zk::op::create) == lockstep_ensemble::never);
+  CHECK(five.at(3).results == "w");
+}
+
+TEST_CASE("leadership goes to a preferred node only when that node reaches the other followers") {
+  lockstep_ensemble five(5, known_level, true, 2);
+  const auto transfers_with_connection = [&](bool is_up) {
+    five.at(2).peer.on_link(3, is_up, five.now_ms, five.fx);
+    five.carry_out(2);
+    for (const auto end_ms = five.now_ms + 60'000; five.now_ms < end_ms; five.now_ms += 50) {
+      five.at(1).peer.on_state_store_alive();
+      five.at(1).peer.tick(five.now_ms, five.fx);
+      for (const auto& line : five.fx.log)
+        if (line.find("higher leader-priority") != std::string::npos) return true;
+      five.carry_out(1);
+      five.run();
+    }
+    return false;
+  };
+  REQUIRE_FALSE(transfers_with_connection(false));
+  CHECK(transfers_with_connection(true));
+}
 
 TEST_CASE(
     "a write or a linearizable read takes two hops if its node and the leader are a quorum, and otherwise three") {
