@@ -45,6 +45,43 @@ class Automation(harness.CommandTest):
         nodes.restart(3)
         self.assertEqual(re.findall(r"(?m)^(\d)  voter", self.finish(growing)), ["1", "2", "3"])
 
+    def wipe_node_1_and_make_it_the_only_member(self):
+        """Leaves all nodes down. Returns the option that names the former members."""
+        nodes = self.nodes
+        nodes.tool("cli", "-server", nodes.host(1), "create /old")
+        members = ['{id = %d, address = "127.0.0.1:%d"}' % (node, nodes.base_port + 499 + node) for node in nodes.nodes]
+        nodes.down()
+        shutil.rmtree(nodes.data(1))
+        with open(nodes.path(1, "node.conf"), "r+") as file:
+            kept = [line for line in file if not re.search("{id = [23],", line)]
+            file.seek(0)
+            file.writelines(kept)
+            file.truncate()
+        return "--set=members=[%s]" % ", ".join(members)
+
+    def test_member_sync_refuses_servers_of_two_ensembles(self):
+        other = harness.Ensemble(1)
+        self.addCleanup(other.close)
+        other.tool("cli", "-server", other.host(1), "create /new")
+        for node in 2, 3:
+            self.nodes.tool("cli", "-server", self.nodes.host(node), f"create /old-{node}")
+        servers = ",".join([other.host(1), self.nodes.host(2), self.nodes.host(3)])
+        self.assert_refused(harness.run("member", "sync", self.config(1), "--server=" + servers, "--wait=0"),
+                            "different ensembles", "node 1 reported", "nodes 2 and 3 reported")
+
+    def test_member_sync_fails_if_new_nodes_bring_back_an_older_ensemble(self):
+        nodes = self.nodes
+        members = self.wipe_node_1_and_make_it_the_only_member()
+        nodes.restart(1)
+        nodes.wait_for(lambda: nodes.mode(1), "node 1 serves")
+        nodes.tool("cli", "-server", nodes.host(1), "create /new")
+        growing = self.begin("member", "sync", self.config(1), members, "--server=" + nodes.connect)
+        self.assertIn("must be in sync", growing.stdout.readline())
+        nodes.restart(2)
+        nodes.restart(3)
+        self.assertIn("different ensembles", growing.communicate(timeout=90)[0])
+        self.assertEqual(growing.returncode, 2)
+
     def test_a_stop_waits_for_the_voter_that_is_down(self):
         self.nodes.kill(1)
         self.nodes.wait_for_all([2, 3])

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <sstream>
 #include <thread>
 
 #include "actors/config/listen_addresses.hpp"
@@ -17,6 +20,7 @@
 #include "cluster/status/wording.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 
@@ -189,11 +193,62 @@ void print_sync_plan(const members::sync_plan& plan, bool dry_run) {
   print_members({plan.members});
 }
 
+/// A session shows only the ensemble of the server that happens to answer, so this check asks each server for its ensemble id.
+class same_ensemble_check {
+ public:
+  explicit same_ensemble_check(const client_options& to) {
+    std::istringstream list(to.servers.substr(0, to.servers.find('/')));
+    for (std::string address; std::getline(list, address, ',');) {
+      auto& server = servers_.emplace_back();
+      server.servers = address;
+      server.tls = to.tls;
+    }
+  }
+
+  /// Throws usage_error. Servers that are down, are empty or do not answer `diag` do not count.
+  void run() {
+    auto found = served_;
+    for (const auto& server : servers_) {
+      const auto view = view_at(server);
+      const auto* report = view ? view->report_of(view->self) : nullptr;
+      if (report == nullptr || view->members.identity.id == 0) continue;
+      const auto ensemble = view->members.identity.text();
+      found[ensemble].insert(view->self);
+      if (report->has_leader()) served_[ensemble].insert(view->self);
+    }
+    if (found.size() < 2) return;
+    std::vector<std::string> parts;
+    parts.reserve(found.size());
+    for (const auto& [ensemble, nodes] : found)
+      parts.push_back(status::nodes_text(std::vector<node_id>(nodes.begin(), nodes.end())) + " reported the id " +
+                      ensemble);
+    throw usage_error("the servers belong to different ensembles: " + status::joined(parts, "; ") +
+                      ". Stop the nodes of the unwanted ensemble, empty their data directories, and retry. A node that "
+                      "is named twice has changed its ensemble: first save the folder `damaged` of its data directory, "
+                      "which has its earlier data");
+  }
+
+ private:
+  static std::optional<status::ensemble_view> view_at(const ensemble_options& server) {
+    try {
+      return survey_ensemble(server).now.view;
+    } catch (const std::runtime_error&) {
+      return std::nullopt;
+    }
+  }
+
+  std::vector<ensemble_options> servers_;
+  /// The nodes that have served, by ensemble id. A single node may join an older ensemble between two runs.
+  std::map<std::string, std::set<node_id>> served_;
+};
+
 /// Returns the obstacle that may pass, or nothing after success. Throws usage_error if another attempt would not help.
 std::optional<std::string> try_sync(const member_options& o, const client_options& server,
-                                    const members::member_sync& sync) try {
+                                    const members::member_sync& sync, same_ensemble_check& check) try {
+  check.run();
   client to(server);
   const auto now = members_of(to);
+  check.run();  // The server that has answered may have started after the first run.
   const auto plan = sync.plan(now);
   if (!plan.refusal.empty()) throw usage_error("nothing was changed: " + plan.refusal);
   if (!plan.is_done() && !o.dry_run) {
@@ -225,7 +280,8 @@ int sync_members(const member_options& o) {
   const auto server = o.where.connection();
   const auto deadline = steady::now() + std::chrono::seconds(o.patience_s);
   std::string reported;
-  while (const auto obstacle = try_sync(o, server, sync)) {
+  same_ensemble_check check(server);
+  while (const auto obstacle = try_sync(o, server, sync, check)) {
     if (steady::now() >= deadline)
       throw std::runtime_error(*obstacle + "\nthe membership was not confirmed within " + std::to_string(o.patience_s) +
                                " seconds; run the command again");
