@@ -1,7 +1,9 @@
 """The chart without a cluster: it passes the linter, refuses bad values, and renders configurations that a node accepts."""
 
+import http.server
 import json
 import shutil
+import threading
 import unittest
 
 import yaml
@@ -30,6 +32,28 @@ def render(values, chart=CHART):
 
 def pod_of(objects, name="zk-troupe"):
     return objects["StatefulSet", name]["spec"]["template"]
+
+
+class ClaimsApi(http.server.BaseHTTPRequestHandler):
+    """As much of an API server as `lookup` needs. Its only objects are the claims in `server.claims`."""
+
+    def do_GET(self):
+        def resources(version, *kinds):
+            return {"groupVersion": version, "resources": [{"name": kind.lower() + "s", "kind": kind, "namespaced": True} for kind in kinds]}
+        body = {"/api/v1": resources("v1", "PersistentVolumeClaim"),
+                "/version": {"major": "1", "minor": "33", "gitVersion": "v1.33.0"},
+                "/api": {"versions": ["v1"]},
+                "/apis": {"groups": []},
+                "/api/v1/namespaces/default/persistentvolumeclaims": {
+                    "apiVersion": "v1", "kind": "PersistentVolumeClaimList", "items": [{"metadata": {"name": name}} for name in self.server.claims]},
+                }.get(self.path.partition("?")[0])
+        self.send_response(200 if body else 404)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps(body or {}).encode())
+
+    def log_message(self, *arguments):
+        pass
 
 
 @unittest.skipUnless(HELM, "Helm is not installed")
@@ -84,6 +108,27 @@ class Templates(harness.CommandTest):
                              "two sources": {"restore": {"from": "/a"}, "mirror": {"servers": ["a:1"]}}}.items():
             with self.subTest(name):
                 self.assertRaisesRegex(AssertionError, name, render, values)
+
+    def test_an_install_that_mounts_none_of_the_old_volumes_is_refused(self):
+        api = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ClaimsApi)
+        threading.Thread(target=api.serve_forever, daemon=True).start()
+        self.addCleanup(api.server_close)
+        self.addCleanup(api.shutdown)
+        chart = shutil.copytree(CHART, self.dir / "chart")
+        for template in list(chart.glob("templates/*.yaml")):
+            if template.name != "checks.yaml":
+                template.unlink()
+
+        def install(size, *suffixes):
+            api.claims = [f"data-zk-troupe-{suffix}" for suffix in suffixes]
+            run(HELM, "template", "zk", chart, f"--set=replicaCount={size}", "--dry-run=server", "--kubeconfig=/dev/null", "--namespace=default",
+                f"--kube-apiserver=http://127.0.0.1:{api.server_port}", env={"HOME": str(self.dir)})
+        self.assertRaisesRegex(AssertionError, "has left data-zk-troupe-1, data-zk-troupe-2: install", install, 1, 1, 2)
+        self.assertRaisesRegex(AssertionError, "data-zk-troupe-0 is missing", install, 3, 3, 4)
+        install(3, 1, 2)
+        install(3, 1, 2, 3, 4)
+        install(1, 0, 1, 2)
+        install(1, "other-1")
 
     def test_as_a_subchart_it_has_the_names_of_bitnamis_chart(self):
         shutil.copytree(CHART, self.dir / "charts/troupe")

@@ -21,3 +21,18 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- /* Pods that mount none of the old volumes would bootstrap a second ensemble, which meets the first when the release grows. */}}
+{{- if .Release.IsInstall }}
+{{- $prefix := printf "data-%s-" (include "troupe.fullname" .) }}
+{{- $claims := list }}
+{{- $mountsOne := false }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if and (regexMatch (printf "^%s[0-9]+$" (regexQuoteMeta $prefix)) .metadata.name) (not .metadata.deletionTimestamp) }}
+{{- $claims = append $claims .metadata.name }}
+{{- $mountsOne = or $mountsOne (lt (trimPrefix $prefix .metadata.name | atoi) (int $.Values.replicaCount)) }}
+{{- end }}
+{{- end }}
+{{- if and $claims (not $mountsOne) }}
+{{- fail (printf "the claim %s0 is missing, but an earlier release has left %s: install with its replicaCount to keep its data, or delete those claims to start a new ensemble" $prefix (join ", " $claims)) }}
+{{- end }}
+{{- end }}
