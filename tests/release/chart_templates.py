@@ -130,6 +130,10 @@ class Templates(harness.CommandTest):
         install(1, 0, 1, 2)
         install(1, "other-1")
 
+    def test_the_generated_secret_is_kept_when_it_leaves_the_manifest(self):
+        self.assertEqual(render({})["Secret", "zk-troupe-peer"]["metadata"]["annotations"],
+                         {"helm.sh/resource-policy": "keep", "argocd.argoproj.io/sync-options": "Prune=false"})
+
     def test_as_a_subchart_it_has_the_names_of_bitnamis_chart(self):
         shutil.copytree(CHART, self.dir / "charts/troupe")
         self.write(json.dumps({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [

@@ -3,6 +3,10 @@
 apiVersion: v1
 kind: Secret
 metadata: {{- include "troupe.metadata" (list . "-peer") | nindent 2 }}
+  # The secret leaves the manifest when auth.peer.existingSecret names it, but the pods still need it.
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false
 # A new secret would lock each restarted node out. If `helm template` has made one, set auth.peer.existingSecret.
 immutable: true
 data:
