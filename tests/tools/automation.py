@@ -90,6 +90,12 @@ class Automation(harness.CommandTest):
         self.nodes.restart(1)
         self.assertIn("is safe", self.finish(waiting))
 
+    def start_and_kill_blank_node_1(self):
+        logged = len(self.nodes.log(1))
+        self.nodes.restart(1)
+        harness.wait_until(lambda: "listening for peers" in self.nodes.log(1)[logged:], "node 1 has started")
+        self.nodes.kill(1)
+
     def test_restore_once_restores_only_an_empty_ensemble(self):
         nodes = self.nodes
         repository = '--set=backup={to = "%s"}' % self.dir
@@ -97,7 +103,7 @@ class Automation(harness.CommandTest):
         nodes.tool("cli", "-server", nodes.host(1), "create /a saved")
         nodes.down()
         nodes.tool("backup", "now", self.config(1), repository)
-        self.assertIn("already in use", nodes.tool(*restore))
+        self.assertRegex(nodes.tool(*restore), "(?s)is not from a restore.*already in use")
         # As on three machines, all nodes have the same client port.
         nodes.addresses = [(f"127.0.0.{node}", nodes.base_port) for node in nodes.nodes]
         members = ", ".join('{id = %d, address = "127.0.0.%d:%d"}' % (node, node, nodes.base_port + 500) for node in nodes.nodes)
@@ -105,6 +111,8 @@ class Automation(harness.CommandTest):
             nodes.write_configuration(node, {"id": node, "data-dir": '"data"', "client-address": f'"127.0.0.{node}"',
                                              "client-port": nodes.base_port, "members": f"[{members}]"})
             shutil.rmtree(nodes.data(node))
+        self.start_and_kill_blank_node_1()
+        blank = shutil.copytree(nodes.data(1), nodes.path(1, "blank"), ignore=shutil.ignore_patterns("ballast"))
         nodes.restart(2)
         restoring = self.begin(*restore)
         self.assertIn("waiting", restoring.stdout.readline())
@@ -114,8 +122,15 @@ class Automation(harness.CommandTest):
         nodes.wait_for_all()
         self.assertIn("saved", nodes.tool("cli", "-server", nodes.host(3), "get /a"))
         nodes.kill(1)
+        self.assertRegex(nodes.tool(*restore), "^Nothing was restored: .* already in use")
         shutil.rmtree(nodes.data(1))
         self.assertIn("so the ensemble exists", nodes.tool(*restore))
+        shutil.move(blank, nodes.data(1))
+        self.assertIn("so the ensemble exists", nodes.tool(*restore))
+        nodes.restart(1)
+        nodes.wait_for_all()
+        nodes.kill(1)
+        self.assertRegex(nodes.tool(*restore), "^Nothing was restored: .* already in use")
 
 
 if __name__ == "__main__":

@@ -9,6 +9,9 @@
 #include "base/clock.hpp"
 #include "persistence/backup/ensemble_restore.hpp"
 #include "persistence/backup/timelines.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/log/high_water.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
@@ -116,10 +119,30 @@ operations::restore_verdict ask_other_members(const restore_options& o, const no
   return {.reason = e.what()};
 }
 
-bool is_first_restore(const restore_options& o, const node_config& node) {
-  using action = operations::restore_verdict::action;
+/// `blank`: a node has started on the directory, but has never been part of an ensemble.
+enum class directory_content : std::uint8_t { nothing, blank, restored, other_data, unreadable };
+
+directory_content content_of_directory(const fs::path& directory) try {
   // A restore moves the identity into place last, and then removes `unfinished`.
-  const bool has_data = fs::exists(node.data_dir / "identity") && !fs::exists(node.data_dir / "unfinished");
+  if (!fs::exists(directory / "identity") || fs::exists(directory / "unfinished")) return directory_content::nothing;
+  if (!persistence::read_mark(directory).empty()) return directory_content::restored;
+  const auto reached = persistence::high_water::peek(directory / "log", persistence::system_medium());
+  if (reached && reached->accepted_epoch != 0) return directory_content::other_data;
+  const persistence::stopped_directory files(directory);
+  return files.last() == 0 && files.checkpoint() == 0 ? directory_content::blank : directory_content::other_data;
+} catch (const persistence::storage_error& e) {
+  // The node must still start, because it can repair its data from the other nodes.
+  complain(std::string("cannot check whether the data directory is empty: ") + e.what());
+  return directory_content::unreadable;
+}
+
+bool is_first_restore(const restore_options& o, const node_config& node, directory_content content) {
+  using action = operations::restore_verdict::action;
+  if (content == directory_content::other_data)
+    complain("warning: the data in " + node.data_dir.string() +
+             " is not from a restore; to replace it with the backup, stop all nodes, empty their data directories, and "
+             "retry");
+  const bool has_data = content != directory_content::nothing && content != directory_content::blank;
   auto verdict = operations::restore_once(node.membership(), node.id, has_data);
   while (verdict.next == action::wait) {
     const auto earlier = std::exchange(verdict, ask_other_members(o, node));
@@ -141,7 +164,10 @@ int restore_command(restore_options& o) {
     if (o.into.size() != 1 ||
         fs::weakly_canonical(fs::absolute(o.into.front())) / "" != fs::weakly_canonical(node.data_dir) / "")
       throw usage_error("restore: --once restores only the configured node; give --into=" + node.data_dir.string());
-    if (!is_first_restore(o, node)) return std::cout.flush() ? 0 : 1;
+    const auto content = content_of_directory(node.data_dir);
+    if (!is_first_restore(o, node, content)) return std::cout.flush() ? 0 : 1;
+    // The node may have run while this command waited for the other members.
+    o.replace = content_of_directory(node.data_dir) == directory_content::blank;
   }
   const bool is_subtree = !o.ensemble.servers.empty() || (o.ensemble.is_named() && !o.path.empty());
   if (o.into.empty() != is_subtree)
