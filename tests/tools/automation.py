@@ -1,8 +1,10 @@
 """The commands that Ansible and Kubernetes repeat without knowing the state: member sync, restore --once, --safe-to-stop --wait."""
 
+import pathlib
 import re
 import shutil
 import subprocess
+import threading
 
 import harness
 
@@ -81,6 +83,30 @@ class Automation(harness.CommandTest):
         nodes.restart(3)
         self.assertIn("different ensembles", growing.communicate(timeout=90)[0])
         self.assertEqual(growing.returncode, 2)
+
+    def test_a_node_that_restarts_itself_uses_the_loader_of_an_upgraded_bundle(self):
+        nodes = self.nodes
+        system_loader = re.search(r"/\S*/ld-linux\S*", pathlib.Path("/proc/self/maps").read_text())[0]
+        launcher, loader, program = files = [self.dir / folder / "troupe" for folder in ("bin", "lib", "libexec")]
+        for file in files:
+            file.parent.mkdir()
+        shutil.copy(harness.SOURCE / "packaging/bundle/launcher", launcher)
+        launcher.chmod(0o755)
+        shutil.copy(system_loader, loader)
+        program.symlink_to(pathlib.Path(harness.EXECUTABLE).resolve())
+        self.wipe_node_1_and_make_it_the_only_member()
+        with open(nodes.path(1, "log"), "ab") as log:
+            node = nodes.spawn(1, log, launcher)
+        threading.Thread(target=node.wait, daemon=True).start()
+        self.addCleanup(node.kill)
+        nodes.wait_for(lambda: nodes.mode(1), "node 1 serves")
+        loader.unlink()
+        shutil.copy(system_loader, loader)
+        nodes.restart(2)
+        nodes.restart(3)
+        harness.wait_until(lambda: "restarting to repair" in nodes.log(1), "node 1 restarts to join its former ensemble")
+        nodes.wait_for_all()
+        self.assertTrue(loader.samefile(f"/proc/{node.pid}/exe"))
 
     def test_a_stop_waits_for_the_voter_that_is_down(self):
         self.nodes.kill(1)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -164,7 +165,11 @@ void start_again() {
   std::vector<std::string> words;
   for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
   file.close();
-  replace_process("/proc/self/exe", std::move(words));
+  const auto program = std::ranges::find_if(words, [](const auto& word) { return word.ends_with("/libexec/troupe"); });
+  if (bundle_directory().empty() || program == words.end()) return replace_process("/proc/self/exe", std::move(words));
+  // In a bundle, /proc/self/exe is the loader, which does not fit the C library of an upgrade. The launcher adds the loader's arguments again.
+  words.erase(words.begin(), program);
+  replace_process(own_program(), std::move(words));
 }
 
 /// Libraries read their variables when they are loaded, and `troupe down` recognizes a node by its arguments.
