@@ -7,6 +7,9 @@ scaling:
   timeoutSeconds: 280
   # Tools that run `helm template`, such as Argo CD, cannot see that replicaCount falls. With them, set this after the first install.
   alwaysRemoveFirst: false
+  # For the pods of the hooks, which do not inherit those of the nodes: an injected sidecar would keep a hook from finishing.
+  podLabels: {}
+  podAnnotations: {}
 
 image:
   registry: ""

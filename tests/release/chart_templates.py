@@ -134,6 +134,14 @@ class Templates(harness.CommandTest):
         self.assertEqual(render({})["Secret", "zk-troupe-peer"]["metadata"]["annotations"],
                          {"helm.sh/resource-policy": "keep", "argocd.argoproj.io/sync-options": "Prune=false"})
 
+    def test_hooks_have_their_own_pod_labels_and_annotations(self):
+        objects = render({"podLabels": {"node": "a"}, "podAnnotations": {"node": "a"},
+                          "scaling": {"podLabels": {"hook": "b"}, "podAnnotations": {"hook": "b"}}})
+        for kind in "labels", "annotations":
+            self.assertEqual(pod_of(objects)["metadata"][kind].keys() & {"node", "hook"}, {"node"})
+            for job in "zk-troupe-sync", "zk-troupe-shrink":
+                self.assertEqual(objects["Job", job]["spec"]["template"]["metadata"][kind].keys() & {"node", "hook"}, {"hook"})
+
     def test_as_a_subchart_it_has_the_names_of_bitnamis_chart(self):
         shutil.copytree(CHART, self.dir / "charts/troupe")
         self.write(json.dumps({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [

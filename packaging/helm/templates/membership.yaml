@@ -25,8 +25,8 @@ spec:
   activeDeadlineSeconds: {{ add $.Values.scaling.timeoutSeconds 15 }}
   template:
     metadata:
-      labels: {{ include "troupe.labels" (list $ (dict "app.kubernetes.io/component" "membership") $.Values.podLabels) }}
-      annotations: {{ toJson $.Values.podAnnotations }}
+      labels: {{ include "troupe.labels" (list $ (dict "app.kubernetes.io/component" "membership") $.Values.scaling.podLabels) }}
+      annotations: {{ toJson $.Values.scaling.podAnnotations }}
     spec:
       {{- include "troupe.pod" (list $ $secrets) | nindent 6 }}
       restartPolicy: Never
