@@ -91,7 +91,8 @@ class MirrorNodes(harness.Ensemble):
         with open(self.path(node, "log"), "ab") as log:
             shell = subprocess.Popen(["bash", "-c", command], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         threading.Thread(target=shell.wait, daemon=True).start()
-        harness.wait_until(lambda: shell.returncode is not None or self.pid(node) not in (0, old_pid), command,
+        # While the old node runs, another process of its directory is the command's `troupe node --print-config`.
+        harness.wait_until(lambda: shell.returncode is not None or (not harness.alive(old_pid) and self.pid(node)), command,
                            3 * harness.PATIENCE_S, pause_s=0.1)
         assert not shell.returncode, "%s: exit code %d" % (command, shell.returncode)
 
