@@ -9,7 +9,7 @@ namespace troupe::actors {
 checkpointer::checkpointer(caf::actor_config& cfg, checkpointer_settings settings, const environment& env,
                            checkpointer_stats& stats, std::unique_ptr<persistence::state_store> state)
     : isolated_actor(cfg, nullptr, "checkpoint"),
-      settings_(std::move(settings)),
+      settings_(settings),
       env_(env),
       stats_(stats),
       state_(std::move(state)) {}
