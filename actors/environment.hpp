@@ -10,6 +10,7 @@
 #include "cluster/members/history_identity.hpp"
 #include "cluster/zab/effects.hpp"
 #include "persistence/store/log_store.hpp"
+#include "persistence/store/memory_file.hpp"
 #include "schema/levels.hpp"
 
 namespace troupe::actors {
@@ -40,6 +41,10 @@ class environment {
   virtual void note_reached(const std::vector<zab::reach>&) const {}
   /// The commit point, for the next start. In one node, always the same actor calls this.
   virtual void note_commit_point(zxid_t) const {}
+  /// An empty file that is gone when it is closed.
+  virtual std::unique_ptr<persistence::file> scratch_file() const {
+    return std::make_unique<persistence::memory_file>();
+  }
   virtual std::uint64_t resident_bytes() const { return 0; }  ///< of the process; 0: unknown
   /// Returns the allocator's free pages to the kernel.
   virtual void release_memory() const {}

@@ -22,6 +22,7 @@
 #include "cluster/watch/past_records.hpp"
 #include "cluster/zab/effects.hpp"
 #include "cluster/zab/zab_peer.hpp"
+#include "persistence/checkpoint/checkpoint_spool.hpp"
 #include "persistence/store/background_flush.hpp"
 #include "persistence/store/log_store.hpp"
 
@@ -306,6 +307,7 @@ struct space {
 /// Commit -> log writer -> checkpointer: a checkpoint is never ahead of the log on disk.
 struct checkpoint {
   tree::state_changes changes;
+  std::unique_ptr<persistence::checkpoint_spool> earlier_parts{};
 };
 /// Commit -> checkpointer, before any checkpoint that has it; commit -> links, broadcast; checkpointer -> log writer.
 struct ensemble_level {
@@ -318,6 +320,10 @@ struct checkpointed {
 };
 /// Checkpointer -> commit: the checkpoint or its part is written, so the next one may begin.
 struct checkpoint_accepted {};
+/// Checkpointer -> log writer: whether a checkpoint waits for disk space.
+struct checkpoint_space {
+  bool is_lacking;
+};
 /// Backup -> log writer.
 struct backed_up {
   zxid_t last = std::numeric_limits<zxid_t>::max();  ///< the backups still need the log after it

@@ -137,6 +137,9 @@ class ensemble::observed_state final : public persistence::state_store {
     if (!d.partial) observer_.on_checkpoint(node_, d.zxid, false);
     observer_.watching(node_, [&] { inner_->write(d); });
   }
+  bool make_room_for(const tree::state_delta& part, std::size_t free_memory_bytes) override {
+    return observer_.watching(node_, [&] { return inner_->make_room_for(part, free_memory_bytes); });
+  }
   std::unique_ptr<tree::database> load() override {
     return observer_.watching(node_, [&] { return inner_->load(); });
   }
@@ -193,6 +196,10 @@ class ensemble::virtual_environment final : public environment {
     auto free = node_.on_disk.free_bytes();
     if (free < min_free_bytes) world_.count(world_.set.disk_full ? "disk low on space" : "disk filled by its node");
     return free;
+  }
+  std::unique_ptr<persistence::file> scratch_file() const override {
+    world_.count("checkpoint spooled");
+    return environment::scratch_file();
   }
   std::uint64_t random_number() const override {
     return static_cast<std::uint64_t>(world_.now_us()) << 8 | node_.id;  // unique within a seed

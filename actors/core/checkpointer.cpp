@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::actors {
 
@@ -18,9 +19,10 @@ caf::behavior checkpointer::make_behavior() {
   return inbox::receive(
       [this](boxed<msg::checkpoint>& m) {
         if (m->changes.zxid() <= state_->zxid()) return;  // of the database that an install has replaced meanwhile
-        waiting_ = std::move(m->changes);
+        waiting_ = std::move(*m);
         write_waiting();
       },
+      [this](boxed<msg::turn>&) { write_waiting(); },
       [this](boxed<msg::ensemble_level>& m) {
         env_.mark_level(m->level);
         to_.log_writer.send(msg::ensemble_level{m->level});  // only now may the log use its format
@@ -44,6 +46,7 @@ caf::behavior checkpointer::make_behavior() {
       },
       [this](boxed<msg::tick>&) {
         to_.broadcast.send(msg::checkpointer_alive{});
+        if (lacks_space_) write_waiting();
         const auto now = env_.monotonic_us();
         if (installing_ || settings_.scrub_bytes == 0 || now - scrubbed_us_ < 1'000'000) return;
         scrubbed_us_ = now;
@@ -60,28 +63,53 @@ caf::behavior checkpointer::make_behavior() {
 msg::installed checkpointer::install(const zab::snap_chunk& chunk) {
   msg::installed done{chunk.index, chunk.last, chunk.zxid, nullptr};
   if (!state_->install_chunk(chunk)) return done;
-  waiting_.reset();       // These changes belong to the old tree.
+  waiting_.reset();  // These changes belong to the old tree.
+  next_part_.reset();
+  set_lacks_space(false);
   env_.release_memory();  // The new tree cannot reuse the free pages of the old one.
   done.database = state_->load();
   return done;
 }
 
 void checkpointer::write_waiting() {
-  if (!waiting_ || !readers_.empty() || installing_) return;
-  const auto zxid = waiting_->zxid();
-  const bool partial = waiting_->partial();
+  if ((!waiting_ && !next_part_) || !readers_.empty() || installing_) return;
   const auto before_us = env_.monotonic_us();
-  const bool was_in_memory = state_->has_parts_in_memory();
-  state_->write(waiting_->take_rows());
-  if (state_->has_parts_in_memory() && !was_in_memory)
-    spdlog::warn(
-        "a large checkpoint may exceed `memory`, because the disk has no room to write it in parts; keep twice the "
-        "checkpoint's {} MiB plus 64 MiB free",
-        state_->size_bytes() >> 20);
+  if (!next_part_) next_part_ = take_part();
+  if (!make_room_for(*next_part_)) return;
+  const auto zxid = next_part_->zxid;
+  const bool partial = next_part_->partial;
+  state_->write(*next_part_);
+  next_part_.reset();
   stats_.checkpoint_writes.add(static_cast<std::uint64_t>(env_.monotonic_us() - before_us));
-  waiting_.reset();
+  if (waiting_) return own_inbox().send(msg::turn{});
   to_.commit.send(msg::checkpoint_accepted{});
-  if (partial) return;
+  if (!partial) announce_checkpoint(zxid);
+}
+
+tree::state_delta checkpointer::take_part() {
+  if (waiting_->earlier_parts && !waiting_->earlier_parts->empty()) return waiting_->earlier_parts->pop();
+  return std::exchange(waiting_, std::nullopt)->changes.take_rows();
+}
+
+/// Waiting loses nothing, because the transaction log keeps the changes. Exceeding the limit would kill a container, also after its restart.
+bool checkpointer::make_room_for(const tree::state_delta& part) {
+  const auto limit_bytes = settings_.memory_bytes == 0 ? SIZE_MAX : settings_.memory_bytes;
+  const auto free_bytes = limit_bytes - std::min<std::size_t>(limit_bytes, env_.resident_bytes());
+  set_lacks_space(!state_->make_room_for(part, free_bytes));
+  return !lacks_space_;
+}
+
+void checkpointer::set_lacks_space(bool lacks_space) {
+  if (std::exchange(lacks_space_, lacks_space) == lacks_space) return;
+  to_.log_writer.send(msg::checkpoint_space{lacks_space});
+  if (!lacks_space) return spdlog::info("the checkpoint no longer waits for disk space");
+  spdlog::error(
+      "the checkpoint waits for disk space, and the transaction log grows meanwhile: the changes do not fit into "
+      "`memory`, so they need a second file. Keep twice the checkpoint's {} MiB plus 64 MiB free, or increase `memory`",
+      state_->size_bytes() >> 20);
+}
+
+void checkpointer::announce_checkpoint(zxid_t zxid) {
   stats_.checkpoint_zxid = zxid;
   stats_.checkpoint_wall_ms = env_.wall_ms();
   stats_.state_size = state_->size_bytes();

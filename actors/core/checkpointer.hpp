@@ -19,7 +19,8 @@ namespace troupe::actors {
 
 struct checkpointer_settings {
   std::size_t chunk_bytes;
-  std::size_t scrub_bytes;  ///< per second
+  std::size_t scrub_bytes;       ///< per second
+  std::size_t memory_bytes = 0;  ///< 0: no limit
 };
 
 struct checkpointer_recipients {
@@ -38,6 +39,10 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
  private:
   msg::installed install(const zab::snap_chunk&);
   void write_waiting();
+  tree::state_delta take_part();
+  bool make_room_for(const tree::state_delta&);
+  void set_lacks_space(bool);
+  void announce_checkpoint(zxid_t);
 
   const checkpointer_settings settings_;
   const environment& env_;
@@ -47,7 +52,9 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   std::map<node_id, zxid_t> sent_to_;  ///< those, and the ones that are sent what came after; of which checkpoint
   bool installing_ = false;
   std::int64_t scrubbed_us_ = 0;  ///< when a part of the checkpoint was read again
-  std::optional<tree::state_changes> waiting_;
+  bool lacks_space_ = false;
+  std::optional<msg::checkpoint> waiting_;
+  std::optional<tree::state_delta> next_part_;  ///< was taken from `waiting_`
 };
 
 }  // namespace troupe::actors

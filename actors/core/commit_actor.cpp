@@ -187,6 +187,7 @@ void commit_actor::take_turn() {
   processor_.resume(env_.wall_ms(), effects_);
   run_inputs();
   dispatch();
+  if (spool_) checkpoint_if_due();
 }
 
 // ---- requests
@@ -282,6 +283,7 @@ void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
   processor_.on_database(std::move(database), effects_);
   checkpoints_.replaced();
   checkpoint_parts_.reset();
+  spool_.reset();
   effects_.sessions.clear();
   dispatch();
   announce_sessions();
@@ -415,19 +417,35 @@ void commit_actor::checkpoint_if_due() {
   if (is_tree_released_) return;
   auto& db = processor_.database();
   const auto log_bytes = checkpoints_.log_bytes();
-  const bool space_low = checkpoints_.is_space_low();
   if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
   const auto part_bytes = checkpoint_parts_.bytes(db.memory_bytes());
-  auto changes = db.take_changes(part_bytes);
-  if (changes.partial()) {
+  auto changes = spool_ ? spool_->fill(db) : db.take_changes(part_bytes);
+  if (!changes) {
     checkpoints_.continues();
-    const auto whole_bytes = tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size());
-    checkpoint_parts_.on_partial(part_bytes, whole_bytes, log_bytes, space_low);
-  } else {
-    checkpoint_parts_.reset();
+    checkpoints_.written();
+    return turn_.ask(*this);
   }
+  const bool partial = changes->partial();
   // The log writer passes it on once the log on disk has caught up with the tree.
-  to_.log_writer.send(msg::checkpoint{std::move(changes)});
+  to_.log_writer.send(msg::checkpoint{std::move(*changes), std::exchange(spool_, nullptr)});
+  if (!partial) return checkpoint_parts_.reset();
+  checkpoints_.continues();
+  checkpoint_parts_.on_partial(part_bytes, log_bytes);
+  spool_if_outrun();
+}
+
+void commit_actor::spool_if_outrun() {
+  const auto& db = processor_.database();
+  const auto whole_bytes = tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size());
+  const auto free_bytes = env_.free_bytes();
+  if (!checkpoint_parts_.needs_spool(whole_bytes, free_bytes)) return;
+  spdlog::warn(
+      "clients change znodes faster than the checkpoint is written; slowing them down to finish it. If this recurs, "
+      "increase `memory` or use a faster disk");
+  checkpoint_parts_.reset();
+  // Small parts keep the steps short. The transaction log and the checkpoint need the rest of the disk.
+  spool_ =
+      std::make_unique<persistence::checkpoint_spool>(env_.scratch_file(), 8 * settings_.chunk_bytes, free_bytes / 2);
 }
 
 void commit_actor::update_stats() {

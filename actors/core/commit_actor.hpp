@@ -99,6 +99,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void announce_limits(commit::tenant_limits);
   void announce_sessions();
   void checkpoint_if_due();
+  void spool_if_outrun();
   void update_stats();
   void on_release(const msg::peer_release&);
   void on_members(const zab::membership&);
@@ -132,6 +133,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   io::rate_limit level_warnings_{10'000};
   persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;
   persistence::checkpoint_schedule checkpoints_;
+  std::unique_ptr<persistence::checkpoint_spool> spool_;  ///< takes the next parts
   io::rate_limit client_warnings_;
   memory_reporter tree_memory_{&health::memory_use::tree};
   bool announced_data_ = false;

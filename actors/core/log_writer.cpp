@@ -105,6 +105,7 @@ caf::behavior log_writer::make_behavior() {
         checkpoint_ = m->zxid, keep_after_ = m->keep_after;
         trim();
       },
+      [this](boxed<msg::checkpoint_space>& m) { checkpoint_lacks_space_ = m->is_lacking; },
       [this](boxed<msg::backed_up>& m) { backed_up_ = m->last; },
       [this](boxed<msg::tick>&) {
         if (waiting_.empty() && log_->trim_pending() && !keep_flusher_busy(flush_when::pending)) log_->write({});
@@ -206,7 +207,7 @@ void log_writer::check_space() {
   std::uint64_t reusable = free < 2 * c.min_free_bytes ? log_->reusable_bytes() : 0;
   bool low = free + reusable < c.min_free_bytes || free < c.min_free_bytes / 4;
   trim_all_ = low || free + reusable < 2 * c.min_free_bytes;
-  const auto scarce = trim_all_ ? health::state::warning : health::state::ok;
+  const auto scarce = trim_all_ || checkpoint_lacks_space_ ? health::state::warning : health::state::ok;
   to_.resources.send(msg::disk_space{low ? health::state::critical : scarce, free});
   if (low != space_low_) {
     auto what = fmt::format("{} MiB are free for {}, and {} MiB can be reused in the transaction log", free >> 20,

@@ -84,6 +84,7 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
   std::uint64_t token_ = 0;
   bool flush_sent_ = false;  ///< at most one such message is in the mailbox: each would cost a sync
   bool space_low_ = false, trim_all_ = false;
+  bool checkpoint_lacks_space_ = false;
   bool takes_part_ = false;  ///< in an epoch: before that, known damage may be waiting for others to mend it
   std::int64_t scrubbed_us_ = 0;
   zxid_t scrubbed_ = 0;  ///< up to here the log was read again

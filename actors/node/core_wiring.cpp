@@ -41,7 +41,8 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
     all.log_writer = spawn<log_writer>(system, of_writer, env, stats, events, std::move(storage.log), applied);
   all.log_reader = spawn_blocking<log_reader>(system, how);
   all.log_flusher = spawn_blocking<log_flusher>(system, how, env, stats);
-  const checkpointer_settings of_checkpointer{.chunk_bytes = config.chunk_bytes, .scrub_bytes = config.scrub_bytes};
+  const checkpointer_settings of_checkpointer{
+      .chunk_bytes = config.chunk_bytes, .scrub_bytes = config.scrub_bytes, .memory_bytes = config.memory_bytes};
   all.checkpointer = spawn_blocking<checkpointer>(system, how, of_checkpointer, env, stats, std::move(storage.state));
   const notifier_settings of_notifier{
       .step_work = config.step_work, .chunk_bytes = config.chunk_bytes, .subscriptions = how.subscriptions};

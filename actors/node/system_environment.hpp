@@ -30,6 +30,12 @@ class system_environment final : public environment {
     return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
   }
   std::uint64_t free_bytes() const override { return persistence::free_bytes(data_dir_); }
+  std::unique_ptr<persistence::file> scratch_file() const override {
+    const auto name = data_dir_ / "scratch";
+    auto opened = medium_.open(name, persistence::medium::mode::truncate);
+    std::filesystem::remove(name);
+    return opened;
+  }
   std::uint64_t resident_bytes() const override { return resident_memory_bytes(); }
   void release_memory() const override { release_free_memory(); }
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }

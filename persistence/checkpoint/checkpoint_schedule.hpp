@@ -31,7 +31,6 @@ class checkpoint_schedule {
   /// While the disk is low on space this is said again and again, each time for one checkpoint at once: until there is one,
   /// the log may not be trimmed. `free`: what the checkpoint may take.
   void on_space(bool low, std::uint64_t free) { wanted_ = low, free_ = free; }
-  bool is_space_low() const { return wanted_; }
   std::uint64_t log_bytes() const { return bytes_; }  ///< since the last checkpoint or part began
   void written() { under_way_ = false; }
   /// What has just begun is only a part: the next part is due when this one is written.

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/tree/state_changes.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
 #include "persistence/store/file_io.hpp"
 
@@ -100,8 +101,36 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
   sum_ = sum;
 }
 
+tree::state_delta lmdb_state::unfinished_checkpoint::take_collected(zxid_t as_of) {
+  tree::state_delta whole{as_of, {}};
+  for (auto& [row, value] : std::exchange(collected, {}))
+    whole.entries.push_back({row.first, row.second, std::move(value)});
+  return whole;
+}
+
+bool lmdb_state::stage_parts() {
+  if (!unfinished_) unfinished_ = unfinished_checkpoint{nullptr, sum_, {}};
+  auto& [copy, sum, collected] = *unfinished_;
+  if (!copy) copy = env_->stage_copy();
+  if (copy && !collected.empty()) sum = write_rows(copy->tables(), unfinished_->take_collected(zxid_), sum);
+  return copy != nullptr;
+}
+
+bool lmdb_state::make_room_for(const tree::state_delta& delta, std::size_t free_memory_bytes) {
+  return guarded([&] {
+    if ((!delta.partial && !unfinished_) || stage_parts()) return true;
+    std::size_t bytes = 0;
+    for (const auto& entry : delta.entries) bytes += entry.value.size();
+    for (const auto& [row, value] : unfinished_->collected) bytes += value.size();
+    const auto rows = delta.entries.size() + unfinished_->collected.size();
+    // LMDB copies each page of the file at most once.
+    return tree::checkpoint_cost(bytes, 0) + std::min(tree::checkpoint_cost(0, rows), size_bytes()) <=
+           free_memory_bytes;
+  });
+}
+
 std::optional<state_sum> lmdb_state::write_part(const tree::state_delta& part) {
-  if (!unfinished_) unfinished_ = unfinished_checkpoint{env_->stage_copy(), sum_, {}};
+  stage_parts();
   auto& [copy, sum, collected] = *unfinished_;
   if (copy) {
     sum = write_rows(copy->tables(), part, sum);
@@ -110,9 +139,7 @@ std::optional<state_sum> lmdb_state::write_part(const tree::state_delta& part) {
   }
   for (const auto& entry : part.entries) collected[{entry.where, entry.key}] = entry.value;
   if (part.partial) return std::nullopt;
-  tree::state_delta whole{part.zxid, {}};
-  for (auto& [row, value] : collected) whole.entries.push_back({row.first, row.second, std::move(value)});
-  return write_rows(*env_, whole, sum);
+  return write_rows(*env_, unfinished_->take_collected(part.zxid), sum);
 }
 
 state_sum lmdb_state::write_rows(table_store& to, const tree::state_delta& delta,

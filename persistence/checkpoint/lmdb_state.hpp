@@ -31,7 +31,7 @@ class lmdb_state : public state_store {
   zxid_t zxid() const override;
   bool installed() const { return installed_; }  ///< the checkpoint came by install_chunk and was not written since
   void write(const tree::state_delta&) override;
-  bool has_parts_in_memory() const override { return unfinished_ && !unfinished_->copy; }
+  bool make_room_for(const tree::state_delta&, std::size_t free_memory_bytes) override;
   std::unique_ptr<tree::database> load() override { return load(no_progress); }
   std::unique_ptr<tree::database> load(const progress& of_rows);
   std::uint64_t rows() const { return sum_ ? sum_->count : 0; }  ///< 0 if it does not say
@@ -66,12 +66,16 @@ class lmdb_state : public state_store {
     std::optional<state_sum> sum;  ///< of the copy
     std::map<std::pair<tree::table, std::uint64_t>, std::string>
         collected;  ///< the parts, if there is no space for a copy
+
+    tree::state_delta take_collected(zxid_t);
   };
 
   template <class F>
   auto guarded(F&& f);
   void write_unguarded(const tree::state_delta&);
   state_sum write_rows(table_store&, const tree::state_delta&, const std::optional<state_sum>& before) const;
+  /// Returns whether the parts go to a copy of the file, which is made as soon as the disk has space for it.
+  bool stage_parts();
   /// Returns the sum of the rows after the last part.
   std::optional<state_sum> write_part(const tree::state_delta&);
   void read_checkpoint(table_txn&);

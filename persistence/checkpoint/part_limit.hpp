@@ -16,30 +16,28 @@ class part_limit {
       : least_bytes_(least_bytes), memory_bytes_(memory_bytes) {}
 
   std::size_t bytes(std::size_t tree_bytes) const {
-    return std::max({least_bytes_, raised_bytes_, (memory_bytes_ - std::min(memory_bytes_, tree_bytes)) / 4});
+    return std::max(least_bytes_, (memory_bytes_ - std::min(memory_bytes_, tree_bytes)) / 4);
   }
 
-  /// A part of that limit left changes behind. `whole_bytes` is the cost of a checkpoint of all znodes: if the parts have covered that
-  /// twice, clients write faster than parts of this size. Larger parts put the memory limit at risk, so they wait until the transaction
-  /// log has to be trimmed. `log_bytes` is its growth since the previous part.
-  void on_partial(std::size_t part_bytes, std::size_t whole_bytes, std::uint64_t log_bytes, bool space_low) {
+  /// A part of that limit left changes behind. `log_bytes` is the growth of the transaction log since the previous part.
+  void on_partial(std::size_t part_bytes, std::uint64_t log_bytes) {
     taken_bytes_ += part_bytes;
     log_bytes_ += log_bytes;
-    if (taken_bytes_ < 2 * whole_bytes || (log_bytes_ < 8 * memory_bytes_ && !space_low)) return;
-    taken_bytes_ = 0;
-    raised_bytes_ = 2 * part_bytes;
+  }
+  /// `whole_bytes` is the cost of a checkpoint of all znodes: if the parts have covered that twice, clients write faster than the
+  /// checkpointer. A spool slows them down, so it waits until the transaction log needs trimming.
+  bool needs_spool(std::size_t whole_bytes, std::uint64_t disk_free_bytes) const {
+    return taken_bytes_ >= 2 * whole_bytes && log_bytes_ >= std::min<std::uint64_t>(memory_bytes_, disk_free_bytes / 4);
   }
 
   void reset() {
     taken_bytes_ = 0;
     log_bytes_ = 0;
-    raised_bytes_ = 0;
   }
 
  private:
   std::size_t least_bytes_ = SIZE_MAX;
   std::size_t memory_bytes_ = 0;
-  std::size_t raised_bytes_ = 0;
   std::size_t taken_bytes_ = 0;
   std::uint64_t log_bytes_ = 0;
 };

@@ -23,8 +23,8 @@ class state_store {
   /// Atomically: all entries and the zxid. A partial delta takes effect together with the next complete one; a finished install
   /// discards it.
   virtual void write(const tree::state_delta&) = 0;
-  /// Whether the partial deltas so far are in memory, because the disk has no space for them.
-  virtual bool has_parts_in_memory() const { return false; }
+  /// False if the delta is a part of a checkpoint that fits neither on the disk nor into this much memory. Ask again later.
+  virtual bool make_room_for(const tree::state_delta&, std::size_t /*free_memory_bytes*/) { return true; }
   /// The whole checkpoint as a new database.
   virtual std::unique_ptr<tree::database> load() = 0;
 

@@ -1,13 +1,19 @@
-"""`memory` holds for what the kernel counts: after deletes, beside a slow learner, and during a snapshot transfer."""
+"""`memory` holds for what the kernel counts: after deletes, beside a slow learner, and during a snapshot transfer.
+Run as: resident_memory.py FAULT_SHIM"""
 
+import os
 import re
 import struct
+import sys
 import threading
 
 import harness
 import lagging_follower
 import raw_client as raw
 from harness import wait_until
+
+sys.path.append(str(harness.SOURCE / "tests/chaos"))
+import disk  # noqa: E402
 
 MIB = 1 << 20
 LIMIT = 128 * MIB
@@ -77,16 +83,56 @@ class SparseSlabs(MeasuredTest):
 
 
 class LargeParents(MeasuredTest):
-    size = 1
-    settings = {**SETTINGS, "snapshot-distance": "1"}
+    """One small transaction changes all large znodes. The checkpoint is behind the fault shim."""
 
-    def test_one_small_transaction_may_change_all_large_znodes(self):
-        self.create("parent", 240, 250_000)
-        samples = self.sample_resident(1)
-        self.write_all(raw.CREATE, [raw.create_body("/parent%d/child" % i) for i in range(240)], 240)
-        changed = self.mark("/changed")
-        wait_until(lambda: self.metric(1, "checkpoint_zxid") >= changed, "the parents are in a checkpoint")
-        self.assertLess(max(samples), LIMIT)
+    size = 1
+    settings = {**SETTINGS, "snapshot-distance": "1", "min-free-space": "0"}
+    shim = ""
+    parents = 240
+
+    def setUp(self):
+        self.ensemble.kill(1)
+        self.disk = disk.Control(self.ensemble.path(1, "faults"))
+        self.addCleanup(self.disk.close)
+        self.addCleanup(self.disk.disarm)
+        environment = dict(os.environ, LD_PRELOAD=self.shim, CHAOS_DISK_CONTROL=self.disk.path,
+                           CHAOS_DISK_DIRECTORY=os.path.realpath(os.path.join(self.ensemble.data(1), "state")))
+        with open(self.ensemble.path(1, "log"), "ab") as log:
+            threading.Thread(target=self.ensemble.spawn(1, log, environment=environment).wait, daemon=True).start()
+        wait_until(lambda: self.ensemble.mode(1) == "standalone", "the node serves")
+        super().setUp()
+        if self.metric(1, "znode_count") < self.parents:
+            self.create("parent", self.parents, 250_000)
+        self.wait_for_checkpoint(self.change_parents())
+        self.samples = self.sample_resident(1)
+
+    def change_parents(self):
+        """Returns a zxid after the change."""
+        children = ["/parent%d/child" % i for i in range(self.parents)]
+        self.write_all(raw.CREATE, [raw.create_body(path) for path in children], self.parents)
+        self.write_all(raw.DELETE, [raw.string(path) + ANY_VERSION for path in children], self.parents)
+        self.write_all(raw.SET_DATA, [raw.string("/") + raw.string(bytes(500_000)) + ANY_VERSION])
+        return self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/mark", flags=SEQUENTIAL)))[2]
+
+    def wait_for_checkpoint(self, zxid):
+        wait_until(lambda: self.metric(1, "checkpoint_zxid") >= zxid, "the parents are in a checkpoint")
+
+    def test_a_checkpoint_ends_while_a_client_outruns_its_disk(self):
+        self.disk.arm(disk.SLOW_SYNCS, 0, 30)
+        changed = self.change_parents()
+        wait_until(lambda: self.change_parents() and self.metric(1, "checkpoint_zxid") >= changed, "a checkpoint ends", pause_s=0.01)
+        self.assertLess(max(self.samples), LIMIT)
+
+    def test_a_checkpoint_that_fits_nowhere_waits_for_disk_space(self):
+        self.disk.arm(disk.LOW_SPACE, 0)
+        changed = self.change_parents()
+        harness.wait_for_log(lambda: self.ensemble.log(1), "the checkpoint waits for disk space")
+        wait_until(lambda: self.metric(1, "disk_space_state") == 1, "the node reports its disk")
+        self.assertLess(self.metric(1, "checkpoint_zxid"), changed)
+        self.disk.disarm()
+        self.wait_for_checkpoint(changed)
+        wait_until(lambda: self.metric(1, "disk_space_state") == 0, "the node has space again")
+        self.assertLess(max(self.samples), LIMIT)
 
 
 class SlowLearner(MeasuredTest):
@@ -174,4 +220,5 @@ class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
 
 
 if __name__ == "__main__":
+    LargeParents.shim = sys.argv.pop(1)
     harness.main()

@@ -125,16 +125,18 @@ TEST_CASE("the next part of a checkpoint is due without further transactions") {
   CHECK_FALSE(s.begins(1, much));
 }
 
-TEST_CASE("parts shrink as the tree grows, and double when they cannot keep up and the log has to be trimmed") {
+TEST_CASE("parts shrink as the tree grows, and are spooled when they cannot keep up and the log needs trimming") {
   part_limit limit(10, 100);
   CHECK(limit.bytes(20) == 20);
-  for (int part = 0; part < 6; ++part) {
-    limit.on_partial(10, 30, 100, part == 0);
-    CHECK(limit.bytes(200) == 10);
-  }
-  SUBCASE("a long log") { limit.on_partial(10, 30, 200, false); }
-  SUBCASE("a low disk") { limit.on_partial(10, 30, 0, true); }
-  CHECK(limit.bytes(200) == 20);
-  limit.reset();
   CHECK(limit.bytes(200) == 10);
+  for (int part = 0; part < 6; ++part) {
+    CHECK_FALSE(limit.needs_spool(30, 0));
+    limit.on_partial(10, 10);
+  }
+  CHECK(limit.needs_spool(30, 240));
+  CHECK_FALSE(limit.needs_spool(30, much));
+  limit.on_partial(10, 40);
+  CHECK(limit.needs_spool(30, much));
+  limit.reset();
+  CHECK_FALSE(limit.needs_spool(30, 0));
 }

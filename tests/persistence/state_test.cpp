@@ -12,9 +12,11 @@
 #include "cluster/tree/state_changes.hpp"
 #include "disk_faults.hpp"
 #include "fixture.hpp"
+#include "persistence/checkpoint/checkpoint_spool.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/store/file_io.hpp"
+#include "persistence/store/memory_file.hpp"
 #include "persistence/store/memory_store.hpp"
 
 using namespace troupe;
@@ -265,6 +267,40 @@ TEST_CASE("a checkpoint in parts takes effect with its last part, while the tree
   }
   CHECK(std::filesystem::is_symlink(dir.path / "data.mdb"));
   CHECK_FALSE(std::filesystem::exists(volume.path / "data.mdb.next"));
+}
+
+TEST_CASE("a spool catches up with a tree that changes by several parts in each step") {
+  tree::database db;
+  std::uint32_t last = 300;
+  grow(db, 1, last);
+  checkpoint_spool spool(std::make_unique<memory_file>(), 2000, UINT64_MAX);
+  auto last_part = spool.fill(db);
+  CHECK(db.delta_size() > 290);
+  while (!last_part) {
+    REQUIRE(last < 700);
+    grow(db, last + 1, last + 50);
+    last += 50;
+    last_part = spool.fill(db);
+  }
+  memory_state state;
+  while (!spool.empty()) state.write(spool.pop());
+  CHECK(state.zxid() == 0);
+  state.write(last_part->take_rows());
+  check_same(*state.load(), db);
+}
+
+TEST_CASE("a spool keeps to its disk space, and detects corruption") {
+  tree::database db;
+  grow(db, 1, 300);
+  auto owned = std::make_unique<memory_file>();
+  auto& scratch_file = *owned;
+  checkpoint_spool spool(std::move(owned), 2000, 5000);
+  std::optional<tree::state_changes> next_part;
+  while (!next_part) next_part = spool.fill(db);
+  CHECK(next_part->partial());
+  CHECK(scratch_file.size() <= 5000);
+  scratch_file.write_at(std::string(8, '\0'), 8);
+  CHECK_THROWS_AS(spool.pop(), storage_error);
 }
 
 TEST_CASE("a process that reads beside an install keeps the former checkpoint, and does not disturb the new one") {

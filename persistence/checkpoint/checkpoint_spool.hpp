@@ -1,0 +1,47 @@
+#pragma once
+/// The parts of a checkpoint in a scratch file. This ends a checkpoint whose tree changes faster than the checkpointer writes: the
+/// thread that applies the transactions also fills the spool, so clients cannot outrun it.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+
+#include "cluster/tree/state_changes.hpp"
+#include "persistence/store/medium.hpp"
+
+namespace troupe::persistence {
+
+class checkpoint_spool {
+ public:
+  checkpoint_spool(std::unique_ptr<file> scratch, std::size_t part_bytes, std::uint64_t max_file_bytes)
+      : file_(std::move(scratch)), part_bytes_(part_bytes), max_file_bytes_(max_file_bytes) {}
+
+  /// Takes at least one part, and twice as many changes as were added since the previous call. Returns the part that follows the
+  /// spooled ones once no change is left, or once the file is full; in that case the part is partial.
+  std::optional<tree::state_changes> fill(tree::database&);
+
+  bool empty() const { return parts_.empty(); }
+  /// Removes the oldest part.
+  tree::state_delta pop();
+
+ private:
+  struct stored_part {
+    zxid_t zxid;
+    std::size_t offset;
+    std::size_t size;
+    std::uint32_t checksum;
+  };
+
+  void push(tree::state_delta);
+
+  std::unique_ptr<file> file_;
+  std::size_t part_bytes_;
+  std::uint64_t max_file_bytes_;
+  std::size_t file_bytes_ = 0;
+  std::size_t changes_left_ = SIZE_MAX;
+  std::deque<stored_part> parts_;
+};
+
+}  // namespace troupe::persistence
