@@ -1,6 +1,7 @@
 /// How a leader hands the lead over, and what a change of members means to it.
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "cluster/zab/leader.hpp"
@@ -20,8 +21,10 @@ constexpr std::int64_t most_handing_over_ms = 1'000;
 /// after every end of a leader.
 bool leader::hand_over(node_id to, effects& fx) {
   if (heir_ != 0) return true;
-  const auto fitness = [](const learner_progress& one) {
-    return std::pair(!one.health || !one.health->has_bad_disk(), one.acked);
+  const auto fitness = [this](const learner_progress& one) {
+    auto reached = voters_with([&](const auto& other) { return std::ranges::count(one.unreached, other.id) == 0; });
+    std::erase(reached, self_.id());  // The target needs a quorum without this node, which may be about to stop.
+    return std::tuple(!one.health || !one.health->has_bad_disk(), self_.ensemble().quorum(reached), one.acked);
   };
   const learner_progress* best = nullptr;
   if (phase_ == phase::serving)

@@ -149,6 +149,22 @@ TEST_CASE("leadership goes to a preferred node only when that node reaches the o
   CHECK(transfers_with_connection(true));
 }
 
+TEST_CASE("a leader that stops does not choose a target that is cut off from the other followers") {
+  lockstep_ensemble five(5);
+  for (const auto other : {node_id{3}, node_id{4}, node_id{5}}) {
+    five.at(2).peer.on_link(other, false, five.now_ms, five.fx);
+    five.carry_out(2);
+    five.at(other).peer.on_link(2, false, five.now_ms, five.fx);
+    five.carry_out(other);
+  }
+  five.now_ms += node::settings(1, 5).ping_ms;
+  five.at(1).peer.tick(five.now_ms, five.fx);
+  five.carry_out(1);
+  five.run();
+  REQUIRE(five.at(1).peer.hand_over(0, five.now_ms, five.fx));
+  CHECK(five.fx.log.at(0) == "transferring leadership to node 3");
+}
+
 TEST_CASE(
     "a write or a linearizable read takes two hops if its node and the leader are a quorum, and otherwise three") {
   for (const auto op : {zk::op::create, zk::op::sync}) {
