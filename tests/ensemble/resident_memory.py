@@ -86,32 +86,44 @@ class LargeParents(MeasuredTest):
     """One small transaction changes all large znodes. The checkpoint is behind the fault shim."""
 
     size = 1
-    settings = {**SETTINGS, "snapshot-distance": "1", "min-free-space": "0"}
+    settings = {**SETTINGS, "snapshot-distance": "1", "min-free-space": '"0B"'}
     shim = ""
     parents = 240
 
     def setUp(self):
-        self.ensemble.kill(1)
-        self.disk = disk.Control(self.ensemble.path(1, "faults"))
+        self.disk = disk.Control(self.ensemble.path(1, self.id()))
         self.addCleanup(self.disk.close)
         self.addCleanup(self.disk.disarm)
+        self.restart()
+        if self.metric(1, "znode_count") < self.parents:
+            self.create("parent", self.parents, 250_000)
+        self.wait_for_checkpoint(self.change_parents())
+        self.addCleanup(self.check_after_restart)  # after the sampling has ended
+        self.samples = self.sample_resident(1)
+
+    def restart(self):
+        self.ensemble.kill(1)
         environment = dict(os.environ, LD_PRELOAD=self.shim, CHAOS_DISK_CONTROL=self.disk.path,
                            CHAOS_DISK_DIRECTORY=os.path.realpath(os.path.join(self.ensemble.data(1), "state")))
         with open(self.ensemble.path(1, "log"), "ab") as log:
             threading.Thread(target=self.ensemble.spawn(1, log, environment=environment).wait, daemon=True).start()
         wait_until(lambda: self.ensemble.mode(1) == "standalone", "the node serves")
         super().setUp()
-        if self.metric(1, "znode_count") < self.parents:
-            self.create("parent", self.parents, 250_000)
-        self.wait_for_checkpoint(self.change_parents())
-        self.samples = self.sample_resident(1)
+
+    def check_after_restart(self):
+        def stats():
+            return [self.writer.request(raw.EXISTS, raw.string("/parent%d" % i) + b"\0") for i in range(self.parents)]
+
+        before = stats()
+        self.restart()
+        self.assertEqual(stats(), before)
 
     def change_parents(self):
         """Returns a zxid after the change."""
         children = ["/parent%d/child" % i for i in range(self.parents)]
         self.write_all(raw.CREATE, [raw.create_body(path) for path in children], self.parents)
         self.write_all(raw.DELETE, [raw.string(path) + ANY_VERSION for path in children], self.parents)
-        self.write_all(raw.SET_DATA, [raw.string("/") + raw.string(bytes(500_000)) + ANY_VERSION])
+        self.write_all(raw.SET_DATA, [raw.string("/") + raw.string(bytes(500_000)) + ANY_VERSION] * 3, 1)  # The log must grow.
         return self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/mark", flags=SEQUENTIAL)))[2]
 
     def wait_for_checkpoint(self, zxid):
