@@ -56,7 +56,8 @@ class participation : public recipe {
 
 // ---- lock
 
-class lock::implementation final : public recipe {
+template <>
+class detail::handle<lock>::implementation final : public recipe {
  public:
   implementation(client& zk, const recipes::lock_options& options, std::function<void()> on_lost)
       : recipe(zk, "lock", options.path),
@@ -106,7 +107,7 @@ class lock::implementation final : public recipe {
 };
 
 lock::lock(client& zk, const recipes::lock_options& options, std::function<void()> on_lost)
-    : recipe_(recipe::start<implementation>(zk, options, std::move(on_lost))) {}
+    : handle{recipe::start<implementation>(zk, options, std::move(on_lost))} {}
 
 operation<recipes::lock_held> lock::acquire(std::chrono::milliseconds wait) const {
   return recipe_->call<recipes::lock_held>(std::bind_front(&implementation::acquire, recipe_.get(), wait));
@@ -122,7 +123,8 @@ api::check lock::fence() const { return recipe_->fence(); }
 
 // ---- counter
 
-class counter::implementation final : public recipe {
+template <>
+class detail::handle<counter>::implementation final : public recipe {
  public:
   implementation(client& zk, const std::string& path) : recipe(zk, "counter", path), logic_(*this, path) {}
 
@@ -139,7 +141,7 @@ class counter::implementation final : public recipe {
   recipes::counting logic_;
 };
 
-counter::counter(client& zk, const std::string& path) : recipe_(recipe::start<implementation>(zk, path)) {}
+counter::counter(client& zk, const std::string& path) : handle{recipe::start<implementation>(zk, path)} {}
 
 operation<std::int64_t> counter::add(std::int64_t delta) const {
   return recipe_->call<std::int64_t>(std::bind_front(&implementation::add, recipe_.get(), delta));
@@ -151,7 +153,8 @@ operation<std::int64_t> counter::value() const {
 
 // ---- queue
 
-class queue::implementation final : public recipe {
+template <>
+class detail::handle<queue>::implementation final : public recipe {
  public:
   implementation(client& zk, const std::string& path, const std::string& taker)
       : recipe(zk, "queue", path), logic_(*this, path, taker) {}
@@ -175,7 +178,7 @@ class queue::implementation final : public recipe {
 };
 
 queue::queue(client& zk, const std::string& path, const std::string& taker)
-    : recipe_(recipe::start<implementation>(zk, path, taker)) {}
+    : handle{recipe::start<implementation>(zk, path, taker)} {}
 
 operation<api::done> queue::put(std::string data) const {
   return recipe_->call<api::done>(std::bind_front(&implementation::put, recipe_.get(), std::move(data)));
@@ -187,7 +190,8 @@ operation<recipes::queue_item> queue::take(std::chrono::milliseconds wait) const
 
 // ---- cache
 
-class cache::implementation final : public recipe {
+template <>
+class detail::handle<cache>::implementation final : public recipe {
  public:
   implementation(client& zk, const std::string& path, std::function<void(const recipes::cache_changed&)> on_change)
       : recipe(zk, "cache", path),
@@ -234,7 +238,7 @@ class cache::implementation final : public recipe {
 };
 
 cache::cache(client& zk, const std::string& path, std::function<void(const recipes::cache_changed&)> on_change)
-    : recipe_(recipe::start<implementation>(zk, path, std::move(on_change))) {}
+    : handle{recipe::start<implementation>(zk, path, std::move(on_change))} {}
 
 operation<recipes::entry> cache::get(std::string path) const {
   return recipe_->call<recipes::entry>(std::bind_front(&implementation::get, recipe_.get(), std::move(path)));
@@ -246,7 +250,8 @@ operation<recipes::snapshot> cache::all() const {
 
 // ---- member
 
-class member::implementation final : public detail::participation, recipes::belonging::port {
+template <>
+class detail::handle<member>::implementation final : public detail::participation, recipes::belonging::port {
  public:
   implementation(client& zk, const std::string& path, const std::string& name)
       : participation(zk, "member", path), name_(name), logic_(*this, *this, path) {
@@ -277,7 +282,7 @@ class member::implementation final : public detail::participation, recipes::belo
 };
 
 member::member(client& zk, const std::string& path, const std::string& name)
-    : recipe_(recipe::start<implementation>(zk, path, name)) {}
+    : handle{recipe::start<implementation>(zk, path, name)} {}
 
 operation<api::done> member::join(std::string data) const {
   return recipe_->call<api::done>(std::bind_front(&implementation::join, recipe_.get(), std::move(data)));
@@ -287,7 +292,8 @@ operation<api::done> member::leave() const { return recipe_->leave(); }
 
 // ---- barrier
 
-class barrier::implementation final : public detail::participation, recipes::gathering::port {
+template <>
+class detail::handle<barrier>::implementation final : public detail::participation, recipes::gathering::port {
  public:
   implementation(client& zk, const std::string& path, std::size_t size)
       : participation(zk, "barrier", path), logic_(*this, *this, path, size) {}
@@ -319,7 +325,7 @@ class barrier::implementation final : public detail::participation, recipes::gat
 };
 
 barrier::barrier(client& zk, const std::string& path, std::size_t size)
-    : recipe_(recipe::start<implementation>(zk, path, size)) {}
+    : handle{recipe::start<implementation>(zk, path, size)} {}
 
 operation<api::done> barrier::enter() const {
   return recipe_->call<api::done>(std::bind_front(&implementation::enter, recipe_.get()));

@@ -12,8 +12,17 @@
 
 namespace troupe::async {
 
+namespace detail {
+/// recipes.cpp defines the implementation of each recipe.
+template <class Recipe>
+struct handle {
+  class implementation;
+  std::shared_ptr<implementation> recipe_;
+};
+}  // namespace detail
+
 /// One contender for a mutex, a read or write lock, or a lease of a semaphore (lock_options::kind). It is not reentrant.
-class lock {
+class lock : detail::handle<lock> {
  public:
   /// `on_lost` is called when the session expires or closes, the entry is deleted, or no node was connected for `patience`.
   lock(client&, const recipes::lock_options&, std::function<void()> on_lost = {});
@@ -29,75 +38,51 @@ class lock {
   /// As the first operation of a multi, makes the multi fail unless the latest acquisition still holds. Throws std::logic_error
   /// before the first acquisition.
   api::check fence() const;
-
- private:
-  class implementation;
-  std::shared_ptr<implementation> recipe_;
 };
 
 /// Applies each addition exactly once.
-class counter {
+class counter : detail::handle<counter> {
  public:
   counter(client&, const std::string& path);
   operation<std::int64_t> add(std::int64_t delta = 1) const;  ///< the value after the addition
   operation<std::int64_t> value() const;
-
- private:
-  class implementation;
-  std::shared_ptr<implementation> recipe_;
 };
 
 /// Gives each item to exactly one taker.
-class queue {
+class queue : detail::handle<queue> {
  public:
   /// After a crash, a queue with the same `taker` name gets the last item again.
   queue(client&, const std::string& path, const std::string& taker = {});
   operation<api::done> put(std::string data) const;
   /// Fails with OPERATIONTIMEOUT after `wait`; 0 has no limit.
   operation<recipes::queue_item> take(std::chrono::milliseconds wait = {}) const;
-
- private:
-  class implementation;
-  std::shared_ptr<implementation> recipe_;
 };
 
 /// A local copy of a subtree.
-class cache {
+class cache : detail::handle<cache> {
  public:
   /// Transactions that arrive while `on_change` is busy are merged into its next call. Past 65,536 merged paths, that call
   /// names only the cache's own path: read `all` again.
   cache(client&, const std::string& path, std::function<void(const recipes::cache_changed&)> on_change = {});
   operation<recipes::entry> get(std::string path) const;
   operation<recipes::snapshot> all() const;
-
- private:
-  class implementation;
-  std::shared_ptr<implementation> recipe_;
 };
 
 /// A member of a group. After a session expiry it joins again. To follow the group, use a cache of the same path.
-class member {
+class member : detail::handle<member> {
  public:
   member(client&, const std::string& path, const std::string& name);
   /// Waits while another member has the name. A second call changes the data.
   operation<api::done> join(std::string data = {}) const;
   operation<api::done> leave() const;
-
- private:
-  class implementation;
-  std::shared_ptr<implementation> recipe_;
 };
 
 /// One participant of a double barrier.
-class barrier {
+class barrier : detail::handle<barrier> {
  public:
   barrier(client&, const std::string& path, std::size_t size);
   operation<api::done> enter() const;   ///< finishes when `size` participants have entered
   operation<api::done> depart() const;  ///< finishes when all of them have departed
-
- private:
-  class implementation;
-  std::shared_ptr<implementation> recipe_;
 };
 
 }  // namespace troupe::async
