@@ -31,10 +31,10 @@ void recipe::attach() {
 }
 
 void recipe::stop() {
-  {
-    const std::lock_guard lock(notifying_);
-    has_handle_ = false;
-  }
+  std::unique_lock lock(notifying_);
+  // Destroyed last, so that a client that it owns waits for the cleanup.
+  const auto callback = std::exchange(callback_, nullptr);
+  lock.unlock();
   host_->post([this, self = shared_from_this()] {
     if (detached_) return;
     shutdown_delay_ = host_->delay_shutdown();
@@ -102,7 +102,7 @@ failure recipe::failure_for(std::int32_t code, const std::string& why) const {
 void recipe::notify(std::function<void()> callback) {
   host_->callbacks()->post([self = shared_from_this(), callback = std::move(callback)] {
     const std::lock_guard lock(self->notifying_);
-    if (self->has_handle_) callback();
+    if (const auto kept = self->callback_) callback();  // The callback may destroy the handle.
   });
 }
 

@@ -59,6 +59,15 @@ class recipe : public std::enable_shared_from_this<recipe>, protected recipes::s
   virtual void on_session(const api::session_event&) {}
   virtual void end(std::function<void()> then) = 0;
 
+  /// For constructors: keeps the program's callback until the handle is destroyed. The callback may own the client, whose destructor
+  /// must not run on the I/O thread. Returns null for an empty function. Dereference the result only inside `notify`.
+  template <class Callback>
+  const Callback* keep_callback(Callback callback) {
+    if (!callback) return nullptr;
+    const auto kept = std::make_shared<Callback>(std::move(callback));
+    callback_ = kept;
+    return kept.get();
+  }
   /// Runs a callback of the program on the callback thread, unless the handle has been destroyed by then.
   void notify(std::function<void()>);
 
@@ -91,8 +100,8 @@ class recipe : public std::enable_shared_from_this<recipe>, protected recipes::s
   const char* const kind_;
   const std::string path_;
   std::atomic<std::size_t> call_count_ = 0;
-  std::recursive_mutex notifying_;  ///< held during a callback; guards has_handle_
-  bool has_handle_ = true;
+  std::recursive_mutex notifying_;  ///< held during a callback; guards callback_
+  std::shared_ptr<void> callback_;
 
   // Only the I/O thread uses these.
   bool detached_ = false;

@@ -62,7 +62,7 @@ class detail::handle<lock>::implementation final : public recipe {
   implementation(client& zk, const recipes::lock_options& options, std::function<void()> on_lost)
       : recipe(zk, "lock", options.path),
         lock_path_(options.path),
-        on_lost_(std::move(on_lost)),
+        on_lost_(keep_callback(std::move(on_lost))),
         logic_(*this, options, [this] { lose(); }) {
     recipes::check_lock_options(options);
   }
@@ -91,7 +91,7 @@ class detail::handle<lock>::implementation final : public recipe {
  private:
   void lose() {
     held_ = false;
-    if (on_lost_) notify(std::cref(on_lost_));
+    if (on_lost_) notify([this] { (*on_lost_)(); });
   }
   void on_session(const api::session_event& change) override { logic_.on_session(change); }
   void end(std::function<void()> then) override {
@@ -99,7 +99,7 @@ class detail::handle<lock>::implementation final : public recipe {
   }
 
   const std::string lock_path_;
-  const std::function<void()> on_lost_;
+  const std::function<void()>* const on_lost_;
   recipes::lock_state logic_;
   std::atomic<bool> held_ = false;
   std::mutex mutex_;  ///< guards latest_
@@ -196,7 +196,7 @@ class detail::handle<cache>::implementation final : public recipe {
   implementation(client& zk, const std::string& path, std::function<void(const recipes::cache_changed&)> on_change)
       : recipe(zk, "cache", path),
         root_(path),
-        on_change_(std::move(on_change)),
+        on_change_(keep_callback(std::move(on_change))),
         logic_(*this, path, std::bind_front(&implementation::merge, this)) {}
 
   void get(const std::string& path, const open_call<recipes::entry>& open) {
@@ -219,7 +219,7 @@ class detail::handle<cache>::implementation final : public recipe {
     const std::lock_guard guard(mutex_);
     overflowed_ |= paths_.size() >= max_merged_paths;
     if (!overflowed_) paths_.insert(change.paths.begin(), change.paths.end());
-    if (!std::exchange(zxid_, change.zxid)) notify([this] { on_change_(take_merged()); });
+    if (!std::exchange(zxid_, change.zxid)) notify([this] { (*on_change_)(take_merged()); });
   }
   recipes::cache_changed take_merged() {
     const std::lock_guard guard(mutex_);
@@ -229,7 +229,7 @@ class detail::handle<cache>::implementation final : public recipe {
   }
 
   const std::string root_;
-  const std::function<void(const recipes::cache_changed&)> on_change_;
+  const std::function<void(const recipes::cache_changed&)>* const on_change_;
   recipes::cache_state logic_;
   std::mutex mutex_;  ///< guards what follows: the change that waits for the callback
   std::optional<zxid_t> zxid_;

@@ -96,6 +96,21 @@ TEST_CASE("functions of the program may own the client, destroy it, and throw") 
     go.set_value();
     CHECK_NOTHROW(update.get());
   }
+  SUBCASE("the callbacks of recipes have the last references") {
+    ++*calls;
+    const std::weak_ptr<async::client> weak = zk;
+    {
+      const async::cache cache(*zk, "/a", [zk](const auto&) {});
+      cache.all().get();
+    }
+    {
+      const async::lock lock(*zk, "/lock", [calls = std::exchange(calls, nullptr), zk] {});
+      lock.acquire().get();
+      zk.reset();
+    }
+    CHECK(weak.expired());
+    CHECK(async::client(nodes.connect_string()).exists("/lock").get().stat.value_or(zk::stat{}).num_children == 0);
+  }
   SUBCASE("no event follows the callback that destroyed the client") {
     auto destroy = [calls = std::exchange(calls, nullptr), &zk, may_go](const client::event&) {
       may_go.wait();
