@@ -1,5 +1,7 @@
 #include "actors/async/callback_thread.hpp"
 
+#include <chrono>
+
 #include "actors/client/core/failure.hpp"
 
 namespace troupe::async::detail {
@@ -11,7 +13,19 @@ void callback_thread::run() {
     tasks_.wait(no_sockets, -1);
     tasks_.run_tasks();
   }
-  tasks_.close();
+  drain();
+}
+
+/// Every operation of the session has had its callback. What is left are calls on the closed client, which a retry loop makes forever.
+void callback_thread::drain() {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  do {
+    tasks_.run_tasks();
+    if (tasks_.try_close()) return;
+  } while (std::chrono::steady_clock::now() < deadline);
+  write_log(
+      "cancelling callbacks and coroutines that keep calling a destroyed client; end retry loops at code::closed");
+  while (!tasks_.try_close()) tasks_.take_tasks();
 }
 
 void callback_thread::stop() {
@@ -35,17 +49,18 @@ void callback_thread::notify(std::function<void()> callback) {
   });
 }
 
-/// Once the client is destroyed, its log function may refer to objects that are gone, so later lines are dropped.
 void callback_thread::log(std::string line) {
-  if (!log_) return;
-  tasks_.post([this, line = std::move(line)] {
-    try {
-      if (notifies_) log_(line);
-    } catch (...) {
-      troupe::client::say_on_stderr(line +
-                                    "; the log function threw an exception: " + describe(std::current_exception()));
-    }
-  });
+  if (log_) tasks_.post([this, line = std::move(line)] { write_log(line); });
+}
+
+/// Once the client is destroyed, its log function may refer to objects that are gone, so later lines are dropped.
+void callback_thread::write_log(const std::string& line) const {
+  try {
+    if (log_ && notifies_) log_(line);
+  } catch (...) {
+    troupe::client::say_on_stderr(line +
+                                  "; the log function threw an exception: " + describe(std::current_exception()));
+  }
 }
 
 std::string describe(const std::exception_ptr& thrown) {

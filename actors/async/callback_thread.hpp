@@ -16,7 +16,7 @@ class callback_thread {
  public:
   explicit callback_thread(std::function<void(std::string_view)> log) : log_(std::move(log)) {}
 
-  /// The body of the thread. It returns after `stop`, when no callback is left.
+  /// The body of the thread. It returns after `stop`, when every callback has run or was cancelled.
   void run();
   void stop();
   /// Logs an exception of the callback. After `run` has returned, the calling thread runs the callback.
@@ -28,6 +28,9 @@ class callback_thread {
   void log(std::string line);
 
  private:
+  void drain();
+  void write_log(const std::string& line) const;
+
   const std::function<void(std::string_view)> log_;
   task_queue tasks_;
   bool stopped_ = false;

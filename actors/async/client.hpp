@@ -28,7 +28,8 @@ class client {
   template <std::convertible_to<std::string> Text>
   explicit client(const Text& connect) : client(api::options{.nodes = {std::string(connect)}}) {}
   /// Closes the session within two seconds, and fails the operations that are still open. Then it waits for the callbacks, unless a
-  /// callback or coroutine of this client is the caller.
+  /// callback or coroutine of this client is the caller. Callbacks and coroutines that still make calls a second later are cancelled:
+  /// the frame of a task is destroyed, its get() throws code::closed, and a coroutine of another library stays suspended.
   ~client();
   client(const client&) = delete;
   client& operator=(const client&) = delete;

@@ -32,6 +32,8 @@ struct shared_state : operation_state {
   std::optional<std::conditional_t<std::is_void_v<T>, bool, T>> value;
 };
 
+struct task_promise {};
+
 template <class T>
 struct coroutine_result {
   void return_value(T value) { state->value.emplace(std::move(value)); }
@@ -106,7 +108,7 @@ class operation {
   /// Works in any coroutine type. The coroutine resumes on the client's callback thread.
   auto operator co_await() { return awaiter(consume()); }
 
-  struct promise_type : detail::coroutine_result<T> {
+  struct promise_type : detail::task_promise, detail::coroutine_result<T> {
     /// Destroys the frame first, so that no argument of the coroutine outlives a caller's get().
     struct final_awaiter : std::suspend_always {
       void await_suspend(std::coroutine_handle<promise_type> frame) const noexcept { finish(frame); }
@@ -134,8 +136,11 @@ class operation {
     explicit awaiter(std::shared_ptr<detail::shared_state<T>> state) : state_(std::move(state)) {}
     bool await_ready() const { return false; }
     /// Another thread may resume the coroutine and destroy its frame before this returns, so nothing here may live in that frame.
-    [[gnu::noinline]] bool await_suspend(std::coroutine_handle<> caller) const {
-      return std::shared_ptr(state_)->resume_when_finished(caller);
+    template <class Promise>
+    [[gnu::noinline]] bool await_suspend(std::coroutine_handle<Promise> caller) const {
+      std::shared_ptr<detail::operation_state> task;
+      if constexpr (std::is_base_of_v<detail::task_promise, Promise>) task = caller.promise().state;
+      return std::shared_ptr(state_)->resume_when_finished(caller, std::move(task));
     }
     T await_resume() const { return state_->take(); }
 

@@ -4,6 +4,29 @@
 
 namespace troupe::async::detail {
 
+/// A suspended coroutine. Destroying it without a resumption cancels its task.
+class operation_state::suspension {
+ public:
+  suspension(std::coroutine_handle<> frame, std::shared_ptr<operation_state> task)
+      : frame_(frame), task_(std::move(task)) {}
+  suspension(const suspension&) = delete;
+  suspension& operator=(const suspension&) = delete;
+  ~suspension() {
+    if (!task_) return;
+    frame_.destroy();
+    task_->cancel();
+  }
+
+  std::coroutine_handle<> release() {
+    task_ = nullptr;
+    return frame_;
+  }
+
+ private:
+  const std::coroutine_handle<> frame_;
+  std::shared_ptr<operation_state> task_;
+};
+
 operation_state::~operation_state() {
   if (!error_ || consumed_) return;
   const auto line = "the program ignores this error: " + describe(error_);
@@ -18,6 +41,16 @@ void operation_state::finish(std::exception_ptr error) {
   lock.unlock();
   changed_.notify_all();
   if (next) dispatch(std::move(next));
+}
+
+/// Only get() and futures see the error. A callback or an awaiting task could retry, so it is cancelled too.
+void operation_state::cancel() {
+  std::unique_lock lock(mutex_);
+  const auto cancelled = is_direct_ ? nullptr : std::exchange(next_, nullptr);
+  lock.unlock();
+  finish(std::make_exception_ptr(
+      troupe::client::failure(troupe::client::code::closed,
+                              "the task was cancelled, because it kept making calls after its client was destroyed")));
 }
 
 void operation_state::wait() {
@@ -39,9 +72,18 @@ void operation_state::call_directly_when_finished(std::function<void()> next) {
   if (!keep_until_finished(next, true)) next();
 }
 
-bool operation_state::resume_when_finished(std::function<void()> next) {
-  if (keep_until_finished(next, false)) return true;
-  if (!callbacks_) return false;
+bool operation_state::resume_when_finished(std::coroutine_handle<> caller, std::shared_ptr<operation_state> task) {
+  std::unique_lock lock(mutex_);
+  consumed_ = true;
+  if (finished_ && !callbacks_) return false;
+  std::function<void()> next = [suspended = std::make_shared<suspension>(caller, std::move(task))] {
+    suspended->release().resume();
+  };
+  if (!finished_) {
+    next_ = std::move(next);
+    return true;
+  }
+  lock.unlock();
   dispatch(std::move(next));
   return true;
 }

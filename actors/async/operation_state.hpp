@@ -2,6 +2,7 @@
 /// What the producer and the consumer of an operation share, apart from its value.
 
 #include <condition_variable>
+#include <coroutine>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -28,11 +29,15 @@ class operation_state {
   /// For the library's own continuations, which run on the thread that finishes the operation.
   void call_directly_when_finished(std::function<void()>);
   /// False if this is a coroutine that has already finished, so that the caller need not suspend.
-  bool resume_when_finished(std::function<void()>);
+  /// `task` is the caller's own state, or null for a coroutine of another library, whose frame is not ours to destroy.
+  bool resume_when_finished(std::coroutine_handle<> caller, std::shared_ptr<operation_state> task);
 
   const std::exception_ptr& error() const { return error_; }
 
  private:
+  class suspension;
+
+  void cancel();
   bool keep_until_finished(std::function<void()>&, bool is_direct);
   void dispatch(std::function<void()>);
 

@@ -36,7 +36,7 @@ void runtime::run() {
     const std::lock_guard lock(mutex_);
     engine_.abandon();
   }
-  tasks_->close();
+  while (!tasks_->try_close()) tasks_->run_tasks();
   session_handlers_.clear();
   timers_.clear();
 }

@@ -44,19 +44,18 @@ void task_queue::wait(std::vector<pollfd>& sockets, int timeout_ms) {
 }
 
 void task_queue::run_tasks() {
-  std::unique_lock lock(mutex_);
-  auto tasks = std::exchange(tasks_, {});
-  lock.unlock();
-  for (auto& task : tasks) std::exchange(task, nullptr)();
+  for (auto& task : take_tasks()) std::exchange(task, nullptr)();
 }
 
-void task_queue::close() {
-  for (;;) {
-    run_tasks();
-    const std::lock_guard lock(mutex_);
-    closed_ = tasks_.empty();
-    if (closed_) return;
-  }
+std::vector<std::function<void()>> task_queue::take_tasks() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(tasks_, {});
+}
+
+bool task_queue::try_close() {
+  const std::lock_guard lock(mutex_);
+  closed_ = tasks_.empty();
+  return closed_;
 }
 
 }  // namespace troupe::async::detail

@@ -16,7 +16,7 @@ class task_queue {
   task_queue();
 
   // ---- from any thread
-  /// After `close` it returns false, and leaves the function with the caller.
+  /// After `try_close` it returns false, and leaves the function with the caller.
   bool try_post(std::function<void()>&);
   void post(std::function<void()> task) { try_post(task); }
   void wake();
@@ -25,8 +25,9 @@ class task_queue {
   /// Returns when there is a task, a wake-up or an event of a socket. A timeout of -1 has no limit.
   void wait(std::vector<pollfd>& sockets, int timeout_ms);
   void run_tasks();
-  /// Runs tasks until none is left, and accepts no more.
-  void close();
+  std::vector<std::function<void()>> take_tasks();
+  /// If no task is left, accepts no more and returns true.
+  bool try_close();
 
  private:
   io::descriptor event_;

@@ -39,6 +39,22 @@ testing::ensemble_options with_reporter(int nodes, const std::string& options) {
   return {nodes, {plugin}, {R"(actors=[{name="it", type="test.reporter", )" + options + "}]"}};
 }
 
+/// Each level retries the level below it, whatever the error. The frames own copies of `owned`.
+async::task<> retry_forever(async::client& zk, int levels, std::shared_ptr<int> owned) {
+  for (;;) {
+    try {
+      if (levels > 1) co_await retry_forever(zk, levels - 1, owned);
+      co_await zk.get_data("/none");
+    } catch (...) {
+      ++*owned;
+    }
+  }
+}
+
+void retry_by_callback(async::client& zk, const std::shared_ptr<int>& owned) {
+  zk.get_data("/none").then([&zk, owned](const auto&) { retry_by_callback(zk, owned); });
+}
+
 }  // namespace
 
 TEST_CASE("a test that crashes leaves neither nodes nor files") {
@@ -122,6 +138,22 @@ TEST_CASE("functions of the program may own the client, destroy it, and throw") 
     go.set_value();
   }
   all_released.wait();
+}
+
+TEST_CASE("the destructor of a client ends coroutines and callbacks that retry forever") {
+  const testing::ensemble nodes;
+  const auto owned = std::make_shared<int>();
+  std::string log;
+  auto zk = std::make_unique<async::client>(
+      client::options{.nodes = {nodes.connect_string()}, .log = [&](std::string_view line) { log += line; }});
+  auto task = retry_forever(*zk, 1, owned);
+  auto nested = retry_forever(*zk, 3, owned).future();
+  retry_by_callback(*zk, owned);
+  zk.reset();
+  CHECK(owned.use_count() == 1);
+  CHECK_THROWS_WITH(task.get(), Contains("its client was destroyed"));
+  CHECK_THROWS_AS(nested.get(), client::failure);
+  CHECK(log.find("end retry loops at code::closed") != log.npos);
 }
 
 TEST_CASE("a chroot applies to requests, replies, errors, events and recipes") {
