@@ -155,7 +155,10 @@ void machine::on_tick(std::int64_t now_ms) {
     case phase::dialling:
     case phase::greeting:
     case phase::logging_in:
-      if (now_ms - since_ms_ > options_.connect_timeout_ms) lose(now_ms, "the connection attempt timed out");
+      if (now_ms - since_ms_ > options_.connect_timeout_ms)
+        lose(now_ms, greeting()
+                         ? "the connection attempt timed out without a reply; check that this is the node's actor-port"
+                         : "the connection attempt timed out");
       break;
     case phase::up:
       // A third of the timeout is left to find another node. The session runs from what the node has heard last, so a
