@@ -15,7 +15,8 @@ constexpr std::chrono::milliseconds poll_interval{5};
 
 std::filesystem::path find_executable(const std::filesystem::path& given) {
   if (!given.empty()) return std::filesystem::absolute(given);
-  if (const char* named = std::getenv("TROUPE")) return std::filesystem::absolute(named);
+  if (const char* named = std::getenv("TROUPE"); named != nullptr && *named != 0)
+    return std::filesystem::absolute(named);
   const char* search_path = std::getenv("PATH");
   std::istringstream directories(search_path != nullptr ? search_path : "");
   for (std::string directory; std::getline(directories, directory, ':');) {
