@@ -37,6 +37,18 @@ class Examples(harness.EnsembleTest):
         for _ in range(2):
             self.run_example("work_queue")
 
+    def run_zookeeper_client(self, *command):
+        return subprocess.check_output([*command, "127.0.0.1:%d" % self.ensemble.base_port], cwd=SOURCE, text=True, timeout=60)
+
+    def test_kazoo_lock(self):
+        self.assertEqual(self.run_zookeeper_client("/usr/bin/python3", "examples/lock.py"), "counter: 40, expected 40\n")
+
+    def test_c_client(self):
+        program = os.path.join(BUILD, "examples", "member")
+        if not os.path.exists(program):
+            self.skipTest("needs libzookeeper-mt-dev")
+        self.assertRegex(self.run_zookeeper_client(program), r"^joined as /members/(m-\d+)\nmember: \1\n$")
+
 
 def test_of(folder):
     return lambda self: self.run_example(folder)
