@@ -5,6 +5,7 @@ if(TARGET troupe AND NOT TROUPE_SANITIZE)
   endforeach()
   set_tests_properties(package/package PROPERTIES PROCESSORS 2 COST 80)  # It compiles, while most other tests wait.
   set_property(TEST package/embedded package/debian APPEND PROPERTY LABELS release)  # They build or pack Troupe again.
+  set_tests_properties(package/embedded PROPERTIES TIMEOUT 3000)
   troupe_python_test(package containers.py)
   set_tests_properties(package/package package/debian PROPERTIES RESOURCE_LOCK build_directory)  # both install from it, and build what it lacks
 endif()

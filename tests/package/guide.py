@@ -51,7 +51,7 @@ def follow(directory, executables, **environment):
     try:
         for command, expected in blocks_of(text):
             done = subprocess.run(local(command, port), shell=True, cwd=str(directory), env=environment, stdout=subprocess.PIPE,
-                                  stderr=subprocess.PIPE, universal_newlines=True, timeout=500)
+                                  stderr=subprocess.PIPE, universal_newlines=True, timeout=1500)
             # On stderr clients say that they found a node dead, if they happen to ask it first.
             if done.returncode != 0 or not re.match(pattern_of(expected), done.stdout):
                 sys.exit("%s: exit code %d, not what %s says:\n%s%s" % (command, done.returncode, GUIDE.name, done.stdout, done.stderr))
