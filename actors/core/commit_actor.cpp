@@ -174,7 +174,11 @@ void commit_actor::add_input(ordered_inputs::input input) {
 }
 
 void commit_actor::run_inputs() {
-  while (!inputs_.empty() && !processor_.is_budget_spent()) inputs_.run_first();
+  while (!inputs_.empty() && !processor_.is_budget_spent() && !waits_for_spool()) inputs_.run_first();
+}
+
+bool commit_actor::waits_for_spool() const {
+  return spool_ && spool_->lags() && !inputs_.has_barrier() && !inputs_.is_overfull();
 }
 
 void commit_actor::take_turn() {
@@ -273,6 +277,7 @@ bool commit_actor::apply(zab::local_op& op) {
 /// The whole checkpoint has arrived, so the old tree is not needed again: the node either installs the new one or stops.
 void commit_actor::release_tree() {
   is_tree_released_ = true;
+  spool_.reset();
   processor_.on_database(std::make_unique<tree::database>(), effects_);
   processor_.on_role(commit::role::looking, effects_, epoch_, false);  // This ends read-only mode.
   stats_.read_only = false;
@@ -418,6 +423,7 @@ void commit_actor::checkpoint_if_due() {
   auto& db = processor_.database();
   const auto log_bytes = checkpoints_.log_bytes();
   if (!checkpoints_.begins(db.delta_size(), db.data_size())) return;
+  if (checkpoint_parts_.has_begun()) spool_if_outrun();
   const auto part_bytes = checkpoint_parts_.bytes(db.memory_bytes());
   auto changes = spool_ ? spool_->fill(db) : db.take_changes(part_bytes);
   if (!changes) {
@@ -431,13 +437,12 @@ void commit_actor::checkpoint_if_due() {
   if (!partial) return checkpoint_parts_.reset();
   checkpoints_.continues();
   checkpoint_parts_.on_partial(part_bytes, log_bytes);
-  spool_if_outrun();
 }
 
 void commit_actor::spool_if_outrun() {
   const auto& db = processor_.database();
   const auto whole_bytes = tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size());
-  const auto free_bytes = env_.free_bytes();
+  const auto free_bytes = std::max(env_.free_bytes(), settings_.min_free_bytes) - settings_.min_free_bytes;
   if (!checkpoint_parts_.needs_spool(whole_bytes, free_bytes)) return;
   spdlog::warn(
       "clients change znodes faster than the checkpoint is written; slowing them down to finish it. If this recurs, "

@@ -35,6 +35,7 @@ struct commit_settings {
   std::size_t chunk_bytes;
   std::size_t max_transient_bytes = SIZE_MAX;  ///< a larger tree is released before its replacement is loaded
   persistence::part_limit checkpoint_parts{};
+  std::uint64_t min_free_bytes = 0;
 };
 
 struct commit_recipients {
@@ -83,6 +84,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void with_tree(std::function<void()> handle);
   void add_input(ordered_inputs::input);
   void run_inputs();
+  bool waits_for_spool() const;
   void take_turn();
   void on_requests(boxed<request_batch>);
   void run_requests(const boxed<request_batch>&);

@@ -172,7 +172,8 @@ commit_settings commit_settings_of(const node_config& c, const zab::log_state& l
           .step_work = c.step_work,
           .chunk_bytes = c.chunk_bytes,
           .max_transient_bytes = 4 * c.chunk_bytes,  // so that the small trees of the simulator are released too
-          .checkpoint_parts = part_limit_of(c)};
+          .checkpoint_parts = part_limit_of(c),
+          .min_free_bytes = c.min_free_bytes};
 }
 
 commit::settings accounts_of(const node_config& c) {

@@ -22,7 +22,7 @@ finding low_disk(const node_report& report, const node_commands& node) {
   if (is_full) found.summary += ". Writes are refused when the quorum needs this node";
   found.remedies.push_back(
       {"Enlarge the disk, or delete other files on it. In the data directory, only `damaged` and `before-*` may be "
-       "deleted.",
+       "deleted. If the server log says that the checkpoint waits, it names the space that is needed.",
        node.on_node("df -h " + node.data_dir() + " && du -sh " + node.data_dir() + "/*")});
   return found;
 }

@@ -10,14 +10,12 @@ namespace troupe::persistence {
 
 std::optional<tree::state_changes> checkpoint_spool::fill(tree::database& db) {
   const auto changes = db.delta_size();
-  const auto added = changes - std::min(changes, changes_left_);
-  const auto target = changes - std::min(changes, 2 * added);
-  do {
-    auto part = db.take_changes(part_bytes_);
-    if (!part.partial() || file_bytes_ + part_bytes_ > max_file_bytes_) return part;
-    push(part.take_rows());
-    changes_left_ = db.delta_size();
-  } while (changes_left_ > target);
+  changes_owed_ += 2 * (changes - std::min(changes, changes_left_));
+  auto part = db.take_changes(part_bytes_);
+  if (!part.partial() || file_bytes_ + part_bytes_ > max_file_bytes_) return part;
+  push(part.take_rows());
+  changes_left_ = db.delta_size();
+  changes_owed_ -= std::min(changes_owed_, changes - changes_left_);
   return std::nullopt;
 }
 

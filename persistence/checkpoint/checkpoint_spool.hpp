@@ -18,9 +18,10 @@ class checkpoint_spool {
   checkpoint_spool(std::unique_ptr<file> scratch, std::size_t part_bytes, std::uint64_t max_file_bytes)
       : file_(std::move(scratch)), part_bytes_(part_bytes), max_file_bytes_(max_file_bytes) {}
 
-  /// Takes at least one part, and twice as many changes as were added since the previous call. Returns the part that follows the
-  /// spooled ones once no change is left, or once the file is full; in that case the part is partial.
+  /// Takes one part. Returns it instead of storing it if no change is left, or if the file is full; in that case it is partial.
   std::optional<tree::state_changes> fill(tree::database&);
+  /// The spool must take twice as many changes as are added. While it lags, no transaction should be applied.
+  bool lags() const { return changes_owed_ > 0; }
 
   bool empty() const { return parts_.empty(); }
   /// Removes the oldest part.
@@ -41,6 +42,7 @@ class checkpoint_spool {
   std::uint64_t max_file_bytes_;
   std::size_t file_bytes_ = 0;
   std::size_t changes_left_ = SIZE_MAX;
+  std::size_t changes_owed_ = 0;
   std::deque<stored_part> parts_;
 };
 

@@ -112,8 +112,22 @@ bool lmdb_state::stage_parts() {
   if (!unfinished_) unfinished_ = unfinished_checkpoint{nullptr, sum_, {}};
   auto& [copy, sum, collected] = *unfinished_;
   if (!copy) copy = env_->stage_copy();
-  if (copy && !collected.empty()) sum = write_rows(copy->tables(), unfinished_->take_collected(zxid_), sum);
+  if (copy && !collected.empty()) write_to_copy(unfinished_->take_collected(zxid_));
   return copy != nullptr;
+}
+
+/// Small transactions fit even if the memory has filled since the rows were taken, and they reuse the pages of the copy.
+void lmdb_state::write_to_copy(const tree::state_delta& rows) {
+  constexpr std::size_t max_cost_bytes = std::size_t{8} << 20;
+  auto next = rows.entries.begin();
+  do {
+    tree::state_delta slice{rows.zxid, {}};
+    for (std::size_t cost_bytes = 0; next != rows.entries.end() && cost_bytes < max_cost_bytes; ++next) {
+      cost_bytes += tree::checkpoint_cost(next->value.size(), 1);
+      slice.entries.push_back(*next);
+    }
+    unfinished_->sum = write_rows(unfinished_->copy->tables(), slice, unfinished_->sum);
+  } while (next != rows.entries.end());
 }
 
 bool lmdb_state::make_room_for(const tree::state_delta& delta, std::size_t free_memory_bytes) {
@@ -133,7 +147,7 @@ std::optional<state_sum> lmdb_state::write_part(const tree::state_delta& part) {
   stage_parts();
   auto& [copy, sum, collected] = *unfinished_;
   if (copy) {
-    sum = write_rows(copy->tables(), part, sum);
+    write_to_copy(part);
     if (!part.partial) copy->commit();
     return sum;
   }

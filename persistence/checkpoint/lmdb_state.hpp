@@ -76,6 +76,7 @@ class lmdb_state : public state_store {
   state_sum write_rows(table_store&, const tree::state_delta&, const std::optional<state_sum>& before) const;
   /// Returns whether the parts go to a copy of the file, which is made as soon as the disk has space for it.
   bool stage_parts();
+  void write_to_copy(const tree::state_delta&);
   /// Returns the sum of the rows after the last part.
   std::optional<state_sum> write_part(const tree::state_delta&);
   void read_checkpoint(table_txn&);

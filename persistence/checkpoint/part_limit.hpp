@@ -24,6 +24,7 @@ class part_limit {
     taken_bytes_ += part_bytes;
     log_bytes_ += log_bytes;
   }
+  bool has_begun() const { return taken_bytes_ > 0; }
   /// `whole_bytes` is the cost of a checkpoint of all znodes: if the parts have covered that twice, clients write faster than the
   /// checkpointer. A spool slows them down, so it waits until the transaction log needs trimming.
   bool needs_spool(std::size_t whole_bytes, std::uint64_t disk_free_bytes) const {

@@ -164,7 +164,7 @@ std::unique_ptr<staged_tables> lmdb_env::stage_copy() {
   constexpr std::size_t reserve_bytes = std::size_t{64} << 20;
   std::error_code error;
   const auto space = std::filesystem::space(file_, error);
-  if (error || space.available < 2 * file_bytes() + reserve_bytes) return nullptr;
+  if (error || space.available < file_bytes() / 4 * 5 + reserve_bytes) return nullptr;
   reopen();  // LMDB keeps the page buffers of earlier transactions, and the copy has its own.
   return std::make_unique<lmdb_staging>(*this, lmdb_staging::start::copy);
 }

@@ -132,6 +132,7 @@ class LargeParents(MeasuredTest):
     def test_a_checkpoint_ends_while_a_client_outruns_its_disk(self):
         self.disk.arm(disk.SLOW_SYNCS, 0, 30)
         changed = self.change_parents()
+        wait_until(lambda: self.change_parents() and "slowing them down" in self.ensemble.log(1), "the spool begins", pause_s=0.01)
         wait_until(lambda: self.change_parents() and self.metric(1, "checkpoint_zxid") >= changed, "a checkpoint ends", pause_s=0.01)
         self.assertLess(max(self.samples), LIMIT)
 

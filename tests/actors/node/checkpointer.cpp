@@ -181,6 +181,44 @@ TEST_CASE("the log may be trimmed only after the last part of a checkpoint") {
   CHECK(f.reported() == zxids{ours});
 }
 
+TEST_CASE("spooled parts are written before the last part, unless an install replaces their tree") {
+  checkpointer_fixture f;
+  tree::database db;
+  std::vector<tree::applied_change> ignored;
+  for (int i = 1; i <= 5; ++i) {
+    capnp::MallocMessageBuilder message;
+    auto txn = message.initRoot<wire::Transaction>();
+    auto change = txn.initChanges(1)[0];
+    change.setOp(static_cast<std::int32_t>(zk::op::create));
+    change.setPath("/n" + std::to_string(i));
+    change.initCreate().setParentCreates(i);
+    db.apply(ours - 5 + i, txn.asReader(), ignored);
+  }
+  auto spool = std::make_unique<persistence::checkpoint_spool>(f.env.scratch_file(), 1, UINT64_MAX);
+  std::optional<tree::state_changes> last_part;
+  while (!last_part) last_part = spool->fill(db);
+  f.install(0);
+  f.tell(msg::checkpoint{std::move(*last_part), std::move(spool)});
+
+  SUBCASE("the install is abandoned") {
+    f.role(commit::role::following);
+    f.self->receive(unbox([](boxed<msg::checkpointed>& m) { CHECK(m->zxid == ours); }));
+    memory_state learner;
+    bool is_complete = false;
+    for (std::uint32_t i = 0; !is_complete; ++i) {
+      f.tell(msg::snapshot_read{{2, i, false}});
+      f.self->receive(unbox([&](boxed<msg::snapshot_chunk>& m) { is_complete = learner.install_chunk(m->chunk); }));
+    }
+    CHECK(learner.load()->node_count() == db.node_count());
+  }
+  SUBCASE("the install is completed") {
+    for (std::size_t i = 1; i < f.chunks.size(); ++i) f.install(i);
+    f.role(commit::role::following);
+    CHECK(f.stands() == of_leader);
+    CHECK(f.reported().empty());
+  }
+}
+
 TEST_CASE("a checkpoint waits while a learner reads the former one, and is written when the learner is gone") {
   checkpointer_fixture f;
   f.tell(msg::snapshot_read{{2, 0, false}});
