@@ -20,7 +20,7 @@ import urllib.request
 
 import harness
 from harness import PATIENCE_S, wait_until
-from slow_proxy import SlowProxy
+from slow_proxy import put_proxy_between
 
 sys.path.append(str(harness.SOURCE / "tests/chaos"))
 import disk  # noqa: E402
@@ -257,18 +257,10 @@ class Quorum(FindingTest):
         self.run_remedy(self.wait_for_finding("no-fault-tolerance"), "observer")
         self.wait_until_gone("no-fault-tolerance")
 
-    def put_proxy_between(self, caller, callee):
-        file = pathlib.Path(self.ensemble.path(caller, "node.conf"))
-        port = re.search(r'id = %d, address = "127.0.0.1:(\d+)"' % callee, file.read_text())[1]
-        proxy = SlowProxy(("127.0.0.1", int(port)))
-        self.addCleanup(proxy.close)
-        file.write_text(file.read_text().replace('"127.0.0.1:%s"' % port, '"%s:%d"' % proxy.address))
-        return proxy
-
     def test_a_follower_on_a_slow_connection_is_lagging(self):
         e = self.start()
         e.down()
-        proxies = [self.put_proxy_between(*pair) for node in (2, 3) for pair in ((node, 1), (1, node))]
+        proxies = [put_proxy_between(self, *pair) for node in (2, 3) for pair in ((node, 1), (1, node))]
         e.restart(2)
         e.restart(3)
         leader = e.wait_for_leader()
@@ -290,7 +282,7 @@ class Quorum(FindingTest):
     def test_a_node_that_is_cut_off_from_the_leader_reports_that_it_does_not_serve(self):
         e = self.start()
         e.down()
-        proxies = [self.put_proxy_between(*pair) for pair in ((3, 1), (1, 3))]
+        proxies = [put_proxy_between(self, *pair) for pair in ((3, 1), (1, 3))]
         for node in e.nodes:
             e.restart(node)
         self.wait_until_healthy()
@@ -313,7 +305,7 @@ class Quorum(FindingTest):
     def test_the_leader_is_not_safe_to_stop_while_its_followers_cannot_reach_each_other(self):
         e = self.start()
         e.down()
-        proxies = [self.put_proxy_between(*pair) for pair in ((2, 1), (1, 2))]
+        proxies = [put_proxy_between(self, *pair) for pair in ((2, 1), (1, 2))]
         targets = [proxy.target for proxy in proxies]
         for proxy in proxies:
             proxy.target = ("127.0.0.1", harness.free_ports(1))

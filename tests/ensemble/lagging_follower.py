@@ -9,7 +9,7 @@ import urllib.request
 
 import harness
 from harness import wait_until
-from slow_proxy import SlowProxy
+from slow_proxy import put_proxy_between
 
 SLOW = 1
 FAST = (2, 3)
@@ -19,20 +19,9 @@ class ProxiedFollowerTest(harness.EnsembleTest):
     processes = True
     settings = {"ballast": "false"}
 
-    def put_proxy_between(self, caller, callee):
-        with open(self.ensemble.path(caller, "node.conf"), "r+") as file:
-            text = file.read()
-            port = re.search(r'id = %d, address = "127.0.0.1:(\d+)"' % callee, text).group(1)
-            proxy = SlowProxy(("127.0.0.1", int(port)))
-            self.addCleanup(proxy.close)
-            file.seek(0)
-            file.write(text.replace('"127.0.0.1:%s"' % port, '"%s:%d"' % proxy.address))
-            file.truncate()
-        return proxy
-
     def setUp(self):
         self.ensemble.down()
-        self.proxies = [self.put_proxy_between(*pair) for node in FAST for pair in ((node, SLOW), (SLOW, node))]
+        self.proxies = [put_proxy_between(self, *pair) for node in FAST for pair in ((node, SLOW), (SLOW, node))]
         for node in FAST:
             self.ensemble.restart(node)
         self.leader = self.ensemble.wait_for_leader()

@@ -1,7 +1,9 @@
 """A TCP proxy on loopback whose bandwidth a test can limit, and whose data a test can alter."""
 
 import contextlib
+import pathlib
 import queue
+import re
 import socket
 import threading
 import time
@@ -59,3 +61,13 @@ class SlowProxy:
                 if rate := self.bytes_per_s:
                     time.sleep(len(piece) / rate)
             sink.shutdown(socket.SHUT_WR)
+
+
+def put_proxy_between(test, caller, callee):
+    """From its next start, node `caller` of `test.ensemble` dials node `callee` through the returned proxy."""
+    file = pathlib.Path(test.ensemble.path(caller, "node.conf"))
+    port = re.search(r'id = %d, address = "127.0.0.1:(\d+)"' % callee, file.read_text())[1]
+    proxy = SlowProxy(("127.0.0.1", int(port)))
+    test.addCleanup(proxy.close)
+    file.write_text(file.read_text().replace('"127.0.0.1:%s"' % port, '"%s:%d"' % proxy.address))
+    return proxy
