@@ -1,9 +1,11 @@
 """A follower on a slow connection is reported as lagging and releases its clients, and serves again once it has caught up.
-One whose connection keeps breaking resumes its snapshot."""
+One whose connection keeps breaking or stalling resumes its snapshot."""
 
 import itertools
 import json
 import re
+import threading
+import time
 import urllib.error
 import urllib.request
 
@@ -80,15 +82,16 @@ class LaggingFollower(ProxiedFollowerTest):
         self.assertEqual(wait_until(lambda: self.times_logged("node %d is lagging:" % SLOW), "it is logged"), 1)
 
 
-class InterruptedSnapshot(ProxiedFollowerTest):
+class SnapshotTest(ProxiedFollowerTest):
     settings = {"ballast": "false", "memory": '"128MiB"', "log-retain": "10", "snapshot-distance": "100"}
 
-    def test_a_snapshot_arrives_although_no_connection_carries_half_of_it(self):
+    def make_snapshot_necessary(self, znodes):
+        """Kills the slow node, and returns the parent of the znodes that it misses."""
         self.ensemble.kill(SLOW)
         writer = self.client(self.leader)
         top = self.place(writer)
         missed = writer.exists(top).czxid
-        for i in range(100):
+        for i in range(znodes):
             writer.create("%s/n%d" % (top, i), bytes([i]) * 90_000)
 
         def is_trimmed():
@@ -97,6 +100,20 @@ class InterruptedSnapshot(ProxiedFollowerTest):
             return self.metric("log_base") > missed
 
         wait_until(is_trimmed, "the leader has trimmed its log")
+        return top
+
+    def serves(self):
+        return self.ensemble.mode(SLOW) == "follower"
+
+    def assert_serves_copy_of(self, top):
+        wait_until(self.serves, "the node serves")
+        copy = harness.tree_through(self.client(SLOW), top)
+        self.assertTrue(copy == harness.tree_through(self.client(self.leader), top))  # assertEqual takes minutes to show a difference.
+
+
+class InterruptedSnapshot(SnapshotTest):
+    def test_a_snapshot_arrives_although_no_connection_carries_half_of_it(self):
+        top = self.make_snapshot_necessary(znodes=100)
         pieces = itertools.count(1)
         for proxy in self.proxies:
             proxy.alter = lambda piece: piece if next(pieces) % 3000 else b""  # An empty piece ends the connection.
@@ -105,12 +122,41 @@ class InterruptedSnapshot(ProxiedFollowerTest):
         harness.wait_for_log(lambda: self.ensemble.log(SLOW), re.compile("resuming at chunk [5-9]"))
         for proxy in self.proxies:
             proxy.alter = lambda piece: piece
-        wait_until(self.serves, "the node serves")
-        copy = harness.tree_through(self.client(SLOW), top)
-        self.assertTrue(copy == harness.tree_through(writer, top))  # assertEqual takes minutes to show a difference.
+        self.assert_serves_copy_of(top)
 
-    def serves(self):
-        return self.ensemble.mode(SLOW) == "follower"
+
+class StallingNetwork:
+    """Holds the data of all connections, also of new ones, for `stall_s` after every `distance_bytes`. Closes none."""
+
+    def __init__(self, distance_bytes, stall_s):
+        self._distance_bytes = distance_bytes
+        self._stall_s = stall_s
+        self._carried_bytes = 0
+        self._lock = threading.Lock()
+
+    def carry(self, piece):
+        with self._lock:
+            self._carried_bytes += len(piece)
+            if self._carried_bytes >= self._distance_bytes:
+                self._carried_bytes = 0
+                time.sleep(self._stall_s)
+
+
+class StalledSnapshot(SnapshotTest):
+    def test_a_snapshot_arrives_over_a_narrow_connection_that_keeps_stalling_beyond_the_timeouts(self):
+        top = self.make_snapshot_necessary(znodes=60)
+        # Less than half of the snapshot passes between two stalls. Each stall outlasts peer-timeout and sync-timeout.
+        network = StallingNetwork(distance_bytes=2_500_000, stall_s=5.5)
+        self.limit_bandwidth(2_500_000)
+        for proxy in self.proxies:
+            proxy.before_sending = network.carry
+        self.ensemble.restart(SLOW)
+        for progress in ("peer-timeout", "resuming at chunk [12]", "resuming at chunk [3-9]"):
+            harness.wait_for_log(lambda: self.ensemble.log(SLOW), re.compile(progress))
+        wait_until(self.serves, "the node has the snapshot")
+        for proxy in self.proxies:
+            proxy.before_sending = lambda piece: None
+        self.assert_serves_copy_of(top)
 
 
 if __name__ == "__main__":

@@ -18,6 +18,7 @@ class SlowProxy:
         self.target = target
         self.bytes_per_s = None
         self.alter = lambda piece: piece
+        self.before_sending = lambda piece: None
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.address = self._listener.getsockname()
         threading.Thread(target=self._accept, daemon=True).start()
@@ -57,6 +58,7 @@ class SlowProxy:
     def _send(self, pieces, sink):
         with contextlib.suppress(OSError):
             while piece := pieces.get():
+                self.before_sending(piece)
                 sink.sendall(piece)
                 if rate := self.bytes_per_s:
                     time.sleep(len(piece) / rate)
