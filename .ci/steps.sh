@@ -9,7 +9,7 @@
   check_packages=(clang mold python3)
   sanitizer_packages=(ccache clang libclang-rt-dev mold)
   test_packages=(ccache dpkg-dev git spin python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper
-    python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit
+    python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
     default-jdk-headless libcurator-recipes-java chromium chromium-driver)
   cores=$(nproc)
 }

@@ -27,6 +27,8 @@ if(TARGET troupe)
   troupe_python_test(ensemble work_budgets.py)
   troupe_python_test(ensemble linearizable_reads.py)
   troupe_python_test(ensemble leader_priority.py)
+  troupe_python_test(ensemble connection_matrix.py)
+  troupe_python_test(ensemble packet_loss.py)
   if(NOT TROUPE_SANITIZE)  # a sanitizer must be the first library of a process, and it multiplies the memory
     troupe_python_test(ensemble memory_limit.py)
     troupe_python_test(ensemble resident_memory.py $<TARGET_FILE:chaos_fault_shim>)
