@@ -244,6 +244,12 @@ class Stopped(OneNode):
         self.assertRegex(out, r"^checkpoint: intact.*\nlog: corrupt.*\nStart the node: it repairs the corruption from its peers")
         self.assertIn("wrong checksum", out)
 
+    def test_check_does_not_take_a_lack_of_address_space_for_corruption(self):
+        done = subprocess.run(["prlimit", f"--as={4 << 30}", harness.EXECUTABLE, "check", f"--data={self.data}"], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 1)
+        self.assertNotIn("corrupt", done.stdout)
+        self.assertRegex(done.stderr, "not checked: .*ulimit -v")
+
     def test_a_stopped_nodes_subtree_is_exported(self):
         lines = self.output_of("export", f"--data={self.data}", "--path=/app").splitlines()
         self.assertEqual(json.loads(lines[0]), {"path": "/app", "data": "third", "sequence": 3})

@@ -25,8 +25,13 @@ constexpr auto what_is_done =
     "Start the node: it repairs the corruption from its peers, and does not vote until its data is intact.\n"
     "A standalone node refuses corrupt data: `troupe recover` shows what can be saved.";
 
-/// One line for a part. Nothing is thrown: the others are looked at as well.
-bool report(const std::string& part, const std::function<std::string(const persistence::progress&)>& look) {
+bool lacks_database(const std::filesystem::path& data) {
+  return !std::filesystem::exists(data / "log" / "data.mdb") || !std::filesystem::exists(data / "state" / "data.mdb");
+}
+
+/// Prints one line for a part. Throws if the part cannot be read, because a lack of memory or permission says nothing about the data.
+bool report(const std::filesystem::path& data, const std::string& part,
+            const std::function<std::string(const persistence::progress&)>& look) {
   try {
     const auto found = while_reading("checking: " + part, look);
     std::cout << part << ": " << found << "\n";
@@ -34,7 +39,11 @@ bool report(const std::string& part, const std::function<std::string(const persi
   } catch (const persistence::data_damage& e) {
     std::cout << part << ": corrupt: " << e.found() << "\n";
     return false;
+  } catch (const std::bad_alloc&) {
+    throw std::runtime_error(part + ": not checked: out of memory; raise the memory limit (ulimit -v), and retry");
   } catch (const std::exception& e) {
+    if (dynamic_cast<const persistence::storage_error*>(&e) != nullptr && !lacks_database(data))
+      throw std::runtime_error(part + ": not checked: " + e.what());
     std::cout << part << ": corrupt: " << e.what() << "\n";
     return false;
   }
@@ -46,18 +55,18 @@ int check_command(const std::filesystem::path& data) {
   persistence::require_known_level(data);
   const auto lock = persistence::lock_for_reading(data);
   persistence::directory_check check(data, persistence::read_only_medium());
-  bool whole = report("checkpoint", [&](const auto& told) {
+  bool whole = report(data, "checkpoint", [&](const auto& told) {
     const auto tree = check.check_checkpoint(told);
     return "intact, " + counted(tree.znodes, "znode") + " as of " + zxid_text(tree.zxid);
   });
-  whole &= report("log", [&](const auto& told) {
+  whole &= report(data, "log", [&](const auto& told) {
     persistence::require_data(data);
     const auto log = check.check_log(told);
     return "intact, " + counted(log.transactions, "transaction") + " after " + zxid_text(log.after) + " up to " +
            zxid_text(log.last);
   });
   if (whole)
-    whole = report("together", [&](const auto& told) {
+    whole = report(data, "together", [&](const auto& told) {
       if (const auto foreign = persistence::foreign_part(data); !foreign.empty())
         throw persistence::data_damage(foreign);
       const auto tree = check.check_together(told);
@@ -78,7 +87,7 @@ run_command add_check(CLI::App& app) {
   auto data = std::make_shared<std::filesystem::path>();
   auto* command = app.add_subcommand("check",
                                      "Checks all files of a stopped node for corruption, and prints the remedy.\n"
-                                     "Exit code 1 if a file is corrupt.");
+                                     "Exit code 1 if a file is corrupt or cannot be read.");
   add_data_option(*command, *data);
   return [data] { return check_command(*data); };
 }
