@@ -1,6 +1,9 @@
 /// The executable `troupe`: reads the command line, hands over to a subcommand, turns what it throws into exit codes.
 
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
+#include <csignal>
 #include <cstdlib>
 #include <exception>
 #include <map>
@@ -105,9 +108,17 @@ void adopt_former_variable(const char* name, const char* former_name) {
   if (const char* value = std::getenv(former_name)) ::setenv(name, value, 0);
 }
 
+/// The kernel drops the signals for which a container's first process has no handler, so a command that waits could not be stopped.
+void exit_at_stop_signals() {
+  constexpr int signal_exit_base = 128;
+  for (const int number : {SIGINT, SIGTERM})
+    static_cast<void>(std::signal(number, [](int received) { std::_Exit(signal_exit_base + received); }));
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (::getpid() == 1) exit_at_stop_signals();
   adopt_former_variable("TROUPE_TLS_CA", "TROUPE_TLS_AUTHORITIES");
   try {
     if (const auto code = run_shell(argc, argv)) return *code;

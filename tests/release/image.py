@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import subprocess
 import unittest
 
@@ -38,6 +39,15 @@ class Image(unittest.TestCase):
         self.addCleanup(container.terminate)
         harness.wait_until(lambda: list(data.rglob("identity")), "the node has its data in the volume")
         return inside
+
+    def test_a_command_that_waits_as_process_1_stops_at_sigterm(self):
+        config = artifacts.scratch() / "node.conf"
+        config.write_text('[troupe]\nid = 1\ndata-dir = "data"\nmembers = [{id = 1, address = "127.0.0.1:2"}]\n')
+        with subprocess.Popen(["unshare", "--pid", "--kill-child", harness.EXECUTABLE, "member", "sync", f"--config-file={config}",
+                               "--server=127.0.0.1:1", "--wait=60"], stderr=subprocess.PIPE, text=True, start_new_session=True) as waiting:
+            self.assertIn("waiting", waiting.stderr.readline())
+            os.killpg(waiting.pid, signal.SIGTERM)  # unshare ignores the signal
+            self.assertEqual(waiting.wait(), 128 + signal.SIGTERM)
 
     def check(self, containers, ports):
         nodes = harness.External(",".join(f"127.0.0.1:{port}" for port in ports))
