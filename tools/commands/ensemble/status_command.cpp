@@ -1,8 +1,10 @@
 /// `troupe status`: the state of every node of an ensemble, and what is wrong with it.
 
+#include <netdb.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
 #include <iostream>
 #include <memory>
@@ -78,6 +80,14 @@ bool print_stop_verdict(const status_options& options, const status::ensemble_vi
   return verdict.safe;
 }
 
+/// False if the name server fails, because the name may still exist.
+bool has_unknown_host(const zab::member& member) {
+  addrinfo* found = nullptr;
+  const int error = ::getaddrinfo(member.address.host.c_str(), nullptr, nullptr, &found);
+  if (error == 0) ::freeaddrinfo(found);
+  return error == EAI_NONAME;
+}
+
 int check_safe_to_stop(const status_options& options, int id) {
   operations::stop_delay delay(steady_clock_ms());
   while (true) {
@@ -86,6 +96,11 @@ int check_safe_to_stop(const status_options& options, int id) {
     if (!options.wait ||
         !delay.keeps_waiting(view.members, static_cast<node_id>(id), status::quorum_serves(view), steady_clock_ms()))
       return 1;
+    // An uninstall from Kubernetes deletes the names. A caller with --server may be outside, and never know them.
+    if (options.ensemble.servers.empty() && std::ranges::all_of(view.members.members, has_unknown_host)) {
+      complain("not waiting: the host names of all members are gone, so no voter can come back");
+      return 1;
+    }
     std::this_thread::sleep_for(watch_interval);
   }
 }
