@@ -4,6 +4,7 @@ import contextlib
 import json
 import logging
 import re
+import shutil
 import subprocess
 import threading
 import unittest
@@ -57,9 +58,7 @@ class Chart(unittest.TestCase):
 
     def uninstall(self):
         self.api.shell("for release in $(helm list --short); do helm uninstall $release; done")
-        self.wait(lambda: all(pod.deleted.is_set() for pod in self.nodes()), "the pods are deleted")
-        for pod in self.nodes():
-            pod.process.kill()
+        self.wait(lambda: not self.nodes(), "the pods have stopped")
 
     def nodes(self):
         return [pod for pod in self.kubelet.pods.values() if "lifecycle" in pod.container]
@@ -151,6 +150,52 @@ class Chart(unittest.TestCase):
             self.api.shell("helm rollback zk 4")
             self.settle("zk", 1)
 
+    def test_a_new_single_node_keeps_its_writes_when_it_grows_onto_the_volumes_of_an_older_ensemble(self):
+        first, *others = (f"again-troupe-{n}" for n in range(3))
+        self.helm("again")
+        self.settle("again", 3)
+        volume = self.kubelet.pods[first].volumes["data"]
+        # The quorum needs the other two pods, which must not hold up the uninstall.
+        self.kubelet.unschedulable.add(first)
+        self.api.call("DELETE", f"pods/{first}")
+        self.wait(lambda: first not in self.kubelet.pods, "pod 0 is down")
+        self.uninstall()
+        self.kubelet.unschedulable.clear()
+        shutil.rmtree(volume / "data")
+
+        def wait_for_log(name, text):
+            self.wait(lambda: (pod := self.kubelet.pods.get(name)) and text in pod.log.read_text(), f"{name} logs '{text}'")
+
+        self.helm("again", replicaCount=1)
+        self.settle("again", 1)
+        self.troupe(first, "cli", "create /new kept")
+        self.kubelet.may_exit.update(others)
+        self.api.shell(f"helm upgrade again {self.chart} --set=replicaCount=3 --no-hooks")
+        for name in others:
+            wait_for_log(name, "troupe-pod: different ensembles")
+
+        # While pod 0 is down, nothing tells the old volumes from the right ones.
+        self.kubelet.unschedulable.add(first)
+        self.api.call("DELETE", f"pods/{first}")
+        self.wait(lambda: first not in self.kubelet.pods, "pod 0 is down")
+        for name in others:
+            self.api.call("DELETE", f"pods/{name}")
+        self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", True)] * 2, "the older ensemble serves")
+        self.kubelet.unschedulable.clear()
+        wait_for_log(first, "ensemble id mismatch")
+
+        old = [self.kubelet.pods[name] for name in others]
+        self.kubelet.unschedulable.update(others)
+        for pod in old:
+            self.api.call("DELETE", f"persistentvolumeclaims/data-{pod.name}")
+            self.api.call("DELETE", f"pods/{pod.name}")
+            pod.process.kill()
+        self.wait(lambda: len(self.nodes()) == 1, "the older ensemble has stopped")
+        self.kubelet.unschedulable.clear()
+        self.helm("again")
+        self.settle("again", 3)
+        self.assertIn("kept", self.troupe(others[0], "cli", "get /new"))
+
     def test_a_secured_release_is_restored_once_to_a_point_in_time(self):
         files = artifacts.scratch()
         claim = self.api.call("POST", "persistentvolumeclaims", {
@@ -187,6 +232,7 @@ class Chart(unittest.TestCase):
             self.assertIn("the ensemble exists", self.replace("new-troupe-0", lose_volume=True))
             self.helm("new", replicaCount=2)
             self.settle("new", 2)
+        self.assertNotIn("member check", self.kubelet.pods["new-troupe-1"].log.read_text(), "the check must reach pod 0 over TLS")
         self.wait(lambda: list(repository.glob("new/*.backup")), "the restored release takes backups")
 
     def test_a_release_mirrors_zookeeper_and_takes_over(self):

@@ -74,7 +74,8 @@ class Pod:
         bind(self.kubelet.image_root, root)
         with self.kubelet.mounting:
             mount_system(root)
-            bind("/etc/hosts", root / "etc/hosts")
+            for name in "etc/hosts", "etc/nsswitch.conf":
+                bind("/" + name, root / name)
             for mount in container["volumeMounts"]:
                 bind(self.volumes[mount["name"]], root / mount["mountPath"][1:], mount.get("readOnly"))
         run("mount", "-o", "remount,bind,ro", root)
@@ -139,7 +140,9 @@ class Pod:
         for container in *self.spec.get("initContainers", []), self.container:
             if (code := self._run_container(container)) != 0:
                 break
-        if code is not None:
+        if code is not None and self.name in self.kubelet.may_exit:
+            self._report("Running")
+        elif code is not None:
             assert self.spec["restartPolicy"] == "Never", f"{self.name}: {container['name']} has exited with code {code}"
             self._report("Succeeded" if code == 0 else "Failed")
         self.deleted.wait()
@@ -157,6 +160,7 @@ class Kubelet:
         self.history = {}  # every pod that there has been, by uid
         self.pods = {}
         self.unschedulable = set()
+        self.may_exit = set()  # These pods stay unready, as in a crash loop.
         self.errors = []
         self.hosts = self.storage / "hosts"
         self.hosts.touch()

@@ -71,6 +71,21 @@ class Automation(harness.CommandTest):
         self.assert_refused(harness.run("member", "sync", self.config(1), "--server=" + servers, "--wait=0"),
                             "different ensembles", "node 1 reported", "nodes 2 and 3 reported")
 
+    def test_member_check_refuses_only_the_data_of_another_ensemble(self):
+        other = harness.Ensemble(1)
+        self.addCleanup(other.close)
+        other.tool("cli", "-server", other.host(1), "create /new")
+        self.nodes.tool("cli", "-server", self.nodes.host(2), "create /old")
+        self.nodes.tool("member", "remove", "2", self.config(1))
+        check = "member", "check", self.config(2)
+        self.assertEqual(harness.run(*check, "--server=" + self.nodes.host(1)), (0, "", ""))
+        code, out, _ = harness.run(*check, "--server=" + other.host(1))
+        self.assertEqual(code, 1)
+        self.assertIn("different ensembles", out)
+        self.assertEqual(harness.run(*check, "--server=" + other.host(1), f'--set=data-dir="{self.dir}/empty"'), (0, "", ""))
+        other.down()
+        self.assertEqual(harness.run(*check, "--server=" + other.host(1))[:2], (0, ""))
+
     def test_member_sync_fails_if_new_nodes_bring_back_an_older_ensemble(self):
         nodes = self.nodes
         members = self.wipe_node_1_and_make_it_the_only_member()

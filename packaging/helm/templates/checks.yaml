@@ -21,7 +21,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- /* Pods that mount none of the old volumes would bootstrap a second ensemble, which meets the first when the release grows. */}}
+{{- /* Pods that mount none of the old volumes would bootstrap a second ensemble, which cannot grow onto those volumes. */}}
 {{- if .Release.IsInstall }}
 {{- $prefix := printf "data-%s-" (include "troupe.fullname" .) }}
 {{- $claims := list }}

@@ -18,6 +18,7 @@
 #include "cluster/members/member_sync.hpp"
 #include "cluster/members/members_record.hpp"
 #include "cluster/status/wording.hpp"
+#include "persistence/directory/known_ensemble_id.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
@@ -193,6 +194,14 @@ void print_sync_plan(const members::sync_plan& plan, bool dry_run) {
   print_members({plan.members});
 }
 
+std::optional<status::ensemble_view> view_at(const ensemble_options& server) {
+  try {
+    return survey_ensemble(server).now.view;
+  } catch (const std::runtime_error&) {
+    return std::nullopt;
+  }
+}
+
 /// A session shows only the ensemble of the server that happens to answer, so this check asks each server for its ensemble id.
 class same_ensemble_check {
  public:
@@ -229,14 +238,6 @@ class same_ensemble_check {
   }
 
  private:
-  static std::optional<status::ensemble_view> view_at(const ensemble_options& server) {
-    try {
-      return survey_ensemble(server).now.view;
-    } catch (const std::runtime_error&) {
-      return std::nullopt;
-    }
-  }
-
   std::vector<ensemble_options> servers_;
   /// The nodes that have served, by ensemble id. A single node may join an older ensemble between two runs.
   std::map<std::string, std::set<node_id>> served_;
@@ -290,6 +291,26 @@ int sync_members(const member_options& o) {
     std::this_thread::sleep_for(1s);
   }
   return std::cout.flush() ? 0 : 1;
+}
+
+/// Nodes that start on the data of an earlier ensemble can form its quorum, and serve beside the ensemble that they were meant to join.
+int check_joining_node(const member_options& o) {
+  if (o.where.node.empty() || o.where.servers.empty())
+    throw usage_error("member check: give the node's --config-file=FILE, and the ensemble's --server=HOST:PORT");
+  const auto config = config_of(o.where.node);
+  const zab::ensemble_identity own{persistence::history_without_log(config.data_dir, persistence::system_medium()).id};
+  if (own.id == 0) return 0;
+  const auto view = view_at(o.where);
+  if (!view || view->members.identity.id == 0) {
+    complain("member check: skipped, because " + o.where.servers + " has reported no ensemble id");
+    return 0;
+  }
+  // A member may still have the id from before a restore, or that of an interrupted bootstrap.
+  if (view->members.identity.id == own.id || view->members.find(config.id) != nullptr) return 0;
+  std::cout << "different ensembles: " << config.data_dir.string() << " has the data of ensemble " << own.text()
+            << ", but " << o.where.servers << " belongs to ensemble " << view->members.identity.text()
+            << ". Empty the data directories of the unwanted ensemble before you start this node" << std::endl;
+  return 1;
 }
 
 int list_members(const member_options& o) {
@@ -361,7 +382,12 @@ run_command add_member(CLI::App& app) {
   syncing->add_flag("--dry-run", options->dry_run, "only prints what would change");
   syncing->add_option("--wait", options->patience_s, "how long to wait for a leader and for new voters (default: 60)")
       ->type_name("SECONDS");
+  auto* checking = add_one("check",
+                           "Fails if a node that is about to join the ensemble at --server has the data of another\n"
+                           "ensemble. Passes if no server answers.",
+                           false);
   return [=] {
+    if (*checking) return check_joining_node(*options);
     if (*syncing) return sync_members(*options);
     if (*listing) return list_members(*options);
     if (*adding) return add_node(*options);
