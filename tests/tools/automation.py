@@ -84,7 +84,7 @@ class Automation(harness.CommandTest):
         self.assertIn("different ensembles", out)
         self.assertEqual(harness.run(*check, "--server=" + other.host(1), f'--set=data-dir="{self.dir}/empty"'), (0, "", ""))
         other.down()
-        self.assertEqual(harness.run(*check, "--server=" + other.host(1))[:2], (0, ""))
+        self.assertEqual(harness.run(*check, "--server=" + other.host(1))[:2], (1, ""))
 
     def test_member_sync_fails_if_new_nodes_bring_back_an_older_ensemble(self):
         nodes = self.nodes

@@ -301,10 +301,9 @@ int check_joining_node(const member_options& o) {
   const zab::ensemble_identity own{persistence::history_without_log(config.data_dir, persistence::system_medium()).id};
   if (own.id == 0) return 0;
   const auto view = view_at(o.where);
-  if (!view || view->members.identity.id == 0) {
-    complain("member check: skipped, because " + o.where.servers + " has reported no ensemble id");
-    return 0;
-  }
+  if (!view || view->members.identity.id == 0)
+    throw std::runtime_error("member check: not checked, because " + o.where.servers +
+                             " has reported no ensemble id; retry when it serves");
   // A member may still have the id from before a restore, or that of an interrupted bootstrap.
   if (view->members.identity.id == own.id || view->members.find(config.id) != nullptr) return 0;
   std::cout << "different ensembles: " << config.data_dir.string() << " has the data of ensemble " << own.text()
@@ -384,7 +383,7 @@ run_command add_member(CLI::App& app) {
       ->type_name("SECONDS");
   auto* checking = add_one("check",
                            "Fails if a node that is about to join the ensemble at --server has the data of another\n"
-                           "ensemble. Passes if no server answers.",
+                           "ensemble, or if that cannot be checked.",
                            false);
   return [=] {
     if (*checking) return check_joining_node(*options);
