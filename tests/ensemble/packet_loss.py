@@ -37,6 +37,8 @@ class PacketLoss(findings.FindingTest):
         if "not permitted" in done.stderr:  # A container may have CAP_SYS_ADMIN without CAP_NET_ADMIN.
             raise unittest.SkipTest("no right to a network of one's own")
         assert done.returncode == 0, done.stderr
+        if subprocess.run(["nft", "list", "ruleset"]).returncode != 0:
+            raise unittest.SkipTest("this kernel has no nftables")
 
     def test_a_connection_that_loses_30_percent_of_its_packets_gives_a_finding(self):
         e = self.start()

@@ -18,6 +18,7 @@ EXPECTED = {
     "systemd is not installed",
     "the file system records no creation times",
     "this file system does not know when files were made",
+    "this kernel has no nftables",
     "this machine has no IPv6",
 }
 
