@@ -5,7 +5,7 @@ import harness
 
 class PreferredLeader(harness.EnsembleTest):
     processes = True
-    settings = {"ballast": "false"}
+    settings = {"ballast": "false", "sync-timeout": "5s"}  # The transfer waits for a multiple of it.
 
     def test_a_restarted_node_with_a_higher_priority_takes_over(self):
         leader = self.ensemble.wait_for_all()
