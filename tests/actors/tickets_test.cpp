@@ -64,7 +64,7 @@ class files {
         X509_EXTENSION_free);
     X509_add_ext(own, kind.get(), -1);
     REQUIRE(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0);
-    const std::unique_ptr<std::FILE, decltype(&std::fclose)> out(std::fopen(of(name).c_str(), "w"), std::fclose);
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> out(std::fopen(of(name).c_str(), "w"), std::fclose);
     REQUIRE(PEM_write_X509(out.get(), own) == 1);
     REQUIRE(PEM_write_PrivateKey(out.get(), made.key.get(), nullptr, nullptr, 0, nullptr, nullptr) == 1);
     return made;
