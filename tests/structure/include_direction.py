@@ -49,7 +49,7 @@ ALLOWED = {
     "actors/operations/data": "cluster/tree actors/zkclient",
     "actors/operations/status": "cluster/members cluster/status",
     "actors/admin": "cluster/*",
-    "actors": "cluster/* persistence/store actors/io actors/admin",
+    "actors": "cluster/* persistence/store persistence/checkpoint actors/io actors/admin",
     "actors/core": "cluster/* persistence/store persistence/log persistence/checkpoint actors actors/io actors/admin actors/gateway "
                    "actors/mirror/protocol",
     "actors/audit": "cluster/commit actors/io",
