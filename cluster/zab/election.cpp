@@ -102,6 +102,13 @@ struct election::impl {
     waiting_since_ms.reset();
   }
 
+  /// A vote that the sender shares stays. Otherwise a higher id would beat the target of a leadership transfer.
+  void join_round(const notification& said) {
+    const bool is_shared = order(said) == order(vote) && eligible(said.leader) && !would_disrupt(said);
+    new_round(said.round);
+    if (is_shared) vote_for(said);
+  }
+
   void look(zxid_t last, epoch_t epoch, std::int64_t now_ms, election_effects& fx,
             const std::optional<successor>& heir) {
     candidacy = notification{{}, self(), last, epoch};
@@ -150,7 +157,7 @@ struct election::impl {
       return tell_all(fx);
     }
     bool changed = said.round > round;
-    if (changed) new_round(said.round);
+    if (changed) join_round(said);
     // It may have begun to look after we told it what we want: it has no other way to know before we repeat it.
     const bool is_news = !heard[from] || settled(heard[from]->state);
     heard[from] = said;

@@ -272,3 +272,11 @@ TEST_CASE("a candidate on a copy of its data withdraws if its peer reaches a vot
     CHECK(fx.send.back().what.leader == (copied ? 0 : 3));
   }
 }
+
+TEST_CASE("the target of a leadership transfer wins although it is in a later round and has a smaller id") {
+  voter v(2, three);
+  v.link(1);
+  v.e.look(5, 1, 0, v.fx, successor{1, 5});
+  v.hear(1, {state_t::looking, 1, 5, 1, v.e.round() + 2});
+  CHECK(v.fx.decided == 1);
+}
