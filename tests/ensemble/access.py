@@ -88,6 +88,8 @@ class Access(harness.EnsembleTest):
         self.client(left).set(path, b"x")
 
     def test_a_local_session_costs_nothing_until_it_creates_an_ephemeral_znode(self):
+        # A new ensemble opens global sessions until it has raised its feature level.
+        harness.wait_until(lambda: self.client(1) and self.local_sessions(1) > 0, "node 1 opens local sessions")
         client = self.client(1)
         home = self.place(client)
         before = self.local_sessions(1)
