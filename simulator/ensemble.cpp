@@ -717,7 +717,8 @@ void ensemble::from_node(node& n, const envelope& m) {
     ports_->deliver(n.id, *d);
     for (auto& i : d->items)  // its buffers have no end
       if (i.paced) n.inboxes.notifier.send(msg::drained{i.conn});
-  } else if (m.get_if<msg::throttled>()) {
+  } else if (auto* changes = m.get_if<msg::throttled>()) {
+    for (const auto& change : changes->list) ports_->set_throttled(change.conn, change.is_throttled);
     world_.count("throttled by a tenant's rate");
   } else if (auto* f = m.get_if<msg::fatal>()) {
     on_fatal(n, f->why, f->damage);

@@ -44,9 +44,23 @@ bool ports::full(const connection& c) const {
 void ports::answered(connection& c, std::size_t frames) {
   auto& all = outstanding_[c.node];
   bool waited = c.outstanding >= world_.set.max_outstanding || all >= world_.set.max_outstanding_total;
-  c.outstanding -= frames, all -= frames;
-  if (!waited) return;
-  world_.after(0, [this, node = c.node] {
+  c.outstanding -= frames;
+  if (!c.throttled) all -= frames;
+  if (waited) resume_reading(c.node);
+}
+
+void ports::set_throttled(conn_id id, bool throttled) {
+  const auto found = connections_.find(id);
+  if (found == connections_.end()) return;
+  auto& c = *found->second;
+  if (std::exchange(c.throttled, throttled) == throttled) return;
+  auto& all = outstanding_[c.node];
+  if (all >= world_.set.max_outstanding_total) resume_reading(c.node);
+  all = throttled ? all - c.outstanding : all + c.outstanding;
+}
+
+void ports::resume_reading(node_id node) {
+  world_.after(0, [this, node] {
     std::vector<connection_ptr> of_node;
     for (auto& [id, other] : connections_)
       if (other->node == node) of_node.push_back(other);
@@ -92,7 +106,8 @@ void ports::send(conn_id id, std::string frame) {
       world_.count("request too large");
       return break_off(c);
     }
-    ++c->outstanding, ++outstanding_[c->node];
+    ++c->outstanding;
+    if (!c->throttled) ++outstanding_[c->node];
     item(c->node, request_batch::kind::frame, c->id, frame);
   });
 }

@@ -41,6 +41,8 @@ class ports {
 
   // ---- of nodes
   void deliver(node_id, const delivery_batch&);
+  /// As in the gateway, requests that wait for a tenant's rate do not count towards the node's limit.
+  void set_throttled(conn_id, bool throttled);
   void node_ended(node_id);
 
   // ---- faults; false: it was so already, or there was nothing to hit
@@ -56,6 +58,7 @@ class ports {
     session_id session = 0;               ///< that lives by it
     const client_side* client = nullptr;  ///< null: it has closed
     bool server_open = false, held = false;
+    bool throttled = false;
     std::deque<std::function<void()>> to_server, to_client;
     std::size_t server_due = 0, client_due = 0;
     std::size_t outstanding = 0;  ///< frames that the node has, and has not answered
@@ -67,6 +70,7 @@ class ports {
   void flush(const connection_ptr&);
   bool full(const connection&) const;
   void answered(connection&, std::size_t frames);
+  void resume_reading(node_id);
   bool end_of_service(connection&);
   void break_off(const connection_ptr&);
   void item(node_id, request_batch::kind, conn_id, std::string_view);
