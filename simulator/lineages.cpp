@@ -60,6 +60,15 @@ void ensemble::expect_stray(node_id id) {
 }
 
 void ensemble::check_apart(const node& from, const node& to, const zab::message& m) {
+  // To a node without data that hears of nobody else, a stray looks like a single node that is to be grown. It belongs to
+  // the stray from then on, and has to give way like it.
+  const bool joins = std::holds_alternative<zab::follower_info>(m.body) && from.zab->last_logged() == 0;
+  const bool involves_stray = from.lineage != to.lineage && std::min(from.lineage, to.lineage) >= current_;
+  if (joins && involves_stray && to.up && from.zab->members().identity.id == to.zab->members().identity.id) {
+    observer_of(to).on_other_machine(from.id, observer_of(from).view_of(from.id));
+    at(from.id).lineage = to.lineage;
+    if (is_stray(to.id)) world_.count("stray followed");
+  }
   // A leader that is down may have been wiped since it spoke.
   if (from.lineage == to.lineage || !to.up || to.zab->learners() == 0) return;
   const bool has_taken = std::holds_alternative<zab::truncated>(m.body) ||

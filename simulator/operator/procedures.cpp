@@ -355,7 +355,8 @@ ensemble_operator::steps ensemble_operator::replace_disk_in_calm() {
   return {pause_for(ask_again_ms), replace, [=, this] { return has_data(id); }};
 }
 
-/// The documented limit itself, for a single node: nobody reaches it, so it bootstraps. Afterwards it has to give way.
+/// The documented limit itself, for a single node: nobody reaches it, so it bootstraps. A new node may join it.
+/// Afterwards both have to give way.
 ensemble_operator::steps ensemble_operator::start_stray() {
   if (nodes_.membership().voters() < 3) return {};  // the others have to serve without it
   const auto id = member_with_narrowest_file();
@@ -369,7 +370,19 @@ ensemble_operator::steps ensemble_operator::start_stray() {
     start(id);
     return true;
   };
-  return {pause_for(ask_again_ms), isolate, [=, this] { return nodes_.at(id).role == commit::role::leading; }};
+  steps out{pause_for(ask_again_ms), isolate, [=, this] { return nodes_.at(id).role == commit::role::leading; }};
+  const auto machines = nodes_.ids();
+  const auto spare = std::ranges::find_if(machines, [&](node_id other) { return !installed_.contains(other); });
+  if (spare == machines.end()) return out;
+  out.push_back(just([id, newcomer = *spare, this] {
+    write_file(newcomer, {entry_of(id)});
+    nodes_.links().heal();
+    for (auto other : nodes_.ids())
+      if (other != newcomer) nodes_.links().cut(id, other);
+    start(newcomer);
+  }));
+  out.push_back(pause_for(ask_again_ms));
+  return out;
 }
 
 /// One voter misses some writes, and all others get empty disks.

@@ -218,6 +218,7 @@ TEST_CASE("the operator completes every procedure in some seed, and gives up hal
                                 "operator: replace two machines",
                                 "retired machine stopped",
                                 "retired machine refused to start",
+                                "stray followed",
                                 "stray gave way",
                                 "recovered with a loss"};
   campaign c;
