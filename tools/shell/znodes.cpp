@@ -1,6 +1,8 @@
 #include "tools/shell/znodes.hpp"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
 
 #include "tools/shell/paths.hpp"
 
@@ -24,15 +26,44 @@ children sorted_children(zkclient::znode_children found, zk::err error = zk::err
 
 znode to_znode(const zkclient::znode_data& found) { return {found.data.value_or(""), !found.data, found.stat}; }
 
+/// A node refuses a list that is too large for its free memory, which is just when operators need to delete the children.
+zkclient::znode_children list_in_pages(session& from, const std::string& path) {
+  constexpr int page_size = 1'000;
+  const std::string call = "/zookeeper/call/troupe.list";
+  zkclient::znode_children found;
+  found.stat = value_or_refusal(from, path, requests::exists(from.on_server(path)));
+  for (bool more = true; more;) {
+    const nlohmann::json question = {
+        {"path", from.on_server(path)}, {"after", found.names.empty() ? "" : found.names.back()}, {"limit", page_size}};
+    const auto reply = value_or_refusal(from, path, requests::create({call, question.dump()}));
+    const auto page = nlohmann::json::parse(reply.substr(call.size() + 1));
+    for (const auto& item : page.value("items", nlohmann::json::array())) found.names.push_back(item.at("name"));
+    more = page.value("more", false);
+  }
+  return found;
+}
+
+zkclient::znode_children list_of_any_size(session& from, const std::string& path) {
+  try {
+    return value_or_refusal(from, path, requests::get_children(from.on_server(path)));
+  } catch (const refusal& e) {
+    if (e.code != zk::err::system_error) throw;
+    return list_in_pages(from, path);
+  }
+}
+
 /// The request for the top goes alone, because a single read is repeated after a lost connection.
 class session_source final : public zkclient::znode_source {
  public:
   session_source(session& from, std::string top) : session_(from), top_(std::move(top)) {}
 
   void get_children(const std::string& path, zkclient::on_reply<zkclient::znode_children> done) override {
-    const auto request = requests::get_children(session_.on_server(path));
-    if (path == top_) return done(zk::err::ok, value_or_refusal(session_, path, request));
-    send_request(session_, request, std::move(done));
+    if (path == top_) return done(zk::err::ok, list_of_any_size(session_, path));
+    send_request(session_, requests::get_children(session_.on_server(path)),
+                 [this, path, done](zk::err error, zkclient::znode_children found) {
+                   if (error != zk::err::system_error) return done(error, std::move(found));
+                   refused_lists_.emplace_back(path, done);
+                 });
   }
   void get_data(const std::string& path, zkclient::on_reply<zkclient::znode_data> done) override {
     send_request(session_, requests::get_data(session_.on_server(path)), std::move(done));
@@ -41,11 +72,15 @@ class session_source final : public zkclient::znode_source {
     send_request(session_, requests::get_acl(session_.on_server(path)),
                  [done](zk::err error, const zkclient::znode_acl& found) { done(error, found.acl); });
   }
-  void wait() override { session_.wait_for_all(); }
+  void wait() override {
+    session_.wait_for_all();
+    for (const auto& [path, done] : std::exchange(refused_lists_, {})) done(zk::err::ok, list_in_pages(session_, path));
+  }
 
  private:
   session& session_;
   std::string top_;
+  std::vector<std::pair<std::string, zkclient::on_reply<zkclient::znode_children>>> refused_lists_;
 };
 
 }  // namespace
@@ -97,8 +132,10 @@ std::optional<zk::stat> znodes::exists(const std::string& path, bool watch) {
 }
 
 children znodes::list(const std::string& path, bool watch) {
-  auto found = value_or_refusal(session_, path, requests::get_children(checked(path), watch));
-  if (watch) session_.set_watches.add(watches::kind::children, session_.on_server(path));
+  check_path(path);
+  if (!watch) return sorted_children(list_of_any_size(session_, path));
+  auto found = value_or_refusal(session_, path, requests::get_children(session_.on_server(path), true));
+  session_.set_watches.add(watches::kind::children, session_.on_server(path));
   return sorted_children(std::move(found));
 }
 
