@@ -71,7 +71,7 @@ struct send_queue {
   node_id peer;
   std::uint64_t bytes;
 };
-/// Resources -> gateways.
+/// Resources -> gateways, commit.
 struct free_memory {
   std::uint64_t bytes;
 };

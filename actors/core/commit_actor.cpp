@@ -130,6 +130,10 @@ caf::behavior commit_actor::make_behavior() {
         checkpoints_.on_space(m->low, m->free);
         checkpoint_if_due();
       },
+      [this](boxed<msg::free_memory>& free) {
+        processor_.fit_to_free_memory(free->bytes);
+        inputs_.fit_to_free_memory(free->bytes);
+      },
       [this](boxed<msg::tick>&) {
         unless_role_changes(0, [this] {
           if (is_tree_released_) return;                                     // A tick could start read-only mode.

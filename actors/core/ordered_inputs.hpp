@@ -7,6 +7,8 @@
 #include <functional>
 #include <utility>
 
+#include "cluster/memory_shares.hpp"
+
 namespace troupe::actors {
 
 class ordered_inputs {
@@ -21,7 +23,10 @@ class ordered_inputs {
   bool has_barrier() const { return barriers_ > 0; }
   /// Inputs arrive faster than the steps finish them. The actor must then catch up regardless of its budget, which slows
   /// down its reading from the leader or the log.
-  bool is_overfull() const { return bytes_ > max_bytes; }
+  bool is_overfull() const { return bytes_ > limit_bytes_; }
+  void fit_to_free_memory(std::size_t free_bytes) {
+    limit_bytes_ = memory_shares::unapplied_transactions.limit(max_bytes, free_bytes, bytes_);
+  }
 
   void push(input added) {
     bytes_ += added.bytes + overhead_bytes;
@@ -42,6 +47,7 @@ class ordered_inputs {
 
   std::deque<input> inputs_;
   std::size_t bytes_ = 0;
+  std::size_t limit_bytes_ = max_bytes;
   std::size_t barriers_ = 0;
 };
 

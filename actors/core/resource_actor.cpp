@@ -31,8 +31,9 @@ caf::behavior resource_actor::make_behavior() {
         // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
         const auto limit = sent_watch_limits_.restored_bytes;
         const auto free_bytes = limit - std::min(limit, use_.watches);
-        if (std::exchange(sent_free_bytes_, free_bytes) != free_bytes)
-          send_to_all(to_.gateways, msg::free_memory{free_bytes});
+        if (std::exchange(sent_free_bytes_, free_bytes) == free_bytes) return;
+        send_to_all(to_.gateways, msg::free_memory{free_bytes});
+        if (limit != health::unlimited) to_.commit.send(msg::free_memory{free_bytes});
       });
 }
 

@@ -17,6 +17,7 @@ namespace troupe::actors {
 struct resource_recipients {
   supervisor_inbox supervisor;
   broadcast_inbox broadcast;
+  commit_inbox commit;
   notifier_inbox notifier;
   std::vector<gateway_inbox> gateways;
 };

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "actors/gateway/connection.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/port_load.hpp"
+#include "cluster/memory_shares.hpp"
 
 namespace troupe::gateway {
 
@@ -78,13 +80,16 @@ class flow_control {
 
   // ---- The node's memory
 
-  /// Input and output may each take a third of the memory that everything else leaves, and always two full frames.
   void fit_to_free_memory(std::size_t free_bytes) {
-    const auto fitted = [&](std::size_t configured, std::size_t held) {
-      return std::min(configured, std::max(free_bytes / 3 + held / 3, 2 * opts_.max_frame));
-    };
-    input_limit_ = fitted(opts_.max_partial_total, input_bytes() + others_.partial);
-    output_limit_ = fitted(opts_.max_output_total, total_output());
+    using namespace memory_shares;
+    const auto two_frames = 2 * opts_.max_frame;
+    input_limit_ = unfinished_requests.with_least(two_frames).limit(opts_.max_partial_total, free_bytes, total_input());
+    output_limit_ = unread_replies.with_least(two_frames).limit(opts_.max_output_total, free_bytes, total_output());
+    expected_output_limit_ = expected_replies.limit(opts_.max_expected_output, free_bytes, total_output());
+    outstanding_limit_ = outstanding_requests.limit(opts_.max_outstanding_bytes_total, free_bytes);
+    // One client alone must not reach the limit over all connections.
+    own_outstanding_limit_ =
+        std::min(opts_.max_outstanding_bytes, outstanding_requests.limit(SIZE_MAX, free_bytes) / 2);
   }
 
   // ---- Decisions
@@ -106,18 +111,18 @@ class flow_control {
   bool must_pause(const connection& conn) const {
     const auto own = limit_of(conn);
     return conn.unanswered() >= own.requests || conn.outstanding_bytes >= own.bytes ||
-           conn.unsent() >= opts_.pause_output || conn.expected_output() >= opts_.max_expected_output ||
-           is_full_for(conn);
+           conn.unsent() >= opts_.pause_output || conn.expected_output() >= expected_output_limit_ || is_full_for(conn);
   }
 
   /// Whether the connection is down to half of each of its own limits.
   bool has_drained(const connection& conn) const {
     const auto own = limit_of(conn);
     return conn.unanswered() <= own.requests / 2 && conn.outstanding_bytes <= own.bytes / 2 &&
-           conn.unsent() <= opts_.pause_output / 2 && conn.expected_output() <= opts_.max_expected_output / 2;
+           conn.unsent() <= opts_.pause_output / 2 && conn.expected_output() <= expected_output_limit_ / 2;
   }
 
-  bool exceeds_input_limit() const { return input_bytes() + others_.partial > input_limit_; }
+  bool exceeds_input_limit() const { return total_input() > input_limit_; }
+  bool nears_input_limit() const { return total_input() > input_limit_ / 4; }
 
   /// Whether the other threads hold less unfinished input than this one does, on average.
   bool has_most_input() const { return !load_ || input_bytes() * (load_->threads() - 1) >= others_.partial; }
@@ -174,13 +179,14 @@ class flow_control {
     return conn.throttled ? throttled_bytes_ : own_.outstanding_bytes;
   }
   std::size_t input_bytes() const { return own_.partial + throttled_bytes_; }
+  std::size_t total_input() const { return input_bytes() + others_.partial; }
   std::size_t total_output() const { return own_.unsent + others_.unsent; }
 
   request_limit limit_of(const connection& conn) const {
     if (conn.throttled) return {opts_.max_throttled, opts_.max_throttled_bytes};
-    return {opts_.max_outstanding, opts_.max_outstanding_bytes};
+    return {opts_.max_outstanding, own_outstanding_limit_};
   }
-  request_limit with_reserve() const { return {opts_.max_outstanding_total, opts_.max_outstanding_bytes_total}; }
+  request_limit with_reserve() const { return {opts_.max_outstanding_total, outstanding_limit_}; }
   request_limit without_reserve() const {
     const auto all = with_reserve();
     return {all.requests - all.requests / reserve_divisor, all.bytes - all.bytes / reserve_divisor};
@@ -207,6 +213,9 @@ class flow_control {
   const std::shared_ptr<port_load> load_;
   std::size_t input_limit_ = opts_.max_partial_total;
   std::size_t output_limit_ = opts_.max_output_total;
+  std::size_t expected_output_limit_ = opts_.max_expected_output;
+  std::size_t outstanding_limit_ = opts_.max_outstanding_bytes_total;
+  std::size_t own_outstanding_limit_ = opts_.max_outstanding_bytes;
   held_for_clients own_;
   held_for_clients others_;  ///< as they last reported
   std::size_t throttled_bytes_ = 0;

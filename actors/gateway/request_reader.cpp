@@ -75,7 +75,7 @@ void request_reader::consume(connection& conn, std::string_view bytes) {
 
 /// What cannot be taken at once stays in the kernel's buffer, where it slows the client down.
 std::size_t request_reader::read_size(const connection& conn) const {
-  if (conn.throttled) return scratch_size / 16;
+  if (conn.throttled || flow_.nears_input_limit()) return scratch_size / 16;
   return turns_.keeps_turns_short() ? scratch_size / 4 : scratch_size;
 }
 

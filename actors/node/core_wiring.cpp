@@ -77,7 +77,8 @@ void connect_core(const node_inboxes& all, std::function<void(std::vector<audite
   session_tracker_actor::connect(all.tracker, {all.supervisor, all.commit, all.broadcast, all.gateways.front()});
   watch_notifier_actor::connect(all.notifier,
                                 {all.supervisor, all.commit, all.resources, all.gateways, all.actor_gateways});
-  resource_actor::connect(all.resources, {all.supervisor, all.broadcast, all.notifier, all.gateways_of_both_ports()});
+  resource_actor::connect(all.resources,
+                          {all.supervisor, all.broadcast, all.commit, all.notifier, all.gateways_of_both_ports()});
   log_writer::connect(all.log_writer, {all.supervisor, all.commit, all.broadcast, all.checkpointer, all.resources,
                                        all.log_reader, all.log_flusher});
   log_reader::connect(all.log_reader, {all.supervisor, all.log_writer});

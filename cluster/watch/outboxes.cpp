@@ -55,11 +55,8 @@ void outboxes::divert(delivery_batch& out, std::size_t first, bool in_burst) {
   }
 }
 
-void outboxes::enforce_limit(std::size_t free_memory_bytes, delivery_batch& out) {
-  constexpr std::size_t guaranteed_bytes = std::size_t{8} << 20;
-  // Half of what is still free is a third of what would be free without the outboxes.
-  const auto limit = std::min(limits_.outbox_bytes, std::max(free_memory_bytes / 2, guaranteed_bytes));
-  while (memory_bytes_ > limit && !outboxes_.empty()) close_largest(out);
+void outboxes::enforce_limit(delivery_batch& out) {
+  while (memory_bytes_ > limits_.outbox_bytes && !outboxes_.empty()) close_largest(out);
 }
 
 void outboxes::append(outbox& box, const span& frame) {

@@ -30,8 +30,8 @@ class outboxes {
   /// Takes the items of connections that have an outbox out of the batch, from item number `first` on.
   /// `in_burst`: every connection that gets an event gets an outbox.
   void divert(delivery_batch&, std::size_t first, bool in_burst);
-  /// Closes the connections that lag most until the outboxes fit their limit, and the node's free memory.
-  void enforce_limit(std::size_t free_memory_bytes, delivery_batch&);
+  /// Closes the connections that lag most until the outboxes fit their limit.
+  void enforce_limit(delivery_batch&);
   bool can_send() const { return !ready_.empty(); }
   /// Gives the next frames to connections whose gateway has passed on the last ones.
   void send(const work_budget&, delivery_batch&);
@@ -67,7 +67,7 @@ class outboxes {
   void send_frames(conn_id, outbox&, std::size_t bytes, delivery_batch&);
   void close_largest(delivery_batch&);
 
-  const subscription_limits limits_;
+  const subscription_limits& limits_;
   std::size_t memory_bytes_ = 0;  ///< of all blocks and spans
   std::unordered_map<conn_id, outbox> outboxes_;
   std::deque<conn_id> ready_;

@@ -149,11 +149,7 @@ bool subscriptions::subscribe(conn_id id, std::shared_ptr<const tree::credential
   for (auto& part : wanted.state) entry.bytes_of_state += part.size();
   entry.begins = std::move(wanted);
   keep(its_line, std::move(entry), out);
-  if (its_line.held_bytes > limits_.held_bytes_per_connection || held_bytes_ > limits_.held_bytes) {
-    out.items.push_back({.conn = id, .close = true, .exceeded = delivery_batch::limit::held_replies});
-    erase(its_line);
-    return false;
-  }
+  if (close_if_overfull(its_line, out)) return false;
   pump(its_line, out);
   return true;
 }
@@ -178,11 +174,11 @@ void subscriptions::unsubscribe(conn_id id, std::int64_t number, delivery_batch:
   pump(*its_line, out);
 }
 
-void subscriptions::state(conn_id id, subscription&& wanted, zxid_t position, delivery_batch& out) {
+bool subscriptions::state(conn_id id, subscription&& wanted, zxid_t position, delivery_batch& out) {
   auto* its_line = find(id);
-  if (!its_line) return;
+  if (!its_line) return true;
   auto it = its_line->subscribers.find(wanted.number);
-  if (it == its_line->subscribers.end() || it->second->serial != wanted.serial || !it->second->wants_state) return;
+  if (it == its_line->subscribers.end() || it->second->serial != wanted.serial || !it->second->wants_state) return true;
   go_to(position);
   for (auto& part : wanted.state) {
     its_line->held_bytes += part.size();
@@ -194,7 +190,9 @@ void subscriptions::state(conn_id id, subscription&& wanted, zxid_t position, de
   --its_line->states_wanted;
   if (wanted.ended) remove(*its_line, it);
   recount(*its_line);
+  if (close_if_overfull(*its_line, out)) return false;
   pump(*its_line, out);
+  return true;
 }
 
 void subscriptions::drop(conn_id id) {
@@ -204,9 +202,14 @@ void subscriptions::drop(conn_id id) {
 bool subscriptions::hold(conn_id id, std::string_view frame, bool is_reply, delivery_batch& out) {
   auto& its_line = *find(id);
   keep(its_line, {position_, std::string(frame), is_reply}, out);
-  if (its_line.held_bytes <= limits_.held_bytes_per_connection && held_bytes_ <= limits_.held_bytes) return true;
+  return !close_if_overfull(its_line, out);
+}
+
+bool subscriptions::close_if_overfull(line& its_line, delivery_batch& out) {
+  if (its_line.held_bytes <= limits_.held_bytes_per_connection && held_bytes_ <= limits_.held_bytes) return false;
+  out.items.push_back({.conn = its_line.id, .close = true, .exceeded = delivery_batch::limit::held_replies});
   erase(its_line);
-  return false;
+  return true;
 }
 
 // ---- lines

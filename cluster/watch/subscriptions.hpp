@@ -39,14 +39,15 @@ namespace troupe::watch {
 
 class subscriptions {
  public:
-  subscriptions(subscription_limits l, const work_budget& budget) : limits_(l), budget_(budget) {}
+  subscriptions(const subscription_limits& l, const work_budget& budget) : limits_(l), budget_(budget) {}
 
   // ---- what the stream brings. Frames go to the end of `out`
   /// `reply`: the frame that answers it, in out.bytes. False: too much waits; the connection is closed.
   bool subscribe(conn_id, std::shared_ptr<const tree::credentials>, subscription&&, zxid_t position,
                  delivery_batch::item reply, delivery_batch& out);
   void unsubscribe(conn_id, std::int64_t number, delivery_batch::item reply, delivery_batch& out);
-  void state(conn_id, subscription&&, zxid_t position, delivery_batch& out);
+  /// Returns like `subscribe`.
+  bool state(conn_id, subscription&&, zxid_t position, delivery_batch& out);
   void transaction(zxid_t, const applied_transaction&, delivery_batch& out);
   void identify(conn_id, const std::shared_ptr<const tree::credentials>&);
   void drop(conn_id);  ///< the connection is gone, or is to get nothing more
@@ -55,7 +56,7 @@ class subscriptions {
   bool any_held() const { return held_ > 0; }
   /// What the stream has for the connection must go by `hold`.
   bool holds(conn_id) const;
-  /// False: too much waits; the connection must be closed, and is dropped here.
+  /// False: too much waits; the connection is closed.
   bool hold(conn_id, std::string_view frame, bool is_reply, delivery_batch& out);
 
   // ---- catching up
@@ -112,6 +113,7 @@ class subscriptions {
   void begin(line&, subscription&&, zxid_t position);
   void remove(line&, std::map<std::int64_t, std::unique_ptr<subscriber>>::iterator);
   void erase(line&);
+  bool close_if_overfull(line&, delivery_batch& out);
   /// From now on it is behind: told of everything up to `told` and of nothing more.
   void hold_from(line&, zxid_t told);
   void fall_behind(line&, zxid_t before, zxid_t zxid);
@@ -141,7 +143,7 @@ class subscriptions {
   static bool skip(line&, const replay_index::matches&, std::span<const log_record>& read);
   void queue_turn(line&);
 
-  subscription_limits limits_;
+  const subscription_limits& limits_;
   const work_budget& budget_;
   std::unordered_map<conn_id, std::unique_ptr<line>> lines_;
   subscription_table table_;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/commit/reply.hpp"
+#include "cluster/memory_shares.hpp"
 #include "cluster/tree/path.hpp"
 #include "cluster/watch/notification.hpp"
 #include "cluster/watch/outboxes.hpp"
@@ -53,9 +54,10 @@ bool may_list_down_from(std::string_view watched, std::span<const commit::path_a
 }  // namespace
 
 struct watch_notifier::impl {
-  explicit impl(subscription_limits s) : limits(s), subs(s, budget), bursts(s) {}
+  explicit impl(subscription_limits s) : configured(s), limits(s), subs(limits, budget), bursts(limits) {}
 
-  const subscription_limits limits;
+  const subscription_limits configured;
+  subscription_limits limits;  ///< fitted to the free memory
   work_budget budget;
   watch_registry registry;
   subscriptions subs;
@@ -107,7 +109,6 @@ struct watch_notifier::impl {
     if (piece.is_reply && is_ping_reply(out.bytes, piece)) return overtake_held_replies(piece, out);
     if (subs.hold(piece.conn, std::string_view(out.bytes).substr(piece.at, piece.size), piece.is_reply, out)) return;
     overflown.push_back(piece.conn);
-    out.items.push_back({.conn = piece.conn, .close = true, .exceeded = delivery_batch::limit::held_replies});
   }
 
   void give_reply(delivery_batch::item piece, delivery_batch& out) {
@@ -224,9 +225,15 @@ struct watch_notifier::impl {
     if (backlog.empty()) steps_behind = 0;
   }
 
-  /// Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
-  std::size_t free_memory_bytes() const {
-    return memory.restored_bytes - std::min(memory.restored_bytes, registry.memory_bytes());
+  void fit_to_free_memory() {
+    using namespace memory_shares;
+    // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
+    const std::size_t free_bytes = memory.restored_bytes - std::min(memory.restored_bytes, registry.memory_bytes());
+    limits.recent_bytes = recent_transactions.limit(configured.recent_bytes, free_bytes, subs.recent_bytes());
+    limits.held_bytes = held_replies.limit(configured.held_bytes, free_bytes, subs.held_bytes());
+    limits.batch_bytes = events_of_step.limit(configured.batch_bytes, free_bytes);
+    limits.backlog_bytes = event_backlog.limit(configured.backlog_bytes, free_bytes, backlog.bytes());
+    limits.outbox_bytes = unread_events.limit(configured.outbox_bytes, free_bytes, bursts.memory_bytes());
   }
 
   /// The last stage for the items from number `first` on.
@@ -235,7 +242,7 @@ struct watch_notifier::impl {
     const bool in_burst = steps_behind > limits.steps_before_burst;
     if (first < out.items.size() && (in_burst || !bursts.empty())) {
       bursts.divert(out, first, in_burst);
-      bursts.enforce_limit(free_memory_bytes(), out);
+      bursts.enforce_limit(out);
     }
     for (const auto conn : ended) bursts.drop(conn);
     ended.clear();
@@ -295,7 +302,7 @@ void watch_notifier::impl::consume(stream_batch& in, const stream_item& i, reply
         subs.unsubscribe(i.conn, in.subscriptions.at(i.index).number, piece_of(i, replies, false, out), out);
       break;
     case stream_item::kind::state:
-      subs.state(i.conn, std::move(in.subscriptions.at(i.index)), i.zxid, out);
+      if (!subs.state(i.conn, std::move(in.subscriptions.at(i.index)), i.zxid, out)) registry.refuse(i.conn);
       break;
     case stream_item::kind::transaction:
       subs.transaction(i.zxid, in.transactions.at(i.index), out);
@@ -393,7 +400,11 @@ std::size_t watch_notifier::watch_count() const { return impl_->registry.count()
 std::size_t watch_notifier::watched_paths() const { return impl_->registry.paths(); }
 std::size_t watch_notifier::watching_connections() const { return impl_->registry.connections_with_watches(); }
 
-void watch_notifier::limit_memory(watch_memory_limits limits) { impl_->memory = limits; }
+void watch_notifier::limit_memory(watch_memory_limits limits) {
+  impl_->memory = limits;
+  impl_->fit_to_free_memory();
+}
+
 std::size_t watch_notifier::watch_bytes() const { return impl_->registry.memory_bytes(); }
 std::size_t watch_notifier::event_bytes() const {
   return impl_->subs.recent_bytes() + impl_->subs.held_bytes() + backlog_bytes();

@@ -147,7 +147,7 @@ void learner::tick(std::int64_t now_ms, effects& fx) {
   if (now_ms - heard_ms_ > settings.sync_timeout_ms)
     return self_.end("the leader is silent for longer than sync-timeout");
   maybe_ack_epoch(now_ms, fx);
-  if (at_ == stage::following && self_.log.lag_bytes() > settings.max_unsynced_bytes)
+  if (at_ == stage::following && self_.log.lag_bytes() > self_.max_unsynced_bytes)
     return self_.end("the disk of this node lags " + std::to_string(self_.log.lag_bytes() >> 20) +
                      " MiB behind the ensemble, which is more than this node keeps in memory");
   if (at_ == stage::following && self_.own_health.is_news_after(reported_health_)) send_pong(0, epoch_, now_ms, fx);

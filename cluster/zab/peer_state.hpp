@@ -84,6 +84,7 @@ struct peer_state {
 
   health::disk_speed disk{settings.slow_disk_ms, settings.sync_timeout_ms};
   health::node_health own_health;
+  std::size_t max_unsynced_bytes = settings.max_unsynced_bytes;  ///< fitted to the free memory
   health::transfer_policy transfers{settings.sync_timeout_ms};
   level_t level = first_level;  ///< of the ensemble
   commit_delay commit_wait;
@@ -195,10 +196,15 @@ struct peer_state {
       reset_patience();
       partial_install = {};
     }
-    // Only from here on is the log on our disk a prefix of the history that is delivered.
-    const bool may_run_ahead = settings.delivers_before_sync && role != commit::role::looking;
-    log.deliver_ahead_of_disk(may_run_ahead ? std::optional(settings.max_unsynced_bytes) : std::nullopt);
+    limit_unsynced(max_unsynced_bytes);
     fx.local.push_back(role_change{role, epoch, leader});
+  }
+
+  void limit_unsynced(std::size_t bytes) {
+    max_unsynced_bytes = bytes;
+    // Only while we serve is the log on our disk a prefix of the history that is delivered.
+    const bool may_run_ahead = settings.delivers_before_sync && role != commit::role::looking;
+    log.deliver_ahead_of_disk(may_run_ahead ? std::optional(bytes) : std::nullopt);
   }
 
   /// `same`: it equals the message before it in `fx`, so that it need not be encoded again.

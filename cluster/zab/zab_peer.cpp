@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assertion.hpp"
+#include "cluster/memory_shares.hpp"
 #include "cluster/zab/introductions.hpp"
 #include "cluster/zab/invariants.hpp"
 #include "cluster/zab/leader.hpp"
@@ -321,6 +322,11 @@ void zab_peer::on_resources(const health::node_health& measured, level_t level) 
   self.own_health = measured;
   self.own_health.disk_speed = impl_->disk_speed();
   self.level = level;
+  if (measured.memory_limit_bytes == 0) return;
+  const auto free_bytes =
+      measured.memory_limit_bytes - std::min(measured.memory_limit_bytes, measured.memory_used_bytes);
+  self.limit_unsynced(
+      memory_shares::unsynced_transactions.limit(self.settings.max_unsynced_bytes, free_bytes, self.log.lag_bytes()));
 }
 
 bool zab_peer::has_batch_in_flight() const { return impl_->leading && impl_->leading->has_batch_in_flight(); }

@@ -24,6 +24,7 @@ SETTINGS = {"ballast": "false", "memory": '"%dMiB"' % (LIMIT // MIB), "max-sessi
 
 class MeasuredTest(harness.EnsembleTest):
     processes = True
+    shim = ""
 
     def setUp(self):
         self.leader = 1 if self.size == 1 else self.ensemble.wait_for_all()
@@ -53,6 +54,13 @@ class MeasuredTest(harness.EnsembleTest):
         self.addCleanup(thread.join)
         self.addCleanup(ended.set)
         return samples
+
+    def restart_behind_shim(self, node, control, folder):
+        self.ensemble.kill(node)
+        environment = dict(os.environ, LD_PRELOAD=self.shim, CHAOS_DISK_CONTROL=control.path,
+                           CHAOS_DISK_DIRECTORY=os.path.realpath(os.path.join(self.ensemble.data(node), folder)))
+        with open(self.ensemble.path(node, "log"), "ab") as log:
+            threading.Thread(target=self.ensemble.spawn(node, log, environment=environment).wait, daemon=True).start()
 
     def write_all(self, op, bodies, per_multi=200):
         header = struct.pack(">i?i", op, False, -1)
@@ -87,7 +95,6 @@ class LargeParents(MeasuredTest):
 
     size = 1
     settings = {**SETTINGS, "snapshot-distance": "1", "min-free-space": '"0B"'}
-    shim = ""
     parents = 240
 
     def setUp(self):
@@ -102,11 +109,7 @@ class LargeParents(MeasuredTest):
         self.samples = self.sample_resident(1)
 
     def restart(self):
-        self.ensemble.kill(1)
-        environment = dict(os.environ, LD_PRELOAD=self.shim, CHAOS_DISK_CONTROL=self.disk.path,
-                           CHAOS_DISK_DIRECTORY=os.path.realpath(os.path.join(self.ensemble.data(1), "state")))
-        with open(self.ensemble.path(1, "log"), "ab") as log:
-            threading.Thread(target=self.ensemble.spawn(1, log, environment=environment).wait, daemon=True).start()
+        self.restart_behind_shim(1, self.disk, "state")
         wait_until(lambda: self.ensemble.mode(1) == "standalone", "the node serves")
         super().setUp()
 
@@ -233,5 +236,5 @@ class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
 
 
 if __name__ == "__main__":
-    LargeParents.shim = sys.argv.pop(1)
+    MeasuredTest.shim = sys.argv.pop(1)
     harness.main()

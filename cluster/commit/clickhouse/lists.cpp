@@ -76,7 +76,7 @@ err answer_list(reading& asked, const list_request& request, listed_children& li
   if (!node) return err::no_node;
   if (!asked.may(*node, zk::perm::read)) return err::no_auth;
   if (request.filter == list_filter::all && !request.with_stats && !request.with_data) {
-    asked.db.write_children(*node, asked.out);
+    if (!asked.write_children(*node)) return err::system_error;
   } else {
     if (const auto error = collect_children(asked, request, *node, listed); error != err::ok) return error;
     write_vector(asked.out, listed.count, listed.names);

@@ -9,8 +9,16 @@
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/reads/reads.hpp"
 #include "cluster/extension/form.hpp"
+#include "cluster/memory_shares.hpp"
 
 namespace troupe::commit {
+
+void read_service::fit_to_free_memory(std::size_t free_bytes) {
+  const auto two_frames = 2 * static_cast<std::size_t>(settings_.max_request);
+  reply_limit_bytes_ = memory_shares::one_reply.with_least(two_frames).limit(SIZE_MAX, free_bytes);
+  step_limit_bytes_ = memory_shares::replies_of_step.with_least(two_frames).limit(settings_.max_step_bytes, free_bytes);
+  subscriptions_.limit_states(reply_limit_bytes_);
+}
 
 bool read_service::is_read_only(const call_request& call) const {
   const auto* type = types_ ? types_->known.find(call.name, call.version) : nullptr;
@@ -41,13 +49,10 @@ std::size_t read_service::estimate_reply_bytes(const connection& client, zk::op 
   const auto* node = db.find(jute::reader(body).ustring());
   if (!node) return bytes;
   if (op == zk::op::get_data) return bytes + db.data_of(*node).size();
+  if (lists) return bytes + bytes_of_children(db, *node);
   std::string encoded;
   jute::writer out(encoded);
-  if (lists) {
-    db.write_children(*node, out);
-  } else if (const auto& acl = db.acl_of(*node)) {
-    zk::write(out, static_cast<const zk::acl_list&>(*acl));
-  }
+  if (const auto& acl = db.acl_of(*node)) zk::write(out, static_cast<const zk::acl_list&>(*acl));
   count_work(work_of_bytes(encoded.size()));
   return bytes + encoded.size();
 }
@@ -63,8 +68,8 @@ std::uint32_t read_service::reserve_limited_reply(const connection& client, zk::
 
 bool read_service::has_budget(connection& client, const stream_batch& stream) const {
   if (std::exchange(client.step, step_) != step_) client.step_bytes = 0;
-  const auto max_per_connection = std::min(max_step_bytes_per_connection, settings_.max_step_bytes / 2);
-  return stream.bytes.size() <= settings_.max_step_bytes && client.step_bytes <= max_per_connection;
+  const auto max_per_connection = std::min(max_step_bytes_per_connection, step_limit_bytes_ / 2);
+  return stream.bytes.size() <= step_limit_bytes_ && client.step_bytes <= max_per_connection;
 }
 
 bool read_service::answer(connection& client, const credentials_pointer& creds, std::int32_t xid, zk::op op,
@@ -88,7 +93,9 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
     if (op == zk::op::add_watch || op == zk::op::set_watches2) connections_.mark_persistent_watcher(client);
     reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
     reader.traffic = &replica_.traffic();
-    reader.multi_read_limit_bytes = std::min(max_multi_read_bytes, settings_.max_step_bytes);
+    reader.multi_read_limit_bytes = std::min({max_multi_read_bytes, settings_.max_step_bytes, reply_limit_bytes_});
+    reader.list_limit_bytes = reply_limit_bytes_;
+    reader.warnings = &fx.log;
     if (settings_.clickhouse_keeper) {
       if (op == zk::op::get_data && is_keeper_path(jute::reader(body).ustring())) client.is_clickhouse = true;
       reader.keeper = &keeper_.at_level(replica_.db().level());

@@ -38,6 +38,7 @@ class read_service {
 
   /// Must be called at the start of each event that may answer reads. Renews the connections' reply budgets.
   void begin_step() { ++step_; }
+  void fit_to_free_memory(std::size_t free_bytes);
   bool is_read_only(const call_request&) const;
   /// What `answer` will cost (base/work.hpp). Very high if only the answer can tell.
   std::uint64_t estimate_work(const connection&, zk::op, std::string_view body) const;
@@ -72,6 +73,8 @@ class read_service {
   tenant_meters& meters_;
   keeper_znodes keeper_;
   std::uint64_t step_ = 0;
+  std::size_t step_limit_bytes_ = settings_.max_step_bytes;
+  std::size_t reply_limit_bytes_ = SIZE_MAX;
 };
 
 }  // namespace troupe::commit

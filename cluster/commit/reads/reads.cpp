@@ -26,8 +26,8 @@ err list_children(reading& asked, jute::reader& body, bool with_stat) {
   auto* node = asked.find(path);
   if (!node) return err::no_node;
   if (!asked.may(*node, perm::read)) return err::no_auth;
+  if (!asked.write_children(*node)) return err::system_error;
   if (watch) asked.leave_watch(watch_table::child, path);
-  asked.db.write_children(*node, asked.out);
   if (with_stat) zk::write(asked.out, asked.db.stat_of(*node));
   return err::ok;
 }
@@ -67,6 +67,31 @@ void write_failed_read(reading& asked, zk::op op, err error) {
 }
 
 }  // namespace
+
+std::size_t bytes_of_children(const tree::database& db, const tree::znode& parent) {
+  std::size_t bytes = sizeof(std::int32_t);
+  db.for_each_child(parent, [&](std::string_view name) { bytes += sizeof(std::int32_t) + name.size(); });
+  return bytes;
+}
+
+bool reading::write_children(const tree::znode& parent) {
+  // No list is larger than the tree, so a node with much free memory need not measure it.
+  if (db.memory_bytes() > who.list_limit_bytes) {
+    const auto bytes = bytes_of_children(db, parent);
+    if (bytes > who.list_limit_bytes) {
+      if (who.warnings)
+        who.warnings->push_back("refused to list the children of " + db.path_of(parent) +
+                                " (SYSTEMERROR): " + std::to_string(bytes >> 20) +
+                                " MiB of names are too much for the free memory; raise `memory`, list them in pages "
+                                "with the request type troupe.list, or delete them with `troupe cli deleteall`");
+      return false;
+    }
+    // A buffer that grows by doubling exists twice. The spare room is for the Stat.
+    stream.bytes.reserve(stream.bytes.size() + bytes + bytes / 64);
+  }
+  db.write_children(parent, out);
+  return true;
+}
 
 void reading::leave_watch(watch_table table, std::string_view path) {
   if (!ignores_watches) push_path(stream, stream_item::kind::watch, who.conn, path).table = table;

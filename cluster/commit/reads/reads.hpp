@@ -1,9 +1,11 @@
 #pragma once
 /// What a node answers from its own database: reads, and the return of watches after a reconnect.
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/commit/stream.hpp"
@@ -24,6 +26,8 @@ struct reader_of_znodes {
   bool is_clickhouse = false;
   namespace_traffic* traffic = nullptr;
   std::size_t multi_read_limit_bytes = max_multi_read_bytes;  ///< lower on a node with little memory
+  std::size_t list_limit_bytes = SIZE_MAX;                    ///< of the names of one znode's children
+  std::vector<std::string>* warnings = nullptr;
 };
 
 /// One read in progress: its reply is written behind the frame's header, and cut back to an error if it fails.
@@ -38,10 +42,15 @@ struct reading {
   /// ZooKeeper's root has two names, "/" and "", for those who read.
   const tree::znode* find(std::string_view path) const { return db.find(path.empty() ? "/" : path); }
   void leave_watch(watch_table, std::string_view path);
+  /// Appends the names to the reply. False if the node has no memory for them.
+  [[nodiscard]] bool write_children(const tree::znode&);
   /// Data and Stat as clients see them: some below /zookeeper are not those of the tree. `scratch` may get the data.
   std::pair<std::string_view, zk::stat> contents(std::string_view path, const tree::znode&, std::string& scratch) const;
   bool may(const tree::znode& n, std::int32_t wanted) const { return tree::allowed(db.acl_of(n), wanted, who.creds); }
 };
+
+/// What the names take in a reply.
+std::size_t bytes_of_children(const tree::database&, const tree::znode&);
 
 zk::err read_exists(reading&, jute::reader& body);
 zk::err read_data(reading&, jute::reader& body);

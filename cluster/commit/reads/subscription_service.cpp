@@ -1,5 +1,6 @@
 #include "cluster/commit/reads/subscription_service.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/commit/flat_body.hpp"
@@ -21,8 +22,8 @@ bool subscription_service::subscribe(connection& client, std::int32_t xid, std::
   }
   auto with_state = wanted;
   if (error == zk::err::ok && wanted.since == 0) {
-    if (stream.state_bytes > max_step_state_bytes) return false;
-    if (auto state = state_of(replica_.db(), *client.creds, wanted, false))
+    if (stream.state_bytes > std::min(max_step_state_bytes, state_limit_bytes_)) return false;
+    if (auto state = state_of(replica_.db(), *client.creds, wanted, false, state_limit_bytes_))
       with_state.state = std::move(*state);
     else
       error = zk::err::quota_exceeded;
@@ -74,9 +75,9 @@ bool subscription_service::restart(connection& client, std::int64_t number, std:
                                    stream_batch& stream) {
   const auto found = client.subscriptions.find(number);
   if (found == client.subscriptions.end() || found->second.serial != serial) return true;  // unsubscribed meanwhile
-  if (stream.state_bytes > max_step_state_bytes) return false;
+  if (stream.state_bytes > std::min(max_step_state_bytes, state_limit_bytes_)) return false;
   auto restarted = found->second;
-  if (auto state = state_of(replica_.db(), *client.creds, restarted, true)) {
+  if (auto state = state_of(replica_.db(), *client.creds, restarted, true, state_limit_bytes_)) {
     restarted.state = std::move(*state);
   } else {
     constexpr std::string_view reason =

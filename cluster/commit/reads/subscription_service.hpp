@@ -16,6 +16,8 @@ class subscription_service {
   explicit subscription_service(const replica& state) : replica_(state) {}
 
   bool empty() const { return count_ == 0; }
+  /// Lowers the limits on one state, and on the states of one step, on a node with little free memory.
+  void limit_states(std::size_t bytes) { state_limit_bytes_ = bytes; }
 
   /// False if this step has collected too much state already. The caller must then close the connection.
   [[nodiscard]] bool subscribe(connection&, std::int32_t xid, std::string_view body, stream_batch&);
@@ -36,6 +38,7 @@ class subscription_service {
   const replica& replica_;
   std::size_t count_ = 0;       ///< of all connections
   std::size_t path_bytes_ = 0;  ///< of all connections
+  std::size_t state_limit_bytes_ = SIZE_MAX;
   std::uint64_t last_serial_ = 0;
 };
 

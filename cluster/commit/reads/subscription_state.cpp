@@ -21,6 +21,7 @@ struct collector {
   const tree::database& db;
   std::span<const zk::id> creds;
   bool with_data;
+  std::size_t limit_bytes;
   std::vector<item> items{};
   std::size_t bytes = 0;
 
@@ -33,13 +34,13 @@ struct collector {
       if (with_data) bytes += db.data_of(n).size();
       items.push_back({std::move(path), &n});
     }
-    return bytes <= max_state_bytes;
+    return bytes <= limit_bytes;
   }
   /// Calls f(path, child) for each child until it says false. Like getChildren, this needs READ on the parent.
   template <class F>
   bool children(const std::string& path, const tree::znode& n, F f) {
     if (!may_read(n)) return true;
-    if (db.child_count(n) > max_state_bytes / bytes_of_a_znode) return false;
+    if (db.child_count(n) > limit_bytes / bytes_of_a_znode) return false;
     bool fits = true;
     db.for_each_child(n, [&](std::string_view name) {
       if (!fits) return;
@@ -62,7 +63,7 @@ struct collector {
       auto fits = children(at.path, *at.node, [&](std::string child, const tree::znode& c) {
         waiting += bytes_of_a_znode + child.size();
         open.push_back({std::move(child), &c});
-        return waiting <= max_state_bytes;
+        return waiting <= limit_bytes;
       });
       if (!fits) return false;
     }
@@ -87,8 +88,8 @@ void fill(wire::StateItem::Builder to, const collector& c, const item& i) {
 }  // namespace
 
 std::optional<std::vector<shared_bytes>> state_of(const tree::database& db, std::span<const zk::id> creds,
-                                                  const subscription& s, bool too_old) {
-  collector all{db, creds, s.with_data};
+                                                  const subscription& s, bool too_old, std::size_t limit_bytes) {
+  collector all{db, creds, s.with_data, std::min(max_state_bytes, limit_bytes)};
   if (auto* n = db.find(s.path)) {
     auto fits =
         s.scope == subscription_scope::node ? all.add(s.path, *n)

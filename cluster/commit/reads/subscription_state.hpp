@@ -18,9 +18,9 @@ inline constexpr std::size_t max_state_bytes = std::size_t{32} << 20;
 inline constexpr std::size_t state_part_bytes = std::size_t{512} << 10;
 
 /// One part at least. Has what the caller could list and READ from the subscribed path down, parents before their
-/// children. Nothing: more than max_state_bytes.
+/// children. Nothing: more than max_state_bytes or `limit_bytes`.
 std::optional<std::vector<shared_bytes>> state_of(const tree::database&, std::span<const zk::id> creds,
-                                                  const subscription&, bool too_old);
+                                                  const subscription&, bool too_old, std::size_t limit_bytes);
 /// The Notification that ends a subscription.
 shared_bytes ended_notification(const subscription&, zxid_t, std::string_view why);
 

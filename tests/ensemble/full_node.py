@@ -1,0 +1,119 @@
+"""Nodes whose tree has reached the limit stay within `memory`, whatever their clients have in flight.
+Run as: full_node.py FAULT_SHIM"""
+
+import contextlib
+import struct
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import harness
+import raw_client as raw
+from harness import wait_until
+from resident_memory import ANY_VERSION, MIB, SEQUENTIAL, SETTINGS, MeasuredTest, disk
+
+LIMIT = 256 * MIB
+MULTI_READ, SET_WATCHES2 = 22, 105
+SYSTEM_ERROR, QUOTA_EXCEEDED = -1, -125
+VALUE = bytes(200_000)
+CHILDREN = 60_000
+UPDATE = (raw.SET_DATA, raw.string("/value") + raw.string(VALUE) + ANY_VERSION)
+READ = (raw.GET_DATA, raw.path_and_watch("/value"))
+
+
+class FullNodes(MeasuredTest):
+    settings = {**SETTINGS, "memory": '"%dMiB"' % (LIMIT // MIB), "peer-timeout": "300s", "sync-timeout": "300s", "slow-disk": "0s"}
+    disks = {}
+
+    def setUp(self):
+        if not self.disks:
+            self.prepare()
+        super().setUp()
+        wait_until(self.grows_to_limit, "the tree is at its limit", pause_s=0.01)
+        self.addCleanup(self.check_peaks, {node: self.sample_resident(node) for node in self.ensemble.nodes})
+
+    def prepare(self):
+        for node in self.ensemble.nodes:
+            self.ensemble.wait_for_all()
+            self.disks[node] = disk.Control(self.ensemble.path(node, "disk"))
+            self.addClassCleanup(self.disks[node].close)
+            self.restart_behind_shim(node, self.disks[node], "log")
+        super().setUp()
+        self.write_all(raw.CREATE, [raw.create_body(path, VALUE) for path in ("/value", "/app", "/app/queue")])
+        self.write_all(raw.CREATE, [raw.create_body("/app/queue/%0400d" % i) for i in range(CHILDREN)], 1000)
+
+    def grows_to_limit(self):
+        """A refusal alone may be due to a checkpoint in progress."""
+        while self.writer.request(raw.CREATE, raw.create_body("/fill", bytes(130_000), SEQUENTIAL))[0] == 0:
+            pass
+        return self.metric(self.leader, "memory_tree_bytes") > LIMIT * 0.76
+
+    def check_peaks(self, samples):
+        peaks = {node: max(taken) // MIB for node, taken in samples.items()}
+        print("peaks in MiB:", peaks)
+        self.assertLess(max(peaks.values()), LIMIT // MIB, peaks)
+
+    def connect(self, node):
+        client = raw.RawClient(self.ensemble.address(node), timeout_s=harness.PATIENCE_S)
+        self.addCleanup(client.socket.close)
+        client.connect(timeout_ms=600_000)
+        return client
+
+    def pipeline(self, client, requests):
+        """Returns the set of the error codes."""
+        client.send(b"".join(raw.string(struct.pack(">ii", 1, op) + body) for op, body in requests))
+        return {client.reply(1)[0] for _ in requests}
+
+    def after_small_replies(self, node):
+        """The node does not expect large replies for this client."""
+        client = self.connect(node)
+        self.pipeline(client, [(raw.EXISTS, raw.path_and_watch("/"))] * 1000)
+        return client
+
+    def test_1_floods_of_writes_on_all_nodes_are_slowed_down(self):
+        clients = [self.connect(node) for node in self.ensemble.nodes for _ in range(6)]
+        with ThreadPoolExecutor(len(clients)) as pool:
+            self.assertEqual(list(pool.map(lambda client: self.pipeline(client, [UPDATE] * 40), clients)), [{0}] * len(clients))
+
+    def test_2_a_client_that_reads_its_replies_gets_them_all(self):
+        self.assertEqual(self.pipeline(self.connect(self.leader), [UPDATE] + [READ] * 500), {0})
+
+    def test_3_unexpected_replies_behind_a_write(self):
+        client = self.after_small_replies(self.leader)
+        with self.assertRaises(raw.Closed):
+            self.pipeline(client, [UPDATE] + [READ] * 500)
+
+    def test_4_a_large_multi_read_is_refused(self):
+        def error_for(count):
+            body = (struct.pack(">i?i", raw.GET_DATA, False, -1) + READ[1]) * count + struct.pack(">i?i", -1, True, -1)
+            return self.writer.request(MULTI_READ, body)[0]
+
+        self.assertEqual([error_for(150), error_for(5)], [QUOTA_EXCEEDED, 0])
+
+    def test_5_replies_behind_a_replay_of_watches(self):
+        since = self.writer.reply(self.writer.send_request(*UPDATE))[2]
+        self.pipeline(self.writer, [UPDATE] * 200)
+        restore = (SET_WATCHES2, struct.pack(">q", since) + raw.strings([]) * 4 + raw.strings(["/"]))
+        client = self.after_small_replies(self.leader)
+        with contextlib.suppress(raw.Closed):
+            self.assertEqual(self.pipeline(client, [restore] + [READ] * 500), {0})
+
+    def test_6_a_follower_with_a_slow_disk_leaves(self):
+        slow = self.ensemble.followers()[0]
+        self.disks[slow].arm(disk.SLOW_SYNCS, 0, 3000)
+        self.addCleanup(self.ensemble.wait_for_all)
+        self.addCleanup(self.disks[slow].disarm)
+        wait_until(lambda: self.pipeline(self.writer, [UPDATE] * 20) == {0} and self.ensemble.mode(slow) != "follower",
+                   "the follower leaves", pause_s=0.01)
+
+    def test_7_a_large_list_is_refused_and_the_shell_can_still_delete_it(self):
+        self.assertEqual(self.writer.request(raw.GET_CHILDREN, raw.path_and_watch("/app/queue"))[0], SYSTEM_ERROR)
+        shell = ("cli", "-server", "%s:%d" % self.ensemble.address(self.leader))
+        self.assertEqual(len(set(harness.run(*shell, "ls", "/app/queue")[1].split())), CHILDREN)
+        code, _, errors = harness.run(*shell, "deleteall", "/app")
+        self.assertEqual(code, 0, errors)
+        self.assertIsNone(self.client(self.leader).exists("/app"))
+
+
+if __name__ == "__main__":
+    MeasuredTest.shim = sys.argv.pop(1)
+    harness.main()
