@@ -101,6 +101,37 @@ class Templates(harness.CommandTest):
         self.assertIn(json.dumps(odd), self.effective(objects))
         self.assertIn("--set=backup={to = %s}" % json.dumps(odd.replace("$", "$$")), pod_of(objects)["spec"]["initContainers"][0]["args"])
 
+    def test_labels_and_annotations_become_strings(self):
+        given = {"a": False, "b": 5000000, "c": "d"}
+        objects = render({"commonLabels": given, "podAnnotations": given, "scaling": {"podAnnotations": given},
+                          **{key: {"annotations": given} for key in ("service", "serviceAccount", "persistence")}})
+        hook = objects["Job", "zk-troupe-sync"]["spec"]["template"]
+        claim, = objects["StatefulSet", "zk-troupe"]["spec"]["volumeClaimTemplates"]
+        annotated = pod_of(objects), hook, claim, objects["Service", "zk-troupe"], objects["ServiceAccount", "zk-troupe"]
+        for found in hook["metadata"]["labels"], *(one["metadata"]["annotations"] for one in annotated):
+            self.assertEqual([found[key] for key in given], ["false", "5000000", "d"])
+
+    def test_null_removes_the_values_that_are_needed_only_for_a_while(self):
+        # After --reuse-values, Helm no longer has the default of a value that was set to null, and passes the null on.
+        reused = shutil.copytree(CHART, self.dir / "chart")
+        defaults = yaml.safe_load((CHART / "values.yaml").read_text())
+        (reused / "values.yaml").write_text(json.dumps({key: defaults[key] for key in defaults.keys() - {"restore", "mirror"}}))
+        expected = pod_of(render({}))
+        for values in ({"restore": None, "mirror": None}, {"restore": dict.fromkeys(defaults["restore"]), "mirror": {"servers": None}},
+                       {"config": {"peer-tls-required": None}, "podAnnotations": None, "podLabels": {"a": None}}):
+            for chart in CHART, reused:
+                with self.subTest(values=values, chart=chart):
+                    self.assertEqual(pod_of(render(values, chart)), expected)
+
+    def test_a_single_node_is_marked_as_new_only_if_it_may_bootstrap(self):
+        for values, marked in (({"config": None}, True), ({"config": {"auto-bootstrap": True}}, True), ({"config": {"auto-bootstrap": False}}, False),
+                               ({"restore": {"from": "/a"}}, False), ({"mirror": {"servers": ["a:1"]}}, False)):
+            with self.subTest(values):
+                self.assertEqual("single-node" in render({"replicaCount": 1, **values})["ConfigMap", "zk-troupe"]["data"], marked)
+
+    def test_four_letter_words_may_be_on_several_lines(self):
+        self.assertIn('"diag", "conf", "stat"]', self.effective(render({"fourlwCommandsWhitelist": "conf,\nstat\n"})))
+
     def test_bad_values_are_refused_by_name(self):
         for name, values in {"replicaCount": {"replicaCount": 0}, "quorum": {"auth": {"quorum": ON}}, "serverUsers": {"auth": {"client": ON}},
                              "tls.client has no": {"tls": {"client": ON}}, "restore.from is missing": {"restore": {"toTime": "1h ago"}},

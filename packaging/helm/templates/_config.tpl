@@ -1,4 +1,4 @@
-{{/* A value of `config`. Helm would print a large number with an exponent. */}}
+{{/* A value as text. Helm would print a large number with an exponent. */}}
 {{- define "troupe.value" -}}
 {{ kindIs "string" . | ternary . (toJson .) }}
 {{- end }}
@@ -31,7 +31,7 @@ peer-secret = "/etc/troupe-chart/peer/peer-secret"
 client-address = "0.0.0.0"
 client-port = {{ .Values.service.disableBaseClientPort | ternary 0 2181 }}
 max-client-connections = {{ int .Values.maxClientCnxns }}
-four-letter-words = {{ regexSplit "[, ]+" (print "srvr,mntr,ruok,diag," .Values.fourlwCommandsWhitelist) -1 | compact | uniq | toJson }}
+four-letter-words = {{ regexSplit "[,\\s]+" (print "srvr,mntr,ruok,diag," .Values.fourlwCommandsWhitelist) -1 | compact | uniq | toJson }}
 http-port = 7000
 console = {{ .Values.console.enabled }}
 metrics-address = "0.0.0.0"
@@ -62,10 +62,10 @@ enforce-auth-schemes = ["sasl"]
 {{- with .Values.backup.to }}
 backup = {{ include "troupe.repository" (list $.Values.backup .) }}
 {{- end }}
-{{- if .Values.restore.from }}
+{{- if (.Values.restore).from }}
 auto-bootstrap = false
 {{- end }}
-{{- with .Values.mirror.servers }}
+{{- with (.Values.mirror).servers }}
 mirror = {{ join "," . | quote }}
 {{- end }}
 {{- end }}
@@ -73,11 +73,11 @@ mirror = {{ join "," . | quote }}
 {{- define "troupe.config" -}}
 {{- $own := include "troupe.chartKeys" . }}
 {{- $own }}
-{{- range $key, $value := .Values.config }}
+{{- range $key, $value := include "troupe.strings" .Values.config | fromJson }}
 {{- if or (eq $key "id") (contains (printf "\n%s = " $key) $own) }}
 {{- fail (printf "config.%s is set by the chart: remove it, and use the chart's value for it" $key) }}
 {{- end }}
-{{ $key }} = {{ include "troupe.value" $value }}
+{{ $key }} = {{ $value }}
 {{- end }}
 {{- end }}
 

@@ -28,11 +28,20 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: node
 {{- end }}
 
+{{/* A map of strings, without its nulls. Labels and annotations must be strings, but --set makes a boolean of `false`. */}}
+{{- define "troupe.strings" -}}
+{{- $strings := dict }}
+{{- range $key, $value := . }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $strings $key (include "troupe.value" $value) }}{{ end }}
+{{- end }}
+{{- toJson $strings }}
+{{- end }}
+
 {{/* Takes a list of the root context and further maps of labels. */}}
 {{- define "troupe.labels" -}}
 {{- $root := first . }}
 {{- $labels := include "troupe.instance" $root | fromYaml }}
-{{- range append (rest .) $root.Values.commonLabels }}{{ $labels = merge $labels (. | default dict) }}{{ end }}
+{{- range append (rest .) $root.Values.commonLabels }}{{ $labels = merge $labels (include "troupe.strings" . | fromJson) }}{{ end }}
 {{- toJson $labels }}
 {{- end }}
 

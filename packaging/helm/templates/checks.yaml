@@ -1,12 +1,12 @@
 {{- /* Combinations of values, for which a schema's message would not name the remedy. */}}
 {{- with .Values }}
-{{- if and .restore.from .mirror.servers }}
+{{- if and (.restore).from (.mirror).servers }}
 {{- fail "restore.from and mirror.servers are two sources of data: set only one" }}
 {{- end }}
-{{- if and (not .restore.from) (or .restore.toTime .restore.toZxid .restore.drill) }}
+{{- if and (not (.restore).from) (or (.restore).toTime (.restore).toZxid (.restore).drill) }}
 {{- fail "restore.from is missing, so the release would start empty: name the repository, or remove all values of restore" }}
 {{- end }}
-{{- if and .restore.toTime .restore.toZxid }}
+{{- if and (.restore).toTime (.restore).toZxid }}
 {{- fail "restore.toTime and restore.toZxid are two moments: set only one" }}
 {{- end }}
 {{- if and .service.disableBaseClientPort (not .tls.client.enabled) }}

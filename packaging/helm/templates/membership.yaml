@@ -7,7 +7,7 @@ An install may meet the volumes of an earlier release of another size. A restore
 {{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "troupe.fullname" .) }}
 {{- $shrinks := or .Values.scaling.alwaysRemoveFirst (gt (dig "spec" "replicas" 0 $present | int) (int .Values.replicaCount)) }}
 {{- $before := print "pre-rollback" ($shrinks | ternary ",pre-upgrade" "") }}
-{{- $after := print "post-upgrade,post-rollback" (or .Values.restore.from .Values.mirror.servers | empty | ternary ",post-install" "") }}
+{{- $after := print "post-upgrade,post-rollback" (or (.Values.restore).from (.Values.mirror).servers | empty | ternary ",post-install" "") }}
 {{- $tls := .Values.service.disableBaseClientPort }}
 {{- $port := $tls | ternary ":3181" ":2181" }}
 {{- $secrets := pick (include "troupe.secrets" . | fromYaml) "peer" ($tls | ternary "client-tls" "peer") }}
@@ -26,7 +26,7 @@ spec:
   template:
     metadata:
       labels: {{ include "troupe.labels" (list $ (dict "app.kubernetes.io/component" "membership") $.Values.scaling.podLabels) }}
-      annotations: {{ toJson $.Values.scaling.podAnnotations }}
+      annotations: {{ include "troupe.strings" $.Values.scaling.podAnnotations }}
     spec:
       {{- include "troupe.pod" (list $ $secrets) | nindent 6 }}
       restartPolicy: Never

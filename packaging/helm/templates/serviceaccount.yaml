@@ -5,5 +5,5 @@ metadata:
   name: {{ include "troupe.serviceAccount" . }}
   namespace: {{ quote .Release.Namespace }}
   labels: {{ include "troupe.labels" (list .) }}
-  annotations: {{ toJson .Values.serviceAccount.annotations }}
+  annotations: {{ include "troupe.strings" .Values.serviceAccount.annotations }}
 {{- end }}

@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: Service
 metadata: {{- include "troupe.metadata" (list . "") | nindent 2 }}
-  annotations: {{ toJson .Values.service.annotations }}
+  annotations: {{ include "troupe.strings" .Values.service.annotations }}
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "troupe.selector" . | nindent 4 }}

@@ -13,7 +13,7 @@ spec:
     metadata:
       labels: {{ include "troupe.labels" (list . $selector .Values.podLabels) }}
       {{- $checksum := print (include "troupe.config" .) (include "troupe.jaas" .) | sha256sum }}
-      annotations: {{ merge (dict "checksum/config" $checksum) .Values.podAnnotations | toJson }}
+      annotations: {{ merge (dict "checksum/config" $checksum) (include "troupe.strings" .Values.podAnnotations | fromJson) | toJson }}
     spec:
       {{- include "troupe.pod" (list . (include "troupe.secrets" . | fromYaml)) | nindent 6 }}
         - {name: node-config, emptyDir: {}}
@@ -42,7 +42,7 @@ spec:
           whenUnsatisfiable: {{ eq .Values.zoneSpreadPreset "hard" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector: {{ toJson $nodes }}
       {{- end }}
-      {{- if .Values.restore.from }}
+      {{- if (.Values.restore).from }}
       initContainers:
         - name: restore
           {{- include "troupe.nodeContainer" . | nindent 10 }}
@@ -50,14 +50,14 @@ spec:
             - restore
             - --once
             - --into=/var/lib/troupe/data
-            - {{ include "troupe.repository" (list .Values.backup .Values.restore.from) | print "--set=backup=" | include "troupe.argument" }}
-            {{- with .Values.restore.toTime }}
+            - {{ include "troupe.repository" (list .Values.backup (.Values.restore).from) | print "--set=backup=" | include "troupe.argument" }}
+            {{- with (.Values.restore).toTime }}
             - {{ print "--to-time=" . | include "troupe.argument" }}
             {{- end }}
-            {{- with .Values.restore.toZxid }}
+            {{- with (.Values.restore).toZxid }}
             - --to-zxid={{ . }}
             {{- end }}
-            {{- if .Values.restore.drill }}
+            {{- if (.Values.restore).drill }}
             - --drill
             {{- end }}
       {{- end }}
@@ -94,7 +94,7 @@ spec:
     - metadata:
         name: data
         {{- with .Values.persistence.annotations }}
-        annotations: {{ toJson . }}
+        annotations: {{ include "troupe.strings" . }}
         {{- end }}
       spec:
         accessModes: {{ toJson .Values.persistence.accessModes }}
