@@ -31,7 +31,9 @@ mv usr/share/zsh/vendor-completions usr/share/zsh/site-functions
 ln -s ../../opt/troupe/bin/troupe usr/bin/troupe
 
 %pre
-id troupe > /dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/troupe --shell /sbin/nologin troupe
+# The user or the group may exist without the other, and the service needs both.
+groupadd --system --force troupe || exit
+id troupe > /dev/null 2>&1 || useradd --system --gid troupe --home-dir /var/lib/troupe --shell /sbin/nologin troupe
 
 %post
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
