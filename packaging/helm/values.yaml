@@ -151,7 +151,7 @@ logLevel: info
 logFormat: text
 maxClientCnxns: 0  # no limit, because the clients behind a proxy share one address
 fourlwCommandsWhitelist: srvr, mntr, ruok  # these three and diag are always allowed
-# More keys of node.conf, each value in that file's syntax: {tick: 1s, audit: '"log"'}
+# More keys of node.conf, with lists and maps as strings in that file's syntax: {tick: 1s, audit: log, http-names: '["a"]'}
 config: {}
 extraEnvVars: []
 extraVolumes: []

@@ -129,6 +129,14 @@ class Templates(harness.CommandTest):
             with self.subTest(values):
                 self.assertEqual("single-node" in render({"replicaCount": 1, **values})["ConfigMap", "zk-troupe"]["data"], marked)
 
+    def test_strings_in_config_need_no_quotes(self):
+        effective = self.effective(render({
+            "config": {"memory": "1GiB", "http-address": "127.0.0.2", "tick": "1s", "log-retain": "7", "ballast": "false", "audit": '"log"',
+                       "http-names": '["a"]'}, "backup": {"to": "s3://bucket/a", "config": {"s3-region": "eu-west-1", "keep-for": "48h"}}}))
+        for text in ('memory = "1GiB"', 'http-address = "127.0.0.2"', "tick = 1s", "log-retain = 7", "ballast = false", 'audit = "log"',
+                     'http-names = ["a"]', 's3-region = "eu-west-1"'):
+            self.assertIn(text, effective)
+
     def test_four_letter_words_may_be_on_several_lines(self):
         self.assertIn('"diag", "conf", "stat"]', self.effective(render({"fourlwCommandsWhitelist": "conf,\nstat\n"})))
 
@@ -136,6 +144,7 @@ class Templates(harness.CommandTest):
         for name, values in {"replicaCount": {"replicaCount": 0}, "quorum": {"auth": {"quorum": ON}}, "serverUsers": {"auth": {"client": ON}},
                              "tls.client has no": {"tls": {"client": ON}}, "restore.from is missing": {"restore": {"toTime": "1h ago"}},
                              "config.members": {"config": {"members": "[]"}}, "persistence": {"persistence": {"enabled": False}},
+                             "backup.to": {"backup": {"to": "gs://bucket"}}, "restore.from": {"restore": {"from": "bucket/a"}},
                              "two sources": {"restore": {"from": "/a"}, "mirror": {"servers": ["a:1"]}}}.items():
             with self.subTest(name):
                 self.assertRaisesRegex(AssertionError, name, render, values)

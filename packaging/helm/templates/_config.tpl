@@ -3,6 +3,12 @@
 {{ kindIs "string" . | ternary . (toJson .) }}
 {{- end }}
 
+{{/* A value of `config`. A string without quotes, such as 1GiB, would keep every pod from starting. */}}
+{{- define "troupe.setting" -}}
+{{- $text := include "troupe.value" . | trim -}}
+{{ regexMatch `^(["[{]|(true|false|-?[0-9]+(\.[0-9]+)?(ns|us|ms|s|min|h)?)$)` $text | ternary $text (quote $text) }}
+{{- end }}
+
 {{- define "troupe.members" -}}
 [{{ range $index, $host := include "troupe.hosts" . | splitList " " }}{{ if $index }}, {{ end }}{id = {{ add1 $index }}, address = "{{ $host }}:2681"}{{ end }}]
 {{- end }}
@@ -17,7 +23,7 @@
 {{- if $backup.credentialsSecret }}, s3-credentials-file = "/etc/troupe-chart/s3/credentials"{{ end }}
 {{- end }}
 {{- if $backup.encryptionKeySecret }}, key-file = "/etc/troupe-chart/backup-key/key"{{ end }}
-{{- range $key, $value := $backup.config }}, {{ $key }} = {{ include "troupe.value" $value }}{{ end -}}
+{{- range $key, $value := $backup.config }}, {{ $key }} = {{ include "troupe.setting" $value }}{{ end -}}
 }
 {{- end }}
 
@@ -77,7 +83,7 @@ mirror = {{ join "," . | quote }}
 {{- if or (eq $key "id") (contains (printf "\n%s = " $key) $own) }}
 {{- fail (printf "config.%s is set by the chart: remove it, and use the chart's value for it" $key) }}
 {{- end }}
-{{ $key }} = {{ $value }}
+{{ $key }} = {{ include "troupe.setting" $value }}
 {{- end }}
 {{- end }}
 
