@@ -7,7 +7,8 @@ void cache_state::start() {
 }
 
 void cache_state::when_ready(ready_handler then) {
-  if (copy_.ready()) return then(0);
+  const bool is_temporary = refusal_ == 0 || refusal_ == static_cast<std::int32_t>(zk::err::system_error);
+  if (copy_.ready() && is_temporary) return then(0);
   if (refusal_ != 0) return then(refusal_);
   waiting_.push_back(std::move(then));
 }
@@ -26,13 +27,15 @@ void cache_state::on_event(const happening& event) {
   if (const auto* code = std::get_if<std::int32_t>(&event)) return on_end(*code);
   const auto* state = std::get_if<client::state>(&event);
   pause_.over();
+  refusal_ = 0;
   const bool is_first = !copy_.ready();
   auto paths = state ? copy_.apply(*state) : copy_.apply(std::get<client::changes>(event));
   for (const auto& then : std::exchange(waiting_, {})) then(0);
   if (is_first || !paths.empty()) on_change_({copy_.zxid(), std::move(paths)});
 }
 
-/// After a reconnect, a node may refuse the subscription, for example at its limit of watches. The cache serves its old copy meanwhile.
+/// After a reconnect, a node may refuse the subscription. At its limit of watches (SYSTEMERROR) the cache serves the old copy meanwhile.
+/// Other refusals last, such as that of a subtree that has grown too large, so reads fail instead of staying stale.
 void cache_state::on_end(std::int32_t code) {
   if (fate_of(code) >= fate::refused) {
     refusal_ = code;

@@ -29,7 +29,7 @@ class cache_state {
       : out_(out), path_(std::move(path)), on_change_(std::move(on_change)) {}
 
   void start();
-  /// Calls back with 0 once there is a copy, or with the node's reason for refusing the first subscription.
+  /// Calls back with 0 once there is a copy, or with the node's reason for refusing the subscription.
   void when_ready(ready_handler);
   /// Empty if the path is within the cache; otherwise the reason for the error.
   std::string check_path(const std::string& path) const;

@@ -52,6 +52,22 @@ TEST_CASE("a cache whose subscription a node does not go on with asks for it aga
   p.self->send_exit(cache, caf::exit_reason::user_shutdown);
 }
 
+TEST_CASE("a cache whose subtree has grown too large fails its reads until a node accepts it again") {
+  program p;
+  auto cache = spawn_cache(p.system, p.client, {"/c", nullptr});
+  p.take_subscription(1, "old");
+  p.self->send(cache, client::subscription_ended{1, "the state is too large"});
+  p.self->receive(
+      [](const client::subscribe&) { return client::make_error(static_cast<std::int32_t>(zk::err::quota_exceeded)); },
+      caf::after(patience) >> [] { FAIL("nothing is subscribed to"); });
+  p.self->request(cache, patience, ask_entry{"/c"})
+      .receive([](const entry&) { FAIL("the cache serves a stale copy"); },
+               [](const caf::error& e) { CHECK(client::failure_of(e).is(zk::err::quota_exceeded)); });
+  p.take_subscription(2, "new");
+  CHECK(p.ask(cache, "/c") == "new");
+  p.self->send_exit(cache, caf::exit_reason::user_shutdown);
+}
+
 TEST_CASE("a subscription that nodes refuse is asked for less and less often, until one takes it") {
   refusal_pause pause;
   auto passed = 0ms;
