@@ -46,7 +46,11 @@ pack_arm64() {
   for name in "${build_packages[@]}"; do
     [[ $name != *-dev ]] || libraries+=("$name")
   done
-  [ -e $sysroot/complete ] || packaging/bundle/arm64-sysroot $sysroot "${libraries[@]}"
+  # The archive must get the security updates of its libraries.
+  if [ -z "$(find $sysroot/complete -mtime -1 2> /dev/null)" ]; then
+    rm -rf $sysroot build/arm64
+    packaging/bundle/arm64-sysroot $sysroot "${libraries[@]}"
+  fi
   build arm64 troupe
   packaging/bundle/pack archive --build=build/arm64 --executable=build/arm64/troupe --to="$artifacts" \
     --machine=aarch64 --sysroot=$sysroot --native="$executable"
