@@ -174,10 +174,9 @@ void transport::receive_some() {
     const std::string why = n == 0   ? "the node closed the connection"
                             : of_tls ? secured_->trouble()
                                      : std::strerror(errno);
-    return lost(
-        machine_.greeting() && !of_tls
-            ? "the node closed the connection without a reply; check that this is its actor-port, not its client-port"
-            : why);
+    return lost(machine_.greeting() && !of_tls ? "the node closed the connection without a reply; it may be starting "
+                                                 "or lack a quorum, or this is not its actor-port"
+                                               : why);
   }
   in_.add(static_cast<std::size_t>(n));
   machine_.on_bytes(loop_.now_ms());

@@ -136,7 +136,7 @@ TEST_SUITE("errors of a client") {
     const auto said = p.log.first();
     CHECK(said.find("127.0.0.1:1: Connection refused") != said.npos);
     CHECK(said.find(p.server.address() +
-                    ": the node closed the connection without a reply; check that this is its actor-port") !=
+                    ": the node closed the connection without a reply; it may be starting or lack a quorum") !=
           said.npos);
     c::perform(p.self, zk, 1ms, c::get_data{"/a"})
         .receive([](const c::data&) { FAIL("nobody serves"); },
