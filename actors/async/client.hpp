@@ -104,7 +104,7 @@ class client {
     return request(api::add_auth{std::move(scheme), std::move(auth)});
   }
   api::session_event session() const;
-  /// Calls back with the current state, and then with every change.
+  /// Calls back with the current state, and then with every change. What the callback refers to must outlive the client.
   void on_session(std::function<void(const api::session_event&)>);
   operation<api::done> close() { return request(api::close{}); }
 

@@ -73,11 +73,13 @@ void recipe::post_call(std::shared_ptr<api::completion> then, std::function<void
     --call_count_;
     return then->fail(failure_for(api::code::too_many));
   }
-  host_->post([this, self = shared_from_this(), then = std::move(then), body = std::move(body)] {
-    calls_[++last_] = then;
-    if (detached_) return fail_calls(api::code::closed);
-    body(last_);
-  });
+  const bool is_posted =
+      host_->try_post([this, self = shared_from_this(), then = std::move(then), body = std::move(body)] {
+        calls_[++last_] = then;
+        if (detached_) return fail_calls(api::code::closed);
+        body(last_);
+      });
+  if (!is_posted) --call_count_;
 }
 
 std::shared_ptr<api::completion> recipe::take_call(std::uint64_t which) {

@@ -3,7 +3,8 @@
 ///
 /// Each class is a handle that any thread may use, and copies refer to the same recipe. Destroying the last copy waits for a running
 /// callback of the recipe, and cleans up in the background: a lock is released, a member leaves. Constructors throw
-/// std::invalid_argument for an invalid path. Recipes retry lost requests, and wait for a connection without a deadline.
+/// std::invalid_argument for an invalid path. Recipes retry lost requests, and wait for a connection without a deadline; only
+/// counter::value fails at the client's deadline.
 
 #include "actors/async/client.hpp"
 #include "actors/recipes/logic/cache_state.hpp"
@@ -51,7 +52,8 @@ class counter : detail::handle<counter> {
 /// Gives each item to exactly one taker.
 class queue : detail::handle<queue> {
  public:
-  /// After a crash, a queue with the same `taker` name gets the last item again.
+  /// After a crash, a queue with the same `taker` name gets the last item again, unless a later `put` or the
+  /// destruction of the handle, also by an exception, has acknowledged that item.
   queue(client&, const std::string& path, const std::string& taker = {});
   operation<api::done> put(std::string data) const;
   /// Fails with OPERATIONTIMEOUT after `wait`; 0 has no limit.

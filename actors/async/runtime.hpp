@@ -29,6 +29,8 @@ class runtime final : api::poller, api::engine_listener {
   const api::options& settings() const { return engine_.settings(); }
   /// Runs the task on the I/O thread, or drops it if that thread has ended.
   void post(std::function<void()> task) { tasks_->post(std::move(task)); }
+  /// Like `post`, and false if the task was dropped.
+  bool try_post(std::function<void()> task) { return tasks_->try_post(task); }
 
   template <class Request>
   void submit(const Request& request, std::chrono::milliseconds deadline,

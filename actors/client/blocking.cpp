@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/client/core/longest_wait.hpp"
 #include "actors/io/pinned_actor.hpp"
 
 namespace troupe::client {
@@ -147,7 +148,7 @@ done blocking_client::ensure_path(std::string path) { return request<done>(clien
 changed blocking_client::update(const std::string& path,
                                 const std::function<std::optional<std::string>(const data&)>& change) {
   using clock = std::chrono::steady_clock;
-  const auto end = clock::now() + impl_->deadline;
+  const auto end = clock::now() + capped(impl_->deadline);
   const auto time_left = [&] {
     if (impl_->deadline.count() == 0) return impl_->deadline;
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - clock::now());
@@ -236,7 +237,7 @@ zxid_t feed::zxid() const { return impl_->where.zxid; }
 std::optional<event> feed::next(std::chrono::milliseconds patience) {
   auto& q = *impl_->events;
   std::unique_lock lock(q.mutex);
-  if (!q.changed.wait_for(lock, patience, [&] { return !q.events.empty(); })) return std::nullopt;
+  if (!q.changed.wait_for(lock, capped(patience), [&] { return !q.events.empty(); })) return std::nullopt;
   auto out = std::move(q.events.front());
   q.events.pop_front();
   return out;

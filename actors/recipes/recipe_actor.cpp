@@ -2,6 +2,7 @@
 
 #include <caf/send.hpp>
 
+#include "actors/client/core/longest_wait.hpp"
 #include "actors/client/replies.hpp"
 
 namespace troupe::recipes {
@@ -161,7 +162,7 @@ void recipe_actor::end_watch(number n) {
 surroundings::number recipe_actor::after(std::chrono::milliseconds delay, std::function<void()> what) {
   auto n = ++last_;
   timers_[n] = std::move(what);
-  delayed_send(this, delay, timer_passed{n});
+  delayed_send(this, client::capped(delay), timer_passed{n});
   return n;
 }
 

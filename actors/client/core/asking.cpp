@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "actors/client/core/codec.hpp"
+#include "actors/client/core/longest_wait.hpp"
 #include "actors/client/core/machine.hpp"
 #include "schema/linearizable_reads.hpp"
 
@@ -48,7 +49,7 @@ request machine::make_request(std::int64_t now_ms, ticket who, kind what, zk::op
   r.who = who, r.what = what, r.op = op, r.reference = reference;
   r.waited = phase_ != phase::up;
   if (!deadline_ms) deadline_ms = options_.deadline_ms;
-  if (deadline_ms > 0) r.deadline_ms = now_ms + deadline_ms;
+  if (deadline_ms > 0) r.deadline_ms = now_ms + capped(std::chrono::milliseconds(deadline_ms)).count();
   return r;
 }
 

@@ -1,5 +1,6 @@
 #include "actors/client/core/compound_request.hpp"
 
+#include "actors/client/core/longest_wait.hpp"
 #include "cluster/tree/path.hpp"
 
 namespace troupe::client {
@@ -15,7 +16,7 @@ bool failed_with(const Result& result, Code expected) {
 }  // namespace
 
 compound_request::compound_request(std::chrono::milliseconds deadline)
-    : end_(std::chrono::steady_clock::now() + (deadline.count() > 0 ? deadline : std::chrono::hours(24))) {}
+    : end_(std::chrono::steady_clock::now() + (deadline.count() > 0 ? capped(deadline) : std::chrono::hours(24))) {}
 
 void compound_request::start(upsert request) {
   upsert_ = std::move(request);

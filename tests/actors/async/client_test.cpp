@@ -1,6 +1,7 @@
 /// The asynchronous client against a scripted node.
 
 #include <latch>
+#include <set>
 
 #include "tests/actors/client/scripted_server.hpp"
 #include "troupe/async.hpp"
@@ -52,6 +53,16 @@ async::task<> read_twice_and_throw(async::client& zk) {
 async::task<> own_a_client(std::string address) {
   async::client zk(address);
   co_await zk.sync();
+}
+
+async::task<> retry_forever(async::lock lock, std::set<std::int32_t>& codes) {
+  for (;;) {
+    try {
+      co_await lock.acquire();
+    } catch (const client::failure& error) {
+      codes.insert(error.code());
+    }
+  }
 }
 
 TEST_CASE("a result reaches a callback, a future or get, and can be taken only once") {
@@ -132,6 +143,26 @@ TEST_CASE("calls past max_requests fail, and so do open calls when the client is
   CHECK_THROWS_WITH(open.get(), doctest::Contains("closed"));
   CHECK_THROWS_WITH(acquiring.get(), doctest::Contains("closed"));
   CHECK_THROWS_WITH(lock.release().get(), doctest::Contains("closed"));
+}
+
+TEST_CASE("a retry loop on a recipe that has outlived its client is cancelled") {
+  scripted_server silent;
+  auto zk = std::make_unique<async::client>(client::options{.nodes = {silent.address()}, .max_requests = 1});
+  const async::lock lock(*zk, "/lock");
+  zk = nullptr;
+  std::set<std::int32_t> codes;
+  CHECK_THROWS_WITH(retry_forever(lock, codes).get(), doctest::Contains("cancelled"));
+  CHECK(codes == std::set<std::int32_t>{client::code::closed});
+}
+
+TEST_CASE("the longest deadline does not pass at once") {
+  connected_client c({.deadline = std::chrono::milliseconds::max()});
+  auto read = c.zk->get_data("/a");
+  c.answer(data_body("a"));
+  CHECK(read.get().bytes == "a");
+  auto root = c.zk->ensure_path("/");
+  c.answer("", no_node);
+  CHECK_THROWS_WITH(root.get(), doctest::Contains("chroot"));
 }
 
 TEST_CASE("no path leads out of a chroot") {
