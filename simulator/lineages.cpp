@@ -64,7 +64,11 @@ void ensemble::check_apart(const node& from, const node& to, const zab::message&
   // the stray from then on, and has to give way like it.
   const bool joins = std::holds_alternative<zab::follower_info>(m.body) && from.zab->last_logged() == 0;
   const bool involves_stray = from.lineage != to.lineage && std::min(from.lineage, to.lineage) >= current_;
-  if (joins && involves_stray && to.up && from.zab->members().identity.id == to.zab->members().identity.id) {
+  const bool lists_only_strays = std::ranges::all_of(from.file.members, [&](const zab::member& one) {
+    return one.id == from.id || (nodes_.contains(one.id) && is_stray(one.id));
+  });
+  if (joins && involves_stray && (lists_only_strays || !is_stray(to.id)) && to.up &&
+      from.zab->members().identity.id == to.zab->members().identity.id) {
     observer_of(to).on_other_machine(from.id, observer_of(from).view_of(from.id));
     at(from.id).lineage = to.lineage;
     if (is_stray(to.id)) world_.count("stray followed");
