@@ -122,7 +122,8 @@ void complete(backup_place& place) {
   if (place.source.empty()) return;
   if (place.config.on())
     throw usage_error(
-        "the configuration file names the repository; omit --repository, --put, --get, --list and --remove");
+        "with a configuration file, its key `backup` names the repository; omit --from, --repository, --put, --get, "
+        "--list and --remove, or use --set=backup=...");
   const auto& node = place.node.emplace(config_of(place.source));
   if (!node.backup.on())
     throw usage_error(place.source.file().string() + ": has no key `backup`; docs/backup.md has an example");

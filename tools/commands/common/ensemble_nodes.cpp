@@ -23,17 +23,6 @@ std::string authority_of(std::string address) {
   return address.substr(0, address.find('/'));
 }
 
-std::vector<endpoint> parse_servers(const std::string& servers) {
-  std::vector<endpoint> addresses;
-  std::istringstream list(servers.substr(0, servers.find('/')));  // a connect string may end in a chroot
-  for (std::string one; std::getline(list, one, ',');) {
-    const auto address = parse_endpoint(one);
-    if (!address) throw usage_error("--server: '" + one + "' is not HOST:PORT");
-    addresses.push_back(*address);
-  }
-  return addresses;
-}
-
 http_port configured_http_port(const node_config& config, const ensemble_options& options) {
   return {on_this_machine({config.http_address, config.http_port}), config.http_tls, options.tls.authorities,
           options.tls.certificate};
@@ -118,6 +107,17 @@ std::vector<http_port> named_http_ports(const ensemble_options& options) {
 }
 
 }  // namespace
+
+std::vector<endpoint> parse_servers(const std::string& servers) {
+  std::vector<endpoint> addresses;
+  std::istringstream list(servers.substr(0, servers.find('/')));  // a connect string may end in a chroot
+  for (std::string one; std::getline(list, one, ',');) {
+    const auto address = parse_endpoint(one);
+    if (!address) throw usage_error("--server: '" + one + "' is not HOST:PORT");
+    addresses.push_back(*address);
+  }
+  return addresses;
+}
 
 operations::surveyed_ensemble survey_ensemble(const ensemble_options& given) {
   auto options = or_local_node(given);

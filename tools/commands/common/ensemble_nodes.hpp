@@ -7,6 +7,8 @@
 
 namespace troupe::tools {
 
+std::vector<endpoint> parse_servers(const std::string& servers);
+
 operations::surveyed_ensemble survey_ensemble(const ensemble_options&);
 
 /// --node=HOST:PORT, for the commands that ask HTTP ports.

@@ -278,6 +278,7 @@ int sync_members(const member_options& o) {
   if (config.members.empty())
     throw usage_error(o.where.node.file().string() + ": has no `members`; list the wanted members there");
   const members::member_sync sync(config.membership().members, o.remove_only);
+  parse_servers(o.where.servers);  // Waiting does not cure a malformed address.
   const auto server = o.where.connection();
   const auto deadline = steady::now() + std::chrono::seconds(o.patience_s);
   std::string reported;

@@ -221,7 +221,8 @@ int node_command(const node_options& options) {
   configuration_result loaded;
   if (!options.source.empty()) {
     auto translated = load_node_source(options.source, caf);
-    for (const auto& remark : translated.remarks) complain(remark);
+    for (const auto& remark : translated.remarks)
+      options.print_config ? complain(remark) : log_directly(translated.loaded.config, spdlog::level::warn, remark);
     loaded = std::move(translated.loaded);
   } else if (!options.print_config || !options.source.settings.empty()) {
     complain("node: --config-file=FILE is missing; docs/configuration.md and --print-config list all keys");
