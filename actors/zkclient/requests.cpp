@@ -1,5 +1,7 @@
 #include "actors/zkclient/requests.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include "schema/zookeeper_records.hpp"
 
 namespace troupe::zkclient {
@@ -189,6 +191,20 @@ typed_request<no_value> transfer_leadership(std::int32_t node) {
   jute::writer out(body);
   out.i32(node);
   return {zk::op::hand_over, std::move(body), decode_nothing};
+}
+
+typed_request<children_page> list_page(const std::string& path, const std::string& after) {
+  constexpr int page_size = 1'000;
+  const nlohmann::json question = {{"path", path}, {"after", after}, {"limit", page_size}};
+  auto call = create({"/zookeeper/call/troupe.list", question.dump()});
+  const auto decode = [](jute::reader& in) {
+    const auto created = in.ustring();
+    const auto reply = nlohmann::json::parse(created.substr(created.find('{')));
+    children_page page{{}, reply.value("more", false)};
+    for (const auto& item : reply.value("items", nlohmann::json::array())) page.names.push_back(item.at("name"));
+    return page;
+  };
+  return {call.op, std::move(call.body), decode};
 }
 
 }  // namespace requests

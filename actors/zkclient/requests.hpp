@@ -13,6 +13,11 @@ struct znode_acl {
   zk::stat stat;
 };
 
+struct children_page {
+  std::vector<std::string> names;
+  bool has_more = false;
+};
+
 struct creation {
   std::string path;
   std::optional<std::string> data{};  ///< nothing: null
@@ -93,7 +98,29 @@ typed_request<znode_data> reconfig(const std::string& joining, const std::string
                                    std::int64_t version);
 /// Only Troupe has this request.
 typed_request<no_value> transfer_leadership(std::int32_t node);
+/// The names that follow `after`, by Troupe's request type troupe.list.
+typed_request<children_page> list_page(const std::string& path, const std::string& after);
 
 }  // namespace requests
+
+/// For a list that a node has refused with SYSTEMERROR, because it is too large for the free memory. That is just when operators need to
+/// export or delete the children. `wait` returns when all requests to `to` are answered.
+template <class Connection, class Wait>
+typed_reply<znode_children> list_in_pages(Connection& to, const std::string& path, Wait wait) {
+  typed_reply<znode_children> all;
+  auto& names = all.value.names;
+  send_request(to, requests::exists(path), [&](zk::err error, const zk::stat& stat) { all = {error, {{}, stat}}; });
+  wait();
+  for (bool has_more = true; has_more && all.error == zk::err::ok; wait()) {
+    send_request(to, requests::list_page(path, names.empty() ? "" : names.back()),
+                 [&](zk::err error, const children_page& page) {
+                   // NONODE from a server without this request type must not pass for a deleted znode.
+                   if (error != zk::err::ok) all = {zk::err::system_error, {}};
+                   names.insert(names.end(), page.names.begin(), page.names.end());
+                   has_more = page.has_more;
+                 });
+  }
+  return all;
+}
 
 }  // namespace troupe::zkclient

@@ -33,7 +33,11 @@ void typed_client::get_acl(const std::string& path, on_reply<zk::acl_list> done)
 }
 
 void typed_client::get_children(const std::string& path, on_reply<znode_children> done) {
-  send_request(client_, requests::get_children(path), std::move(done));
+  send_request(client_, requests::get_children(path),
+               [this, path, done = std::move(done)](zk::err error, znode_children found) {
+                 if (error != zk::err::system_error) return done(error, std::move(found));
+                 refused_lists_.emplace_back(path, done);
+               });
 }
 
 void typed_client::count_descendants(const std::string& path, on_reply<std::int32_t> done) {
@@ -75,6 +79,12 @@ void typed_client::check(const std::string& path, std::int32_t version, on_resul
   send_multi(client_, {requests::check(path, version).as_part()}, std::move(done));
 }
 
-void typed_client::wait() { client_.wait(); }
+void typed_client::wait() {
+  client_.wait();
+  for (const auto& [path, done] : std::exchange(refused_lists_, {})) {
+    auto reply = list_in_pages(client_, path, [this] { client_.wait(); });
+    done(reply.error, std::move(reply.value));
+  }
+}
 
 }  // namespace troupe::zkclient

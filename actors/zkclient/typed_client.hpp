@@ -1,7 +1,9 @@
 #pragma once
 /// ZooKeeper's requests as functions. They are pipelined: handlers run in order, at the latest in `wait`, and must not send.
+/// Only the handler of a list that has to be read in pages runs after the later ones.
 
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "actors/zkclient/znode_line.hpp"
@@ -72,6 +74,7 @@ class typed_client final : public znode_client {
 
  private:
   client& client_;
+  std::vector<std::pair<std::string, on_reply<znode_children>>> refused_lists_;
 };
 
 }  // namespace troupe::zkclient

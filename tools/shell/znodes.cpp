@@ -1,7 +1,6 @@
 #include "tools/shell/znodes.hpp"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "tools/shell/paths.hpp"
@@ -26,21 +25,8 @@ children sorted_children(zkclient::znode_children found, zk::err error = zk::err
 
 znode to_znode(const zkclient::znode_data& found) { return {found.data.value_or(""), !found.data, found.stat}; }
 
-/// A node refuses a list that is too large for its free memory, which is just when operators need to delete the children.
-zkclient::znode_children list_in_pages(session& from, const std::string& path) {
-  constexpr int page_size = 1'000;
-  const std::string call = "/zookeeper/call/troupe.list";
-  zkclient::znode_children found;
-  found.stat = value_or_refusal(from, path, requests::exists(from.on_server(path)));
-  for (bool more = true; more;) {
-    const nlohmann::json question = {
-        {"path", from.on_server(path)}, {"after", found.names.empty() ? "" : found.names.back()}, {"limit", page_size}};
-    const auto reply = value_or_refusal(from, path, requests::create({call, question.dump()}));
-    const auto page = nlohmann::json::parse(reply.substr(call.size() + 1));
-    for (const auto& item : page.value("items", nlohmann::json::array())) found.names.push_back(item.at("name"));
-    more = page.value("more", false);
-  }
-  return found;
+zkclient::typed_reply<zkclient::znode_children> list_in_pages(session& from, const std::string& path) {
+  return zkclient::list_in_pages(from, from.on_server(path), [&] { from.wait_for_all(); });
 }
 
 zkclient::znode_children list_of_any_size(session& from, const std::string& path) {
@@ -48,7 +34,9 @@ zkclient::znode_children list_of_any_size(session& from, const std::string& path
     return value_or_refusal(from, path, requests::get_children(from.on_server(path)));
   } catch (const refusal& e) {
     if (e.code != zk::err::system_error) throw;
-    return list_in_pages(from, path);
+    auto reply = list_in_pages(from, path);
+    if (reply.error != zk::err::ok) throw;
+    return std::move(reply.value);
   }
 }
 
@@ -74,7 +62,10 @@ class session_source final : public zkclient::znode_source {
   }
   void wait() override {
     session_.wait_for_all();
-    for (const auto& [path, done] : std::exchange(refused_lists_, {})) done(zk::err::ok, list_in_pages(session_, path));
+    for (const auto& [path, done] : std::exchange(refused_lists_, {})) {
+      auto reply = list_in_pages(session_, path);
+      done(reply.error, std::move(reply.value));
+    }
   }
 
  private:
@@ -147,6 +138,11 @@ std::vector<children> znodes::list_all(const std::vector<std::string>& paths) {
                    found.push_back(sorted_children(std::move(reply), error));
                  });
   session_.wait_for_all();
+  for (std::size_t i = 0; i < paths.size(); ++i) {
+    if (found[i].error != zk::err::system_error) continue;
+    auto reply = list_in_pages(session_, paths[i]);
+    found[i] = sorted_children(std::move(reply.value), reply.error);
+  }
   return found;
 }
 
