@@ -73,7 +73,13 @@ struct send_queue {
 };
 /// Resources -> gateways, commit.
 struct free_memory {
-  std::uint64_t bytes;
+  std::uint64_t bytes = health::unlimited;
+  std::uint64_t leader_bytes = health::unlimited;
+  bool operator==(const free_memory&) const = default;
+};
+/// Broadcast -> resources.
+struct leader_memory {
+  std::uint64_t free_bytes;
 };
 
 // ---- status

@@ -18,10 +18,12 @@ struct share {
     return std::min(most_bytes, std::max(free_bytes / divisor + held_bytes / divisor, least_bytes));
   }
   constexpr share with_least(std::size_t bytes) const { return {divisor, std::max(least_bytes, bytes)}; }
+  constexpr share with_more(std::size_t bytes) const { return {divisor, least_bytes + bytes}; }
 };
 
 // ---- Gateways
-inline constexpr share unfinished_requests{3, 0};
+/// Each connection that waits for its turn to send a large frame holds the beginning of that frame.
+inline constexpr share unfinished_requests{3, 4 * mib};
 inline constexpr share unread_replies{3, 0};
 /// Of one connection. A client that reads its replies must stay far from the limit on the unread ones.
 inline constexpr share expected_replies{48, mib};
@@ -33,6 +35,8 @@ inline constexpr share outstanding_requests{16, mib};
 inline constexpr share one_reply{4, 2 * mib};
 /// One connection may have half of this, which must be more than the work budget lets a step answer.
 inline constexpr share replies_of_step{4, 6 * mib};
+/// Names that are kept for the next page of a list, once for reads and once for the leader's pending writes.
+inline constexpr share listed_names{8, mib};
 inline constexpr share unapplied_transactions{4, 8 * mib};
 
 // ---- Watch notifier

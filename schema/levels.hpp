@@ -116,6 +116,7 @@ inline constexpr level_row level_table[] = {
     {"Progress.ping", 6},
     {"FollowerInfo.leaderPriority", 1},
     {"Pong.unreached", 1},
+    {"Zab.freeMemory", 1},
 };
 
 /// For the log of a node that can't take part any more.

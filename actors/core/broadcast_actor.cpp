@@ -205,6 +205,9 @@ void broadcast_actor::set_positions(std::vector<zab::learner_position> positions
 }
 
 void broadcast_actor::publish_health() {
+  const auto leader_free_bytes = peer_.leader_free_memory_bytes();
+  if (std::exchange(sent_leader_free_bytes_, leader_free_bytes) != leader_free_bytes)
+    to_.resources.send(msg::leader_memory{leader_free_bytes});
   if (peer_.health() == others_.own_health) return;
   const bool was_slow = others_.own_health.disk_speed == health::state::critical;
   const bool is_slow = peer_.health().disk_speed == health::state::critical;

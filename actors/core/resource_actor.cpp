@@ -26,14 +26,15 @@ caf::behavior resource_actor::make_behavior() {
         health_.disk_free_bytes = m->free_bytes;
         divide_memory();
       },
+      [this](boxed<msg::leader_memory>& m) { leader_free_bytes_ = m->free_bytes; },
       [this](boxed<msg::tick>&) {
         divide_memory();
         // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
         const auto limit = sent_watch_limits_.restored_bytes;
-        const auto free_bytes = limit - std::min(limit, use_.watches);
-        if (std::exchange(sent_free_bytes_, free_bytes) == free_bytes) return;
-        send_to_all(to_.gateways, msg::free_memory{free_bytes});
-        if (limit != health::unlimited) to_.commit.send(msg::free_memory{free_bytes});
+        const msg::free_memory free{limit - std::min(limit, use_.watches), leader_free_bytes_};
+        if (std::exchange(sent_free_, free) == free) return;
+        send_to_all(to_.gateways, free);
+        if (limit != health::unlimited) to_.commit.send(free);
       });
 }
 

@@ -43,12 +43,13 @@ class resource_actor : public isolated_actor<resources_inbox, resource_recipient
   io::rate_limit resident_reads_{20};
   io::rate_limit releases_{100};
   std::uint64_t resident_after_release_ = 0;
+  std::uint64_t leader_free_bytes_ = health::unlimited;
   std::int64_t level_held_until_ms_ = 0;
   health::node_health health_;  ///< without the speed of the disk, which the broadcast actor measures
   // What the recipients know.
   health::node_health sent_health_;
   msg::watch_limits sent_watch_limits_;
-  std::uint64_t sent_free_bytes_ = health::unlimited;
+  msg::free_memory sent_free_;
 };
 
 }  // namespace troupe::actors

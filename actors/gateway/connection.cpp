@@ -1,6 +1,8 @@
 #include "actors/gateway/connection.hpp"
 
 #include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -33,6 +35,13 @@ bool connection::poll_output_progress() {
   if (::ioctl(fd.get(), SIOCOUTQ, &in_flight) != 0) return false;
   const auto now_taken = sent - static_cast<std::uint64_t>(in_flight);
   return std::exchange(taken, now_taken) != now_taken;
+}
+
+void connection::shrink_send_buffer() {
+  if (std::exchange(has_small_send_buffer, true)) return;
+  const int max_unsent_bytes = 128 << 10;
+  // This fails for the console's socket pair, whose buffer is small anyway.
+  ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &max_unsent_bytes, sizeof max_unsent_bytes);
 }
 
 void connection::end_tls() {

@@ -84,16 +84,20 @@ class connection final : public io::fd_handler {
   const io::peer_name peer;
   std::string certificate;  ///< the subject of that which its client has shown; empty: none
   phase state = phase::fresh;
-  bool opened = false;       ///< the commit actor knows of it
-  bool paused = false;       ///< not read: a bound was reached
-  bool dirty = false;        ///< in the list of those to flush
-  bool waiting = false;      ///< in the list of those that a bound over all connections stopped
-  bool unheard = false;      ///< in the list of those whose pings may lie unread
-  bool throttled = false;    ///< the commit actor holds its requests for a tenant's rate
-  bool refused = false;      ///< closed for a bound or a bad frame
-  bool only_word = false;    ///< beyond the bounds: it may ask a four-letter word, and nothing else
-  std::uint32_t events = 0;  ///< what epoll was last told
-  bool is_paced = false;     ///< the watch notifier waits for msg::drained
+  bool opened = false;           ///< the commit actor knows of it
+  bool paused = false;           ///< not read: a bound was reached
+  bool dirty = false;            ///< in the list of those to flush
+  bool waiting = false;          ///< in the list of those that a bound over all connections stopped
+  bool unheard = false;          ///< in the list of those whose pings may lie unread
+  bool throttled = false;        ///< the commit actor holds its requests for a tenant's rate
+  bool refused = false;          ///< closed for a bound or a bad frame
+  bool only_word = false;        ///< beyond the bounds: it may ask a four-letter word, and nothing else
+  std::uint32_t events = 0;      ///< what epoll was last told
+  bool is_paced = false;         ///< the watch notifier waits for msg::drained
+  bool has_large_frame = false;  ///< complete, and waiting for room among the outstanding requests
+  bool has_small_send_buffer = false;
+  enum class frame_turn : std::uint8_t { none, wanted, given };
+  frame_turn turn = frame_turn::none;  ///< for the rest of a large frame (large_frame_turns.hpp)
   std::string in, out;
   std::unique_ptr<actor_translator> translator;  ///< of the actor port's connections
   std::unique_ptr<keeper_framing> keeper;        ///< of a ClickHouse client whose frames are not ZooKeeper's
@@ -118,6 +122,8 @@ class connection final : public io::fd_handler {
   /// The end of its TLS came behind what was read last, so that the socket will not tell of it.
   bool has_unread_end() const { return secured && secured->has_more(); }
   void end_tls();
+  /// A container is charged for the kernel's buffers too, so unread replies must wait where the node counts them.
+  void shrink_send_buffer();
   /// Asks the kernel whether the client has taken any output since the last call.
   bool poll_output_progress();
   /// As of the last poll_output_progress.

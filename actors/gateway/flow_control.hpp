@@ -18,6 +18,9 @@ namespace troupe::gateway {
 
 class flow_control {
  public:
+  /// A request of this size never takes the reserve.
+  static constexpr std::size_t large_frame_bytes = 64 << 10;
+
   /// `load` is null if one thread serves the port.
   flow_control(const options& opts, client_numbers& counters, std::size_t thread, std::shared_ptr<port_load> load)
       : opts_(opts), counters_(counters), thread_(thread), load_(std::move(load)) {}
@@ -80,16 +83,23 @@ class flow_control {
 
   // ---- The node's memory
 
-  void fit_to_free_memory(std::size_t free_bytes) {
+  /// The leader holds the writes of all nodes, so requests in progress must also fit into its memory.
+  void fit_to_free_memory(std::size_t free_bytes, std::size_t leader_free_bytes) {
     using namespace memory_shares;
     const auto two_frames = 2 * opts_.max_frame;
-    input_limit_ = unfinished_requests.with_least(two_frames).limit(opts_.max_partial_total, free_bytes, total_input());
+    input_limit_ = unfinished_requests.with_more(two_frames).limit(opts_.max_partial_total, free_bytes, total_input());
     output_limit_ = unread_replies.with_least(two_frames).limit(opts_.max_output_total, free_bytes, total_output());
+    is_memory_short_ = unread_replies.limit(SIZE_MAX, free_bytes) < opts_.max_output_total / 2;
     expected_output_limit_ = expected_replies.limit(opts_.max_expected_output, free_bytes, total_output());
-    outstanding_limit_ = outstanding_requests.limit(opts_.max_outstanding_bytes_total, free_bytes);
-    // One client alone must not reach the limit over all connections.
-    own_outstanding_limit_ =
-        std::min(opts_.max_outstanding_bytes, outstanding_requests.limit(SIZE_MAX, free_bytes) / 2);
+    const auto for_requests = outstanding_requests.limit(SIZE_MAX, std::min(free_bytes, leader_free_bytes));
+    outstanding_limit_ = std::min(opts_.max_outstanding_bytes_total, for_requests);
+    own_outstanding_limit_ = std::min(opts_.max_outstanding_bytes, for_requests / 2);
+  }
+  bool is_memory_short() const { return is_memory_short_; }
+  /// How many large frames may arrive at once while memory is short. They take a quarter of the limit on input.
+  std::size_t max_large_frames() const {
+    const auto threads = load_ ? load_->threads() : 1;
+    return std::max<std::size_t>(input_limit_ / 4 / threads / opts_.max_frame, 1);
   }
 
   // ---- Decisions
@@ -98,9 +108,8 @@ class flow_control {
   /// read while busy ones have taken the rest. A busy connection that waits for room may keep one request going.
   bool may_use_reserve(const connection& conn) const {
     constexpr std::size_t few_requests = 16;
-    constexpr std::size_t few_bytes = 64 << 10;
     return opts_.max_outstanding_total >= reserve_divisor && conn.outstanding < (conn.waiting ? 1 : few_requests) &&
-           conn.outstanding_bytes < few_bytes;
+           conn.outstanding_bytes < large_frame_bytes && !conn.has_large_frame;
   }
 
   /// Whether a limit over all connections keeps this one from adding requests.
@@ -186,10 +195,14 @@ class flow_control {
     if (conn.throttled) return {opts_.max_throttled, opts_.max_throttled_bytes};
     return {opts_.max_outstanding, own_outstanding_limit_};
   }
-  request_limit with_reserve() const { return {opts_.max_outstanding_total, outstanding_limit_}; }
+  /// The last frame may pass the limit by its whole size, which must not use up the small reserve of a full node.
+  request_limit with_reserve() const {
+    const auto bytes = outstanding_limit_ + opts_.max_frame + memory_shares::outstanding_requests.least_bytes;
+    return {opts_.max_outstanding_total, std::min(opts_.max_outstanding_bytes_total, bytes)};
+  }
   request_limit without_reserve() const {
-    const auto all = with_reserve();
-    return {all.requests - all.requests / reserve_divisor, all.bytes - all.bytes / reserve_divisor};
+    const auto requests = opts_.max_outstanding_total;
+    return {requests - requests / reserve_divisor, outstanding_limit_ - outstanding_limit_ / reserve_divisor};
   }
 
   bool port_is_full(request_limit limit) const {
@@ -216,6 +229,7 @@ class flow_control {
   std::size_t expected_output_limit_ = opts_.max_expected_output;
   std::size_t outstanding_limit_ = opts_.max_outstanding_bytes_total;
   std::size_t own_outstanding_limit_ = opts_.max_outstanding_bytes;
+  bool is_memory_short_ = false;
   held_for_clients own_;
   held_for_clients others_;  ///< as they last reported
   std::size_t throttled_bytes_ = 0;

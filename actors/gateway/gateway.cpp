@@ -71,7 +71,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         [this](boxed<departed>& gone) { connections_.on_departed(*gone); },
         [this](boxed<msg::report>& report) { admin_.on_report(std::move(report)); },
         [this](boxed<start>& wiring) { on_start(*wiring); },
-        [this](boxed<msg::free_memory>& free) { free_memory_bytes_ = free->bytes; });
+        [this](boxed<msg::free_memory>& free) { free_memory_ = *free; });
   }
 
   void on_exit() override {
@@ -120,7 +120,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     reader_.keep_paused_sessions_alive();
     writer_.send_keep_alives();
     connections_.release_idle_buffers();
-    flow_.fit_to_free_memory(free_memory_bytes_);
+    flow_.fit_to_free_memory(free_memory_.bytes, free_memory_.leader_bytes);
     buffer_memory_.on_tick(resources_, flow_.buffered_bytes());
     writer_.close_stalled_readers();
   }
@@ -161,6 +161,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     flow_.read_other_threads();
     if (reader_.has_waiting()) reader_.resume_waiting();
     writer_.flush_scheduled();
+    reader_.resume_large_frames();
     batcher_.send();
     flow_.notify_other_threads(reader_.has_waiting());
     buffer_memory_.on_step(resources_, flow_.buffered_bytes());
@@ -178,7 +179,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   reply_writer writer_;
   resources_inbox resources_;
   actors::memory_reporter buffer_memory_{&health::memory_use::buffers};
-  std::uint64_t free_memory_bytes_ = health::unlimited;
+  msg::free_memory free_memory_;
   std::int64_t leaderless_since_us_ = 0;  ///< 0 while there is a leader
 };
 

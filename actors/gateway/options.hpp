@@ -12,6 +12,7 @@
 namespace troupe::gateway {
 
 inline constexpr std::size_t scratch_size = 256 << 10;  ///< most that one wake-up takes from one connection
+inline constexpr std::size_t kept_if_short = 4 << 10;   ///< capacity of an empty buffer while memory is short
 inline constexpr std::size_t group_limit = 16 << 20;    ///< a larger group is sent at once: positions in it are 32 bits
 /// The highest `max_frame`. Its transaction must fit into a frame between peers, which has at most 64 MiB.
 inline constexpr std::size_t largest_frame = 60 << 20;

@@ -194,6 +194,8 @@ void reply_writer::flush_scheduled() {
 
 void reply_writer::flush(connection& conn) {
   const auto unsent_before = conn.unsent();
+  const bool is_memory_short = flow_.is_memory_short();
+  if (is_memory_short) conn.shrink_send_buffer();
   while (conn.unsent() != 0) {
     const auto sent = conn.send_some();
     if (sent < 0) {
@@ -210,7 +212,7 @@ void reply_writer::flush(connection& conn) {
     conn.out.clear();
     conn.out_at = 0;
     conn.largest = 0;
-    if (conn.out.capacity() > kept_output) std::string().swap(conn.out);
+    if (conn.out.capacity() > (is_memory_short ? kept_if_short : kept_output)) std::string().swap(conn.out);
     if (conn.state == phase::closing) return connections_.linger(conn);
   } else if (conn.out_at >= kept_output && conn.out_at >= conn.unsent()) {  // never moves more than was sent
     const auto erased = conn.out_at / 8 * 8;  // frames for actor clients are built in place, and must stay aligned

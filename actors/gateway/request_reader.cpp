@@ -10,9 +10,11 @@ namespace troupe::gateway {
 namespace {
 
 using phase = connection::phase;
+using frame_turn = connection::frame_turn;
 
 constexpr std::size_t length_size = 4;        ///< of the field that precedes a frame
 constexpr std::size_t kept_input = 64 << 10;  ///< an empty buffer with more capacity than this is released
+constexpr std::size_t small_read = scratch_size / 16;
 constexpr const char* too_much_input =
     "the memory for unfinished requests is full, and this connection holds the most; check the client, or raise "
     "`memory`";
@@ -70,12 +72,13 @@ void request_reader::consume(connection& conn, std::string_view bytes) {
   if (rest.empty() || !connections_.find(id) || conn.state > phase::open) return;
   conn.in.assign(rest);
   flow_.add_input(rest.size());
+  pace_large_frame(conn, false);
   if (flow_.exceeds_input_limit()) enforce_input_limit();
 }
 
 /// What cannot be taken at once stays in the kernel's buffer, where it slows the client down.
 std::size_t request_reader::read_size(const connection& conn) const {
-  if (conn.throttled || flow_.nears_input_limit()) return scratch_size / 16;
+  if (conn.throttled || flow_.nears_input_limit()) return small_read;
   return turns_.keeps_turns_short() ? scratch_size / 4 : scratch_size;
 }
 
@@ -118,7 +121,7 @@ std::size_t request_reader::read_zookeeper_frames(connection& conn, std::string_
         refuse_frame(conn, size);
       return bytes.size();
     }
-    if (bytes.size() - at - length_size < size || yields(conn)) break;
+    if (bytes.size() - at - length_size < size || yields(conn) || waits_with_large_frame(conn, size)) break;
     auto frame = bytes.substr(at + length_size, size);
     auto consumed = size;
     if (is_first) conn.keeper = keeper_framing::for_handshake(frame);
@@ -165,7 +168,7 @@ std::size_t request_reader::read_actor_frames(connection& conn, std::string_view
       connections_.refuse_with_reply(conn, translator.why());
       return bytes.size();
     }
-    if (frame.empty() || yields(conn)) break;
+    if (frame.empty() || yields(conn) || waits_with_large_frame(conn, frame.size())) break;
     auto& batch = batcher_.reserve(frame.size());
     const auto items_before = batch.items.size();
     const auto bytes_before = batch.bytes.size();
@@ -234,6 +237,47 @@ void request_reader::serve_queued() {
   turns_.serve(port_.loop.now_ms(), share_of, [&](conn_id id) { resume(*connections_.find(id)); });
 }
 
+// ---- Large frames
+
+bool request_reader::waits_with_large_frame(connection& conn, std::size_t frame_size) {
+  if (frame_size < flow_control::large_frame_bytes) return false;
+  conn.has_large_frame = true;
+  conn.has_large_frame = flow_.is_full_for(conn);
+  if (conn.has_large_frame) pause(conn);
+  return conn.has_large_frame;
+}
+
+/// Called after the complete frames of the buffered input were taken, as far as the limits allow.
+void request_reader::pace_large_frame(connection& conn, bool has_consumed) {
+  if (has_consumed && conn.turn == frame_turn::given) {
+    large_frames_.end_turn(conn.id);
+    conn.turn = frame_turn::none;
+  }
+  if (conn.turn != frame_turn::none || conn.paused || conn.share.is_queued) return;
+  if (conn.in.size() < small_read || !flow_.is_memory_short()) return;
+  conn.turn = frame_turn::wanted;
+  large_frames_.enqueue(conn.id);
+  pause(conn);
+}
+
+void request_reader::resume_large_frames() {
+  const auto is_paused = [&](conn_id id) {
+    const auto* conn = connections_.find(id);
+    return conn != nullptr && conn->state == phase::open && conn->paused && flow_.is_full_for(*conn);
+  };
+  while (large_frames_.has_waiting()) {
+    const auto id = large_frames_.begin_turn(flow_.max_large_frames(), port_.loop.now_ms(), is_paused);
+    if (!id) return;
+    auto* conn = connections_.find(*id);
+    if (conn == nullptr) {
+      large_frames_.end_turn(*id);
+      continue;
+    }
+    conn->turn = frame_turn::given;
+    resume(*conn);
+  }
+}
+
 // ---- Back-pressure
 
 void request_reader::set_throttled(conn_id id, bool throttled) {
@@ -266,7 +310,7 @@ void request_reader::wait_for_room(connection& conn) {
 }
 
 void request_reader::resume(connection& conn) {
-  if (conn.state > phase::open || conn.share.is_queued) return;
+  if (conn.state > phase::open || conn.share.is_queued || conn.turn == frame_turn::wanted) return;
   if (conn.paused) {
     if (!flow_.has_drained(conn)) return;
     if (flow_.is_full_for(conn)) return wait_for_room(conn);
@@ -283,8 +327,11 @@ void request_reader::resume(connection& conn) {
     const auto consumed = read_frames(conn, conn.in);
     if (!connections_.find(id) || conn.state > phase::open) return;
     conn.in.erase(0, consumed);
+    if (consumed >= flow_control::large_frame_bytes && flow_.is_memory_short()) conn.in.shrink_to_fit();
     flow_.remove_input(consumed);
-    if (conn.in.empty() && conn.in.capacity() > kept_input) std::string().swap(conn.in);
+    if (conn.in.empty() && conn.in.capacity() > (flow_.is_memory_short() ? kept_if_short : kept_input))
+      std::string().swap(conn.in);
+    pace_large_frame(conn, consumed != 0);
   }
   connections_.update_events(conn);
   if (!conn.in.empty() && flow_.exceeds_input_limit()) enforce_input_limit();

@@ -10,6 +10,7 @@
 
 #include "actors/gateway/admin_handler.hpp"
 #include "actors/gateway/connection_manager.hpp"
+#include "actors/gateway/large_frame_turns.hpp"
 
 namespace troupe::gateway {
 
@@ -26,6 +27,8 @@ class request_reader {
   /// Whether a limit over all connections has paused a connection.
   bool has_waiting() const { return !waiting_.empty() || !waiting_for_reserve_.empty(); }
   void resume_waiting();
+  /// Once a turn of the loop.
+  void resume_large_frames();
   /// Whether a connection has requests left for a later turn of the loop.
   bool has_queued() const { return turns_.has_queued(); }
   /// Once a turn.
@@ -46,6 +49,8 @@ class request_reader {
   void wait_for_room(connection&);
   void resume_waiting(std::deque<conn_id>& queue);
   bool yields(connection&);
+  bool waits_with_large_frame(connection&, std::size_t frame_size);
+  void pace_large_frame(connection&, bool has_consumed);
   std::size_t read_size(const connection&) const;
   void enforce_input_limit();
 
@@ -58,6 +63,7 @@ class request_reader {
   std::deque<conn_id> waiting_;              ///< paused by a limit over all connections, oldest first
   std::deque<conn_id> waiting_for_reserve_;  ///< the same, with few requests
   turn_scheduler turns_;
+  large_frame_turns large_frames_;
   std::vector<conn_id> unheard_;  ///< paused, so that their pings may be unread
 };
 

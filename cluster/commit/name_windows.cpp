@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/memory_shares.hpp"
+
 namespace troupe::commit {
 
 namespace {
@@ -26,6 +28,7 @@ std::size_t names_for(std::size_t children, std::size_t wanted) {
 
 void name_windows::window::add(std::string_view name) {
   names.emplace(name);
+  name_bytes = std::max(name_bytes, name.size());
   if (names.size() <= 2 * most_names) return;
   names.erase(std::prev(names.end()));
   last = *names.rbegin();
@@ -63,7 +66,11 @@ void name_windows::window::fill(const extension::child_choice& wanted,
   if (!open) std::nth_element(behind.begin(), end, behind.end());
   std::sort(behind.begin(), end);
   names.clear();
-  for (auto name = behind.begin(); name != end; ++name) names.emplace_hint(names.end(), *name);
+  name_bytes = 0;
+  for (auto name = behind.begin(); name != end; ++name) {
+    names.emplace_hint(names.end(), *name);
+    name_bytes = std::max(name_bytes, name->size());
+  }
   after = wanted.after;
   last = names.empty() ? after : *names.rbegin();
 }
@@ -90,8 +97,24 @@ extension::child_names name_windows::find(std::string_view path, const extension
   out.more = next != w.names.end();
 
   windows_.push_front(std::move(w));
-  if (windows_.size() > most_windows) windows_.pop_back();
+  evict();
   return out;
+}
+
+std::size_t name_windows::bytes() const {
+  constexpr std::size_t set_entry_bytes = 80;
+  std::size_t sum = 0;
+  for (const auto& w : windows_) sum += w.names.size() * (set_entry_bytes + w.name_bytes);
+  return sum;
+}
+
+void name_windows::evict() {
+  while (windows_.size() > most_windows || (windows_.size() > 1 && bytes() > limit_bytes_)) windows_.pop_back();
+}
+
+void name_windows::fit_to_free_memory(std::size_t free_bytes) {
+  limit_bytes_ = memory_shares::listed_names.limit(SIZE_MAX, free_bytes, bytes());
+  evict();
 }
 
 template <class F>

@@ -6,6 +6,7 @@
 /// It is made by a look at all children, which takes no copy of them, and from then on follows what is created and deleted.
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <set>
@@ -32,6 +33,8 @@ class name_windows {
   void deleted(std::string_view path);
   bool empty() const { return windows_.empty(); }
   void clear() { windows_.clear(); }
+  /// Drops the windows that were used longest ago, now and later, but never the newest one.
+  void fit_to_free_memory(std::size_t free_bytes);
 
  private:
   struct window {
@@ -41,6 +44,7 @@ class name_windows {
     bool open = false;      ///< it goes on to the last child
     std::size_t total = 0;  ///< names with the prefix, in the window or not
     std::set<std::string, std::less<>> names;
+    std::size_t name_bytes = 0;  ///< of its longest name
 
     bool covers(std::string_view name) const { return name > after && (open || name <= last); }
     void add(std::string_view name);
@@ -50,6 +54,10 @@ class name_windows {
   template <class F>
   void for_those_of(std::string_view path, F f);
 
+  std::size_t bytes() const;
+  void evict();
+
+  std::size_t limit_bytes_ = SIZE_MAX;
   std::deque<window> windows_;  ///< the one that was asked last stands first
 };
 

@@ -53,6 +53,7 @@ class overlay {
   level_t level() const { return level_; }
   zxid_t applied_zxid() const { return db_->zxid(); }
   void raise_level(level_t to) { level_ = to; }
+  void fit_to_free_memory(std::size_t free_bytes) { listed_.fit_to_free_memory(free_bytes); }
 
   node_state look(std::string_view path) const;
   /// The data that a znode which exists will have; null tells from empty. `preparing`: the transaction between begin and

@@ -84,6 +84,7 @@ class preparation {
   void space_low(bool low) { space_low_ = low; }
   /// Writes that would make the tree larger than `node` has room for are refused with SYSTEMERROR.
   void limit_tree(std::uint64_t bytes, node_id node) { growth_.set(bytes, node); }
+  void fit_to_free_memory(std::size_t free_bytes) { pending_.fit_to_free_memory(free_bytes); }
   /// Writes at and below /keeper are refused.
   void reserve_keeper_paths(bool reserved) { pending_.reserves_keeper_paths = reserved; }
 

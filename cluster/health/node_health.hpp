@@ -29,6 +29,9 @@ struct node_health {
     return has_less_room || disk_speed != reported.disk_speed || disk_space != reported.disk_space ||
            memory != reported.memory;
   }
+  std::uint64_t memory_free_bytes() const {
+    return memory_limit_bytes > memory_used_bytes ? memory_limit_bytes - memory_used_bytes : 0;
+  }
   bool has_bad_disk() const { return disk_speed == state::critical || disk_space == state::critical; }
   bool operator==(const node_health&) const = default;
 };

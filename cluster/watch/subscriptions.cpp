@@ -206,7 +206,9 @@ bool subscriptions::hold(conn_id id, std::string_view frame, bool is_reply, deli
 }
 
 bool subscriptions::close_if_overfull(line& its_line, delivery_batch& out) {
-  if (its_line.held_bytes <= limits_.held_bytes_per_connection && held_bytes_ <= limits_.held_bytes) return false;
+  // A connection that holds next to nothing is not the reason why the limit over all connections is reached.
+  const bool shares_blame = held_bytes_ > limits_.held_bytes && its_line.held_bytes > limits_.held_bytes / 256;
+  if (its_line.held_bytes <= limits_.held_bytes_per_connection && !shares_blame) return false;
   out.items.push_back({.conn = its_line.id, .close = true, .exceeded = delivery_batch::limit::held_replies});
   erase(its_line);
   return true;

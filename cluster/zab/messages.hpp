@@ -85,8 +85,9 @@ struct reach {
 };
 struct ping {
   std::uint64_t serial = 0;
-  std::vector<reach> reached{};    ///< now and then
-  std::vector<node_id> origins{};  ///< voters send `progress` to these learners at once
+  std::vector<reach> reached{};         ///< now and then
+  std::vector<node_id> origins{};       ///< voters send `progress` to these learners at once
+  std::uint64_t free_memory_bytes = 0;  ///< of the leader; 0: unknown
 };
 struct pong {
   std::uint64_t serial = 0;

@@ -128,6 +128,7 @@ void write_records(capnp::List<wire::Record>::Builder list, const log_records& r
 
 void write_ping(wire::Zab::Builder out, const ping& body) {
   out.setPing(body.serial);
+  out.setFreeMemory(body.free_memory_bytes);
   if (!body.origins.empty()) out.setOrigins(raw(body.origins));
   if (body.reached.empty()) return;
   auto list = out.initReached(static_cast<unsigned>(body.reached.size()));
@@ -355,7 +356,7 @@ health::node_health read_health(wire::Health::Reader in) {
 }
 
 ping read_ping(wire::Zab::Reader in) {
-  ping out{in.getPing(), {}, read_node_ids(in.getOrigins())};
+  ping out{in.getPing(), {}, read_node_ids(in.getOrigins()), in.getFreeMemory()};
   for (auto one : in.getReached()) out.reached.push_back({one.getNode(), zxid(one.getZxid())});
   return out;
 }

@@ -323,10 +323,9 @@ void zab_peer::on_resources(const health::node_health& measured, level_t level) 
   self.own_health.disk_speed = impl_->disk_speed();
   self.level = level;
   if (measured.memory_limit_bytes == 0) return;
-  const auto free_bytes =
-      measured.memory_limit_bytes - std::min(measured.memory_limit_bytes, measured.memory_used_bytes);
+  const auto share = memory_shares::unsynced_transactions.with_more(2 * self.settings.max_request_bytes);
   self.limit_unsynced(
-      memory_shares::unsynced_transactions.limit(self.settings.max_unsynced_bytes, free_bytes, self.log.lag_bytes()));
+      share.limit(self.settings.max_unsynced_bytes, measured.memory_free_bytes(), self.log.lag_bytes()));
 }
 
 bool zab_peer::has_batch_in_flight() const { return impl_->leading && impl_->leading->has_batch_in_flight(); }
@@ -359,6 +358,7 @@ zxid_t zab_peer::delivered() const { return impl_->self.log.delivered(); }
 zxid_t zab_peer::commit_point() const { return std::min(delivered(), impl_->self.log.durable()); }
 std::size_t zab_peer::log_memory_bytes() const { return impl_->self.log.memory_bytes(); }
 const health::node_health& zab_peer::health() const { return impl_->self.own_health; }
+std::uint64_t zab_peer::leader_free_memory_bytes() const { return impl_->self.leader_free_memory_bytes; }
 epoch_t zab_peer::accepted_epoch() const { return impl_->self.accepted_epoch; }
 epoch_t zab_peer::current_epoch() const { return impl_->self.current_epoch; }
 commit::role zab_peer::role() const { return impl_->self.role; }

@@ -41,9 +41,10 @@ struct zab_settings {
   bool delivers_before_sync = false;  ///< while we serve, committed records do not wait for our own disk
   /// How far our disk may fall behind the commits. Beyond that a leader waits for its disk, and a learner leaves.
   std::size_t max_unsynced_bytes = std::size_t{256} << 20;
-  std::int64_t slow_disk_ms = 0;    ///< health::disk_speed; 0: our disk never counts as slow
-  instance_id instance = 0;         ///< of our data directory
-  std::int64_t slow_sync_us = 750;  ///< batch_pacing.hpp
+  std::size_t max_request_bytes = 0;  ///< however short memory is, a healthy disk may lag by two such writes
+  std::int64_t slow_disk_ms = 0;      ///< health::disk_speed; 0: our disk never counts as slow
+  instance_id instance = 0;           ///< of our data directory
+  std::int64_t slow_sync_us = 750;    ///< batch_pacing.hpp
   std::uint8_t leader_priority = 0;
 };
 
@@ -119,6 +120,8 @@ class zab_peer {
   zxid_t commit_point() const;  ///< delivered and on our own disk
   std::size_t log_memory_bytes() const;
   const health::node_health& health() const;
+  /// 0 until a new leader's first ping. `health::unlimited` at the leader, and if the leader does not report it.
+  std::uint64_t leader_free_memory_bytes() const;
   epoch_t accepted_epoch() const;
   epoch_t current_epoch() const;
   commit::role role() const;

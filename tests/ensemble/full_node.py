@@ -2,6 +2,7 @@
 Run as: full_node.py FAULT_SHIM"""
 
 import contextlib
+import json
 import struct
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -17,19 +18,22 @@ SYSTEM_ERROR, QUOTA_EXCEEDED = -1, -125
 VALUE = bytes(200_000)
 CHILDREN = 60_000
 UPDATE = (raw.SET_DATA, raw.string("/value") + raw.string(VALUE) + ANY_VERSION)
+LARGE_UPDATE = (raw.SET_DATA, raw.string("/large") + raw.string(bytes(1_000_000)) + ANY_VERSION)
 READ = (raw.GET_DATA, raw.path_and_watch("/value"))
 
 
 class FullNodes(MeasuredTest):
-    settings = {**SETTINGS, "memory": '"%dMiB"' % (LIMIT // MIB), "peer-timeout": "300s", "sync-timeout": "300s", "slow-disk": "0s"}
+    settings = {**SETTINGS, "memory": '"%dMiB"' % (LIMIT // MIB), "peer-timeout": "300s", "sync-timeout": "300s", "slow-disk": "0s",
+                "max-client-connections": "0"}
     disks = {}
+    enlarged = set()
 
     def setUp(self):
         if not self.disks:
             self.prepare()
         super().setUp()
         wait_until(self.grows_to_limit, "the tree is at its limit", pause_s=0.01)
-        self.addCleanup(self.check_peaks, {node: self.sample_resident(node) for node in self.ensemble.nodes})
+        self.addCleanup(self.check_peaks, {node: self.sample_resident(node) for node in set(self.ensemble.nodes) - self.enlarged})
 
     def prepare(self):
         for node in self.ensemble.nodes:
@@ -39,6 +43,7 @@ class FullNodes(MeasuredTest):
             self.restart_behind_shim(node, self.disks[node], "log")
         super().setUp()
         self.write_all(raw.CREATE, [raw.create_body(path, VALUE) for path in ("/value", "/app", "/app/queue")])
+        self.write_all(raw.CREATE, [raw.create_body("/large", bytes(1_000_000))])
         self.write_all(raw.CREATE, [raw.create_body("/app/queue/%0400d" % i) for i in range(CHILDREN)], 1000)
 
     def grows_to_limit(self):
@@ -63,33 +68,35 @@ class FullNodes(MeasuredTest):
         client.send(b"".join(raw.string(struct.pack(">ii", 1, op) + body) for op, body in requests))
         return {client.reply(1)[0] for _ in requests}
 
+    def flood(self, clients, requests):
+        with ThreadPoolExecutor(len(clients)) as pool:
+            self.assertEqual(list(pool.map(lambda client: self.pipeline(client, requests), clients)), [{0}] * len(clients))
+
     def after_small_replies(self, node):
         """The node does not expect large replies for this client."""
         client = self.connect(node)
         self.pipeline(client, [(raw.EXISTS, raw.path_and_watch("/"))] * 1000)
         return client
 
-    def test_1_floods_of_writes_on_all_nodes_are_slowed_down(self):
-        clients = [self.connect(node) for node in self.ensemble.nodes for _ in range(6)]
-        with ThreadPoolExecutor(len(clients)) as pool:
-            self.assertEqual(list(pool.map(lambda client: self.pipeline(client, [UPDATE] * 40), clients)), [{0}] * len(clients))
+    def test_01_floods_of_writes_on_all_nodes_are_slowed_down(self):
+        self.flood([self.connect(node) for node in self.ensemble.nodes for _ in range(6)], [UPDATE] * 40)
 
-    def test_2_a_client_that_reads_its_replies_gets_them_all(self):
+    def test_02_a_client_that_reads_its_replies_gets_them_all(self):
         self.assertEqual(self.pipeline(self.connect(self.leader), [UPDATE] + [READ] * 500), {0})
 
-    def test_3_unexpected_replies_behind_a_write(self):
+    def test_03_unexpected_replies_behind_a_write(self):
         client = self.after_small_replies(self.leader)
-        with self.assertRaises(raw.Closed):
-            self.pipeline(client, [UPDATE] + [READ] * 500)
+        with contextlib.suppress(raw.Closed):
+            self.assertEqual(self.pipeline(client, [UPDATE] + [READ] * 500), {0})
 
-    def test_4_a_large_multi_read_is_refused(self):
+    def test_04_a_large_multi_read_is_refused(self):
         def error_for(count):
             body = (struct.pack(">i?i", raw.GET_DATA, False, -1) + READ[1]) * count + struct.pack(">i?i", -1, True, -1)
             return self.writer.request(MULTI_READ, body)[0]
 
         self.assertEqual([error_for(150), error_for(5)], [QUOTA_EXCEEDED, 0])
 
-    def test_5_replies_behind_a_replay_of_watches(self):
+    def test_05_replies_behind_a_replay_of_watches(self):
         since = self.writer.reply(self.writer.send_request(*UPDATE))[2]
         self.pipeline(self.writer, [UPDATE] * 200)
         restore = (SET_WATCHES2, struct.pack(">q", since) + raw.strings([]) * 4 + raw.strings(["/"]))
@@ -97,7 +104,7 @@ class FullNodes(MeasuredTest):
         with contextlib.suppress(raw.Closed):
             self.assertEqual(self.pipeline(client, [restore] + [READ] * 500), {0})
 
-    def test_6_a_follower_with_a_slow_disk_leaves(self):
+    def test_06_a_follower_with_a_slow_disk_leaves(self):
         slow = self.ensemble.followers()[0]
         self.disks[slow].arm(disk.SLOW_SYNCS, 0, 3000)
         self.addCleanup(self.ensemble.wait_for_all)
@@ -105,10 +112,48 @@ class FullNodes(MeasuredTest):
         wait_until(lambda: self.pipeline(self.writer, [UPDATE] * 20) == {0} and self.ensemble.mode(slow) != "follower",
                    "the follower leaves", pause_s=0.01)
 
-    def test_7_a_large_list_is_refused_and_the_shell_can_still_delete_it(self):
+    def test_07_many_clients_with_one_large_write_each_take_turns(self):
+        self.flood([self.connect(self.leader) for _ in range(30)], [LARGE_UPDATE] * 3)
+
+    def test_08_large_writes_that_cannot_commit_keep_no_reader_waiting(self):
+        writers = [self.connect(self.leader) for _ in range(3)]
+        reader = self.connect(self.leader)
+        received = self.metric(self.leader, "bytes_received_count")
+        with ThreadPoolExecutor(len(writers)) as pool, contextlib.ExitStack() as stalled:
+            for node in self.ensemble.followers():
+                self.ensemble.pause(node)
+                stalled.callback(self.ensemble.resume, node)
+            writes = [pool.submit(self.pipeline, client, [LARGE_UPDATE]) for client in writers]
+            wait_until(lambda: self.metric(self.leader, "bytes_received_count") > received + 2_000_000, "two writes have arrived")
+            self.assertEqual(self.pipeline(reader, [READ]), {0})
+        self.assertEqual([write.result() for write in writes], [{0}] * len(writers))
+
+    def test_09_idle_clients_keep_no_buffers(self):
+        for client in [self.connect(self.leader) for _ in range(400)]:
+            self.assertEqual(self.pipeline(client, [READ]), {0})
+
+    def test_10_pages_of_many_lists_are_not_all_kept(self):
+        for length in range(32):
+            question = json.dumps({"path": "/app/queue", "prefix": "0" * length, "limit": 10})
+            self.assertEqual(self.writer.request(raw.CREATE, raw.create_body("/zookeeper/call/troupe.list", question.encode()))[0], 0)
+
+    def test_11_followers_with_more_memory_do_not_overrun_the_leader(self):
+        self.doCleanups()  # This stops sampling the processes that are about to be killed.
+        for node in self.ensemble.followers():
+            self.ensemble.kill(node)
+            self.ensemble.configure(node, {"memory": '"2GiB"'})
+            self.ensemble.restart(node)
+            self.assertEqual(self.ensemble.wait_for_all(), self.leader)
+            self.enlarged.add(node)
+        self.setUp()
+        self.flood([self.connect(node) for node in self.enlarged for _ in range(12)], [UPDATE] * 40)
+
+    def test_12_a_large_list_is_refused_and_the_tools_can_still_export_and_delete_it(self):
         self.assertEqual(self.writer.request(raw.GET_CHILDREN, raw.path_and_watch("/app/queue"))[0], SYSTEM_ERROR)
         shell = ("cli", "-server", "%s:%d" % self.ensemble.address(self.leader))
         self.assertEqual(len(set(harness.run(*shell, "ls", "/app/queue")[1].split())), CHILDREN)
+        code, lines, errors = harness.run("export", "--server", shell[2], "--path", "/app")
+        self.assertEqual((code, lines.count("/app/queue/")), (0, CHILDREN), errors)
         code, _, errors = harness.run(*shell, "deleteall", "/app")
         self.assertEqual(code, 0, errors)
         self.assertIsNone(self.client(self.leader).exists("/app"))

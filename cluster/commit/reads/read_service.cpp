@@ -15,7 +15,7 @@ namespace troupe::commit {
 
 void read_service::fit_to_free_memory(std::size_t free_bytes) {
   const auto two_frames = 2 * static_cast<std::size_t>(settings_.max_request);
-  reply_limit_bytes_ = memory_shares::one_reply.with_least(two_frames).limit(SIZE_MAX, free_bytes);
+  reply_limit_bytes_ = memory_shares::one_reply.limit(SIZE_MAX, free_bytes);
   step_limit_bytes_ = memory_shares::replies_of_step.with_least(two_frames).limit(settings_.max_step_bytes, free_bytes);
   subscriptions_.limit_states(reply_limit_bytes_);
 }
@@ -32,6 +32,9 @@ std::uint64_t read_service::estimate_work(const connection& client, zk::op op, s
     const auto* parent = replica_.db().find(jute::reader(body).ustring());
     return of_any_read + (parent ? replica_.db().child_count(*parent) / 2 : 0);
   }
+  // The replies of the queued reads are built in one step, so on a full node a few large values must defer the next reads.
+  if (op == zk::op::get_data && step_limit_bytes_ < settings_.max_step_bytes)
+    return of_any_read + work_of_bytes(estimate_reply_bytes(client, op, body));
   if (op == zk::op::filtered_list || op == zk::op::list_with_stat_and_data || op == zk::op::list_recursive)
     return unknown;
   if (op == zk::op::get_ephemerals || op == zk::op::multi_read || op == zk::op::subscribe) return unknown;

@@ -176,11 +176,22 @@ err read_ephemerals(reading& asked, jute::reader& body) {
   auto last = prefix.find_last_not_of(blanks);
   const bool all = first == prefix.npos || prefix.substr(first, last - first + 1) == "/";
   std::vector<std::string> paths;
+  std::size_t bytes = 0;
   asked.db.for_each_ephemeral(asked.who.session, [&](const tree::znode& node) {
     auto path = asked.db.path_of(node);
-    if (all || path.starts_with(prefix)) paths.push_back(std::move(path));
-    return true;
+    if (!all && !path.starts_with(prefix)) return true;
+    bytes += 2 * path.size() + sizeof path;  // The paths are in the list and in the reply.
+    paths.push_back(std::move(path));
+    return bytes <= asked.who.list_limit_bytes;
   });
+  if (bytes > asked.who.list_limit_bytes) {
+    if (asked.who.warnings)
+      asked.who.warnings->emplace_back(
+          "refused getEphemerals (SYSTEMERROR): the paths are too much for the free memory; ask for a longer prefix, "
+          "or "
+          "raise `memory`");
+    return err::system_error;
+  }
   if (paths.size() <= max_sorted_ephemerals) std::sort(paths.begin(), paths.end());
   asked.out.i32(static_cast<std::int32_t>(paths.size()));
   for (auto& path : paths) asked.out.ustring(path);

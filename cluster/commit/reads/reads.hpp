@@ -26,7 +26,7 @@ struct reader_of_znodes {
   bool is_clickhouse = false;
   namespace_traffic* traffic = nullptr;
   std::size_t multi_read_limit_bytes = max_multi_read_bytes;  ///< lower on a node with little memory
-  std::size_t list_limit_bytes = SIZE_MAX;                    ///< of the names of one znode's children
+  std::size_t list_limit_bytes = SIZE_MAX;                    ///< of one list of children or ephemeral znodes
   std::vector<std::string>* warnings = nullptr;
 };
 
