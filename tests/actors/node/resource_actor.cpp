@@ -27,7 +27,7 @@ TEST_CASE("the buffers of all actors add up, and leave that much less room for t
   const io::scoped_actor self(system);
   const stand_in test(self);
   const resources_inbox resources(
-      spawn_for<resource_actor>({test, test, {}, {}}, system, nullptr, 100 * mib, env, stats, stats.events));
+      spawn_for<resource_actor>({test, test, {}, {}, {}}, system, nullptr, 100 * mib, env, stats, stats.events));
   const auto tree_limit = [&] {
     std::uint64_t bytes = 0;
     self->receive(unbox([&](boxed<health::node_health>& now) {
