@@ -75,31 +75,31 @@ const char* name_of(std::size_t part) {
 class ensemble::observed_log final : public persistence::log_store, public persistence::flushes_in_background {
  public:
   observed_log(node& n, ensemble& e, std::unique_ptr<persistence::log_store> inner)
-      : node_(n), ensemble_(e), observer_(e.observer_of(n)), inner_(std::move(inner)) {}
+      : node_(n), ensemble_(e), inner_(std::move(inner)) {}
   zab::log_state state() const override { return inner_->state(); }
   zxid_t unfinished_install() const override { return inner_->unfinished_install(); }
   void write(std::span<const zab::persist_op> ops) override {
-    observer_.on_writing(node_, ops);
+    watch().on_writing(node_, ops);
     if (flushing_) ensemble_.world_.count("write during a flush");
     auto truncates = [](auto& op) { return std::holds_alternative<zab::truncate_after>(op); };
     if (ensemble_.on_truncating && std::any_of(ops.begin(), ops.end(), truncates)) ensemble_.on_truncating(node_.id);
-    observer_.watching(node_, [&] { inner_->write(ops); });
-    observer_.on_written(node_);
+    watch().watching(node_, [&] { inner_->write(ops); });
+    watch().on_written(node_);
     node_.busy_until_us = ensemble_.world_.now_us() + node_.busy_after_write_us;
   }
   zab::zab_peer::log_read_result read(zxid_t after, std::size_t max_bytes) override {
-    return observer_.watching(node_, [&] { return inner_->read(after, max_bytes); });
+    return watch().watching(node_, [&] { return inner_->read(after, max_bytes); });
   }
   std::unique_ptr<persistence::log_reading> begin_read(zxid_t after, std::size_t max_bytes) override {
-    const auto begun = observer_.watching(node_, [&] { return inner_->begin_read(after, max_bytes); });
+    const auto begun = watch().watching(node_, [&] { return inner_->begin_read(after, max_bytes); });
     if (!begun) return nullptr;
-    return std::make_unique<read_already>(observer_.watching(node_, [&] { return begun->finish(); }));
+    return std::make_unique<read_already>(watch().watching(node_, [&] { return begun->finish(); }));
   }
   zab::zab_peer::found_records find(std::span<const zxid_t> zxids, std::size_t max_bytes) override {
-    return observer_.watching(node_, [&] { return inner_->find(zxids, max_bytes); });
+    return watch().watching(node_, [&] { return inner_->find(zxids, max_bytes); });
   }
   void trim(zxid_t upto) override {
-    observer_.watching(node_, [&] { inner_->trim(upto); });
+    watch().watching(node_, [&] { inner_->trim(upto); });
   }
   zxid_t last_but(std::size_t records, std::size_t bytes) const override { return inner_->last_but(records, bytes); }
   bool trim_pending() const override { return inner_->trim_pending(); }
@@ -108,58 +108,61 @@ class ensemble::observed_log final : public persistence::log_store, public persi
 
   void set_level(level_t level) override { background().set_level(level); }
   std::shared_ptr<persistence::log_flush> begin_flush(when wanted) override {
-    auto begun = observer_.watching(node_, [&] { return background().begin_flush(wanted); });
+    auto begun = watch().watching(node_, [&] { return background().begin_flush(wanted); });
     if (!begun) return nullptr;
     flushing_ = true;
-    return std::make_shared<observed_flush>(node_, observer_, std::move(begun));
+    return std::make_shared<observed_flush>(node_, watch(), std::move(begun));
   }
   void end_flush() override {
     flushing_ = false;
-    observer_.watching(node_, [&] { background().end_flush(); });
+    watch().watching(node_, [&] { background().end_flush(); });
   }
 
  private:
+  /// A running node gets another observer when it joins a stray.
+  observer& watch() const { return ensemble_.observer_of(node_); }
   flushes_in_background& background() { return dynamic_cast<flushes_in_background&>(*inner_); }
 
   bool flushing_ = false;
   node& node_;
   ensemble& ensemble_;
-  observer& observer_;
   std::unique_ptr<persistence::log_store> inner_;
 };
 
 class ensemble::observed_state final : public persistence::state_store {
  public:
-  observed_state(node& n, observer& o, std::unique_ptr<persistence::state_store> inner)
-      : node_(n), observer_(o), inner_(std::move(inner)) {}
+  observed_state(node& n, ensemble& e, std::unique_ptr<persistence::state_store> inner)
+      : node_(n), ensemble_(e), inner_(std::move(inner)) {}
   zxid_t zxid() const override { return inner_->zxid(); }
   void write(const tree::state_delta& d) override {
-    if (!d.partial) observer_.on_checkpoint(node_, d.zxid, false);
-    observer_.watching(node_, [&] { inner_->write(d); });
+    if (!d.partial) watch().on_checkpoint(node_, d.zxid, false);
+    watch().watching(node_, [&] { inner_->write(d); });
   }
   bool make_room_for(const tree::state_delta& part, std::size_t free_memory_bytes) override {
-    return observer_.watching(node_, [&] { return inner_->make_room_for(part, free_memory_bytes); });
+    return watch().watching(node_, [&] { return inner_->make_room_for(part, free_memory_bytes); });
   }
   std::unique_ptr<tree::database> load() override {
-    return observer_.watching(node_, [&] { return inner_->load(); });
+    return watch().watching(node_, [&] { return inner_->load(); });
   }
   zab::snap_chunk read_chunk(std::uint32_t index, std::size_t max_bytes) override {
-    return observer_.watching(node_, [&] { return inner_->read_chunk(index, max_bytes); });
+    return watch().watching(node_, [&] { return inner_->read_chunk(index, max_bytes); });
   }
   bool install_chunk(const zab::snap_chunk& c) override {
     node_.copying = !c.last;
-    if (c.last) observer_.on_checkpoint(node_, c.zxid, true);
-    return observer_.watching(node_, [&] { return inner_->install_chunk(c); });
+    if (c.last) watch().on_checkpoint(node_, c.zxid, true);
+    return watch().watching(node_, [&] { return inner_->install_chunk(c); });
   }
   std::size_t scrub(std::size_t max_bytes) override {
-    return observer_.watching(node_, [&] { return inner_->scrub(max_bytes); });
+    return watch().watching(node_, [&] { return inner_->scrub(max_bytes); });
   }
   void abandon_install() override { inner_->abandon_install(); }
   std::size_t size_bytes() const override { return inner_->size_bytes(); }
 
  private:
+  observer& watch() const { return ensemble_.observer_of(node_); }
+
   node& node_;
-  observer& observer_;
+  ensemble& ensemble_;
   std::unique_ptr<persistence::state_store> inner_;
 };
 
@@ -187,8 +190,8 @@ watch::subscription_limits subscription_limits_of(const options& o) {
 
 class ensemble::virtual_environment final : public environment {
  public:
-  virtual_environment(world& w, observer& o, node& n)
-      : world_(w), observer_(o), node_(n), directory_(small_storage(n.id).directory, n.on_disk.medium()) {}
+  virtual_environment(world& w, ensemble& e, node& n)
+      : world_(w), ensemble_(e), node_(n), directory_(small_storage(n.id).directory, n.on_disk.medium()) {}
   std::int64_t monotonic_us() const override { return clock_us(world_, node_); }
   std::int64_t wall_ms() const override { return wall_start_ms + node_.wall_offset_ms + world_.now_ms(); }
   std::uint64_t free_bytes() const override {
@@ -205,31 +208,33 @@ class ensemble::virtual_environment final : public environment {
     return static_cast<std::uint64_t>(world_.now_us()) << 8 | node_.id;  // unique within a seed
   }
   void mark_level(level_t level) const override {
-    observer_.watching(node_, [&] { directory_.mark_level(level); });
+    watch().watching(node_, [&] { directory_.mark_level(level); });
   }
   void note_members(const zab::membership& now) const override {
-    observer_.watching(node_, [&] { directory_.note_members(now); });
+    watch().watching(node_, [&] { directory_.note_members(now); });
   }
   zab::history_identity inherited_history() const override { return directory_.inherited_history(); }
   void note_retired(const std::string& reason) const override {
-    observer_.watching(node_, [&] { directory_.note_retired(reason); });
+    watch().watching(node_, [&] { directory_.note_retired(reason); });
   }
   void note_epoch(zab::instance_id instance) const override {
     const bool copied = persistence::is_copy(small_storage(node_.id).directory, node_.on_disk.medium());
-    observer_.watching(node_, [&] { directory_.note_epoch(instance); });
+    watch().watching(node_, [&] { directory_.note_epoch(instance); });
     if (copied) world_.count("older copy up to date");
   }
   void note_reached(const std::vector<zab::reach>& all) const override {
-    observer_.watching(node_, [&] { directory_.note_reached(all); });
+    watch().watching(node_, [&] { directory_.note_reached(all); });
   }
   void note_commit_point(zxid_t zxid) const override {
     persistence::commit_point_writer writer(small_storage(node_.id).directory, node_.on_disk.medium());
-    observer_.watching(node_, [&] { writer.write(zxid); });
+    watch().watching(node_, [&] { writer.write(zxid); });
   }
 
  private:
+  observer& watch() const { return ensemble_.observer_of(node_); }
+
   world& world_;
-  observer& observer_;
+  ensemble& ensemble_;
   node& node_;
   system_environment directory_;  ///< for what a node writes into its data directory
 };
@@ -467,12 +472,12 @@ bool ensemble::fails_to_start(node& n, std::uint64_t errors_before, const std::s
 
 void ensemble::make_actors(node& n, const node_config& config, persistence::storage storage) {
   auto& system = stage_.actors();
-  n.env = std::make_unique<virtual_environment>(world_, observer_of(n), n);
+  n.env = std::make_unique<virtual_environment>(world_, *this, n);
   n.stats = std::make_unique<node_stats>();
   n.instance = storage.instance;
   n.step_work = config.step_work;
   storage.log = std::make_unique<observed_log>(n, *this, std::move(storage.log));
-  storage.state = std::make_unique<observed_state>(n, observer_of(n), std::move(storage.state));
+  storage.state = std::make_unique<observed_state>(n, *this, std::move(storage.state));
   n.log = storage.log.get();
   auto& all = n.inboxes;
   all = spawn_core(system, config, storage, {.subscriptions = subscription_limits_of(world_.set)}, *n.env, *n.stats);
