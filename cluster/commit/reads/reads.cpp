@@ -180,7 +180,7 @@ err read_ephemerals(reading& asked, jute::reader& body) {
   asked.db.for_each_ephemeral(asked.who.session, [&](const tree::znode& node) {
     auto path = asked.db.path_of(node);
     if (!all && !path.starts_with(prefix)) return true;
-    bytes += 2 * path.size() + sizeof path;  // The paths are in the list and in the reply.
+    bytes += 2 * path.size() + sizeof(std::string);  // The paths are in the list and in the reply.
     paths.push_back(std::move(path));
     return bytes <= asked.who.list_limit_bytes;
   });
