@@ -1,17 +1,33 @@
 #pragma once
 /// The files of a standalone node, and a backup repository.
 
+#include <fcntl.h>
+
 #include "persistence/directory/storage.hpp"
+#include "persistence/store/file_io.hpp"
 #include "schema/flat_message.hpp"
 #include "tests/persistence/backup/driven_worker.hpp"
 #include "tests/persistence/fixture.hpp"
 
 namespace troupe::backup {
 
+/// A real node and its backup worker are two processes. In one process, each LMDB environment takes itself for the only user
+/// of the files, and since LMDB 0.9.31 destroys their mutexes when it closes. This lock shows it that there is another user.
+inline persistence::unique_fd share_lmdb_files(const std::filesystem::path& directory) {
+  persistence::unique_fd file(::open((directory / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC));
+  struct flock first_byte {};
+  first_byte.l_type = F_RDLCK;
+  first_byte.l_len = 1;
+  REQUIRE(::fcntl(file.get(), F_OFD_SETLK, &first_byte) == 0);
+  return file;
+}
+
 struct kept_node {
   persistence::scratch data, backups;
   persistence::storage node = persistence::open_storage(
       {.directory = data.path, .journal_bytes = 1 << 20, .ballast = false, .standalone = true});
+  persistence::unique_fd shared_log = share_lmdb_files(data.path / "log");
+  persistence::unique_fd shared_state = share_lmdb_files(data.path / "state");
   store kept{directory_of(backups.path), {}};
   std::uint32_t counter = 0;
   std::int64_t now_ms = 1'000'000'000;
