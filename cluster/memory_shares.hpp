@@ -24,7 +24,8 @@ struct share {
 // ---- Gateways
 /// Each connection that waits for its turn to send a large frame holds the beginning of that frame.
 inline constexpr share unfinished_requests{3, 4 * mib};
-inline constexpr share unread_replies{3, 0};
+/// An output buffer takes up to three times its unsent bytes: it grows by doubling, and is copied to drop what was sent.
+inline constexpr share unread_replies{5, 0};
 /// Of one connection. A client that reads its replies must stay far from the limit on the unread ones.
 inline constexpr share expected_replies{48, mib};
 /// A write exists in about five copies on its way, and the leader has the writes of all nodes.

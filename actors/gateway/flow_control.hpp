@@ -89,7 +89,7 @@ class flow_control {
     const auto two_frames = 2 * opts_.max_frame;
     input_limit_ = unfinished_requests.with_more(two_frames).limit(opts_.max_partial_total, free_bytes, total_input());
     output_limit_ = unread_replies.with_least(two_frames).limit(opts_.max_output_total, free_bytes, total_output());
-    is_memory_short_ = unread_replies.limit(SIZE_MAX, free_bytes) < opts_.max_output_total / 2;
+    is_memory_short_ = free_bytes < opts_.max_output_total / 2 * 3;
     expected_output_limit_ = expected_replies.limit(opts_.max_expected_output, free_bytes, total_output());
     const auto for_requests = outstanding_requests.limit(SIZE_MAX, std::min(free_bytes, leader_free_bytes));
     outstanding_limit_ = std::min(opts_.max_outstanding_bytes_total, for_requests);
