@@ -93,6 +93,9 @@ def main():
         sys.exit(77)
     zookeeper = servers.ZooKeeper()
     try:
+        if servers.release_of(zookeeper) != "3.8":
+            print("SKIPPED: the referee must be ZooKeeper 3.8")
+            sys.exit(77)
         troupe = servers.start_troupe(asked.nodes)
         try:
             wrong = judge(Referee(zookeeper.addresses, troupe.addresses), asked.sequences, asked.seed)

@@ -32,6 +32,10 @@ def can_start_zookeeper():
     return bool(shutil.which("java")) and os.path.exists(JAR)
 
 
+def release_of(zookeeper: "ZooKeeper") -> str:
+    return re.search(r"version: (\d+\.\d+)", harness.four_letter_word(zookeeper.addresses[0], "srvr"))[1]
+
+
 class ZooKeeper:
     def __init__(self):
         self.directory = tempfile.mkdtemp(prefix="zookeeper-")

@@ -51,8 +51,8 @@ class ZkCli(harness.EnsembleTest):
         home = self.place(client)
         said = self.shell("create -e %s/e x" % home, "ls -w %s" % home, "create %s/n x" % home, "get -w %s/n" % home,
                           "set %s/n y" % home, node=1)
-        self.assertRegex(said, re.compile("WatchedEvent.*NodeChildrenChanged.*path:%s$" % home, re.M))
-        self.assertRegex(said, re.compile("WatchedEvent.*NodeDataChanged.*path:%s/n$" % home, re.M))
+        self.assertRegex(said, re.compile("WatchedEvent.*NodeChildrenChanged.*path:%s( zxid.*)?$" % home, re.M))
+        self.assertRegex(said, re.compile("WatchedEvent.*NodeDataChanged.*path:%s/n( zxid.*)?$" % home, re.M))
         client.sync(home)
         self.assertEqual(client.get_children(home), ["n"])
 

@@ -30,7 +30,7 @@ class Runbook(MigrationCase):
 
         text = re.sub(r"\b(zk|t)([123]):(2181|2681|2888)", address, text)
         text = text.replace("/etc/troupe/node.conf", self.troupe.path(1, "node.conf")).replace("/etc/troupe/", "%s/" % self.dir)
-        return text.replace("super:PASSWORD", SUPERUSER)
+        return text.replace("super:PASSWORD", SUPERUSER).replace("ZooKeeper 3.8.0,", "ZooKeeper 3...,")
 
     def configure_nodes(self):
         self.write("a secret of the nodes that is long enough\n", "secret").chmod(0o600)

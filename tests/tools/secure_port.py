@@ -42,7 +42,7 @@ class Authority:
 
     def __init__(self, folder, name="authority"):
         self.folder, self.file = folder, folder / f"{name}.pem"
-        self.make(name)
+        self.make(name, "-addext", "keyUsage=keyCertSign")
 
     def make(self, name, *more, subject=None):
         key, file = self.folder / f"{name}.key", self.folder / f"{name}.pem"
@@ -53,7 +53,7 @@ class Authority:
 
     def sign(self, name, subject=None):
         return self.make(name, "-CA", self.file, "-CAkey", self.file, "-addext", "basicConstraints=critical,CA:FALSE",
-                         "-addext", "subjectAltName=IP:127.0.0.1", subject=subject)
+                         "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost", subject=subject)
 
 
 @unittest.skipUnless(shutil.which("openssl"), "needs openssl")
