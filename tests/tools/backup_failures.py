@@ -173,7 +173,7 @@ class DamagedRepository(ScheduledBackups):
         self.assertEqual(self.files("*"), [])
         self.wait_until("the alert", lambda: self.metric(1, "repository_available") == 0)
         self.assertEqual([self.metric(1, "healthy"), self.metric(1, "archived_zxid")], [0, 0])
-        self.assertIn("backups need attention", self.ensemble.tool("status", f"--dir={self.ensemble.directory}"))
+        self.wait_until("the finding", lambda: "backups need attention" in self.ensemble.tool("status", f"--dir={self.ensemble.directory}"))
 
         (self.dir / "mounted").rename(self.repository)
         self.archive(client)
