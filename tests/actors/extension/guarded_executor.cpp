@@ -144,6 +144,8 @@ TEST_CASE_FIXTURE(fixture, "a handler that never leaves the tree alone touches n
   for (auto seen = refused.load(); refused < seen + 1000;) std::this_thread::yield();
   CHECK(context.touches > 0);
   CHECK(context.late == 0);
+  release = true;  // The handler must return before `refused` is destroyed.
+  while (executor->stuck() != 0) std::this_thread::yield();
 }
 
 TEST_CASE_FIXTURE(fixture,
