@@ -117,7 +117,8 @@ void client_actor::on_exit() {
 
 template <class Request>
 void client_actor::on_request(const Request& r, std::int64_t deadline_ms, std::uint64_t tag) {
-  auto then = std::make_shared<response<reply_to<Request>>>(*this, tag);
+  auto then =
+      std::allocate_shared<response<reply_to<Request>>>(std::pmr::polymorphic_allocator<>(&responses_), *this, tag);
   if constexpr (std::is_same_v<Request, close>) {
     closing_ = true;
     if (engine_.closed()) send(this, box(finished{}));

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <map>
+#include <memory_resource>
 #include <vector>
 
 #include "actors/client/connections.hpp"
@@ -64,6 +65,8 @@ class client_actor final : public io::pinned_actor, io::turn_hook, io::fd_handle
 
   io::io_thread& loop_;
   caf::execution_unit* const reply_unit_;
+  /// The allocator is slow here, because the askers' threads free replies into the same arena.
+  std::pmr::unsynchronized_pool_resource responses_;
   engine engine_;
   std::function<void()> on_end_;
   caf::actor resolver_;
