@@ -24,6 +24,16 @@ class Deb(ServicePackage, unittest.TestCase):
     def remove(self):
         self.inside("apt-get", "remove", "-y", "troupe")
 
+    def test_a_purge_empties_a_mounted_data_disk_and_deletes_the_options(self):
+        self.install()
+        disk, options = artifacts.scratch(), self.root / "etc/default/troupe"
+        (disk / "identity").touch()
+        artifacts.bind(disk, self.root / "var/lib/troupe")
+        options.write_text("TROUPE_OPTIONS=--zoo-cfg=/etc/troupe/zoo.cfg\n")
+        self.inside("apt-get", "purge", "-y", "troupe")
+        self.assertEqual(list(disk.iterdir()), [])
+        self.assertFalse(options.exists())
+
 
 if __name__ == "__main__":
     artifacts.main(own_network=False)
