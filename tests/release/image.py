@@ -49,6 +49,13 @@ class Image(unittest.TestCase):
             os.killpg(waiting.pid, signal.SIGTERM)  # unshare ignores the signal
             self.assertEqual(waiting.wait(), 128 + signal.SIGTERM)
 
+    def test_the_error_for_a_volume_of_another_user_names_its_owner(self):
+        data = artifacts.scratch()
+        os.chown(data, 1001, 1001)
+        done = subprocess.run([*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:/data", self.image.create(), "--",
+                               *self.image.config["Entrypoint"]], stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        self.assertIn('user: "1001"', done.stderr)
+
     def check(self, containers, ports):
         nodes = harness.External(",".join(f"127.0.0.1:{port}" for port in ports))
         harness.wait_until(lambda: all(map(nodes.mode, nodes.nodes)), "all nodes serve")
