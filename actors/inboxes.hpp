@@ -45,7 +45,7 @@ using tracker_inbox = io::inbox<msg::session_changes, msg::touched, msg::report,
 using notifier_inbox = io::inbox<stream_batch, msg::past_records, msg::tenant_limits, msg::drained, msg::report,
                                  msg::watch_limits, msg::turn, msg::tick>;
 
-using resources_inbox = io::inbox<msg::memory_used, msg::disk_space, msg::leader_memory, msg::tick>;
+using resources_inbox = io::inbox<msg::memory_used, msg::disk_space, msg::ensemble_memory, msg::tick>;
 
 using log_writer_inbox =
     io::inbox<msg::persist, msg::turn, msg::log_read, msg::find_records, msg::read_past_records, msg::read_over,

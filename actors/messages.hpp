@@ -74,12 +74,15 @@ struct send_queue {
 /// Resources -> gateways, commit.
 struct free_memory {
   std::uint64_t bytes = health::unlimited;
-  std::uint64_t leader_bytes = health::unlimited;
+  std::uint64_t voters_bytes = health::unlimited;   ///< of the voter that has least
+  std::uint64_t request_bytes = health::unlimited;  ///< the largest request that fits
   bool operator==(const free_memory&) const = default;
 };
 /// Broadcast -> resources.
-struct leader_memory {
-  std::uint64_t free_bytes;
+struct ensemble_memory {
+  std::uint64_t free_bytes = health::unlimited;  ///< of the voter that has least; 0: unknown
+  std::size_t members = 1;
+  bool operator==(const ensemble_memory&) const = default;
 };
 
 // ---- status

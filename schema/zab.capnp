@@ -60,7 +60,7 @@ struct Zab {
   reached @23 :List(Reach);    # with ping, now and then: of each voter that is in step
   origins @27 :Data;           # with proposals or ping: ids of the learners to which voters send Progress
   awaitedPing @28 :UInt64;     # with replies: they are valid once a quorum has confirmed this round; 0: at once
-  freeMemory @29 :UInt64;      # with ping: the leader's, in bytes; 0: unknown
+  freeMemory @29 :UInt64;      # with ping: of the voter that has least, in bytes; 0: unknown
 }
 
 struct Progress {

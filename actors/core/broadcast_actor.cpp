@@ -58,6 +58,7 @@ zab::zab_settings broadcast_actor::zab_settings_now() const {
 }
 
 caf::behavior broadcast_actor::begin_zab() {
+  peer_.on_state_store_alive();  // It has just been loaded, and may hang before its first report.
   if (!peer_.mending()) to_.election.send(msg::look{peer_.last_logged(), peer_.current_epoch(), {}});
   return inbox::receive(
       [this](boxed<msg::proposals>& m) {
@@ -205,9 +206,8 @@ void broadcast_actor::set_positions(std::vector<zab::learner_position> positions
 }
 
 void broadcast_actor::publish_health() {
-  const auto leader_free_bytes = peer_.leader_free_memory_bytes();
-  if (std::exchange(sent_leader_free_bytes_, leader_free_bytes) != leader_free_bytes)
-    to_.resources.send(msg::leader_memory{leader_free_bytes});
+  const msg::ensemble_memory memory{peer_.voters_free_memory_bytes(), peer_.members().members.size()};
+  if (std::exchange(sent_memory_, memory) != memory) to_.resources.send(memory);
   if (peer_.health() == others_.own_health) return;
   const bool was_slow = others_.own_health.disk_speed == health::state::critical;
   const bool is_slow = peer_.health().disk_speed == health::state::critical;

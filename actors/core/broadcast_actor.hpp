@@ -83,7 +83,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   zab::zab_peer peer_;
   zab::effects effects_;
   health::node_health resources_;  ///< as the resource actor last reported them
-  std::uint64_t sent_leader_free_bytes_ = health::unlimited;
+  msg::ensemble_memory sent_memory_;
   level_t level_ = first_level;
   memory_reporter log_memory_{&health::memory_use::buffers};
   other_nodes::view others_;

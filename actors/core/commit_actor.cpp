@@ -466,6 +466,7 @@ void commit_actor::update_stats() {
   stats_.data_size = db.data_size();
   stats_.tree_bytes = db.memory_bytes();
   tree_memory_.on_step(to_.resources, db.memory_bytes());
+  oversized_value_.on_step(to_.resources, db.oversized_value_bytes());
   stats_.sessions = db.session_count();
   stats_.local_sessions = processor_.local_sessions();
   if (processor_.read_only() && !was_read_only_)

@@ -138,6 +138,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   std::unique_ptr<persistence::checkpoint_spool> spool_;  ///< takes the next parts
   io::rate_limit client_warnings_;
   memory_reporter tree_memory_{&health::memory_use::tree};
+  memory_reporter oversized_value_{&health::memory_use::oversized_value};
   bool announced_data_ = false;
   bool was_read_only_ = false;
   std::optional<zxid_t> feed_waits_;  ///< for what is behind this

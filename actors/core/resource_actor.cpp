@@ -26,16 +26,28 @@ caf::behavior resource_actor::make_behavior() {
         health_.disk_free_bytes = m->free_bytes;
         divide_memory();
       },
-      [this](boxed<msg::leader_memory>& m) { leader_free_bytes_ = m->free_bytes; },
+      [this](boxed<msg::ensemble_memory>& m) { ensemble_ = *m; },
       [this](boxed<msg::tick>&) {
         divide_memory();
-        // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
-        const auto limit = sent_watch_limits_.restored_bytes;
-        const msg::free_memory free{limit - std::min(limit, use_.watches), leader_free_bytes_};
-        if (std::exchange(sent_free_, free) == free) return;
-        send_to_all(to_.gateways, free);
-        if (limit != health::unlimited) to_.commit.send(free);
+        announce_free_memory();
       });
+}
+
+void resource_actor::announce_free_memory() {
+  // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
+  const auto limit = sent_watch_limits_.restored_bytes;
+  const bool is_limited = limit != health::unlimited;
+  msg::free_memory free{limit - std::min(limit, use_.watches), ensemble_.free_bytes};
+  // The reserve is there for large values, so it does not count against large requests.
+  const auto with_reserve = [&](std::uint64_t bytes) {
+    return bytes == 0 || bytes == health::unlimited ? bytes : bytes + reserve_bytes_;
+  };
+  const auto own_bytes = is_limited ? std::max<std::uint64_t>(free.bytes, 1) : limit;
+  free.request_bytes = request_size_.update(
+      {with_reserve(own_bytes), with_reserve(free.voters_bytes), use_.tree, ensemble_.members}, env_.monotonic_ms());
+  if (std::exchange(sent_free_, free) == free) return;
+  send_to_all(to_.gateways, free);
+  if (is_limited) to_.commit.send(free);
 }
 
 /// The allocator keeps free pages for some seconds, which saves CPU time. They must not be the reason for a refusal.
@@ -64,6 +76,7 @@ void resource_actor::divide_memory() {
   if (resident_reads_.is_due(env_.monotonic_ms())) measure_memory();
   const auto allowed = budget_.update(use_);
   stats_.overhead_bytes = allowed.overhead_bytes;
+  reserve_bytes_ = allowed.reserve_bytes;
   stats_.buffer_bytes = use_.buffers;
   update_level(allowed);
   health_.memory_used_bytes = allowed.used_bytes;

@@ -11,6 +11,7 @@
 #include "actors/io/rate_limit.hpp"
 #include "actors/isolated_actor.hpp"
 #include "cluster/health/memory_budget.hpp"
+#include "cluster/health/request_size_limit.hpp"
 
 namespace troupe::actors {
 
@@ -32,6 +33,7 @@ class resource_actor : public isolated_actor<resources_inbox, resource_recipient
  private:
   void measure_memory();
   void divide_memory();
+  void announce_free_memory();
   void update_level(const health::memory_allowance&);
   void log_memory(const health::memory_allowance&) const;
 
@@ -43,7 +45,9 @@ class resource_actor : public isolated_actor<resources_inbox, resource_recipient
   io::rate_limit resident_reads_{20};
   io::rate_limit releases_{100};
   std::uint64_t resident_after_release_ = 0;
-  std::uint64_t leader_free_bytes_ = health::unlimited;
+  msg::ensemble_memory ensemble_;
+  health::request_size_limit request_size_;
+  std::uint64_t reserve_bytes_ = 0;
   std::int64_t level_held_until_ms_ = 0;
   health::node_health health_;  ///< without the speed of the disk, which the broadcast actor measures
   // What the recipients know.

@@ -83,15 +83,16 @@ class flow_control {
 
   // ---- The node's memory
 
-  /// The leader holds the writes of all nodes, so requests in progress must also fit into its memory.
-  void fit_to_free_memory(std::size_t free_bytes, std::size_t leader_free_bytes) {
+  /// Every voter holds the writes of all nodes, so requests in progress must also fit into its memory.
+  void fit_to_free_memory(std::size_t free_bytes, std::size_t voters_free_bytes, std::size_t request_bytes) {
     using namespace memory_shares;
-    const auto two_frames = 2 * opts_.max_frame;
+    frame_limit_ = std::min(opts_.max_frame, request_bytes);
+    const auto two_frames = 2 * frame_limit_;
     input_limit_ = unfinished_requests.with_more(two_frames).limit(opts_.max_partial_total, free_bytes, total_input());
     output_limit_ = unread_replies.with_least(two_frames).limit(opts_.max_output_total, free_bytes, total_output());
     is_memory_short_ = free_bytes < opts_.max_output_total / 2 * 3;
     expected_output_limit_ = expected_replies.limit(opts_.max_expected_output, free_bytes, total_output());
-    const auto for_requests = outstanding_requests.limit(SIZE_MAX, std::min(free_bytes, leader_free_bytes));
+    const auto for_requests = outstanding_requests.limit(SIZE_MAX, std::min(free_bytes, voters_free_bytes));
     outstanding_limit_ = std::min(opts_.max_outstanding_bytes_total, for_requests);
     own_outstanding_limit_ = std::min(opts_.max_outstanding_bytes, for_requests / 2);
   }
@@ -99,7 +100,7 @@ class flow_control {
   /// How many large frames may arrive at once while memory is short. They take a quarter of the limit on input.
   std::size_t max_large_frames() const {
     const auto threads = load_ ? load_->threads() : 1;
-    return std::max<std::size_t>(input_limit_ / 4 / threads / opts_.max_frame, 1);
+    return std::max<std::size_t>(input_limit_ / 4 / threads / frame_limit_, 1);
   }
 
   // ---- Decisions
@@ -129,6 +130,12 @@ class flow_control {
     return conn.unanswered() <= own.requests / 2 && conn.outstanding_bytes <= own.bytes / 2 &&
            conn.unsent() <= opts_.pause_output / 2 && conn.expected_output() <= expected_output_limit_ / 2;
   }
+
+  /// The input buffer holds one unfinished frame, and what the last read has brought of the next ones.
+  bool exceeds_frame_limit(const connection& conn) const {
+    return frame_limit_ < opts_.max_frame && conn.in.size() > frame_limit_ + 2 * scratch_size;
+  }
+  std::size_t frame_limit() const { return frame_limit_; }
 
   bool exceeds_input_limit() const { return total_input() > input_limit_; }
   bool nears_input_limit() const { return total_input() > input_limit_ / 4; }
@@ -197,7 +204,7 @@ class flow_control {
   }
   /// The last frame may pass the limit by its whole size, which must not use up the small reserve of a full node.
   request_limit with_reserve() const {
-    const auto bytes = outstanding_limit_ + opts_.max_frame + memory_shares::outstanding_requests.least_bytes;
+    const auto bytes = outstanding_limit_ + frame_limit_ + memory_shares::outstanding_requests.least_bytes;
     return {opts_.max_outstanding_total, std::min(opts_.max_outstanding_bytes_total, bytes)};
   }
   request_limit without_reserve() const {
@@ -224,6 +231,7 @@ class flow_control {
   client_numbers& counters_;
   const std::size_t thread_;
   const std::shared_ptr<port_load> load_;
+  std::size_t frame_limit_ = opts_.max_frame;
   std::size_t input_limit_ = opts_.max_partial_total;
   std::size_t output_limit_ = opts_.max_output_total;
   std::size_t expected_output_limit_ = opts_.max_expected_output;

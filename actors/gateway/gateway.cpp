@@ -120,7 +120,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     reader_.keep_paused_sessions_alive();
     writer_.send_keep_alives();
     connections_.release_idle_buffers();
-    flow_.fit_to_free_memory(free_memory_.bytes, free_memory_.leader_bytes);
+    flow_.fit_to_free_memory(free_memory_.bytes, free_memory_.voters_bytes, free_memory_.request_bytes);
     buffer_memory_.on_tick(resources_, flow_.buffered_bytes());
     writer_.close_stalled_readers();
   }

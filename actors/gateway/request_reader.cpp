@@ -63,7 +63,10 @@ void request_reader::receive(connection& conn) {
   if (conn.in.empty()) return consume(conn, bytes);
   conn.in.append(bytes);
   flow_.add_input(bytes.size());
-  resume(conn);
+  if (!flow_.exceeds_frame_limit(conn)) return resume(conn);
+  connections_.refuse(conn, fmt::format("sent a request of more than {} KiB, for which this node or a voter has too "
+                                        "little free memory; raise `memory`, or send smaller requests",
+                                        flow_.frame_limit() >> 10));
 }
 
 void request_reader::consume(connection& conn, std::string_view bytes) {

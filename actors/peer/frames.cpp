@@ -11,8 +11,9 @@ namespace troupe::peer {
 
 namespace {
 
-constexpr std::size_t least_space = 16 << 10;  ///< a smaller rest is not worth a system call
-constexpr int frames_per_call = 256;           ///< two parts each: below IOV_MAX
+constexpr std::size_t least_space = 16 << 10;          ///< a smaller rest is not worth a system call
+constexpr std::size_t largest_reused_block = 4 << 20;  ///< one large frame must not cost its memory for good
+constexpr int frames_per_call = 256;                   ///< two parts each: below IOV_MAX
 
 }  // namespace
 
@@ -26,7 +27,7 @@ frame_reader::space frame_reader::prepare() {
 #else
     std::atomic_thread_fence(std::memory_order_acquire);  // whoever held a slice has finished reading it
 #endif
-    if (ours && capacity_ >= need) {
+    if (ours && capacity_ >= need && capacity_ <= std::max(block_bytes_, largest_reused_block)) {
       std::memmove(data(), data() + begin_, have);
     } else {
       auto capacity = std::max((need + 7) / 8 * 8, block_bytes_);

@@ -33,6 +33,18 @@ bool lacks_space(const ensemble_health& now, const zab::membership& members) {
 
 }  // namespace
 
+std::uint64_t least_free_memory_bytes(const ensemble_health& now) {
+  auto least = unlimited;
+  const auto fit_to = [&](const node_health& voter) {
+    // A node that receives a snapshot reports no limit on the tree.
+    if (voter.tree_limit_bytes != unlimited) least = std::min(least, voter.memory_free_bytes());
+  };
+  fit_to(now.of_leader);
+  for (const auto& follower : now.followers)
+    if (follower.health) fit_to(*follower.health);
+  return std::max<std::uint64_t>(least, 1);
+}
+
 write_limits limits_of(const ensemble_health& now, const zab::membership& members) {
   write_limits limits;
   limits.space_low = lacks_space(now, members);

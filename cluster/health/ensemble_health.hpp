@@ -35,4 +35,7 @@ struct ensemble_health {
 /// A new leader serves with the first quorum that connects. While it expects more voters, it assumes that they have space.
 write_limits limits_of(const ensemble_health&, const zab::membership&);
 
+/// Of the connected voters, each of which holds every write. Never 0, which stands for "unknown" in a ping.
+std::uint64_t least_free_memory_bytes(const ensemble_health&);
+
 }  // namespace troupe::health

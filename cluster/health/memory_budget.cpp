@@ -20,6 +20,9 @@ constexpr std::uint64_t watches_percent = 25;
 /// size for new znodes, so only this share of it counts as room.
 constexpr std::uint64_t reusable_percent = 2;
 
+/// A value must stay readable, for clients and for a node that catches up, however far the tree grows after it was written.
+constexpr std::uint64_t copies_of_read_value = 4;
+
 /// Small changes of the buffers are no news for the leader.
 constexpr std::uint64_t tree_limit_step_bytes = 1024;
 
@@ -37,7 +40,8 @@ memory_allowance memory_budget::update(const memory_use& use) {
   const auto counted = use.tree + use.watches + use.events + use.buffers;
   peak_bytes_ = std::max(counted, std::min(peak_bytes_, left_of(use.resident, least_overhead_bytes)));
   memory_allowance allowed;
-  allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, counted));
+  allowed.reserve_bytes = copies_of_read_value * left_of(use.oversized_value, large_write_bytes);
+  allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, counted)) + allowed.reserve_bytes;
   allowed.used_bytes = counted + allowed.overhead_bytes;
   if (memory_bytes_ == 0) return allowed;
   level_ = std::clamp(level_, level_of(allowed.used_bytes), level_of(allowed.used_bytes + share(hysteresis_percent)));

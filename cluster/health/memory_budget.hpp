@@ -15,17 +15,19 @@ namespace troupe::health {
 
 /// In bytes. All but `resident` are counts that the parts keep.
 struct memory_use {
-  std::uint64_t tree = 0;      ///< znodes, ACLs and sessions
-  std::uint64_t watches = 0;   ///< of this node's clients
-  std::uint64_t events = 0;    ///< kept for subscriptions and persistent watches
-  std::uint64_t buffers = 0;   ///< of connections, and transactions on their way to the disk and to other nodes
-  std::uint64_t resident = 0;  ///< of the whole process, according to the kernel; 0: unknown
+  std::uint64_t tree = 0;             ///< znodes, ACLs and sessions
+  std::uint64_t watches = 0;          ///< of this node's clients
+  std::uint64_t events = 0;           ///< kept for subscriptions and persistent watches
+  std::uint64_t buffers = 0;          ///< of connections, and transactions on their way to the disk and to other nodes
+  std::uint64_t resident = 0;         ///< of the whole process, according to the kernel; 0: unknown
+  std::uint64_t oversized_value = 0;  ///< tree::database::oversized_value_bytes
 };
 
 struct memory_allowance {
   state level = state::ok;
   std::uint64_t overhead_bytes = 0;
-  std::uint64_t used_bytes = 0;  ///< the counts and the overhead
+  std::uint64_t reserve_bytes = 0;  ///< the part of the overhead that is set aside for reading the largest value
+  std::uint64_t used_bytes = 0;     ///< the counts and the overhead
   std::uint64_t tree_bytes = unlimited;
   std::uint64_t watch_bytes = unlimited;           ///< up to which clients may set new watches
   std::uint64_t restored_watch_bytes = unlimited;  ///< up to which clients that reconnect may bring theirs

@@ -42,6 +42,7 @@ void database::impl::clear() {
   dirty.clear();
   expiring.clear();
   limited.clear();
+  large_values.clear();
   node_count = ephemeral_count = data_size = parent_path_size = 0;
   sum = 0;
 }
@@ -118,6 +119,7 @@ void database::impl::hang(znode* z, children& parent, std::size_t path_size) {
   children_changed(*parent.self);
   ++node_count;
   data_size += path_size + z->data_size;
+  count_value(z->data_size);
   parent_path_size += path_size - z->name().size();
 }
 
@@ -280,6 +282,10 @@ std::size_t database::node_count() const { return impl_->node_count; }
 std::size_t database::ephemeral_count() const { return impl_->ephemeral_count; }
 bool database::has_acls() const { return !impl_->acls.empty(); }
 std::size_t database::data_size() const { return impl_->data_size; }
+
+std::size_t database::oversized_value_bytes() const {
+  return impl_->large_values.empty() ? 0 : *impl_->large_values.rbegin();
+}
 
 std::size_t database::memory_bytes() const {
   return impl_->node_count * znode_cost_bytes + impl_->data_size - impl_->parent_path_size +

@@ -134,6 +134,8 @@ class database {
   std::size_t data_size() const;  ///< sum of path and data lengths, ZooKeeper's approximate_data_size
   /// What znodes, ACLs and sessions take, from kept counts. It is the same on all nodes.
   std::size_t memory_bytes() const;
+  /// The size of the largest value, if that is above ZooKeeper's default limit (zk::max_frame); otherwise 0.
+  std::size_t oversized_value_bytes() const;
 
   // ---- changing
   /// Applies one transaction; `zxid` is above the last one. Appends one entry per Change, in order. A transaction that

@@ -120,6 +120,7 @@ void database::impl::remove(std::string_view path, zxid_t zxid, applied_change& 
   acls.release(z->acl());
   --node_count;
   data_size -= path.size() + z->data_size;
+  forget_value(z->data_size);
   parent_path_size -= path.size() - z->name().size();
   znode::free(memory, z);
 }
@@ -130,6 +131,8 @@ void database::impl::set_data(std::string_view path, zxid_t zxid, std::int64_t t
   const auto data = r.hasData() ? view(r.getData()) : std::string_view{};
   data_size += data.size();
   data_size -= at.node->data_size;
+  count_value(data.size());
+  forget_value(at.node->data_size);
   limited.add(path, {0, static_cast<std::int64_t>(data.size()) - static_cast<std::int64_t>(at.node->data_size)});
   sum -= sum_of(*at.node);
   auto* z = znode::with_data(memory, znode::with(memory, at.node, znode::has_change), data);

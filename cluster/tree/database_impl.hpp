@@ -43,7 +43,14 @@ struct database::impl {
   std::unordered_map<session_id, session_record> sessions;
   std::set<session_id> ended;  ///< those of them that are kept only for their orphans
   std::size_t node_count = 0, ephemeral_count = 0, data_size = 0;
-  std::size_t parent_path_size = 0;  ///< the part of data_size that is not stored: a znode has only its name
+  std::size_t parent_path_size = 0;         ///< the part of data_size that is not stored: a znode has only its name
+  std::multiset<std::size_t> large_values;  ///< the sizes of those above zk::max_frame
+  void count_value(std::size_t size) {
+    if (size > zk::max_frame) large_values.insert(size);
+  }
+  void forget_value(std::size_t size) {
+    if (size > zk::max_frame) large_values.erase(large_values.find(size));
+  }
   level_t level = first_level;
   std::uint64_t sum = 0;  ///< of sum_of each znode
 

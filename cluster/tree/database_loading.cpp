@@ -76,6 +76,7 @@ void database::impl::take(const made_znode& made) {
     root = z;
     ++node_count;
     data_size += 1 + z->data_size;
+    count_value(z->data_size);
   }
   by_serial.push_back(z);
   if (z->has(znode::has_owner)) {

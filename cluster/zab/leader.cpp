@@ -175,8 +175,7 @@ std::vector<reach> leader::reach_of_voters() const {
 void leader::send_pings(std::int64_t now_ms, effects& fx, std::vector<node_id> origins) {
   pinged_ms_ = now_ms;
   ping asked{ping_serial_, {}, std::move(origins)};
-  if (self_.own_health.memory_limit_bytes != 0)
-    asked.free_memory_bytes = std::max<std::uint64_t>(self_.own_health.memory_free_bytes(), 1);
+  if (self_.voters_free_memory_bytes != health::unlimited) asked.free_memory_bytes = self_.voters_free_memory_bytes;
   // Not with each: every sync of a client is a round of pings.
   if (phase_ == phase::serving && now_ms - told_reach_ms_ >= self_.settings.ping_ms) {
     told_reach_ms_ = now_ms;

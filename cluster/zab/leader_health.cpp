@@ -26,6 +26,7 @@ health::ensemble_health leader::health_of_voters() const {
 }
 
 void leader::announce_write_limits(const health::ensemble_health& now, effects& fx) {
+  self_.voters_free_memory_bytes = health::least_free_memory_bytes(now);
   const auto limits = health::limits_of(now, self_.ensemble());
   if (limits == self_.write_limits) return;
   if (limits.space_low && !self_.write_limits.space_low) {

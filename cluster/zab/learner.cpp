@@ -41,7 +41,7 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
     if (at_ == stage::following) self_.reached.learn(body->reached, fx);
     last_ping_ = body->serial;
     if (at_ == stage::following)
-      self_.leader_free_memory_bytes = body->free_memory_bytes != 0 ? body->free_memory_bytes : health::unlimited;
+      self_.voters_free_memory_bytes = body->free_memory_bytes != 0 ? body->free_memory_bytes : health::unlimited;
     for (const auto origin : body->origins) send_progress(origin, fx);
     return send_pong(body->serial, said.epoch, now_ms, fx);
   }

@@ -85,7 +85,7 @@ struct peer_state {
   health::disk_speed disk{settings.slow_disk_ms, settings.sync_timeout_ms};
   health::node_health own_health;
   std::size_t max_unsynced_bytes = settings.max_unsynced_bytes;  ///< fitted to the free memory
-  std::uint64_t leader_free_memory_bytes = 0;                    ///< as of its last ping
+  std::uint64_t voters_free_memory_bytes = 0;  ///< of the voter that has least, as the leader reports it
   health::transfer_policy transfers{settings.sync_timeout_ms};
   level_t level = first_level;  ///< of the ensemble
   commit_delay commit_wait;
@@ -198,7 +198,7 @@ struct peer_state {
       partial_install = {};
     }
     limit_unsynced(max_unsynced_bytes);
-    leader_free_memory_bytes = role == commit::role::leading ? health::unlimited : 0;
+    voters_free_memory_bytes = role == commit::role::leading ? health::unlimited : 0;
     fx.local.push_back(role_change{role, epoch, leader});
   }
 

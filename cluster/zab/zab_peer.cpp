@@ -34,12 +34,13 @@ struct zab_peer::impl {
   std::int64_t ticked_ms = 0;
   invariants facts;
 
-  /// A pause of the whole process does not count, nor does the time that a leader's checkpoint takes to load.
+  /// A pause of the whole process does not count. A leader's checkpoint may take several times as long to load.
   void watch_state_store(std::int64_t now_ms) {
     constexpr std::int64_t longest_tick_ms = 250;
+    constexpr std::int64_t load_factor = 5;
     constexpr std::int64_t least_timeout_ms = 3'000;  // It reports once a second.
     const auto elapsed_ms = std::min(now_ms - std::exchange(ticked_ms, now_ms), longest_tick_ms);
-    if (state_store_silent_ms && !self.install.irrevocable()) *state_store_silent_ms += elapsed_ms;
+    if (state_store_silent_ms) *state_store_silent_ms += elapsed_ms / (self.install.irrevocable() ? load_factor : 1);
     self.checkpoint_stalled = state_store_silent_ms > std::max(self.settings.init_timeout_ms, least_timeout_ms);
   }
 
@@ -323,7 +324,10 @@ void zab_peer::on_resources(const health::node_health& measured, level_t level) 
   self.own_health.disk_speed = impl_->disk_speed();
   self.level = level;
   if (measured.memory_limit_bytes == 0) return;
-  const auto share = memory_shares::unsynced_transactions.with_more(2 * self.settings.max_request_bytes);
+  // A larger request is accepted only while the share of the free memory holds several of its size.
+  const auto least_request_bytes = std::max<std::size_t>(memory_shares::mib, measured.memory_limit_bytes / 100);
+  const auto share = memory_shares::unsynced_transactions.with_more(
+      2 * std::min(self.settings.max_request_bytes, least_request_bytes));
   self.limit_unsynced(
       share.limit(self.settings.max_unsynced_bytes, measured.memory_free_bytes(), self.log.lag_bytes()));
 }
@@ -358,7 +362,7 @@ zxid_t zab_peer::delivered() const { return impl_->self.log.delivered(); }
 zxid_t zab_peer::commit_point() const { return std::min(delivered(), impl_->self.log.durable()); }
 std::size_t zab_peer::log_memory_bytes() const { return impl_->self.log.memory_bytes(); }
 const health::node_health& zab_peer::health() const { return impl_->self.own_health; }
-std::uint64_t zab_peer::leader_free_memory_bytes() const { return impl_->self.leader_free_memory_bytes; }
+std::uint64_t zab_peer::voters_free_memory_bytes() const { return impl_->self.voters_free_memory_bytes; }
 epoch_t zab_peer::accepted_epoch() const { return impl_->self.accepted_epoch; }
 epoch_t zab_peer::current_epoch() const { return impl_->self.current_epoch; }
 commit::role zab_peer::role() const { return impl_->self.role; }

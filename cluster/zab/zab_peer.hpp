@@ -120,8 +120,8 @@ class zab_peer {
   zxid_t commit_point() const;  ///< delivered and on our own disk
   std::size_t log_memory_bytes() const;
   const health::node_health& health() const;
-  /// 0 until a new leader's first ping. `health::unlimited` at the leader, and if the leader does not report it.
-  std::uint64_t leader_free_memory_bytes() const;
+  /// Of the voter that has least. 0 until a new leader's first ping; `health::unlimited` if the leader does not report it.
+  std::uint64_t voters_free_memory_bytes() const;
   epoch_t accepted_epoch() const;
   epoch_t current_epoch() const;
   commit::role role() const;

@@ -2,6 +2,7 @@
 
 #include "cluster/health/disk_speed.hpp"
 #include "cluster/health/memory_budget.hpp"
+#include "cluster/health/request_size_limit.hpp"
 #include "cluster/health/transfer_policy.hpp"
 
 namespace troupe::health {
@@ -184,6 +185,37 @@ TEST_CASE_FIXTURE(three_voters, "the voter with the least room limits the tree")
   follower(3).health = small;
   follower(2).health.reset();
   CHECK(limits_of(now, members) == write_limits{false, 200, 3});
+}
+
+TEST_CASE_FIXTURE(three_voters, "the voter with the least free memory limits requests, unless it receives a snapshot") {
+  CHECK(least_free_memory_bytes(now) == unlimited);
+  now.of_leader = {.memory_used_bytes = 100, .memory_limit_bytes = 900, .tree_limit_bytes = 500};
+  node_health small{.memory_used_bytes = 100, .memory_limit_bytes = 300, .tree_limit_bytes = 100};
+  follower(3).health = small;
+  CHECK(least_free_memory_bytes(now) == 200);
+  small.tree_limit_bytes = unlimited;
+  follower(3).health = small;
+  CHECK(least_free_memory_bytes(now) == 800);
+}
+
+TEST_CASE("the limit on a request follows the tree at once, and other use of memory only when it lasts") {
+  request_size_limit limit;
+  const auto limit_mib = [&](std::uint64_t own_mib, std::uint64_t voters_mib, std::uint64_t tree_mib,
+                             std::int64_t now_ms) {
+    return limit.update({own_mib * mib, voters_mib * mib, tree_mib * mib, 3}, now_ms) / mib;
+  };
+  CHECK(limit_mib(320, 0, 0, 0) == 20);
+  CHECK(limit_mib(320, 240, 0, 100) == 15);
+  CHECK(limit_mib(160, 160, 80, 200) == 10);
+  CHECK(limit_mib(32, 32, 80, request_size_limit::period_ms) == 10);
+  CHECK(limit_mib(32, 32, 80, 2 * request_size_limit::period_ms) == 2);
+  CHECK(limit_mib(1, 1, 200, 2 * request_size_limit::period_ms) == 1);
+  CHECK(request_size_limit().update({}, 0) == unlimited);
+}
+
+TEST_CASE("memory is set aside for reading a value that is larger than the default limit") {
+  memory_budget budget(1000 * mib);
+  CHECK(budget.update({.oversized_value = 11 * mib}).tree_bytes == budget.update({}).tree_bytes - 40 * mib);
 }
 
 TEST_CASE("memory warns at 75 percent and is full at 90, and a level ends only well below its start") {

@@ -200,6 +200,20 @@ TEST_CASE("getChildren's reply is a jute vector of the names") {
   CHECK(db.descendants_of(*db.find("/")) == db.node_count() - 1);
 }
 
+TEST_CASE("the largest value counts as oversized above ZooKeeper's default limit, until it is replaced or deleted") {
+  database db;
+  applier apply(db);
+  apply(1, 1, {create_node("/a", std::string(zk::max_frame, 'a'), 1)});
+  CHECK(db.oversized_value_bytes() == 0);
+  apply(2, 1, {create_node("/b", std::string(2'000'000, 'b'), 2)});
+  apply(3, 1, {set_data("/a", std::string(3'000'000, 'a'), 1)});
+  CHECK(db.oversized_value_bytes() == 3'000'000);
+  apply(4, 1, {set_data("/a", "small", 2)});
+  CHECK(db.oversized_value_bytes() == 2'000'000);
+  apply(5, 1, {delete_node("/b")});
+  CHECK(db.oversized_value_bytes() == 0);
+}
+
 TEST_CASE("data_size is the sum of paths and data") {
   database db;
   applier apply(db);
