@@ -171,6 +171,8 @@ void backups::tick(agent& a) {
     for (const auto peer : nodes_.ids())
       if (peer != a.host.id) nodes_.links().send(a.host.id, peer, msg::channel::backup, body);
   }
+  a.host.stats->backups.wanted = true;
+  a.host.stats->backups.set(a.coordinator.current_status(a.host.env->monotonic_ms()));
   check_lag(a, progress.committed);
   check_takeover(a);
   if (a.job != a.coordinator.job()) start_worker(a);
@@ -403,7 +405,6 @@ bool backups::settled(std::string* why) const {
 }
 
 void backups::judge() {
-  over_ = true;
   for (const auto id : nodes_.ids()) {
     const auto* a = agent_of(id);
     if (a == nullptr || !has_sound_node()) continue;

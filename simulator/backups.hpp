@@ -30,6 +30,12 @@ class backups {
   /// Every node reports healthy backups up to the last committed transaction, and a restore test has passed since the faults.
   bool settled(std::string* why) const;
   void judge();
+  void stop() { over_ = true; }
+  /// For faults that last. Only the repository stays free of new ones.
+  void expect_failures() {
+    calm_ = false;
+    injects_faults_ = false;
+  }
 
   // ---- for the operator's commands
   memory_repository& repository() { return repository_; }

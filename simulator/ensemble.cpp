@@ -374,6 +374,7 @@ node_config ensemble::config_of(node_id id) const {
     c.memory_bytes =
         (health::memory_budget::least_overhead_bytes + room_bytes) * 100 / health::memory_budget::limit_percent;
   }
+  if (file.memory_bytes != 0) c.memory_bytes = file.memory_bytes;
   c.scrub_bytes = 4096;  // a whole log takes some seconds
   c.enforces_quotas = o.enforces_quotas;
   c.linearizable_reads = o.linearizable_reads;
@@ -393,6 +394,7 @@ node_config ensemble::config_of(node_id id) const {
 /// this one, nobody can have raised the level.
 void ensemble::choose_release(node& n) {
   n.release = upgraded_ || release_chance_.between(1, 100) <= world_.set.upgrade ? known_level : first_level;
+  if (!upgraded_) n.release = n.installed_release.value_or(n.release);
   if (upgraded_) return;
   world_.count(n.release == known_level ? "start of this release" : "start of the release before");
   upgraded_ = std::all_of(nodes_.begin(), nodes_.end(), [](auto& o) { return o.second->release == known_level; });
@@ -474,6 +476,7 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   auto& system = stage_.actors();
   n.env = std::make_unique<virtual_environment>(world_, *this, n);
   n.stats = std::make_unique<node_stats>();
+  n.stats->certificate_ends_s = n.certificate_expires_s;
   n.instance = storage.instance;
   n.step_work = config.step_work;
   storage.log = std::make_unique<observed_log>(n, *this, std::move(storage.log));
@@ -487,8 +490,8 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   all.supervisor = supervisor_inbox(port(&ensemble::from_node));
   all.gateways.emplace_back(port(&ensemble::from_node));
   all.links = links_inbox(port(&ensemble::to_links));
-  all.status =
-      spawn<status_actor>(system, nullptr, config, *n.env, *n.stats, status::deployment{}, config.membership());
+  all.status = spawn<status_actor>(system, nullptr, config, *n.env, *n.stats, status::deployment{},
+                                   config_of(n.id).membership());
   status_actor::connect(all.status, {all.supervisor, all.links});
   connect_core(all);
 
@@ -593,20 +596,26 @@ bool ensemble::stall(node_id id, std::int64_t ms) {
   if (!n.up || n.stalled) return false;
   n.stalled = true;
   world_.after(ms * 1000, [this, id, boot = n.boot] {
-    auto& m = at(id);
-    if (!m.up || m.boot != boot) return;
-    m.stalled = false;
-    for (auto p : {part_log, part_state, part_reader, part_flusher})
-      if (m.seats[p].job && std::find(ready_.begin(), ready_.end(), &m.seats[p]) == ready_.end())
-        ready_.push_back(&m.seats[p]);
+    if (at(id).boot == boot) resume_disk(id);
   });
   return true;
 }
 
+void ensemble::resume_disk(node_id id) {
+  auto& n = at(id);
+  if (!n.up) return;
+  n.stalled = false;
+  for (auto p : {part_log, part_state, part_reader, part_flusher})
+    if (n.seats[p].job && std::ranges::count(ready_, &n.seats[p]) == 0) ready_.push_back(&n.seats[p]);
+}
+
 void ensemble::resume_checkpoint(node_id id) {
   at(id).checkpoint_hangs = false;
-  auto* waiting = &at(id).seats[part_state];
-  if (waiting->job && std::ranges::count(ready_, waiting) == 0) ready_.push_back(waiting);
+  if (!at(id).stalled) resume_disk(id);
+}
+
+void ensemble::reload(node_id id) {
+  if (at(id).up) at(id).inboxes.status.send(msg::listed_members{config_of(id).membership()});
 }
 
 void ensemble::wipe(node_id id) {

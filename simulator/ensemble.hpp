@@ -34,6 +34,8 @@ class ensemble {
   /// Its links are read so much later than its clients when it goes on. False: it is down, or stands still already.
   bool pause(node_id, std::int64_t ms, std::int64_t links_late_us = 0);
   bool stall(node_id, std::int64_t ms);         ///< its disk; the same
+  void resume_disk(node_id);                    ///< ends a stall
+  void reload(node_id);                         ///< as by SIGHUP
   void resume_checkpoint(node_id);              ///< ends node::checkpoint_hangs
   bool freeze_clock(node_id, std::int64_t ms);  ///< false: it stands still already
   void wipe(node_id);

@@ -44,6 +44,7 @@ const char* name_of(std::size_t part);
 struct configuration_file {
   std::vector<zab::member> members;  ///< empty: a standalone node without a peer address
   bool auto_bootstrap = true;
+  std::size_t memory_bytes = 0;  ///< 0: as the seed says
 };
 
 struct node {
@@ -56,8 +57,10 @@ struct node {
 
   // ---- what its operator decides
   configuration_file file;
-  std::string host;        ///< its machine
-  bool in_service = true;  ///< false: nobody starts it
+  std::string host;                          ///< its machine
+  bool in_service = true;                    ///< false: nobody starts it
+  std::optional<level_t> installed_release;  ///< nothing: each start draws one, as the seed says
+  std::int64_t certificate_expires_s = 0;    ///< 0: it has no certificate
   /// Which ensemble its data belongs to. Each one has an observer of its own.
   std::size_t lineage = 0;
   zab::instance_id instance = 0;  ///< of its data directory, at its last start

@@ -11,6 +11,7 @@
 #include "simulator/backups.hpp"
 #include "simulator/checks/bad_disk_check.hpp"
 #include "simulator/checks/gray_failure_check.hpp"
+#include "simulator/checks/remedy_check.hpp"
 #include "simulator/checks/status_check.hpp"
 #include "simulator/clients/subscriber.hpp"
 #include "simulator/clients/users.hpp"
@@ -159,11 +160,21 @@ class run_of_one_seed {
     }
     judge();
     leave();
-    bad_disk_check bad_disk(world_, nodes_, [this] { step(); });
-    if (bad_disk.suits_seed() && world_.chance_of("bad disk check").one_in(2))
+    run_last_phase();
+  }
+
+  void run_last_phase() {
+    const auto take_step = [this] { step(); };
+    const bool has_faults = !fault_kinds(world_.set).empty();
+    bad_disk_check bad_disk(world_, nodes_, take_step);
+    const bool has_bad_disk = bad_disk.suits_seed() && world_.chance_of("bad disk check").one_in(2);
+    if (has_faults && !has_bad_disk && world_.chance_of("remedy check").one_in(2))
+      return remedy_check(world_, nodes_, take_step, backups_.get()).run();
+    if (backups_) backups_->stop();
+    if (has_bad_disk)
       bad_disk.run();
-    else if (!fault_kinds(o).empty())
-      gray_failure_check(world_, nodes_, [this] { step(); }).run();
+    else if (has_faults)
+      gray_failure_check(world_, nodes_, take_step).run();
   }
 
   /// Nothing fails any more, and all is settled: clients change their nodes, work a little, and then only ping.

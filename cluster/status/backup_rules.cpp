@@ -31,13 +31,15 @@ remedy remedy_for(backup::problem_kind cause, node_id id, const node_commands& n
   if (cause == backup::problem_kind::disk_space)
     return {"Free some space on the data disk of " + node_text(id) +
                 ", where backup files are prepared. This lists their sizes.",
-            node.for_node("backup list")};
+            node.for_node("backup list"),
+            {action::free_disk_space, {id}}};
   if (cause == backup::problem_kind::foreign_repository)
     return {"Give each ensemble its own repository. This lists the backups that are there.",
             node.for_node("backup list")};
   return {"Check the mount, the free space and the credentials of the repository on " + node_text(id) +
               ". Its server log has the error.",
-          node.for_node("backup list")};
+          node.for_node("backup list"),
+          {action::repair_repository, {id}}};
 }
 
 bool has_key_problem(const backup::status& state) { return state.archive.cause == backup::problem_kind::key_mismatch; }
@@ -73,7 +75,8 @@ std::optional<finding> backup_failure(const backup::status& state, node_id id, c
     found.remedies.push_back(
         {"A new base backup follows by itself. Find out what changes files in the repository, and "
          "test the new backup.",
-         node.for_node("backup verify")});
+         node.for_node("backup verify"),
+         {action::wait}});
   } else if (archive.consecutive_failures != 0) {
     found.summary = attention + "the last " + std::to_string(archive.consecutive_failures) + " attempts have failed";
     found.remedies.push_back(remedy_for(archive.cause, id, node));
@@ -105,9 +108,12 @@ finding archive_gap(const backup::status& state, const node_commands& node) {
   found.remedies.push_back(
       {"List the gaps. If files were deleted, put them back. If the repository was too slow, raise "
        "log-retain-bytes.",
-       node.for_node("backup list")});
+       node.for_node("backup list"),
+       {action::wait}});
   found.remedies.push_back({"A gap disappears with the backups before it. This removes all but the newest backup now.",
-                            node.for_node("backup prune --keep=1 --keep-days=0"), true});
+                            node.for_node("backup prune --keep=1 --keep-days=0"),
+                            {},
+                            true});
   return found;
 }
 

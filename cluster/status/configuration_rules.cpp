@@ -43,7 +43,8 @@ finding outdated_members(const ensemble_view& view, node_id id) {
   found.remedies.push_back({"Write `" + members_setting(view.members, node.deployed().is_zoo_cfg) + "` into " +
                                 node.config_file() + (node.deployed().is_zoo_cfg ? ", one entry on each line" : "") +
                                 ", and reload the node.",
-                            node.reload()});
+                            node.reload(),
+                            {action::update_members_file, {id}}});
   return found;
 }
 
@@ -96,10 +97,16 @@ void diagnose_releases(const ensemble_view& view, std::vector<finding>& out) {
   const bool is_foreground = node_commands(view, next).deployed().started_by == deployment::kind::foreground;
   const node_commands checker(view, is_foreground ? next : command_node(view));
   finding found{"mixed-releases", severity::warning, 0, "the nodes run different releases: " + joined(parts, "; ")};
+  auto command = node_commands(view, next).restart();
+  std::vector<node_id> others;
+  for (const auto& member : view.members.members)
+    if (member.id != next) others.push_back(member.id);
+  if (view.members.quorum(others))
+    command.insert(0, checker.for_ensemble("status --safe-to-stop=" + std::to_string(next)) + " && ");
   found.remedies.push_back({"Finish the rolling upgrade, one node at a time: install the release for " +
                                 node_text(next) + ", and restart it.",
-                            checker.for_ensemble("status --safe-to-stop=" + std::to_string(next)) + " && " +
-                                node_commands(view, next).restart()});
+                            command,
+                            {action::upgrade_node, {next}}});
   out.push_back(std::move(found));
 }
 

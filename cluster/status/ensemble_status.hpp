@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/status/node_report.hpp"
+#include "cluster/status/remedy.hpp"
 
 namespace troupe::status {
 
@@ -56,12 +57,6 @@ struct ensemble_view {
 
 enum class severity : std::uint8_t { info, warning, critical };
 
-struct remedy {
-  std::string text{};     ///< what to do, and on which node
-  std::string command{};  ///< for a shell; words in capitals are placeholders. May be empty
-  bool loses_data = false;
-};
-
 struct finding {
   std::string id{};  ///< stable, for programs: "no-quorum"
   severity level = severity::warning;
@@ -69,6 +64,8 @@ struct finding {
   std::string summary{};
   std::vector<remedy> remedies{};  ///< the lossless ones first
   std::int64_t since_ms = 0;       ///< since 1970
+
+  bool only_needs_time() const { return !remedies.empty() && remedies.front().step.what == action::wait; }
 };
 
 struct ensemble_status {

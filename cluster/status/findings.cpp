@@ -73,7 +73,10 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
         std::ranges::find_if(earlier, [&](const auto& old) { return old.id == one.id && old.node == one.node; });
     one.since_ms = same != earlier.end() ? same->since_ms : view.now_ms;
   }
-  std::stable_sort(found.begin(), found.end(), [](const finding& a, const finding& b) { return a.level > b.level; });
+  // A node may be catching up only because of what another finding names, so that one comes first.
+  const auto urgency = [](const finding& one) { return std::pair{one.level, !one.only_needs_time()}; };
+  std::stable_sort(found.begin(), found.end(),
+                   [&](const finding& a, const finding& b) { return urgency(a) > urgency(b); });
   return found;
 }
 

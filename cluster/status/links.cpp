@@ -19,8 +19,6 @@ constexpr std::int64_t down_after_ms = 3'000;
 constexpr std::int64_t slow_round_trip_us = 2'500'000;
 constexpr std::uint8_t lossy_percent = 10;
 
-using node_pair = std::pair<node_id, node_id>;
-
 /// Two observers never need each other.
 std::vector<node_pair> pairs_in(const ensemble_view& view, const std::vector<node_id>& nodes, link_state best,
                                 link_state worst) {
@@ -119,9 +117,11 @@ std::string pairs_text(const ensemble_view& view, const std::vector<node_id>& no
   return joined(parts, ", and between ");
 }
 
-remedy repair_network(const std::string& pairs) {
-  return {"Repair the network between " + pairs +
-          ". Check firewalls, routes, bandwidth and MTU in both directions, and the addresses in `members`."};
+remedy repair_network(const ensemble_view& view, const std::vector<node_id>& nodes, link_state best, link_state worst) {
+  return {"Repair the network between " + pairs_text(view, nodes, best, worst) +
+              ". Check firewalls, routes, bandwidth and MTU in both directions, and the addresses in `members`.",
+          "",
+          {action::repair_network, {}, pairs_in(view, nodes, best, worst)}};
 }
 
 void diagnose_links(const ensemble_view& view, std::vector<finding>& out) {
@@ -131,8 +131,11 @@ void diagnose_links(const ensemble_view& view, std::vector<finding>& out) {
   const auto add = [&](const char* id, link_state state, const std::string& what) {
     const auto pairs = pairs_text(view, running, state, state);
     if (pairs.empty()) return;
-    out.push_back(
-        {id, severity::warning, 0, what + pairs + evidence_text(view, running, state), {repair_network(pairs)}});
+    out.push_back({id,
+                   severity::warning,
+                   0,
+                   what + pairs + evidence_text(view, running, state),
+                   {repair_network(view, running, state, state)}});
   };
   add("peer-connection-down", link_state::down, "the nodes run, but there is no connection between ");
   add("peer-connection-slow", link_state::slow, "messages take seconds between ");

@@ -35,7 +35,9 @@ finding mirror_not_in_sync(const ensemble_view& view, node_id id) {
        node.for_ensemble("migrate cutover --guided --zookeeper-data=COPY_1 --zookeeper-data=COPY_2")});
   found.remedies.push_back(
       {"Only if ZooKeeper was restored or replaced: copy its data again. Writes that only the mirror has are lost.",
-       request_recopy(node) + " && " + node.restart(), true});
+       request_recopy(node) + " && " + node.restart(),
+       {},
+       true});
   return found;
 }
 
@@ -66,7 +68,9 @@ finding zookeeper_is_back(const ensemble_view& view, node_id id) {
   found.remedies.push_back(
       {"But if the cut-over was a rehearsal with another ZooKeeper, leave this one running: stop all nodes, and empty "
        "their data directories.",
-       "", true});
+       "",
+       {},
+       true});
   return found;
 }
 

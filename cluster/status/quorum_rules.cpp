@@ -80,13 +80,16 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
     (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);
   if (!running.empty()) {
     to.push_back({"Check the firewall and the network at the peer port of " + nodes_text(running) +
-                  ", and that all nodes have the same peer TLS settings, secret and ensemble id."});
+                      ", and that all nodes have the same peer TLS settings, secret and ensemble id.",
+                  "",
+                  {action::start_nodes, running}});
   }
   for (const auto& [command, nodes] : by_command) {
     to.push_back({"Start " + nodes_text(nodes) + (nodes.size() == 1 ? ". If it runs" : ". If they run") +
                       " already, check the server log and the network, and that all nodes have the same peer TLS "
-                      "settings, secret and ensemble id.",
-                  command});
+                      "settings, secret and ensemble id. Restart a process that hangs.",
+                  command,
+                  {action::start_nodes, nodes}});
   }
 }
 
@@ -133,7 +136,9 @@ void add_recovery(const ensemble_view& view, const electorate& voters, std::vect
   }
   if (node.shares_machine_with_all()) {
     to.push_back({condition + "make a new ensemble from the data that is left." + loss,
-                  node.for_ensemble("down") + " && troupe recover" + all_data + options + " && " + node.start(), true});
+                  node.for_ensemble("down") + " && troupe recover" + all_data + options + " && " + node.start(),
+                  {},
+                  true});
     return;
   }
   std::erase(set_aside, newest->id);
@@ -145,7 +150,9 @@ void add_recovery(const ensemble_view& view, const electorate& voters, std::vect
   for (const auto id : set_aside) copies += " --data=" + node.data_dir() + "/damaged-" + std::to_string(id);
   to.push_back({condition + "stop all nodes, " + copying + "run this for " + node_text(newest->id) +
                     ", and start the other nodes with empty data directories." + loss,
-                "troupe recover --data=" + node.data_dir() + copies + options, true});
+                "troupe recover --data=" + node.data_dir() + copies + options,
+                {},
+                true});
 }
 
 finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
@@ -207,15 +214,24 @@ finding election_in_progress(const ensemble_view& view, const electorate& voters
     found.summary += "; until corrupt log records are repaired there is no vote from " + nodes_text(voters.repairing);
   if (!voters.missing.empty()) found.summary += "; " + missing_text(view, voters);
   add_start_remedies(view, voters.missing, found.remedies);
+  for (const auto id : voters.present) {
+    const auto* report = view.report_of(id);
+    if (report == nullptr || report->health.disk_speed == health::state::ok) continue;
+    found.summary += "; the disk of " + node_text(id) + " is slow or hangs";
+    found.remedies.push_back(report->checkpoint_stalled ? repair_checkpoint_volume(view, id)
+                                                        : repair_slow_disk(view, id));
+  }
   found.remedies.push_back({"If this lasts longer than a minute, read why each attempt ends.",
-                            node_commands(view, command_node(view)).for_http_port("why")});
+                            node_commands(view, command_node(view)).for_http_port("why"),
+                            {action::wait}});
   return found;
 }
 
-finding lack_of_connections(const ensemble_view& view, const electorate& voters, const std::string& pairs) {
+finding lack_of_connections(const ensemble_view& view, const electorate& voters, const std::vector<node_id>& involved) {
   finding found;
-  found.summary = "a majority of the voters runs, but there is no connection between " + pairs;
-  found.remedies.push_back(repair_network(pairs));
+  found.summary = "a majority of the voters runs, but there is no connection between " +
+                  pairs_text(view, involved, link_state::down, link_state::down);
+  found.remedies.push_back(repair_network(view, involved, link_state::down, link_state::down));
   add_start_remedies(view, voters.missing, found.remedies);
   return found;
 }
@@ -234,8 +250,8 @@ finding reason_for_no_leader(const ensemble_view& view, const electorate& voters
   auto involved = voters.present;
   // An observer cannot see what is wrong between voters that it does not reach.
   if (view.self != 0 && !view.members.votes(view.self)) involved.push_back(view.self);
-  if (const auto pairs = pairs_text(view, involved, link_state::down, link_state::down); !pairs.empty())
-    return lack_of_connections(view, voters, pairs);
+  if (!pairs_text(view, involved, link_state::down, link_state::down).empty())
+    return lack_of_connections(view, voters, involved);
   return election_in_progress(view, voters);
 }
 
@@ -278,20 +294,22 @@ std::optional<finding> node_behind(const ensemble_view& view, node_id id) {
                     (role == node_role::looking ? ", so it serves no clients" : ", so its clients read stale data");
     found.remedies.push_back({"Check its disk and its network connection to the leader, " + node_text(view.leader()) +
                                   ". Slow writes would show in its recent events.",
-                              node.for_http_port("why")});
+                              node.for_http_port("why"),
+                              {action::check_disk_and_connection, {id}, {{id, view.leader()}}}});
   } else if (sync == sync_state::catching_up || sync == sync_state::copying) {
     found.summary = node_text(id) +
                     (sync == sync_state::copying ? " is copying the leader's data" : " is catching up") +
                     ", and does not serve yet";
-    found.remedies.push_back({"Wait until it is in sync before you stop another node."});
+    found.remedies.push_back({"Wait until it is in sync before you stop another node.", "", {action::wait}});
   } else if (role == node_role::looking || role == node_role::read_only) {
     found.id = "node-not-serving";
     const auto* report = view.report_of(id);
     found.summary = node_text(id) + (report != nullptr && report->repairing
                                          ? " is fetching corrupt log records from its peers"
                                          : " runs, but does not follow the leader, " + node_text(view.leader()));
-    found.remedies.push_back(
-        {"If this lasts, check its connection to the leader and its recent events.", node.for_http_port("why")});
+    found.remedies.push_back({"If this lasts, check its disk, its connection to the leader and its recent events.",
+                              node.for_http_port("why"),
+                              {action::check_disk_and_connection, {id}, {{id, view.leader()}}}});
     found.remedies.push_back({"If it hangs, restart it.", node.forced_restart()});
   } else {
     return std::nullopt;
@@ -299,15 +317,25 @@ std::optional<finding> node_behind(const ensemble_view& view, node_id id) {
   return found;
 }
 
-remedy add_voter(const ensemble_view& view) {
+remedy gain_fault_tolerance(const ensemble_view& view) {
   const node_commands node(view, command_node(view));
   const auto& members = view.members.members;
+  const auto is_unequal = [](const zab::member& one) { return !one.observer && (one.weight != 1 || one.group != 0); };
+  if (std::ranges::any_of(members, is_unequal)) {
+    return {
+        "With these weights or groups the quorum depends on one voter. Remove `weight` and `group` from `members` in " +
+            node.config_file() + ", and apply that.",
+        node.for_ensemble("member sync"),
+        {action::equalize_votes}};
+  }
   const auto observer = std::ranges::find_if(members, &zab::member::observer);
   if (observer != members.end()) {
     return {"Give the observer, " + node_text(observer->id) + ", a vote.",
-            node.for_ensemble("member promote " + std::to_string(observer->id))};
+            node.for_ensemble("member promote " + std::to_string(observer->id)),
+            {action::promote_observer, {observer->id}}};
   }
-  return {"Start another node, and add it as a voter.", node.for_ensemble("member add ID HOST:PORT")};
+  return {
+      "Start another node, and add it as a voter.", node.for_ensemble("member add ID HOST:PORT"), {action::add_voter}};
 }
 
 void diagnose_fault_tolerance(const ensemble_view& view, const electorate& voters, std::vector<finding>& out) {
@@ -331,12 +359,14 @@ void diagnose_fault_tolerance(const ensemble_view& view, const electorate& voter
   add_start_remedies(view, voters.missing, found.remedies);
   if (const auto pairs = pairs_text(view, voters.present, link_state::slow, link_state::down); !pairs.empty()) {
     found.summary += ", and the connection is down or unreliable between " + pairs;
-    found.remedies.push_back(repair_network(pairs));
+    found.remedies.push_back(repair_network(view, voters.present, link_state::slow, link_state::down));
   } else if (lacking.empty()) {
-    found.remedies.push_back(add_voter(view));
+    found.remedies.push_back(gain_fault_tolerance(view));
   } else if (voters.missing.empty()) {
     found.remedies.push_back(
-        {"Stop no node until all voters are in sync; still out of sync: " + nodes_text(lacking) + "."});
+        {"Stop no node until all voters are in sync; still out of sync: " + nodes_text(lacking) + ".",
+         "",
+         {action::wait}});
   }
   out.push_back(std::move(found));
 }

@@ -23,27 +23,25 @@ finding low_disk(const node_report& report, const node_commands& node) {
   found.remedies.push_back(
       {"Enlarge the disk, or delete other files on it. In the data directory, only `damaged` and `before-*` may be "
        "deleted. If the server log says that the checkpoint waits, it names the space that is needed.",
-       node.on_node("df -h " + node.data_dir() + " && du -sh " + node.data_dir() + "/*")});
+       node.on_node("df -h " + node.data_dir() + " && du -sh " + node.data_dir() + "/*"),
+       {action::free_disk_space, {report.id}}});
   return found;
 }
 
-finding slow_disk(const node_report& report, const node_commands& node) {
+finding slow_disk(const ensemble_view& view, const node_report& report) {
   finding found{"disk-slow", severity::warning, report.id,
                 "the disk of " + node_text(report.id) + " is slow: writes of the transaction log keep taking longer " +
                     "than `slow-disk`; the last ones took " + std::to_string(report.rates.fsync_us / 1000) + " ms"};
-  found.remedies.push_back({"Stop what else uses this device, or move the data directory to a disk of its own.",
-                            node.on_node("df " + node.data_dir())});
+  found.remedies.push_back(repair_slow_disk(view, report.id));
   return found;
 }
 
-finding stalled_checkpoint(const node_report& report, const node_commands& node) {
+finding stalled_checkpoint(const ensemble_view& view, const node_report& report) {
   finding found{"checkpoint-stalled", severity::warning, report.id,
                 "the checkpoint of " + node_text(report.id) +
                     " has not responded for longer than `init-timeout`, so its transaction log grows, and no node can "
                     "copy its data"};
-  found.remedies.push_back({"Repair the volume of " + node.data_dir() + "/state on " + node_text(report.id) +
-                                ". The kernel log names a device that hangs.",
-                            node.on_node("dmesg | tail")});
+  found.remedies.push_back(repair_checkpoint_volume(view, report.id));
   return found;
 }
 
@@ -54,7 +52,8 @@ finding low_memory(const node_report& report, const node_commands& node) {
   if (report.health.memory == health::state::critical) found.summary += ", so new znodes or watches are refused";
   found.remedies.push_back(
       {"Raise `memory` in " + node.config_file() + ", or the limit of its container, and restart the node.",
-       node.safe_restart()});
+       node.safe_restart(),
+       {action::raise_memory, {report.id}}});
   found.remedies.push_back({"Or find the clients that create the znodes and watches.", node.for_http_port("top")});
   return found;
 }
@@ -76,11 +75,27 @@ finding expiring_certificate(const node_report& report, const node_commands& nod
   for (const auto& file : report.deployed.issued_certificates) commands.push_back(renewal_command(file));
   found.remedies.push_back(
       {"Renew it; the server log names the file. The node loads the new file without a restart.",
-       commands.empty() ? "troupe certs --dir=CA_DIR NAME" : node.on_node(joined(commands, " && "))});
+       commands.empty() ? "troupe certs --dir=CA_DIR NAME" : node.on_node(joined(commands, " && ")),
+       {action::renew_certificate, {report.id}}});
   return found;
 }
 
 }  // namespace
+
+remedy repair_slow_disk(const ensemble_view& view, node_id id) {
+  const node_commands node(view, id);
+  return {"Stop what else uses the disk of " + node_text(id) + ", or move its data directory to a disk of its own.",
+          node.on_node("df " + node.data_dir()),
+          {action::repair_disk, {id}}};
+}
+
+remedy repair_checkpoint_volume(const ensemble_view& view, node_id id) {
+  const node_commands node(view, id);
+  return {"Repair the volume of " + node.data_dir() + "/state on " + node_text(id) +
+              ". The kernel log names a device that hangs.",
+          node.on_node("dmesg | tail"),
+          {action::repair_checkpoint_volume, {id}}};
+}
 
 void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
   for (const auto& entry : view.nodes) {
@@ -88,8 +103,8 @@ void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
     const auto& report = *entry.report;
     const node_commands node(view, entry.id);
     if (report.health.disk_space != health::state::ok) out.push_back(low_disk(report, node));
-    if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(report, node));
-    if (report.checkpoint_stalled) out.push_back(stalled_checkpoint(report, node));
+    if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(view, report));
+    if (report.checkpoint_stalled) out.push_back(stalled_checkpoint(view, report));
     if (report.health.memory != health::state::ok) out.push_back(low_memory(report, node));
     const auto left_ms = report.certificate_expires_s * 1000 - view.now_ms;
     if (report.certificate_expires_s != 0 && left_ms < certificate_warning_ms)

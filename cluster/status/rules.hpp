@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cluster/status/ensemble_status.hpp"
+#include "cluster/status/links.hpp"
 
 namespace troupe::status {
 
@@ -14,8 +15,10 @@ void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
 void diagnose_mirror(const ensemble_view&, std::vector<finding>&);
 void diagnose_backups(const ensemble_view&, std::vector<finding>&);
 
-/// `pairs`: from pairs_text.
-remedy repair_network(const std::string& pairs);
+/// For the connections that pairs_text names.
+remedy repair_network(const ensemble_view&, const std::vector<node_id>& nodes, link_state best, link_state worst);
+remedy repair_slow_disk(const ensemble_view&, node_id);
+remedy repair_checkpoint_volume(const ensemble_view&, node_id);
 
 /// A node on which commands for the whole ensemble can run: the viewing node, or else one that has reported.
 node_id command_node(const ensemble_view&);

@@ -92,9 +92,10 @@ constexpr std::array list{
     check_info{"intact_inputs_suffice", "A command neither fails nor gives up data while its inputs are intact."},
     check_info{"check_agrees_with_start",
                "A node starts without a repair on files that `troupe check` passes, and intact files pass."},
-    check_info{"status_is_true",
-               "While no node serves, every node reports that there is no quorum. A leader never does, and a converged "
-               "node names its leader. A lasting loss of fault tolerance is reported."},
+    check_info{
+        "status_is_true",
+        "While no node serves, every node reports that there is no quorum. A leader never does, and a converged "
+        "node names its leader. Lasting failures of writes, and a lasting loss of fault tolerance, are reported."},
     check_info{"connected_majority_serves",
                "A majority in which every voter reaches every other commits writes, whatever else is cut."},
     check_info{"safe_to_stop", "Writes go on after the stop of a node that any node's status calls safe to stop."},

@@ -1,34 +1,13 @@
 #include "simulator/checks/gray_failure_check.hpp"
 
 #include <algorithm>
-#include <sstream>
 
 #include "cluster/health/transfer_policy.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/wording.hpp"
+#include "simulator/checks/remedy_check.hpp"
 
 namespace troupe::sim {
-
-namespace {
-
-const std::vector<std::string> outage_findings{"no-quorum", "peer-connection-down", "node-down"};
-
-std::vector<node_id> nodes_in_first_sentence(const std::string& text) {
-  std::vector<node_id> ids;
-  std::istringstream words(text.substr(0, text.find('.')));
-  for (std::string word; words >> word;)
-    if (word[0] >= '0' && word[0] <= '9') ids.push_back(static_cast<node_id>(std::stoi(word)));
-  return ids;
-}
-
-}  // namespace
-
-std::vector<node_id> gray_failure_check::running_members() const {
-  std::vector<node_id> ids;
-  for (const auto& member : nodes_.membership().members)
-    if (nodes_.at(member.id).up) ids.push_back(member.id);
-  return ids;
-}
 
 /// Tries every subset, and so shares no logic with the status.
 bool gray_failure_check::has_connected_majority(node_id without) const {
@@ -72,19 +51,6 @@ node_id gray_failure_check::any_member() {
   const auto running = running_members();
   return running[chance_.draw(running.size())];
 }
-
-void gray_failure_check::stop(node_id id) {
-  nodes_.at(id).forsaken = true;
-  nodes_.crash(id, false);
-}
-
-void gray_failure_check::start(node_id id) {
-  nodes_.at(id).forsaken = false;
-  nodes_.start(id);
-}
-
-/// A connection counts as down after three seconds, and that news takes two reports.
-void gray_failure_check::let_status_settle() { pass(5'000); }
 
 /// The faults come between writes, so that the nodes are left with different histories.
 void gray_failure_check::break_ensemble() {
@@ -138,38 +104,6 @@ void gray_failure_check::check_safe_to_stop() {
   let_status_settle();
 }
 
-void gray_failure_check::follow(const status::finding& found) {
-  const auto& text = found.remedies.at(0).text;
-  world_.trace([&] { return "---- the operator follows: " + text; });
-  world_.count("remedy followed");
-  const auto named = nodes_in_first_sentence(text);
-  if (text.starts_with("Repair the network")) {
-    for (std::size_t i = 0; i + 1 < named.size(); i += 2) nodes_.links().repair(named[i], named[i + 1]);
-  } else if (text.starts_with("Start ")) {
-    for (const auto id : named) {
-      start(id);
-      for (const auto other : nodes_.ids())  // "If it runs already, check the network."
-        if (other != id) nodes_.links().repair(id, other);
-    }
-  }
-}
-
-/// A repair may reveal the next fault, so the finding may come back with another remedy.
-void gray_failure_check::check_remedies() {
-  const auto viewer = any_member();
-  while (const auto found = first_finding(viewer, outage_findings)) {
-    follow(*found);
-    const auto is_gone = [&] {
-      pass(msg::replication_state::period_ms);
-      const auto left = first_finding(viewer, {found->id});
-      return !left || left->remedies.at(0).text != found->remedies.at(0).text;
-    };
-    if (!wait_for(is_gone, nodes_.leads_within_ms()))
-      return world_.breach("remedies_work", "the first remedy does not end this finding: " + found->summary);
-  }
-  if (!commits_a_write()) world_.breach("remedies_work", "no finding is left, but no write is committed");
-}
-
 void gray_failure_check::check_stalled_checkpoint() {
   const auto leader = nodes_.leader();
   const auto absent = any_member();
@@ -204,7 +138,7 @@ void gray_failure_check::run() {
   let_status_settle();
   check_findings();
   check_safe_to_stop();
-  check_remedies();
+  remedy_check(world_, nodes_, step_, nullptr).follow_findings();
 }
 
 }  // namespace troupe::sim

@@ -1,6 +1,6 @@
 #pragma once
 /// A last phase for some seeds: a partial partition that stays, or a leader whose checkpoint volume hangs. The check acts as an
-/// operator who believes the status: it stops a node that is called safe to stop, and follows the first remedy of each finding.
+/// operator who believes the status: it stops a node that is called safe to stop, and then lets remedy_check repair the rest.
 
 #include <optional>
 #include <string>
@@ -18,7 +18,6 @@ class gray_failure_check : last_phase {
 
  private:
   // ---- the truth
-  std::vector<node_id> running_members() const;
   bool has_connected_majority(node_id without) const;
   bool survives_loss_of(node_id) const;
   bool commits_a_write();
@@ -26,15 +25,10 @@ class gray_failure_check : last_phase {
   // ---- the operator
   std::optional<status::finding> first_finding(node_id viewer, const std::vector<std::string>& ids) const;
   node_id any_member();
-  void stop(node_id);
-  void start(node_id);
-  void let_status_settle();
-  void follow(const status::finding&);
 
   void break_ensemble();
   void check_findings();
   void check_safe_to_stop();
-  void check_remedies();
   void check_stalled_checkpoint();
 
   random_stream chance_ = world_.chance_of("gray failure");

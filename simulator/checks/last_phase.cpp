@@ -19,15 +19,19 @@ bool last_phase::wait_for(const std::function<bool()>& condition, std::int64_t l
   return true;
 }
 
-bool last_phase::write(std::int64_t limit_ms) {
-  const auto& leader = nodes_.at(nodes_.leader());
-  const auto before = leader.processor->database().zxid();
+void last_phase::ask_for_write() {
   std::string body;
   jute::writer set_data(body);
   set_data.ustring("/");
   set_data.null_buffer();
   set_data.i32(-1);
   nodes_.ask_leader(zk::op::set_data, std::move(body));
+}
+
+bool last_phase::write(std::int64_t limit_ms) {
+  const auto& leader = nodes_.at(nodes_.leader());
+  const auto before = leader.processor->database().zxid();
+  ask_for_write();
   return wait_for([&] { return leader.role != commit::role::leading || leader.processor->database().zxid() > before; },
                   limit_ms);
 }
@@ -50,5 +54,25 @@ bool last_phase::wait_until_healthy() {
   world_.breach("converges", "the nodes and their disks do not count as healthy again");
   return false;
 }
+
+std::vector<node_id> last_phase::running_members() const {
+  std::vector<node_id> ids;
+  for (const auto& member : nodes_.membership().members)
+    if (nodes_.at(member.id).up) ids.push_back(member.id);
+  return ids;
+}
+
+void last_phase::stop(node_id id) {
+  nodes_.at(id).forsaken = true;
+  nodes_.crash(id, false);
+}
+
+void last_phase::start(node_id id) {
+  nodes_.at(id).forsaken = false;
+  nodes_.start(id);
+}
+
+/// A connection counts as down after three seconds, and that news takes two reports.
+void last_phase::let_status_settle() { pass(5'000); }
 
 }  // namespace troupe::sim

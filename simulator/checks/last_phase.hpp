@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <vector>
 
 #include "simulator/ensemble.hpp"
 
@@ -20,8 +21,13 @@ class last_phase {
   bool wait_for(const std::function<bool()>& condition, std::int64_t limit_ms);
   void pass(std::int64_t ms);
   bool wait_until_healthy();
+  void ask_for_write();
   /// False if the leader has neither applied the write nor ended its leadership in that time.
   bool write(std::int64_t limit_ms);
+  std::vector<node_id> running_members() const;
+  void stop(node_id);  ///< until `start`
+  void start(node_id);
+  void let_status_settle();
 
   world& world_;
   ensemble& nodes_;

@@ -503,7 +503,7 @@ void observer::after_step(const node& n, std::size_t part) {
     bool due = now != v.delivered && counter_of(now) % compared_every == 0;
     if (now != v.delivered) check_delivery(n, v, now);
     if (n.processor->read_only()) check_read_only(n, v);
-    if (world_.set.small_memory != 0) check_memory(n);
+    if (world_.set.small_memory != 0 && world_.times("remedy: raise memory") == 0) check_memory(n);
     v.served = std::max(v.served, now);
     // A checkpoint was taken of it: what a restart makes of that must be the same.
     bool saved = std::exchange(v.unsaved, n.processor->database().delta_size()) > 0 && v.unsaved == 0;

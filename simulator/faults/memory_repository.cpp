@@ -196,6 +196,11 @@ void memory_repository::inject_fault() {
   }
 }
 
+void memory_repository::begin_outage() {
+  disturbed_ = true;
+  (chance_.one_in(2) ? unreachable_until_ms_ : unmounted_until_ms_) = INT64_MAX;
+}
+
 void memory_repository::end_faults() {
   faulty_ = false;
   unreachable_until_ms_ = 0;

@@ -30,6 +30,9 @@ class memory_repository {
   /// One fault: an object is lost, truncated or corrupted, a foreign one appears, or the repository is unreachable or unmounted
   /// for a while. From the first one on, single requests fail too.
   void inject_fault();
+  /// The repository stays unreachable or unmounted until `end_faults`.
+  void begin_outage();
+  bool has_outage() const { return unmounted() || world_.now_ms() < unreachable_until_ms_; }
   void end_faults();
 
   bool ever_disturbed() const { return disturbed_; }

@@ -233,6 +233,22 @@ TEST_CASE("the operator completes every procedure in some seed, and gives up hal
   for (auto& what : not_yet) FAIL_CHECK(what << " never happened");
 }
 
+TEST_CASE("every remedy that the simulated operator can follow repairs a fault in some seed") {
+  std::set<std::string> not_yet{"start nodes",     "repair network",    "check disk and connection",
+                                "free disk space", "repair disk",       "repair checkpoint volume",
+                                "raise memory",    "renew certificate", "update members file",
+                                "upgrade node",    "promote observer",  "add voter",
+                                "equalize votes",  "repair repository"};
+  campaign c;
+  for (c.first = 1; c.first <= 600 && !not_yet.empty(); c.first += 25) {
+    c.last = c.first + 24;
+    auto r = run(c);
+    CHECK(r.findings.empty());
+    std::erase_if(not_yet, [&](auto& what) { return r.counts["remedy: " + what] > 0; });
+  }
+  for (auto& what : not_yet) FAIL_CHECK(what << " was never needed");
+}
+
 TEST_CASE("a node whose own log fills its disk trims it or refuses writes, and never runs out of room") {
   std::uint64_t low = 0, refused = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {

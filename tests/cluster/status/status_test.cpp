@@ -292,6 +292,35 @@ TEST_CASE("two voters and an observer are advised to promote it") {
   CHECK(s.first().remedies.at(0).command == "troupe member promote 1 --config-file=/etc/troupe/node.conf");
 }
 
+TEST_CASE("weights that make one voter indispensable are named before another voter is advised") {
+  scene s;
+  s.view.members.members[0].weight = 2;
+  CHECK(s.ids() == names{"no-fault-tolerance"});
+  CHECK(s.first().remedies.at(0).step.what == action::equalize_votes);
+}
+
+TEST_CASE("an election that waits for a disk names that disk first") {
+  scene s(2);
+  s.lose_leader();
+  s.report(2).health.disk_speed = health::state::critical;
+  CHECK(s.says("the disk of node 2 is slow"));
+  CHECK(s.first().remedies.at(0).step == remedy_step{action::repair_disk, {2}});
+}
+
+TEST_CASE("a finding that only needs time comes after its possible cause") {
+  scene s(5);
+  s.leader().learners[0].sync = sync_state::copying;
+  s.report(1).role = node_role::looking;
+  s.report(1).checkpoint_stalled = true;
+  CHECK(s.ids() == names{"checkpoint-stalled", "node-lagging"});
+}
+
+TEST_CASE("the upgrade of one of two voters does not wait until that is safe") {
+  scene s(2);
+  s.report(1).release = "1.10.0";
+  CHECK(diagnose(s.view).back().remedies.at(0).command == "systemctl restart troupe");
+}
+
 TEST_CASE("each reason for a missing quorum is named, and a remedy that loses data comes last and is never logged") {
   scene s;
   s.lose_leader();
