@@ -45,7 +45,7 @@ id troupe > /dev/null 2>&1 || useradd --system --gid troupe --home-dir /var/lib/
 %postun
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload || true
-[ "$1" = 0 ] || systemctl try-restart troupe.service || true
+[ "$1" = 0 ] || timeout 300 systemctl try-restart troupe.service || echo "troupe has not started yet; see: journalctl -u troupe" >&2
 
 %files
 /opt/troupe
