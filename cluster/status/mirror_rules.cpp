@@ -19,7 +19,8 @@ finding mirror_not_in_sync(const ensemble_view& view, node_id id) {
     found.remedies.push_back({"The other nodes have taken over, so keep ZooKeeper stopped. Wait until " +
                                   node_text(id) +
                                   " has joined them. If their cut-over was a rehearsal, stop them instead.",
-                              wait});
+                              wait,
+                              {action::wait}});
     return found;
   }
   found.remedies.push_back(
