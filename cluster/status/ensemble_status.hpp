@@ -22,6 +22,7 @@ struct node_entry {
   std::optional<node_report> report{};  ///< nothing: it is not connected, or its release sends no reports
   std::int64_t report_age_ms = 0;
   std::optional<deployment> deployed{};  ///< from its last report, however old
+  bool hangs = false;                    ///< `troupe status` has found its process, which does not answer
 };
 
 struct ensemble_view {

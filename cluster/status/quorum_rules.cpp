@@ -72,12 +72,25 @@ std::string missing_text(const ensemble_view& view, const electorate& voters) {
   return joined(parts, "; ");
 }
 
+bool hangs(const ensemble_view& view, node_id id) { return view.find(id) != nullptr && view.find(id)->hangs; }
+
+remedy restart_hanging_node(const ensemble_view& view, node_id id) {
+  return {"If the process of " + node_text(id) +
+              " hangs, restart it. Its server log shows whether it is only loading its data.",
+          node_commands(view, id).forced_restart(),
+          {action::start_nodes, {id}}};
+}
+
 /// Nodes that one command starts share a remedy.
 void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& ids, std::vector<remedy>& to) {
   std::map<std::string, std::vector<node_id>> by_command;
   std::vector<node_id> running;
-  for (const auto id : ids)
-    (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);
+  for (const auto id : ids) {
+    if (hangs(view, id))
+      to.push_back(restart_hanging_node(view, id));
+    else
+      (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);
+  }
   if (!running.empty()) {
     to.push_back({"Check the firewall and the network at the peer port of " + nodes_text(running) +
                       ", and that all nodes have the same peer TLS settings, secret and ensemble id.",
@@ -87,7 +100,7 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
   for (const auto& [command, nodes] : by_command) {
     to.push_back({"Start " + nodes_text(nodes) + (nodes.size() == 1 ? ". If it runs" : ". If they run") +
                       " already, check the server log and the network, and that all nodes have the same peer TLS "
-                      "settings, secret and ensemble id. Restart a process that hangs.",
+                      "settings, secret and ensemble id. Restart a process that does not answer.",
                   command,
                   {action::start_nodes, nodes}});
   }
@@ -270,7 +283,7 @@ finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
   if (view.report_of(id) != nullptr) return found;
-  found.remedies.push_back({"If its process hangs, restart it.", node_commands(view, id).forced_restart()});
+  if (!hangs(view, id)) found.remedies.push_back(restart_hanging_node(view, id));
   if (!view.is_serving() && view.is_mirroring()) {  // Mirrors refuse membership changes.
     found.remedies.push_back({"If its machine is gone for good, start a replacement with an empty data directory."});
     return found;
@@ -322,11 +335,13 @@ remedy gain_fault_tolerance(const ensemble_view& view) {
   const auto& members = view.members.members;
   const auto is_unequal = [](const zab::member& one) { return !one.observer && (one.weight != 1 || one.group != 0); };
   if (std::ranges::any_of(members, is_unequal)) {
-    return {
-        "With these weights or groups the quorum depends on one voter. Remove `weight` and `group` from `members` in " +
-            node.config_file() + ", and apply that.",
-        node.for_ensemble("member sync"),
-        {action::equalize_votes}};
+    const bool has_three_voters = std::ranges::count(members, false, &zab::member::observer) >= 3;
+    return {std::string(has_three_voters ? "With these weights or groups the quorum depends on one voter."
+                                         : "A third voter is needed, and all must have equal votes first.") +
+                " Remove `weight` and `group` from `members` in the files of all nodes, reload the nodes, and apply "
+                "the change.",
+            node.for_node("member sync"),
+            {action::equalize_votes}};
   }
   const auto observer = std::ranges::find_if(members, &zab::member::observer);
   if (observer != members.end()) {

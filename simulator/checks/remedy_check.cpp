@@ -155,6 +155,12 @@ void remedy_check::check_truth() {
   const auto& members = nodes_.membership().members;
   const auto id = members[chance_.draw(members.size())].id;
   if (lacks_machine_ || nodes_.membership().voters() == 1) return;
+  for (const auto& lost : members) {
+    auto others = running_members();
+    std::erase(others, lost.id);
+    if (!nodes_.membership().quorum(others))
+      world_.breach("status_is_true", "no warning is left, but the quorum needs " + status::node_text(lost.id));
+  }
   world_.trace([&] { return "---- no warning is left, and " + status::node_text(id) + " fails"; });
   stop(id);
   if (!creates_a_znode(nodes_.leads_within_ms()))

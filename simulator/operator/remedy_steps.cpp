@@ -122,7 +122,7 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
   return false;
 }
 
-/// "Start the node. If it runs already, check the network. Restart a process that hangs."
+/// "Start the node. If it runs already, check the network. Restart a process that does not answer."
 bool remedy_steps::revive(node& one) {
   if (std::exchange(one.forsaken, false) || one.paused) {
     restart(one);

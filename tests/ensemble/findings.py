@@ -329,7 +329,7 @@ class Quorum(FindingTest):
         e.pause(stuck)
         self.assertRegex(harness.run("status", self.place)[1], r"node-%d .* not-serving" % stuck)
         self.assertEqual(self.safe_to_stop(e.leader()), 1)
-        self.run_remedy(self.wait_for_finding("node-down", "does not answer"), "hangs")
+        self.run_remedy(self.wait_for_finding("node-down", "does not answer"))
         self.wait_until_healthy()
 
 
@@ -408,6 +408,18 @@ class Configuration(FindingTest):
         self.wait_until_gone("members-differ")
         harness.wait_until(lambda: "reload complete" in e.log(1), "the reload is logged")
         self.assertNotIn("needs a restart", e.log(1))
+
+    def test_weights_that_make_one_voter_indispensable_are_removed(self):
+        e = self.start()
+        equal = {file: file.read_text() for file in (pathlib.Path(e.path(node, "node.conf")) for node in e.nodes)}
+        for file, text in equal.items():
+            file.write_text(text.replace("{id = 1,", "{id = 1, weight = 3,"))
+        e.tool("member", "sync", "--config-file=" + e.path(1, "node.conf"))
+        finding = self.wait_for_finding("no-fault-tolerance", "3 of 3")
+        for file, text in equal.items():
+            file.write_text(text)
+        self.run_remedy(finding)
+        self.wait_until_gone("no-fault-tolerance")
 
     def test_a_feature_level_that_is_held_back_is_released(self):
         e = self.start(1, max_feature_level=1)

@@ -332,9 +332,12 @@ surveyed_ensemble status_survey::of_directory(const std::string& name, const zab
     if (node.pid != 0) result.pids[id] = node.pid;
     if (got.answers) apply_probe(view, id, got.probed);
   }
-  for (const auto& [id, got] : answers)
-    if (!got.answers)
-      mark_unreachable(view, id, result.pids.contains(id) ? "its process does not answer" : "it is not running");
+  for (const auto& [id, got] : answers) {
+    if (got.answers) continue;
+    const bool has_process = result.pids.contains(id);
+    mark_unreachable(view, id, has_process ? "its process does not answer" : "it is not running");
+    entry_for(view, id).hangs = has_process;
+  }
   status::align_figures(view);
   result.now.findings = status::diagnose(view, result.now.findings);
   return result;

@@ -299,6 +299,13 @@ TEST_CASE("weights that make one voter indispensable are named before another vo
   CHECK(s.first().remedies.at(0).step.what == action::equalize_votes);
 }
 
+TEST_CASE("a process that does not answer is restarted, because starting it does nothing") {
+  scene s;
+  s.stop(2);
+  s.view.find(2)->hangs = true;
+  CHECK(s.first().remedies.at(0).command == "systemctl restart troupe");
+}
+
 TEST_CASE("an election that waits for a disk names that disk first") {
   scene s(2);
   s.lose_leader();
