@@ -76,6 +76,7 @@ struct free_memory {
   std::uint64_t bytes = health::unlimited;
   std::uint64_t voters_bytes = health::unlimited;   ///< of the voter that has least
   std::uint64_t request_bytes = health::unlimited;  ///< the largest request that fits
+  bool knows_request_limit = false;                 ///< false: larger requests wait
   bool operator==(const free_memory&) const = default;
 };
 /// Broadcast -> resources.

@@ -55,6 +55,7 @@ struct broadcast_stats {
 struct resource_stats {
   relaxed<std::uint64_t> buffer_bytes;  ///< of clients, peer connections and the transaction log together
   relaxed<std::uint64_t> overhead_bytes;
+  relaxed<std::uint64_t> request_limit_bytes;  ///< health::request_size_limit; 0 before the first measurement
 };
 
 struct log_writer_stats {

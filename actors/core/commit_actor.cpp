@@ -131,7 +131,7 @@ caf::behavior commit_actor::make_behavior() {
         checkpoint_if_due();
       },
       [this](boxed<msg::free_memory>& free) {
-        processor_.fit_to_free_memory(free->bytes);
+        processor_.fit_to_free_memory(free->bytes, free->knows_request_limit ? free->request_bytes : SIZE_MAX);
         inputs_.fit_to_free_memory(free->bytes);
       },
       [this](boxed<msg::tick>&) {

@@ -38,23 +38,26 @@ void resource_actor::announce_free_memory() {
   const auto limit = sent_watch_limits_.restored_bytes;
   const bool is_limited = limit != health::unlimited;
   msg::free_memory free{limit - std::min(limit, use_.watches), ensemble_.free_bytes};
-  // The reserve is there for large values, so it does not count against large requests.
-  const auto with_reserve = [&](std::uint64_t bytes) {
-    return bytes == 0 || bytes == health::unlimited ? bytes : bytes + reserve_bytes_;
-  };
   const auto own_bytes = is_limited ? std::max<std::uint64_t>(free.bytes, 1) : limit;
-  free.request_bytes = request_size_.update(
-      {with_reserve(own_bytes), with_reserve(free.voters_bytes), use_.tree, ensemble_.members}, env_.monotonic_ms());
+  const auto fitting =
+      request_size_.update({own_bytes, free.voters_bytes, use_.tree, ensemble_.members}, env_.monotonic_ms());
+  free.request_bytes = fitting.value_or(health::request_size_limit::least_bytes);
+  free.knows_request_limit = fitting.has_value();
+  stats_.request_limit_bytes = free.request_bytes;
   if (std::exchange(sent_free_, free) == free) return;
   send_to_all(to_.gateways, free);
   if (is_limited) to_.commit.send(free);
 }
 
-/// The allocator keeps free pages for some seconds, which saves CPU time. They must not be the reason for a refusal.
+/// The allocator keeps free pages for some seconds, which saves CPU time. They must not be the reason for a refusal, neither of a
+/// znode nor of a large request.
 void resource_actor::measure_memory() {
   use_.resident = env_.resident_bytes();
-  if (budget_.level_of(use_.resident) == health::state::ok) return;
-  const bool has_grown = use_.resident > resident_after_release_ + health_.memory_limit_bytes / 200;
+  const auto limit_bytes = health_.memory_limit_bytes;
+  const bool has_much_overhead =
+      limit_bytes != 0 && use_.resident > use_.tree + use_.watches + use_.events + use_.buffers + limit_bytes / 4;
+  if (budget_.level_of(use_.resident) == health::state::ok && !has_much_overhead) return;
+  const bool has_grown = use_.resident > resident_after_release_ + limit_bytes / 200;
   if (!has_grown && !releases_.is_due(env_.monotonic_ms())) return;
   env_.release_memory();
   use_.resident = env_.resident_bytes();
@@ -76,7 +79,6 @@ void resource_actor::divide_memory() {
   if (resident_reads_.is_due(env_.monotonic_ms())) measure_memory();
   const auto allowed = budget_.update(use_);
   stats_.overhead_bytes = allowed.overhead_bytes;
-  reserve_bytes_ = allowed.reserve_bytes;
   stats_.buffer_bytes = use_.buffers;
   update_level(allowed);
   health_.memory_used_bytes = allowed.used_bytes;
@@ -97,6 +99,9 @@ void resource_actor::log_memory(const health::memory_allowance& allowed) const {
     level = is_full ? spdlog::level::err : spdlog::level::warn;
     text = fmt::format("memory is {}: {}. New znodes and watches are refused at {}%; delete znodes, or raise `memory`",
                        is_full ? "full" : "nearly full", use, health::memory_budget::limit_percent);
+    if (allowed.reserve_bytes != 0)
+      text += fmt::format(". {} MiB more are set aside for reading a value of {} MiB", allowed.reserve_bytes >> 20,
+                          use_.oversized_value >> 20);
   }
   spdlog::log(level, text);
   events_.add("reports: " + text);

@@ -47,7 +47,6 @@ class resource_actor : public isolated_actor<resources_inbox, resource_recipient
   std::uint64_t resident_after_release_ = 0;
   msg::ensemble_memory ensemble_;
   health::request_size_limit request_size_;
-  std::uint64_t reserve_bytes_ = 0;
   std::int64_t level_held_until_ms_ = 0;
   health::node_health health_;  ///< without the speed of the disk, which the broadcast actor measures
   // What the recipients know.

@@ -12,6 +12,8 @@
 #include "actors/gateway/connection.hpp"
 #include "actors/gateway/options.hpp"
 #include "actors/gateway/port_load.hpp"
+#include "actors/messages.hpp"
+#include "cluster/health/request_size_limit.hpp"
 #include "cluster/memory_shares.hpp"
 
 namespace troupe::gateway {
@@ -84,15 +86,17 @@ class flow_control {
   // ---- The node's memory
 
   /// Every voter holds the writes of all nodes, so requests in progress must also fit into its memory.
-  void fit_to_free_memory(std::size_t free_bytes, std::size_t voters_free_bytes, std::size_t request_bytes) {
+  void fit_to_free_memory(const msg::free_memory& free) {
     using namespace memory_shares;
-    frame_limit_ = std::min(opts_.max_frame, request_bytes);
+    const std::size_t free_bytes = free.bytes;
+    knows_frame_limit_ = free.knows_request_limit;
+    if (knows_frame_limit_) frame_limit_ = std::min(opts_.max_frame, free.request_bytes);
     const auto two_frames = 2 * frame_limit_;
     input_limit_ = unfinished_requests.with_more(two_frames).limit(opts_.max_partial_total, free_bytes, total_input());
     output_limit_ = unread_replies.with_least(two_frames).limit(opts_.max_output_total, free_bytes, total_output());
     is_memory_short_ = free_bytes < opts_.max_output_total / 2 * 3;
     expected_output_limit_ = expected_replies.limit(opts_.max_expected_output, free_bytes, total_output());
-    const auto for_requests = outstanding_requests.limit(SIZE_MAX, std::min(free_bytes, voters_free_bytes));
+    const auto for_requests = outstanding_requests.limit(SIZE_MAX, std::min(free_bytes, free.voters_bytes));
     outstanding_limit_ = std::min(opts_.max_outstanding_bytes_total, for_requests);
     own_outstanding_limit_ = std::min(opts_.max_outstanding_bytes, for_requests / 2);
   }
@@ -136,6 +140,8 @@ class flow_control {
     return frame_limit_ < opts_.max_frame && conn.in.size() > frame_limit_ + 2 * scratch_size;
   }
   std::size_t frame_limit() const { return frame_limit_; }
+  /// False after a start, until the leader has reported the free memory of the voters.
+  bool knows_frame_limit() const { return knows_frame_limit_; }
 
   bool exceeds_input_limit() const { return total_input() > input_limit_; }
   bool nears_input_limit() const { return total_input() > input_limit_ / 4; }
@@ -231,7 +237,8 @@ class flow_control {
   client_numbers& counters_;
   const std::size_t thread_;
   const std::shared_ptr<port_load> load_;
-  std::size_t frame_limit_ = opts_.max_frame;
+  std::size_t frame_limit_ = std::min(opts_.max_frame, health::request_size_limit::least_bytes);
+  bool knows_frame_limit_ = false;
   std::size_t input_limit_ = opts_.max_partial_total;
   std::size_t output_limit_ = opts_.max_output_total;
   std::size_t expected_output_limit_ = opts_.max_expected_output;

@@ -71,7 +71,10 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         [this](boxed<departed>& gone) { connections_.on_departed(*gone); },
         [this](boxed<msg::report>& report) { admin_.on_report(std::move(report)); },
         [this](boxed<start>& wiring) { on_start(*wiring); },
-        [this](boxed<msg::free_memory>& free) { free_memory_ = *free; });
+        [this](boxed<msg::free_memory>& free) {
+          free_memory_ = *free;
+          flow_.fit_to_free_memory(free_memory_);
+        });
   }
 
   void on_exit() override {
@@ -120,7 +123,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     reader_.keep_paused_sessions_alive();
     writer_.send_keep_alives();
     connections_.release_idle_buffers();
-    flow_.fit_to_free_memory(free_memory_.bytes, free_memory_.voters_bytes, free_memory_.request_bytes);
+    flow_.fit_to_free_memory(free_memory_);
     buffer_memory_.on_tick(resources_, flow_.buffered_bytes());
     writer_.close_stalled_readers();
   }

@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <limits>
+#include <utility>
 
 namespace troupe::gateway {
 
@@ -64,6 +65,7 @@ void request_reader::receive(connection& conn) {
   conn.in.append(bytes);
   flow_.add_input(bytes.size());
   if (!flow_.exceeds_frame_limit(conn)) return resume(conn);
+  if (!flow_.knows_frame_limit()) return wait_for_frame_limit(conn);
   connections_.refuse(conn, fmt::format("sent a request of more than {} KiB, for which this node or a voter has too "
                                         "little free memory; raise `memory`, or send smaller requests",
                                         flow_.frame_limit() >> 10));
@@ -263,7 +265,17 @@ void request_reader::pace_large_frame(connection& conn, bool has_consumed) {
   pause(conn);
 }
 
+void request_reader::wait_for_frame_limit(connection& conn) {
+  large_frames_.end_turn(conn.id);
+  conn.turn = frame_turn::wanted;
+  waiting_for_frame_limit_.push_back(conn.id);
+  pause(conn);
+}
+
 void request_reader::resume_large_frames() {
+  if (!waiting_for_frame_limit_.empty() && flow_.knows_frame_limit()) {
+    for (const auto id : std::exchange(waiting_for_frame_limit_, {})) large_frames_.enqueue(id);
+  }
   const auto is_paused = [&](conn_id id) {
     const auto* conn = connections_.find(id);
     return conn != nullptr && conn->state == phase::open && conn->paused && flow_.is_full_for(*conn);

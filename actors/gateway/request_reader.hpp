@@ -51,6 +51,7 @@ class request_reader {
   bool yields(connection&);
   bool waits_with_large_frame(connection&, std::size_t frame_size);
   void pace_large_frame(connection&, bool has_consumed);
+  void wait_for_frame_limit(connection&);
   std::size_t read_size(const connection&) const;
   void enforce_input_limit();
 
@@ -64,6 +65,7 @@ class request_reader {
   std::deque<conn_id> waiting_for_reserve_;  ///< the same, with few requests
   turn_scheduler turns_;
   large_frame_turns large_frames_;
+  std::vector<conn_id> waiting_for_frame_limit_;
   std::vector<conn_id> unheard_;  ///< paused, so that their pings may be unread
 };
 

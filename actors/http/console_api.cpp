@@ -305,7 +305,8 @@ console_answer console_api::changes(const console_request& request, const consol
 
 console_answer console_api::export_lines(const console_request& request) {
   const auto path = request.parameter("path");
-  const auto found = export_subtree(*sessions_, request.who, path);
+  const auto max_bytes = std::min(max_exported_bytes, fitting_request_bytes_());
+  const auto found = export_subtree(*sessions_, request.who, path, max_bytes);
   if (found.masked_acl) {
     return failure(
         403,
@@ -316,7 +317,7 @@ console_answer console_api::export_lines(const console_request& request) {
   if (found.too_large) {
     return failure(413, fmt::format("{} is too large for the console, which exports up to {} znodes and {} MiB: use "
                                     "troupe export",
-                                    path, max_exported_znodes, max_exported_bytes >> 20));
+                                    path, max_exported_znodes, max_bytes >> 20));
   }
   return answer_with({{"lines", found.lines}, {"znodes", found.znodes}, {"ephemerals", found.ephemerals}});
 }

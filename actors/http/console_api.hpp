@@ -28,7 +28,8 @@ struct console_request {
 class console_api {
  public:
   /// `sessions` is filled in before the first request.
-  explicit console_api(const std::unique_ptr<signed_in>& sessions) : sessions_(sessions) {}
+  console_api(const std::unique_ptr<signed_in>& sessions, std::function<std::size_t()> fitting_request_bytes)
+      : sessions_(sessions), fitting_request_bytes_(std::move(fitting_request_bytes)) {}
 
   /// Nothing: there is nothing of that name.
   std::optional<console_answer> read(const console_request&, const console_context&);
@@ -46,6 +47,7 @@ class console_api {
   console_answer subtrees(const console_request&);
 
   const std::unique_ptr<signed_in>& sessions_;
+  std::function<std::size_t()> fitting_request_bytes_;  ///< by the free memory
 };
 
 }  // namespace troupe::http

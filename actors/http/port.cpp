@@ -52,6 +52,7 @@ void port::on_ready(int fd, std::uint32_t) {
 }
 
 void port::before_wait() {
+  engine_.fit_to_memory(options_.fitting_request_bytes());
   if (engine_.run()) loop_.defer([] {});  // keeps the loop from sleeping
 }
 
@@ -139,16 +140,17 @@ void port::on_response(std::uint64_t id, response answer) {
 /// Closes the oldest connections that hold a large response.
 void port::limit_unread_responses(std::uint64_t newest) {
   const auto unread = [](const caller& one) { return one.relay->has_responded() ? 0 : one.response_bytes; };
+  const auto limit_bytes = 4 * std::min(max_unread_bytes / 4, options_.fitting_request_bytes());
   std::size_t total = 0;
   for (const auto& [id, one] : callers_) total += unread(one);
-  for (auto at = callers_.begin(); at != callers_.end() && total > max_unread_bytes;) {
+  for (auto at = callers_.begin(); at != callers_.end() && total > limit_bytes;) {
     if (at->first == newest || unread(at->second) <= small_response_bytes) {
       ++at;
       continue;
     }
     total -= unread(at->second);
     spdlog::warn(fmt::format("{}: closed a connection from {}: unread responses exceed {} MiB", options_.name,
-                             at->second.address, max_unread_bytes >> 20));
+                             at->second.address, limit_bytes >> 20));
     at = callers_.erase(at);
   }
 }

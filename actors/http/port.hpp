@@ -35,9 +35,10 @@ class port final : public io::fd_handler, public io::turn_hook {
     std::shared_ptr<const tls::live_certificates> certificates;  ///< null: no TLS
     bool allows_plain = false;                                   ///< although there are certificates
     std::size_t max_body_bytes = 0;
-    // These two run on the port's thread, and must neither block nor throw.
+    // These three run on the port's thread, and must neither block nor throw.
     std::function<void(request, responder)> handle;
-    std::function<void()> each_second;  ///< may be null
+    std::function<void()> each_second;                   ///< may be null
+    std::function<std::size_t()> fitting_request_bytes;  ///< by the free memory
   };
 
   port(caf::actor_system&, io::listener, options);

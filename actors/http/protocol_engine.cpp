@@ -100,8 +100,10 @@ struct protocol_engine::callbacks {
   }
 
   static response too_large(const protocol_engine& self) {
-    return error_response(413,
-                          fmt::format("the request is too large: its body may have {} bytes", self.max_body_bytes_));
+    const auto* cause =
+        self.max_body_bytes_ < self.configured_body_bytes_ ? ", because memory is short; raise `memory`" : "";
+    return error_response(
+        413, fmt::format("the request is too large: its body may have {} bytes{}", self.max_body_bytes_, cause));
   }
 
   static std::optional<response> refusal_of_headers(const protocol_engine& self, const request& received) {
@@ -150,7 +152,7 @@ struct protocol_engine::callbacks {
 };
 
 protocol_engine::protocol_engine(std::size_t max_sockets, std::size_t max_body_bytes, request_handler handle)
-    : max_body_bytes_(max_body_bytes), handle_(std::move(handle)) {
+    : configured_body_bytes_(max_body_bytes), handle_(std::move(handle)) {
   constexpr unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME;
   // clang-format off
   daemon_ = MHD_start_daemon(flags, 0, nullptr, nullptr, &callbacks::on_request, this,

@@ -3,6 +3,7 @@
 ///
 /// It limits the memory of requests. It never decompresses a body and ignores Range, so a small request cannot grow.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -36,6 +37,9 @@ class protocol_engine {
   /// Call it exactly once for each request, and `run` afterwards.
   void respond(std::uint64_t id, response);
 
+  /// Lowers the limit on a body, or raises it again, up to the configured one.
+  void fit_to_memory(std::size_t body_bytes) { max_body_bytes_ = std::min(configured_body_bytes_, body_bytes); }
+
   /// Readable when `run` has work.
   int descriptor() const;
   /// Does not block. True if it must be called again without waiting for the descriptor.
@@ -45,7 +49,8 @@ class protocol_engine {
   struct exchange;
   struct callbacks;
 
-  const std::size_t max_body_bytes_;
+  const std::size_t configured_body_bytes_;
+  std::size_t max_body_bytes_ = configured_body_bytes_;
   const request_handler handle_;
   std::size_t body_bytes_ = 0;                    ///< of all requests that are being received
   std::unordered_map<int, std::uint64_t> added_;  ///< by socket, until the library reports the connection

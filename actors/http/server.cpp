@@ -28,6 +28,7 @@
 #include "actors/http/worker_pool.hpp"
 #include "actors/io/socket.hpp"
 #include "base/printable.hpp"
+#include "cluster/health/request_size_limit.hpp"
 
 namespace troupe::http {
 
@@ -283,9 +284,14 @@ struct server::impl {
 
   // ---- ports
 
+  std::size_t fitting_request_bytes() const {
+    return std::max(of_node.stats->request_limit_bytes.load(), health::request_size_limit::least_bytes);
+  }
+
   port::options port_options(const char* name, route (impl::*choose)(const request&)) {
     port::options result;
     result.name = name;
+    result.fitting_request_bytes = [this] { return fitting_request_bytes(); };
     result.handle = [this, choose](request asked, const responder& respond) {
       auto chosen = (this->*choose)(asked);
       dispatch(std::move(chosen), std::move(asked), respond);
@@ -317,7 +323,7 @@ struct server::impl {
   const browser_guard guard;
   server::node of_node{};
   std::unique_ptr<signed_in> sessions;
-  console_api api{sessions};
+  console_api api{sessions, [this] { return fitting_request_bytes(); }};
   history_recorder history;
   io::listener http_listener;
   io::listener metrics_listener;

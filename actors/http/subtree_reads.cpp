@@ -20,9 +20,18 @@ std::string child_path(const std::string& parent, std::string_view name) {
   return path.append(name);
 }
 
+/// JSON takes six bytes for most control characters of a text. Other data is written in Base64.
+std::size_t least_encoded_bytes(const std::string& data) {
+  const auto is_ascii = [](unsigned char byte) { return byte < 0x80; };
+  const auto is_escaped = [](unsigned char byte) { return byte < '\b' || (byte > '\r' && byte < ' '); };
+  if (!std::ranges::all_of(data, is_ascii)) return data.size();
+  return data.size() + 5 * static_cast<std::size_t>(std::ranges::count_if(data, is_escaped));
+}
+
 class subtree_export {
  public:
-  explicit subtree_export(const std::string& top) : top_(top), walk_(top, {max_exported_znodes, max_exported_bytes}) {}
+  subtree_export(const std::string& top, std::size_t max_bytes)
+      : top_(top), max_bytes_(max_bytes), walk_(top, {max_exported_znodes, max_bytes}) {}
 
   bool is_done() const { return walk_.is_done() || has_failed(); }
 
@@ -44,9 +53,11 @@ class subtree_export {
     for (const auto& one : znodes_)
       if (one.first != "/") ++children[tree::parent_of(one.first)];
     for (auto& [path, line] : znodes_) {
+      result_.too_large = line.data && least_encoded_bytes(*line.data) > max_bytes_;
+      if (result_.too_large) break;
       result_.lines += zkclient::exported_json(std::move(line), children[path]);
       result_.lines += '\n';
-      result_.too_large = result_.lines.size() > max_exported_bytes;
+      result_.too_large = result_.lines.size() > max_bytes_;
       if (result_.too_large) break;
     }
     result_.znodes = znodes_.size();
@@ -79,6 +90,7 @@ class subtree_export {
   }
 
   const std::string top_;
+  const std::size_t max_bytes_;
   zkclient::subtree_walk walk_;
   std::map<std::string, zkclient::znode_line, tree::walk_order> znodes_;
   exported_subtree result_;
@@ -108,8 +120,9 @@ std::vector<std::string> first_children(own_client& client, const std::string& p
 
 }  // namespace
 
-exported_subtree export_subtree(signed_in& sessions, const identity& who, const std::string& path) {
-  subtree_export reader(path);
+exported_subtree export_subtree(signed_in& sessions, const identity& who, const std::string& path,
+                                std::size_t max_bytes) {
+  subtree_export reader(path, max_bytes);
   sessions.with(who, [&](own_client& client) { reader.check_top(client); });
   // Between batches, the user's other requests get the session.
   while (!reader.is_done()) sessions.with(who, [&](own_client& client) { reader.read_batch(client); });

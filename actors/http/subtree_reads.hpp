@@ -24,7 +24,7 @@ struct exported_subtree {
   std::size_t ephemerals = 0;  ///< left out
 };
 
-exported_subtree export_subtree(signed_in&, const identity&, const std::string& path);
+exported_subtree export_subtree(signed_in&, const identity&, const std::string& path, std::size_t max_bytes);
 
 struct subtree_sizes {
   static constexpr std::size_t max_examined = 5'000;

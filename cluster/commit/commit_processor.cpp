@@ -251,7 +251,8 @@ void commit_processor::on_space(bool low) { impl_->preparer.space_low(low); }
 
 void commit_processor::on_tree_limit(std::uint64_t bytes, node_id node) { impl_->preparer.limit_tree(bytes, node); }
 
-void commit_processor::fit_to_free_memory(std::size_t free_bytes) {
+void commit_processor::fit_to_free_memory(std::size_t free_bytes, std::size_t request_bytes) {
+  impl_->preparer.limit_requests(request_bytes);
   impl_->reads.fit_to_free_memory(free_bytes);
   impl_->state.child_names().fit_to_free_memory(free_bytes);
   impl_->preparer.fit_to_free_memory(free_bytes);

@@ -184,7 +184,7 @@ class commit_processor {
   /// While leading, writes that would make the tree larger than `node` has room for are refused (SYSTEMERROR).
   void on_tree_limit(std::uint64_t bytes, node_id node);
   /// Reads whose replies would take too much of it are refused.
-  void fit_to_free_memory(std::size_t free_bytes);
+  void fit_to_free_memory(std::size_t free_bytes, std::size_t request_bytes = SIZE_MAX);
   /// A checkpoint took the place of our state (SNAP). Only while looking. effects.sessions has every session of it.
   void on_database(std::unique_ptr<tree::database>, effects&);
 

@@ -84,7 +84,7 @@ bool decode(zk::op op, jute::reader& r, operation& o) {
   return read_record && read_record(r, o);
 }
 
-bool decode_multi(std::string_view body, std::vector<operation>& out) {
+bool decode_multi(std::string_view body, std::vector<operation>& out, std::size_t max_operations) {
   out.clear();
   for (jute::reader r(body);;) {
     auto type = static_cast<zk::op>(r.i32());
@@ -93,6 +93,7 @@ bool decode_multi(std::string_view body, std::vector<operation>& out) {
     if (!r.ok()) return false;
     if (done) return true;
     if (!about(type).in_multi || !decode(type, r, out.emplace_back())) return false;
+    if (out.size() > max_operations) return false;
   }
 }
 

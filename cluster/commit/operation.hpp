@@ -36,7 +36,8 @@ bool decode_set_data(jute::reader&, operation&);
 bool decode_set_acl(jute::reader&, operation&);
 
 /// Reads the body of a multi. False: marshalling error, or an operation that a multi cannot hold.
-bool decode_multi(std::string_view body, std::vector<operation>&);
+/// It fails with one operation more than `max_operations` in the list.
+bool decode_multi(std::string_view body, std::vector<operation>&, std::size_t max_operations = SIZE_MAX);
 
 /// Body of the reply to a multi whose operation number `failed` of `count` failed with `code`: results before it say
 /// 0, after it RUNTIMEINCONSISTENCY.

@@ -274,7 +274,12 @@ void preparation::single(const request_view& request, std::int64_t now_ms, std::
 }
 
 void preparation::multi(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {
-  if (!decode_multi(request.body, operations_)) return answer(request, err::marshalling_error, out);
+  if (!decode_multi(request.body, operations_, max_operations_)) {
+    if (operations_.size() <= max_operations_) return answer(request, err::marshalling_error, out);
+    refusal_ = "refused a multi (SYSTEMERROR): the free memory of the voters has room for " +
+               std::to_string(max_operations_) + " operations; send smaller multis, or raise `memory`";
+    return answer(request, err::system_error, out, "the multi has too many operations for the free memory");
+  }
   if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
   pending_.begin();
   for (std::size_t i = 0; i < operations_.size(); ++i) {

@@ -85,6 +85,8 @@ class preparation {
   /// Writes that would make the tree larger than `node` has room for are refused with SYSTEMERROR.
   void limit_tree(std::uint64_t bytes, node_id node) { growth_.set(bytes, node); }
   void fit_to_free_memory(std::size_t free_bytes) { pending_.fit_to_free_memory(free_bytes); }
+  /// However small an operation of a multi is on the wire, it takes as much memory as a write of 128 bytes.
+  void limit_requests(std::size_t request_bytes) { max_operations_ = request_bytes / 128; }
   /// Writes at and below /keeper are refused.
   void reserve_keeper_paths(bool reserved) { pending_.reserves_keeper_paths = reserved; }
 
@@ -168,6 +170,7 @@ class preparation {
 
   std::int32_t max_request_bytes_;
   std::shared_ptr<const extension::request_types> types_;
+  std::size_t max_operations_ = SIZE_MAX;  ///< of a multi
   bool space_low_ = false;
   growth_limit growth_;
   /// An enforced quota comes, goes or gets other limits. Only the database knows limits, and counts what is there for a new one: so

@@ -21,7 +21,8 @@ constexpr std::uint64_t watches_percent = 25;
 constexpr std::uint64_t reusable_percent = 2;
 
 /// A value must stay readable, for clients and for a node that catches up, however far the tree grows after it was written.
-constexpr std::uint64_t copies_of_read_value = 4;
+constexpr std::uint64_t copies_of_read_value = 8;
+constexpr std::uint64_t most_reserve_percent = 40;
 
 /// Small changes of the buffers are no news for the leader.
 constexpr std::uint64_t tree_limit_step_bytes = 1024;
@@ -40,12 +41,14 @@ memory_allowance memory_budget::update(const memory_use& use) {
   const auto counted = use.tree + use.watches + use.events + use.buffers;
   peak_bytes_ = std::max(counted, std::min(peak_bytes_, left_of(use.resident, least_overhead_bytes)));
   memory_allowance allowed;
-  allowed.reserve_bytes = copies_of_read_value * left_of(use.oversized_value, large_write_bytes);
-  allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, counted)) + allowed.reserve_bytes;
+  allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, counted));
   allowed.used_bytes = counted + allowed.overhead_bytes;
   if (memory_bytes_ == 0) return allowed;
-  level_ = std::clamp(level_, level_of(allowed.used_bytes), level_of(allowed.used_bytes + share(hysteresis_percent)));
-  const auto total = allowed.used_bytes - std::min(peak_bytes_ - counted, share(reusable_percent));
+  allowed.reserve_bytes =
+      std::min(copies_of_read_value * left_of(use.oversized_value, large_write_bytes), share(most_reserve_percent));
+  const auto taken = allowed.used_bytes + allowed.reserve_bytes;
+  level_ = std::clamp(level_, level_of(taken), level_of(taken + share(hysteresis_percent)));
+  const auto total = taken - std::min(peak_bytes_ - counted, share(reusable_percent));
   const auto without_watches = total - use.watches;
   allowed.level = level_;
   allowed.tree_bytes = left_of(share(limit_percent), total - use.tree) / tree_limit_step_bytes * tree_limit_step_bytes;
@@ -58,7 +61,8 @@ memory_allowance memory_budget::update(const memory_use& use) {
 std::uint64_t max_send_queue_bytes(const node_health& leader, std::uint64_t uncommitted_bytes) {
   if (leader.memory_limit_bytes == 0) return unlimited;
   // The queue is part of the used memory, so it reaches its limit while there is still room for the clients.
-  const auto room = left_of(leader.memory_limit_bytes * memory_budget::limit_percent / 100, leader.memory_used_bytes);
+  const auto limit = leader.memory_limit_bytes * memory_budget::limit_percent / 100;
+  const auto room = leader.memory == state::critical ? 0 : left_of(limit, leader.memory_used_bytes);
   return least_send_queue_bytes + uncommitted_bytes + std::min(room / 2, leader.memory_limit_bytes / 8);
 }
 

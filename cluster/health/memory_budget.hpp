@@ -26,7 +26,7 @@ struct memory_use {
 struct memory_allowance {
   state level = state::ok;
   std::uint64_t overhead_bytes = 0;
-  std::uint64_t reserve_bytes = 0;  ///< the part of the overhead that is set aside for reading the largest value
+  std::uint64_t reserve_bytes = 0;  ///< free, but set aside for reading the largest value
   std::uint64_t used_bytes = 0;     ///< the counts and the overhead
   std::uint64_t tree_bytes = unlimited;
   std::uint64_t watch_bytes = unlimited;           ///< up to which clients may set new watches

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "cluster/health/node_health.hpp"
@@ -26,11 +27,13 @@ class request_size_limit {
     std::size_t members = 1;
   };
 
-  std::uint64_t update(const measurement& now, std::int64_t now_ms) {
+  /// Nothing: the free memory of the voters is not known yet.
+  std::optional<std::uint64_t> update(const measurement& now, std::int64_t now_ms) {
     const bool begins_period = now_ms >= period_ends_ms_;
     if (begins_period) period_ends_ms_ = now_ms + period_ms;
     const auto free_bytes = std::min(own_.update(now.own_free_bytes, now.tree_bytes, begins_period),
                                      voters_.update(now.voters_free_bytes, now.tree_bytes, begins_period));
+    if (now.voters_free_bytes == 0 && voters_.best() == 0) return std::nullopt;
     if (free_bytes == unlimited) return unlimited;
     // The leader holds one request of every member twice, beside its own buffers, its log and its checkpoint.
     const auto copies = 10 + 2 * now.members;
@@ -43,9 +46,9 @@ class request_size_limit {
     std::uint64_t update(std::uint64_t free_bytes, std::uint64_t tree_bytes, bool begins_period) {
       if (begins_period) earlier = std::exchange(current, 0);
       if (free_bytes != 0 && free_bytes != unlimited) current = std::max(current, free_bytes + tree_bytes);
-      const auto best = std::max(earlier, current);
-      return best == 0 ? unlimited : best - std::min(best, tree_bytes);
+      return best() == 0 ? unlimited : best() - std::min(best(), tree_bytes);
     }
+    std::uint64_t best() const { return std::max(earlier, current); }
 
     std::uint64_t earlier = 0;
     std::uint64_t current = 0;

@@ -1,5 +1,7 @@
 """Nodes stay within `memory` when `max-request-size` is far above its default."""
 
+import http.client
+import struct
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
@@ -8,6 +10,7 @@ from harness import wait_until
 from resident_memory import ANY_VERSION, MIB, SEQUENTIAL, SETTINGS, MeasuredTest
 
 LIMIT = 256 * MIB
+SYSTEM_ERROR = -1
 LARGE = 10_000_000
 READ = (raw.GET_DATA, raw.path_and_watch("/value"))
 
@@ -40,13 +43,13 @@ class LargeRequests(MeasuredTest):
 
     def results(self, node, requests):
         """Returns the set of the error codes."""
-        client = raw.RawClient(self.ensemble.address(node), timeout_s=harness.PATIENCE_S)
-        with client.socket:
-            try:
+        try:
+            client = raw.RawClient(self.ensemble.address(node), timeout_s=harness.PATIENCE_S)
+            with client.socket:
                 client.connect(timeout_ms=600_000)
                 return {client.request(*request)[0] for request in requests}
-            except (raw.Closed, ConnectionError):
-                return {"closed"}
+        except (raw.Closed, ConnectionError):
+            return {"closed"}
 
     def at_once(self, nodes, requests):
         with ThreadPoolExecutor(len(nodes)) as pool:
@@ -62,12 +65,36 @@ class LargeRequests(MeasuredTest):
         self.assertEqual(self.results(self.leader, [update(50_000_000)]), {"closed"})
         wait_until(lambda: "too little free memory; raise `memory`" in self.ensemble.log(self.leader), "the node logs the reason")
 
-    def test_4_full_nodes_refuse_large_writes_and_keep_large_values_readable(self):
-        self.fill(LIMIT * 0.5)
+    def test_4_a_multi_of_many_small_operations_is_refused(self):
+        def error_for(count):
+            operation = struct.pack(">i?i", raw.SET_DATA, False, -1) + raw.string("/") + raw.string(b"") + ANY_VERSION
+            return self.writer.request(raw.MULTI, operation * count + struct.pack(">i?i", -1, True, -1))[0]
+
+        self.assertEqual([error_for(300_000), error_for(8_000)], [SYSTEM_ERROR, 0])
+
+    def test_5_full_nodes_refuse_large_writes_and_keep_large_values_readable(self):
+        self.fill(LIMIT * 0.38)
         self.assertEqual(self.at_once(list(self.ensemble.nodes) * 3, [update(LARGE)]), {"closed"})
         self.assertEqual(self.at_once(list(self.ensemble.nodes), [READ] * 5), {0})
         self.assertIn(0, self.at_once([self.leader] * 10, [READ] * 3))
-        self.assertEqual(self.at_once(list(self.ensemble.nodes), [update(1_000_000)]), {0})
+
+    def test_6_the_console_of_a_full_node_refuses_large_bodies_and_exports(self):
+        def status_of(method, call, headers):
+            console = http.client.HTTPConnection("127.0.0.1", int(self.ensemble.setting(1, "http-port")), timeout=harness.PATIENCE_S)
+            self.addCleanup(console.close)
+            console.request(method, "/console/api/%s?path=/value&version=-1" % call, headers=headers)
+            return console.getresponse().status
+
+        self.assertEqual([status_of("POST", "set", {"Content-Length": str(LARGE)}), status_of("GET", "export", {})], [413, 413])
+
+    def test_7_a_node_with_more_memory_accepts_no_more_right_after_its_start(self):
+        self.doCleanups()  # This stops sampling the process that is about to be killed.
+        roomy = self.ensemble.followers()[0]
+        self.ensemble.kill(roomy)
+        self.ensemble.configure(roomy, {"memory": '"4GiB"'})
+        self.ensemble.restart(roomy)
+        wait_until(lambda: self.results(roomy, [update(1_000_000)]) == {0}, "the node serves", pause_s=0.001)
+        self.assertEqual(self.results(roomy, [update(LARGE)]), {"closed"})
 
 
 if __name__ == "__main__":

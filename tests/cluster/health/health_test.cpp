@@ -202,11 +202,11 @@ TEST_CASE("the limit on a request follows the tree at once, and other use of mem
   request_size_limit limit;
   const auto limit_mib = [&](std::uint64_t own_mib, std::uint64_t voters_mib, std::uint64_t tree_mib,
                              std::int64_t now_ms) {
-    return limit.update({own_mib * mib, voters_mib * mib, tree_mib * mib, 3}, now_ms) / mib;
+    return limit.update({own_mib * mib, voters_mib * mib, tree_mib * mib, 3}, now_ms).value_or(0) / mib;
   };
-  CHECK(limit_mib(320, 0, 0, 0) == 20);
+  CHECK(limit_mib(320, 0, 0, 0) == 0);
   CHECK(limit_mib(320, 240, 0, 100) == 15);
-  CHECK(limit_mib(160, 160, 80, 200) == 10);
+  CHECK(limit_mib(160, 0, 80, 200) == 10);
   CHECK(limit_mib(32, 32, 80, request_size_limit::period_ms) == 10);
   CHECK(limit_mib(32, 32, 80, 2 * request_size_limit::period_ms) == 2);
   CHECK(limit_mib(1, 1, 200, 2 * request_size_limit::period_ms) == 1);
@@ -215,7 +215,8 @@ TEST_CASE("the limit on a request follows the tree at once, and other use of mem
 
 TEST_CASE("memory is set aside for reading a value that is larger than the default limit") {
   memory_budget budget(1000 * mib);
-  CHECK(budget.update({.oversized_value = 11 * mib}).tree_bytes == budget.update({}).tree_bytes - 40 * mib);
+  CHECK(budget.update({.oversized_value = 11 * mib}).tree_bytes == budget.update({}).tree_bytes - 80 * mib);
+  CHECK(budget.update({.oversized_value = 100 * mib}).reserve_bytes == 400 * mib);
 }
 
 TEST_CASE("memory warns at 75 percent and is full at 90, and a level ends only well below its start") {
