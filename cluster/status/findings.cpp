@@ -13,20 +13,28 @@ namespace {
 /// Reports come twice a second. A node that has sent none for so long may hang, although its connection is still open.
 constexpr std::int64_t stale_report_ms = 2000;
 
-bool has_full_disk(const ensemble_view& view, node_id id) {
-  const auto* report = view.report_of(id);
-  return report != nullptr && report->health.disk_space == health::state::critical;
+/// The voters among `others` whose disk is bad in this way, if the stop would make the quorum depend on one of them.
+std::vector<node_id> needed_bad_disks(const ensemble_view& view, node_id id, const std::vector<node_id>& others,
+                                      health::state health::node_health::*condition) {
+  const auto is_bad = [&](node_id voter) {
+    const auto* report = view.report_of(voter);
+    return report != nullptr && report->health.*condition == health::state::critical;
+  };
+  std::vector<node_id> bad;
+  std::vector<node_id> good;
+  for (const auto other : others) (is_bad(other) ? bad : good).push_back(other);
+  if (can_serve(view, good, link_state::up)) return {};
+  if (view.sync_of(id) == sync_state::in_sync && !is_bad(id)) good.push_back(id);
+  return view.members.quorum(good) ? bad : std::vector<node_id>{};
 }
 
-/// `others` is a quorum. Writes are refused when the quorum needs a voter whose disk is full.
+/// `others` is a quorum. Writes are refused when the quorum needs a voter whose disk is full. A voter whose disk is slow may be
+/// in sync for a moment, but it may be too slow to complete an election.
 stop_verdict verdict_by_disks(const ensemble_view& view, node_id id, const std::vector<node_id>& others) {
-  std::vector<node_id> full;
-  std::vector<node_id> writable;
-  for (const auto other : others) (has_full_disk(view, other) ? full : writable).push_back(other);
-  const bool writes_go_on = can_serve(view, writable, link_state::up);
-  if (view.sync_of(id) == sync_state::in_sync && !has_full_disk(view, id)) writable.push_back(id);
-  if (!writes_go_on && view.members.quorum(writable))
+  if (const auto full = needed_bad_disks(view, id, others, &health::node_health::disk_space); !full.empty())
     return {false, "writes would be refused, because the disk is nearly full on " + nodes_text(full)};
+  if (const auto slow = needed_bad_disks(view, id, others, &health::node_health::disk_speed); !slow.empty())
+    return {false, "the quorum would depend on the slow disk of " + nodes_text(slow)};
   return {true, "a quorum stays in sync: " + nodes_text(others)};
 }
 

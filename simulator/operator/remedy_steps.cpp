@@ -78,15 +78,14 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
       return revive(one);
     case action::free_disk_space:
       return std::exchange(one.nearly_full, false);
-    case action::check_disk_and_connection:
+    case action::check_disk_and_connection: {
+      const bool was_slow = repair_disk(one);
+      return repair_checkpoint_volume(one) || was_slow;
+    }
     case action::repair_disk:
       return repair_disk(one);
-    case action::repair_checkpoint_volume: {
-      const bool has_hung = one.checkpoint_hangs || (one.up && one.stalled);
-      nodes_.resume_disk(one.id);
-      nodes_.resume_checkpoint(one.id);
-      return has_hung;
-    }
+    case action::repair_checkpoint_volume:
+      return repair_checkpoint_volume(one);
     case action::raise_memory:
       if (std::exchange(one.file.memory_bytes, ample_memory_bytes) == ample_memory_bytes) return false;
       restart(one);
@@ -95,7 +94,7 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
       one.stats->certificate_ends_s = 0;
       return std::exchange(one.certificate_expires_s, 0) != 0;
     case action::update_members_file:
-      if (std::exchange(one.file.members, view.members.members) == view.members.members) return false;
+      one.file.members = view.members.members;
       nodes_.reload(one.id);
       return true;
     case action::upgrade_node:
@@ -144,6 +143,13 @@ bool remedy_steps::repair_disk(node& one) {
   one.busy_after_write_us = 0;
   nodes_.resume_disk(one.id);
   return was_bad;
+}
+
+bool remedy_steps::repair_checkpoint_volume(node& one) {
+  const bool has_hung = one.checkpoint_hangs || (one.up && one.stalled);
+  nodes_.resume_disk(one.id);
+  nodes_.resume_checkpoint(one.id);
+  return has_hung;
 }
 
 void remedy_steps::restart(node& one) {

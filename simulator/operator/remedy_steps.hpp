@@ -29,6 +29,7 @@ class remedy_steps {
   bool revive(node&);
   bool repair_connection(node_id, node_id);
   bool repair_disk(node&);
+  bool repair_checkpoint_volume(node&);
   void restart(node&);
   node_id spare_machine() const;
   bool add_voter();

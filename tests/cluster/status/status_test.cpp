@@ -306,6 +306,13 @@ TEST_CASE("a process that does not answer is restarted, because starting it does
   CHECK(s.first().remedies.at(0).command == "systemctl restart troupe");
 }
 
+TEST_CASE("a stop that would make the quorum depend on a slow disk is not safe") {
+  scene s;
+  s.report(1).health.disk_speed = health::state::critical;
+  CHECK(safe_to_stop(s.view, 3).reason == "the quorum would depend on the slow disk of node 1");
+  CHECK(safe_to_stop(s.view, 1).safe);
+}
+
 TEST_CASE("an election that waits for a disk names that disk first") {
   scene s(2);
   s.lose_leader();
