@@ -24,7 +24,8 @@ std::vector<node_id> needed_bad_disks(const ensemble_view& view, node_id id, con
   std::vector<node_id> good;
   for (const auto other : others) (is_bad(other) ? bad : good).push_back(other);
   if (can_serve(view, good, link_state::up)) return {};
-  if (view.sync_of(id) == sync_state::in_sync && !is_bad(id)) good.push_back(id);
+  // A node that lags, or that rejoins again and again, still lets writes pass.
+  if (!view.is_down(id) && !is_bad(id)) good.push_back(id);
   return view.members.quorum(good) ? bad : std::vector<node_id>{};
 }
 

@@ -313,6 +313,13 @@ TEST_CASE("a stop that would make the quorum depend on a slow disk is not safe")
   CHECK(safe_to_stop(s.view, 1).safe);
 }
 
+TEST_CASE("a lagging voter is not safe to stop if the quorum would then depend on a full disk") {
+  scene s(4);
+  s.report(1).health.disk_space = health::state::critical;
+  s.leader().learners[1].sync = sync_state::lagging;
+  CHECK_FALSE(safe_to_stop(s.view, 2).safe);
+}
+
 TEST_CASE("an election that waits for a disk names that disk first") {
   scene s(2);
   s.lose_leader();
