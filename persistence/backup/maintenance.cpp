@@ -22,6 +22,22 @@ std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std:
   return names;
 }
 
+/// The log is kept from the oldest retained backup on. After a gap in it, only a later base backup makes the rest restorable.
+void retain_bases_after_gaps(const contents& all, std::vector<manifest>& expired) {
+  const auto is_expired = [&](const manifest& m) { return std::ranges::count(expired, m.name, &manifest::name) != 0; };
+  const auto intact = without_marked_files(all).bases;
+  zxid_t reached = 0;
+  for (auto base = std::ranges::find_if_not(intact, is_expired); base != intact.end(); ++base) {
+    if (is_expired(*base)) {
+      const auto next = std::find_if_not(base, intact.end(), is_expired);
+      const bool is_bridged = next != intact.end() && next->checkpoint <= std::max(reached, base->last);
+      if (is_bridged || all.end_of(*base) <= std::max(reached, base->last)) continue;
+      std::erase_if(expired, [&](const manifest& m) { return m.name == base->name; });
+    }
+    reached = std::max(reached, all.end_of(*base));
+  }
+}
+
 /// A backup that was corrupted since its last restore test has no mark, and must not drive out the last intact one.
 void require_intact_survivor(const store& repository, const contents& all, const std::vector<manifest>& expired) {
   std::string problem;
@@ -64,6 +80,7 @@ std::vector<manifest> expired_bases(const contents& all, const retention& rule, 
   const auto for_rollback = std::find_if_not(intact.rbegin(), intact.rend(), is_hidden_after_rollback);
   if (for_rollback != intact.rend()) retained.insert(for_rollback->name);
   std::erase_if(old, [&](const manifest& m) { return retained.contains(m.name); });
+  retain_bases_after_gaps(all, old);
   return old;
 }
 

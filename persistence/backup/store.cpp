@@ -243,8 +243,19 @@ contents store::list() {
 }
 
 contents store::list_readable() {
+  auto all = read_manifests(file_names());
+  // A manifest that was pruned after the listing is not unreadable, and the rest of that listing is outdated too.
+  while (!all.unreadable.empty()) {
+    const auto names = file_names();
+    const auto is_listed = [&](const auto& problem) { return std::ranges::count(names, problem.first) != 0; };
+    if (std::ranges::all_of(all.unreadable, is_listed)) break;
+    all = read_manifests(names);
+  }
+  return all;
+}
+
+contents store::read_manifests(const std::vector<std::string>& names) {
   contents out;
-  const auto names = file_names();
   const std::set<std::string> there(names.begin(), names.end());
   out.has_id = there.contains(repository_id_name);
   out.has_proof = there.contains(proof_name);

@@ -128,6 +128,7 @@ class store {
   bool can_read(const manifest& base) const { return secret_ ? has_key(secret_->ids(), base.key) : base.key.empty(); }
 
  private:
+  contents read_manifests(const std::vector<std::string>& names);
   void remove_file(const std::string& name);
   saved_file fetch(const std::string& name) const;
 

@@ -19,6 +19,29 @@ TEST_CASE_FIXTURE(kept_node, "a dry run of pruning names the backup that pruning
   CHECK(kept.list().bases.size() == 1);
 }
 
+TEST_CASE("an expired base backup stays while the retained log after a gap needs it") {
+  contents all;
+  for (const zxid_t last : {10, 20, 30, 40})
+    all.bases.push_back({.name = std::to_string(last), .checkpoint = last, .last = last});
+  all.bases.front().taken_ms = 100;  // of a node that lagged
+  const auto expired = [&] { return expired_bases(all, {.keep = 1, .younger_than_ms = 50}, 100); };
+  CHECK(expired().size() == 2);
+  all.log = {{20, 30}, {30, 40}};
+  REQUIRE(expired().size() == 1);
+  CHECK(expired().front().name == "30");
+  all.log.push_back({10, 20});
+  CHECK(expired().size() == 2);
+}
+
+TEST_CASE_FIXTURE(kept_node, "a base backup that is pruned during a listing is not reported as unreadable") {
+  const auto pruned = kept.take(data.path, last(), now_ms);
+  create();
+  kept.take(data.path, last(), now_ms);
+  const auto all = by_commands("", "rm -f $store/" + pruned.name + ".*; ").list_readable();
+  CHECK(all.bases.size() == 1);
+  CHECK(all.problems.empty());
+}
+
 TEST_CASE_FIXTURE(kept_node, "a repository is initialized once, and not by a dry run") {
   test_environment env(kept, now_ms);
   CHECK_FALSE(initialize_repository(env, true).existed);
