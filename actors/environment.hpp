@@ -39,6 +39,8 @@ class environment {
   virtual void note_retired(const std::string& /*reason*/) const {}
   /// How far the voters have come: for the next start.
   virtual void note_reached(const std::vector<zab::reach>&) const {}
+  /// The memory of the members: for the next start.
+  virtual void note_memories(const std::vector<health::member_memory>&) const {}
   /// The commit point, for the next start. In one node, always the same actor calls this.
   virtual void note_commit_point(zxid_t) const {}
   /// An empty file that is gone when it is closed.

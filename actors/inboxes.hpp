@@ -49,8 +49,8 @@ using resources_inbox = io::inbox<msg::memory_used, msg::disk_space, msg::ensemb
 
 using log_writer_inbox =
     io::inbox<msg::persist, msg::turn, msg::log_read, msg::find_records, msg::read_past_records, msg::read_over,
-              msg::ensemble_level, msg::flush_over, msg::log_scrubbed, msg::reached, msg::checkpoint, msg::commit_point,
-              msg::checkpointed, msg::checkpoint_space, msg::backed_up, msg::tick>;
+              msg::ensemble_level, msg::flush_over, msg::log_scrubbed, msg::reached, msg::member_memories,
+              msg::checkpoint, msg::commit_point, msg::checkpointed, msg::checkpoint_space, msg::backed_up, msg::tick>;
 using log_reader_inbox = io::inbox<msg::finish_read>;
 using log_flusher_inbox = io::inbox<msg::run_flush>;
 using checkpointer_inbox =

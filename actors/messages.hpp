@@ -83,6 +83,7 @@ struct free_memory {
 struct ensemble_memory {
   std::uint64_t free_bytes = health::unlimited;  ///< of the voter that has least; 0: unknown
   std::size_t members = 1;
+  std::uint64_t smallest_member_free_bytes = health::unlimited;  ///< health::member_memories::tightest
   bool operator==(const ensemble_memory&) const = default;
 };
 
@@ -295,6 +296,10 @@ struct flush_over {};
 /// Broadcast -> log writer.
 struct reached {
   std::vector<zab::reach> list;
+};
+/// Broadcast -> log writer.
+struct member_memories {
+  std::vector<health::member_memory> list;
 };
 /// Broadcast -> log writer.
 struct commit_point {

@@ -117,6 +117,12 @@ inline constexpr level_row level_table[] = {
     {"FollowerInfo.leaderPriority", 1},
     {"Pong.unreached", 1},
     {"Zab.freeMemory", 1},
+    {"Zab.memories", 1},
+    {"Memories.members", 1},
+    {"Memories.treeBytes", 1},
+    {"Memories.oversizedValueBytes", 1},
+    {"MemberMemory.node", 1},
+    {"MemberMemory.bytes", 1},
 };
 
 /// For the log of a node that can't take part any more.

@@ -61,6 +61,11 @@ struct LinkReport {
   problem @6 :Text;
 }
 
+struct ReportedMemory {
+  node @0 :UInt8;
+  bytes @1 :UInt64;
+}
+
 struct NodeReport {
   id @0 :UInt8;
   release @1 :Text;
@@ -115,6 +120,10 @@ struct NodeReport {
   links @47 :List(LinkReport);
   checkpointStalled @48 :Bool;
   padding @49 :Data;  # exceeds an Ethernet frame, so that a path that drops full-sized packets shows as down
+  memories @50 :List(ReportedMemory);
+  treeBytes @51 :UInt64;
+  oversizedValueBytes @52 :UInt64;
+  refusedRequests @53 :UInt64;
 }
 
 struct StatusMember {

@@ -61,6 +61,7 @@ struct Zab {
   origins @27 :Data;           # with proposals or ping: ids of the learners to which voters send Progress
   awaitedPing @28 :UInt64;     # with replies: they are valid once a quorum has confirmed this round; 0: at once
   freeMemory @29 :UInt64;      # with ping: of the voter that has least, in bytes; 0: unknown
+  memories @30 :Memories;      # with ping, now and then
 }
 
 struct Progress {
@@ -78,6 +79,17 @@ struct Reach {
   # A voter whose log ends before this later on runs on older data: it has forgotten what it acknowledged.
   node @0 :UInt8;
   zxid @1 :Int64;              # committed, and on its disk
+}
+
+struct Memories {
+  members @0 :List(MemberMemory);
+  treeBytes @1 :UInt64;        # what each of them must hold
+  oversizedValueBytes @2 :UInt64;
+}
+
+struct MemberMemory {
+  node @0 :UInt8;
+  bytes @1 :UInt64;            # its key `memory`, as it last reported it
 }
 
 struct RecordsFound {

@@ -225,6 +225,9 @@ class ensemble::virtual_environment final : public environment {
   void note_reached(const std::vector<zab::reach>& all) const override {
     watch().watching(node_, [&] { directory_.note_reached(all); });
   }
+  void note_memories(const std::vector<health::member_memory>& all) const override {
+    watch().watching(node_, [&] { directory_.note_memories(all); });
+  }
   void note_commit_point(zxid_t zxid) const override {
     persistence::commit_point_writer writer(small_storage(node_.id).directory, node_.on_disk.medium());
     watch().watching(node_, [&] { writer.write(zxid); });
@@ -824,6 +827,12 @@ void ensemble::gathers(node& n) {
   if (first && on_elected) on_elected(n.id);
 }
 
+/// It would stop again after each start, so its supervisor gives up.
+void ensemble::abandon_outgrown(node& n) {
+  n.forsaken = true;
+  world_.count("outgrown observer stopped");
+}
+
 void ensemble::on_fatal(node& n, const std::string& why, persistence::damage damage) {
   if (n.on_disk.down() || !n.dying.empty()) return;  // the crash itself, as its actor sees it
   if (n.release < known_level && why.find(too_old_for(known_level, n.release)) != why.npos) {
@@ -843,6 +852,8 @@ void ensemble::on_fatal(node& n, const std::string& why, persistence::damage dam
     world_.count("stray gave way");
   else if (is_retired(n.instance) && why.find("is retired") != std::string::npos)
     world_.count("retired machine stopped");
+  else if (!membership().votes(n.id) && why.find("raise `memory`") != std::string::npos)
+    abandon_outgrown(n);
   else
     observer_of(n).on_fatal(n, why, damage);
   // The supervisor ends the others; until then they go on.

@@ -131,6 +131,7 @@ class ensemble {
   void check_work(const node&, std::size_t part, std::uint64_t work, std::uint64_t last_item_before);
   void gathers(node&);
   void follow_members(const node&);
+  void abandon_outgrown(node&);
   void on_fatal(node&, const std::string& why, persistence::damage = persistence::damage::none);
   void choose_release(node&);
   bool fails_to_start(node&, std::uint64_t errors_before, const std::string& why);

@@ -18,6 +18,7 @@ namespace troupe {
 struct commit_stats {
   relaxed<std::int64_t> zxid;
   relaxed<std::uint64_t> node_count, ephemerals_count, data_size, tree_bytes, sessions, local_sessions, prepared;
+  relaxed<std::uint64_t> writes_refused;  ///< by this node as leader, for lack of memory
   relaxed<bool> read_only{false};         ///< there is no leader, and readers are served all the same
   relaxed<std::uint64_t> ensemble_level;  ///< schema/levels.hpp
   relaxed<std::uint64_t> voters;          ///< of the ensemble

@@ -431,6 +431,8 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.overhead_bytes); }},
       {"watches_refused_total", kind::counter, troupe, all, "Watches refused for lack of memory",
        [](input in) { return value_of(in.stats.watches_refused); }},
+      {"requests_refused_total", kind::counter, troupe, all, "Writes and large requests refused for lack of memory",
+       [](input in) { return value_of(in.stats.requests_refused()); }},
       // Backups
       {"backup_configured", kind::gauge, troupe, all, "1 if the configuration has the key backup",
        [](input in) { return value_of(in.stats.backups.wanted); }, "[backups](backup.md#monitoring)"},

@@ -45,6 +45,8 @@ struct node_stats : commit_stats,
   std::deque<client_numbers> of_clients = std::deque<client_numbers>(1);
   all_client_numbers clients() const { return all_client_numbers(of_clients); }
   relaxed<std::uint64_t> connections, connections_refused, connections_dropped;  ///< dropped: by a bound or a bad frame
+  relaxed<std::uint64_t> frames_refused;                                         ///< at any port, for lack of memory
+  std::uint64_t requests_refused() const { return frames_refused + writes_refused; }
   relaxed<std::uint64_t> auth_failures, connect_requests, reconnects, handshake_timeouts;
   relaxed<std::int64_t> leading_since_ms;  ///< monotonic
   relaxed<std::uint64_t> looking_count;    ///< how often there was no leader

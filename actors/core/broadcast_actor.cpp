@@ -163,6 +163,7 @@ caf::behavior broadcast_actor::begin_zab() {
         log_memory_.on_tick(to_.resources, peer_.log_memory_bytes());
         peer_.on_resources(resources_, level_);  // This also updates the speed of the disk.
         peer_.tick(env_.monotonic_ms(), effects_);
+        publish_ensemble_memory();
         publish_health();
         submit_gathered();
         dispatch();
@@ -205,9 +206,16 @@ void broadcast_actor::set_positions(std::vector<zab::learner_position> positions
   stats_.others.set(others_);
 }
 
-void broadcast_actor::publish_health() {
-  const msg::ensemble_memory memory{peer_.voters_free_memory_bytes(), peer_.members().members.size()};
+void broadcast_actor::publish_ensemble_memory() {
+  msg::ensemble_memory memory{peer_.voters_free_memory_bytes(), peer_.members().members.size()};
+  // In read-only mode a large request must not wait for a leader's figure: it is answered without one.
+  if (settings_.read_only_mode && peer_.role() == commit::role::looking) memory.free_bytes = health::unlimited;
+  if (const auto tightest = peer_.memories().tightest(peer_.health(), peer_.members()); tightest.id != 0)
+    memory.smallest_member_free_bytes = tightest.health.memory_free_bytes();
   if (std::exchange(sent_memory_, memory) != memory) to_.resources.send(memory);
+}
+
+void broadcast_actor::publish_health() {
   if (peer_.health() == others_.own_health) return;
   const bool was_slow = others_.own_health.disk_speed == health::state::critical;
   const bool is_slow = peer_.health().disk_speed == health::state::critical;
@@ -267,6 +275,7 @@ void broadcast_actor::dispatch() {
     to_.log_writer.send(msg::persist{e.persist_token, std::move(e.persist)});
   }
   if (e.reached) to_.log_writer.send(msg::reached{std::move(*e.reached)});
+  if (e.memories) to_.log_writer.send(msg::member_memories{std::move(*e.memories)});
   if (!e.send.empty()) {
     msg::peer_send out;
     out.frames.reserve(e.send.size());

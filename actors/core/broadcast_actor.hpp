@@ -65,6 +65,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   void on_send_queue(const msg::send_queue&);
   void on_link_state(const msg::link_state&);
   void set_positions(std::vector<zab::learner_position>, zxid_t logged);
+  void publish_ensemble_memory();
   void publish_health();
   void log_disk_speed(bool is_slow) const;
   void submit_gathered();

@@ -385,6 +385,7 @@ void commit_actor::dispatch() {
   update_stats();  // before the replies, so that the metrics include whatever a client has been told
   if (processor_.database().zxid() != 0 && !std::exchange(announced_data_, true)) to_.links.send(msg::has_data{});
   auto& e = effects_;
+  if (e.memory_refusals != 0) stats_.writes_refused += e.memory_refusals;
   if (e.level_missing != 0) report_missing_level();
   if (!e.log.empty() && client_warnings_.is_due(env_.monotonic_ms())) spdlog::warn(e.log.front());
   e.log.clear();

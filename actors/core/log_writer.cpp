@@ -96,6 +96,7 @@ caf::behavior log_writer::make_behavior() {
         held_reached_ = std::move(*m);  // our own log reaches as far as what we say of others
         release_held();
       },
+      [this](boxed<msg::member_memories>& m) { env_.note_memories(m->list); },
       [this](boxed<msg::checkpoint>& m) {
         held_checkpoint_ = std::move(*m);  // one that is still held is of a tree that was replaced
         release_held();

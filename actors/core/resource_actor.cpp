@@ -37,10 +37,12 @@ void resource_actor::announce_free_memory() {
   // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
   const auto limit = sent_watch_limits_.restored_bytes;
   const bool is_limited = limit != health::unlimited;
-  msg::free_memory free{limit - std::min(limit, use_.watches), ensemble_.free_bytes};
+  msg::free_memory free{limit - std::min(limit, use_.watches),
+                        std::min(ensemble_.free_bytes, ensemble_.smallest_member_free_bytes)};
   const auto own_bytes = is_limited ? std::max<std::uint64_t>(free.bytes, 1) : limit;
-  const auto fitting =
-      request_size_.update({own_bytes, free.voters_bytes, use_.tree, ensemble_.members}, env_.monotonic_ms());
+  const auto fitting = request_size_.update(
+      {own_bytes, ensemble_.free_bytes, use_.tree, ensemble_.members, ensemble_.smallest_member_free_bytes},
+      env_.monotonic_ms());
   free.request_bytes = fitting.value_or(health::request_size_limit::least_bytes);
   free.knows_request_limit = fitting.has_value();
   stats_.request_limit_bytes = free.request_bytes;
@@ -83,6 +85,7 @@ void resource_actor::divide_memory() {
   update_level(allowed);
   health_.memory_used_bytes = allowed.used_bytes;
   health_.tree_limit_bytes = allowed.tree_bytes;
+  health_.tree = {use_.tree, use_.oversized_value};
   if (std::exchange(sent_health_, health_) != health_) to_.broadcast.send(health_);
   const msg::watch_limits watches{allowed.watch_bytes, allowed.restored_watch_bytes};
   if (std::exchange(sent_watch_limits_, watches) != watches) to_.notifier.send(watches);

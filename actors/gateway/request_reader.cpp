@@ -66,7 +66,8 @@ void request_reader::receive(connection& conn) {
   flow_.add_input(bytes.size());
   if (!flow_.exceeds_frame_limit(conn)) return resume(conn);
   if (!flow_.knows_frame_limit()) return wait_for_frame_limit(conn);
-  connections_.refuse(conn, fmt::format("sent a request of more than {} KiB, for which this node or a voter has too "
+  ++port_.stats.frames_refused;
+  connections_.refuse(conn, fmt::format("sent a request of more than {} KiB, for which one of the nodes has too "
                                         "little free memory; raise `memory`, or send smaller requests",
                                         flow_.frame_limit() >> 10));
 }
@@ -94,7 +95,9 @@ void request_reader::enforce_input_limit() {
   connections_.table().for_each([&](connection& conn) {
     if (!largest || flow_.share_of_input(conn) > flow_.share_of_input(*largest)) largest = &conn;
   });
-  if (largest) connections_.refuse(*largest, largest->throttled ? too_much_throttled : too_much_input);
+  if (!largest) return;
+  ++port_.stats.frames_refused;
+  connections_.refuse(*largest, largest->throttled ? too_much_throttled : too_much_input);
 }
 
 // ---- Framing

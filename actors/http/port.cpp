@@ -54,6 +54,8 @@ void port::on_ready(int fd, std::uint32_t) {
 void port::before_wait() {
   engine_.fit_to_memory(options_.fitting_request_bytes());
   if (engine_.run()) loop_.defer([] {});  // keeps the loop from sleeping
+  if (const auto count = engine_.take_memory_refusals(); count != 0 && options_.count_memory_refusals)
+    options_.count_memory_refusals(count);
 }
 
 void port::accept_some() {

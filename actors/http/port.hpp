@@ -35,10 +35,11 @@ class port final : public io::fd_handler, public io::turn_hook {
     std::shared_ptr<const tls::live_certificates> certificates;  ///< null: no TLS
     bool allows_plain = false;                                   ///< although there are certificates
     std::size_t max_body_bytes = 0;
-    // These three run on the port's thread, and must neither block nor throw.
+    // These run on the port's thread, and must neither block nor throw.
     std::function<void(request, responder)> handle;
-    std::function<void()> each_second;                   ///< may be null
-    std::function<std::size_t()> fitting_request_bytes;  ///< by the free memory
+    std::function<void()> each_second;                       ///< may be null
+    std::function<std::size_t()> fitting_request_bytes;      ///< by the free memory
+    std::function<void(std::size_t)> count_memory_refusals;  ///< may be null
   };
 
   port(caf::actor_system&, io::listener, options);

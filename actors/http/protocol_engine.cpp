@@ -99,16 +99,17 @@ struct protocol_engine::callbacks {
     return MHD_YES;
   }
 
-  static response too_large(const protocol_engine& self) {
-    const auto* cause =
-        self.max_body_bytes_ < self.configured_body_bytes_ ? ", because memory is short; raise `memory`" : "";
+  static response too_large(protocol_engine& self, std::size_t bytes) {
+    const bool lacks_memory = bytes <= self.configured_body_bytes_;
+    if (lacks_memory) ++self.memory_refusals_;
+    const auto* cause = lacks_memory ? ", because memory is short; raise `memory`" : "";
     return error_response(
         413, fmt::format("the request is too large: its body may have {} bytes{}", self.max_body_bytes_, cause));
   }
 
-  static std::optional<response> refusal_of_headers(const protocol_engine& self, const request& received) {
-    if (std::strtoull(received.header("content-length").c_str(), nullptr, 10) > self.max_body_bytes_)
-      return too_large(self);
+  static std::optional<response> refusal_of_headers(protocol_engine& self, const request& received) {
+    const auto length = std::strtoull(received.header("content-length").c_str(), nullptr, 10);
+    if (length > self.max_body_bytes_) return too_large(self, length);
     const auto encoding = received.header("content-encoding");
     if (!encoding.empty() && encoding != "identity")
       return error_response(415, "compressed requests are not supported: send the body without Content-Encoding");
@@ -119,7 +120,7 @@ struct protocol_engine::callbacks {
   static void add_to_body(protocol_engine& self, exchange& one, std::string_view piece) {
     if (one.answer) return;
     if (one.received.body.size() + piece.size() > self.max_body_bytes_) {
-      one.answer = too_large(self);
+      one.answer = too_large(self, one.received.body.size() + piece.size());
     } else if (self.body_bytes_ + piece.size() > max_bodies * self.max_body_bytes_) {
       one.answer = error_response(503, "too many large requests are in progress at this node: try again");
     } else {

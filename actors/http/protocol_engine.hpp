@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <unordered_map>
+#include <utility>
 
 #include "actors/http/request.hpp"
 #include "actors/io/descriptor.hpp"
@@ -40,6 +41,9 @@ class protocol_engine {
   /// Lowers the limit on a body, or raises it again, up to the configured one.
   void fit_to_memory(std::size_t body_bytes) { max_body_bytes_ = std::min(configured_body_bytes_, body_bytes); }
 
+  /// How many requests were refused for lack of memory since the last call.
+  std::size_t take_memory_refusals() { return std::exchange(memory_refusals_, 0); }
+
   /// Readable when `run` has work.
   int descriptor() const;
   /// Does not block. True if it must be called again without waiting for the descriptor.
@@ -51,6 +55,7 @@ class protocol_engine {
 
   const std::size_t configured_body_bytes_;
   std::size_t max_body_bytes_ = configured_body_bytes_;
+  std::size_t memory_refusals_ = 0;
   const request_handler handle_;
   std::size_t body_bytes_ = 0;                    ///< of all requests that are being received
   std::unordered_map<int, std::uint64_t> added_;  ///< by socket, until the library reports the connection

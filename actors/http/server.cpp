@@ -292,6 +292,7 @@ struct server::impl {
     port::options result;
     result.name = name;
     result.fitting_request_bytes = [this] { return fitting_request_bytes(); };
+    result.count_memory_refusals = [this](std::size_t count) { of_node.stats->frames_refused += count; };
     result.handle = [this, choose](request asked, const responder& respond) {
       auto chosen = (this->*choose)(asked);
       dispatch(std::move(chosen), std::move(asked), respond);

@@ -52,6 +52,7 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   zab::membership listed_;
   status::tracker tracker_;
   status::rate_meter rates_;
+  status::refusal_meter refusals_;
   std::map<node_id, status::link_meter> links_;
   std::optional<status::local_state> local_;
   io::rate_limit malformed_report_warnings_{60'000};

@@ -10,6 +10,7 @@
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/instance_file.hpp"
 #include "persistence/directory/known_members.hpp"
+#include "persistence/directory/member_memory_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/repair/healing.hpp"
@@ -52,6 +53,9 @@ class system_environment final : public environment {
   void note_retired(const std::string& reason) const override { persistence::mark_retired(data_dir_, reason, medium_); }
   void note_reached(const std::vector<zab::reach>& all) const override {
     persistence::write_reached(data_dir_, all, medium_);
+  }
+  void note_memories(const std::vector<health::member_memory>& all) const override {
+    persistence::write_member_memories(data_dir_, all, medium_);
   }
   void note_commit_point(zxid_t zxid) const override { commit_point_.write(zxid); }
   zab::history_identity inherited_history() const override {

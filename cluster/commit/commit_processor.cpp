@@ -37,6 +37,7 @@ void effects::clear() {
   mirror_orders.clear();
   sessions.clear();
   tree_sums.clear();
+  memory_refusals = 0;
   level_missing = 0;
   audit.clear();
   log.clear();

@@ -106,6 +106,7 @@ struct effects {
   };
   std::vector<session_change> sessions;    ///< -> session tracker
   std::vector<tree::tree_sum> tree_sums;   ///< -> broadcast: of our tree, oldest first
+  std::size_t memory_refusals = 0;         ///< writes that were refused for lack of memory
   level_t level_missing = 0;               ///< a request was refused, because the ensemble is below this; 0: none was
   std::vector<audited> audit;              ///< -> the audit trail
   std::vector<std::string> log;            ///< warnings about what clients do; the caller may leave some out

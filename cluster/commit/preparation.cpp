@@ -85,6 +85,7 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
   if (bounded && !growth_.admits(txn_.changes)) {
     pending_.rollback();
     refusal_ = growth_.refusal();
+    ++memory_refusals_;
     return answer(request, err::system_error, out, "the ensemble is at its memory limit");
   }
   // The former ACLs that a transaction carries do not count against its request: ZooKeeper's transactions have none.
@@ -276,8 +277,9 @@ void preparation::single(const request_view& request, std::int64_t now_ms, std::
 void preparation::multi(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {
   if (!decode_multi(request.body, operations_, max_operations_)) {
     if (operations_.size() <= max_operations_) return answer(request, err::marshalling_error, out);
-    refusal_ = "refused a multi (SYSTEMERROR): the free memory of the voters has room for " +
+    refusal_ = "refused a multi (SYSTEMERROR): the free memory of the members has room for " +
                std::to_string(max_operations_) + " operations; send smaller multis, or raise `memory`";
+    ++memory_refusals_;
     return answer(request, err::system_error, out, "the multi has too many operations for the free memory");
   }
   if (auto error = check_session(request); error != err::ok) return answer(request, error, out);

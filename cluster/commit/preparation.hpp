@@ -129,6 +129,9 @@ class preparation {
   /// Why the last change of the ensemble, or the last write for lack of memory, was refused, for the log; empty: none was since the last call.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
+  /// How many writes were refused for lack of memory since the last call.
+  std::size_t take_memory_refusals() { return std::exchange(memory_refusals_, 0); }
+
   const overlay& pending() const { return pending_; }
 
   ensemble_view ensemble;
@@ -178,6 +181,7 @@ class preparation {
   bool limits_change_ = false;
   level_t level_missing_ = 0;
   std::string refusal_;
+  std::size_t memory_refusals_ = 0;
   std::int64_t last_sweep_ms_ = 0;
   std::uint64_t before_next_orphans_ = 0;  ///< transactions that are to be applied
   std::deque<session_id> overdue_;

@@ -12,6 +12,12 @@ bool has_joined(const ensemble_health& now, node_id id) {
   return id == now.leader || std::any_of(now.followers.begin(), now.followers.end(), is_known);
 }
 
+bool reports_tree_limit(const ensemble_health& now, node_id id) {
+  return id == now.leader || std::ranges::any_of(now.followers, [&](const follower_health& one) {
+           return one.id == id && one.health && one.health->tree_limit_bytes != unlimited;
+         });
+}
+
 bool lacks_space(const ensemble_health& now, const zab::membership& members) {
   const bool leader_is_low = now.of_leader.disk_space == state::critical;
   if (leader_is_low && !now.can_transfer) return true;
@@ -56,6 +62,8 @@ write_limits limits_of(const ensemble_health& now, const zab::membership& member
   fit_to(now.leader, now.of_leader);
   for (const auto& follower : now.followers)
     if (follower.health) fit_to(follower.id, *follower.health);
+  for (const auto& smaller : now.memories.smaller_than(now.of_leader))
+    if (members.votes(smaller.id) && !reports_tree_limit(now, smaller.id)) fit_to(smaller.id, smaller.health);
   return limits;
 }
 

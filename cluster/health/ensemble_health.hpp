@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "cluster/health/member_memory.hpp"
 #include "cluster/health/node_health.hpp"
 #include "cluster/members/membership.hpp"
 
@@ -27,10 +28,12 @@ struct ensemble_health {
   bool checkpoint_blocks_learner = false;  ///< a learner waits for a checkpoint whose disk does not respond
   std::uint8_t leader_priority = 0;
   zxid_t recently_committed = 0;  ///< about one ping interval ago
+  member_memories memories{};
 };
 
 /// Disk space is low if the voters that have space are not a quorum: a minority may fill up and stop. Memory is different,
-/// because every node holds the whole tree and could not start again without it: the voter with the least room sets the limit.
+/// because every node holds the whole tree and could not start again without it: the voter with the least room sets the limit,
+/// also while it is down or receives a snapshot.
 ///
 /// A new leader serves with the first quorum that connects. While it expects more voters, it assumes that they have space.
 write_limits limits_of(const ensemble_health&, const zab::membership&);

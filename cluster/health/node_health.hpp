@@ -13,6 +13,19 @@ enum class state : std::uint8_t { ok = 0, warning = 1, critical = 2 };
 
 inline constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
 
+/// The same on all nodes that are in sync.
+struct tree_size {
+  std::uint64_t bytes = 0;                  ///< tree::database::memory_bytes
+  std::uint64_t oversized_value_bytes = 0;  ///< tree::database::oversized_value_bytes
+  bool operator==(const tree_size&) const = default;
+};
+
+struct member_memory {
+  node_id node = 0;
+  std::uint64_t bytes = 0;  ///< its key `memory`
+  bool operator==(const member_memory&) const = default;
+};
+
 struct node_health {
   state disk_speed = state::ok;  ///< warning: recent writes of the log were slow; critical: they have stayed slow
   state disk_space = state::ok;  ///< warning: below twice min-free-space; critical: below min-free-space
@@ -21,6 +34,7 @@ struct node_health {
   std::uint64_t memory_used_bytes = 0;
   std::uint64_t memory_limit_bytes = 0;        ///< the key `memory`; 0: unknown
   std::uint64_t tree_limit_bytes = unlimited;  ///< the largest tree::database::memory_bytes that the node has room for
+  tree_size tree{};                            ///< not in a pong
 
   /// Whether the leader should hear of this before its next ping.
   bool is_news_after(const node_health& reported) const {

@@ -1,6 +1,6 @@
 #pragma once
 /// The largest request that the free memory has room for. A request cannot be split or slowed down once it is on its way, so a
-/// `max-request-size` above the default counts only as far as this node and every voter could hold all copies of such requests.
+/// `max-request-size` above the default counts only as far as this node and every member could hold all copies of such requests.
 
 #include <algorithm>
 #include <cstddef>
@@ -25,14 +25,16 @@ class request_size_limit {
     std::uint64_t voters_free_bytes = unlimited;  ///< 0: unknown
     std::uint64_t tree_bytes = 0;
     std::size_t members = 1;
+    std::uint64_t smallest_member_free_bytes = unlimited;  ///< an estimate from its `memory`, which no load changes
   };
 
   /// Nothing: the free memory of the voters is not known yet.
   std::optional<std::uint64_t> update(const measurement& now, std::int64_t now_ms) {
     const bool begins_period = now_ms >= period_ends_ms_;
     if (begins_period) period_ends_ms_ = now_ms + period_ms;
-    const auto free_bytes = std::min(own_.update(now.own_free_bytes, now.tree_bytes, begins_period),
-                                     voters_.update(now.voters_free_bytes, now.tree_bytes, begins_period));
+    const auto free_bytes = std::min({own_.update(now.own_free_bytes, now.tree_bytes, begins_period),
+                                      voters_.update(now.voters_free_bytes, now.tree_bytes, begins_period),
+                                      now.smallest_member_free_bytes});
     if (now.voters_free_bytes == 0 && voters_.best() == 0) return std::nullopt;
     if (free_bytes == unlimited) return unlimited;
     // The leader holds one request of every member twice, beside its own buffers, its log and its checkpoint.

@@ -188,6 +188,14 @@ void write_load(wire::NodeReport::Builder to, const node_report& from) {
   to.setDiskFreeBytes(from.health.disk_free_bytes);
   to.setMemoryUsedBytes(from.health.memory_used_bytes);
   to.setMemoryLimitBytes(from.health.memory_limit_bytes);
+  to.setTreeBytes(from.health.tree.bytes);
+  to.setOversizedValueBytes(from.health.tree.oversized_value_bytes);
+  to.setRefusedRequests(from.refused_requests);
+  auto memories = to.initMemories(size_of(from.memories.list));
+  for (unsigned i = 0; i < memories.size(); ++i) {
+    memories[i].setNode(from.memories.list[i].node);
+    memories[i].setBytes(from.memories.list[i].bytes);
+  }
 }
 
 void read_load(wire::NodeReport::Reader from, node_report& to) {
@@ -207,6 +215,9 @@ void read_load(wire::NodeReport::Reader from, node_report& to) {
   to.health.disk_free_bytes = from.getDiskFreeBytes();
   to.health.memory_used_bytes = from.getMemoryUsedBytes();
   to.health.memory_limit_bytes = from.getMemoryLimitBytes();
+  to.health.tree = {from.getTreeBytes(), from.getOversizedValueBytes()};
+  to.refused_requests = from.getRefusedRequests();
+  for (const auto one : limited(from.getMemories())) to.memories.list.push_back({one.getNode(), one.getBytes()});
 }
 
 void write(wire::NodeReport::Builder to, const node_report& from) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/backup/status.hpp"
+#include "cluster/health/member_memory.hpp"
 #include "cluster/health/node_health.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
@@ -126,6 +127,8 @@ struct node_report {
   std::int64_t sent_us = 0;          ///< on its monotonic clock
   std::vector<link_report> links{};  ///< to the other members; earlier releases report none
   bool checkpoint_stalled = false;
+  health::member_memories memories{};
+  std::uint64_t refused_requests = 0;  ///< for lack of memory, recently: see refusal_meter
 
   bool is_complete() const { return !release.empty(); }
   /// It belongs to a working quorum. Read-only mode and mirroring do not count.

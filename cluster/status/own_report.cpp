@@ -1,6 +1,7 @@
 #include "cluster/status/own_report.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::status {
 
@@ -60,6 +61,7 @@ node_report report_replication(node_id self, const zab::zab_peer& peer, std::int
   report.repairing = peer.mending();
   report.checkpoint_stalled = peer.checkpoint_stalled();
   report.health = peer.health();
+  report.memories = peer.memories();
   if (const auto facts = peer.pending_discovery(now_ms)) report.waiting = wait_of(*facts);
   return report;
 }
@@ -99,6 +101,13 @@ traffic_rates rate_meter::update(const traffic_totals& now, std::int64_t now_ms)
   }
   samples_.push_back({now, now_ms});
   return rates_;
+}
+
+std::uint64_t refusal_meter::update(std::uint64_t total, const std::vector<finding>& shown, std::int64_t now_ms) {
+  if (std::exchange(total_, total) != total) last_refusal_ms_ = now_ms;
+  const auto says_full = [](const finding& one) { return one.id == "memory-low" && one.level == severity::critical; };
+  if (now_ms - last_refusal_ms_ >= quiet_ms || std::ranges::any_of(shown, says_full)) total_before_spell_ = total;
+  return total - total_before_spell_;
 }
 
 }  // namespace troupe::status

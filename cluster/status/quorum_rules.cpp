@@ -281,6 +281,7 @@ void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters
 
 finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
+  if (is_outgrown(view, id)) found.remedies.push_back(raise_memory(view, id));
   add_start_remedies(view, {id}, found.remedies);
   if (view.report_of(id) != nullptr) return found;
   if (!hangs(view, id)) found.remedies.push_back(restart_hanging_node(view, id));

@@ -1,4 +1,4 @@
-/// Findings about the disk, the memory and the certificates of each node.
+/// Findings about the disk and the certificates of each node.
 
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
@@ -9,10 +9,6 @@ namespace troupe::status {
 namespace {
 
 constexpr std::int64_t certificate_warning_ms = std::int64_t{30} * 24 * 3600 * 1000;
-
-severity severity_of(health::state state) {
-  return state == health::state::critical ? severity::critical : severity::warning;
-}
 
 finding low_disk(const node_report& report, const node_commands& node) {
   const bool is_full = report.health.disk_space == health::state::critical;
@@ -45,19 +41,6 @@ finding stalled_checkpoint(const ensemble_view& view, const node_report& report)
   return found;
 }
 
-finding low_memory(const node_report& report, const node_commands& node) {
-  finding found{"memory-low", severity_of(report.health.memory), report.id,
-                node_text(report.id) + " uses " + size_text(report.health.memory_used_bytes) + " of its " +
-                    size_text(report.health.memory_limit_bytes) + " of memory"};
-  if (report.health.memory == health::state::critical) found.summary += ", so new znodes or watches are refused";
-  found.remedies.push_back(
-      {"Raise `memory` in " + node.config_file() + ", or the limit of its container, and restart the node.",
-       node.safe_restart(),
-       {action::raise_memory, {report.id}}});
-  found.remedies.push_back({"Or find the clients that create the znodes and watches.", node.for_http_port("top")});
-  return found;
-}
-
 /// `troupe certs --dir=DIR NAME` for the file DIR/NAME.pem.
 std::string renewal_command(const std::string& file) {
   const auto name_at = file.rfind('/') + 1;
@@ -82,6 +65,10 @@ finding expiring_certificate(const node_report& report, const node_commands& nod
 
 }  // namespace
 
+severity severity_of(health::state state) {
+  return state == health::state::critical ? severity::critical : severity::warning;
+}
+
 remedy repair_slow_disk(const ensemble_view& view, node_id id) {
   const node_commands node(view, id);
   return {"Stop what else uses the disk of " + node_text(id) + ", or move its data directory to a disk of its own.",
@@ -105,7 +92,6 @@ void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
     if (report.health.disk_space != health::state::ok) out.push_back(low_disk(report, node));
     if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(view, report));
     if (report.checkpoint_stalled) out.push_back(stalled_checkpoint(view, report));
-    if (report.health.memory != health::state::ok) out.push_back(low_memory(report, node));
     const auto left_ms = report.certificate_expires_s * 1000 - view.now_ms;
     if (report.certificate_expires_s != 0 && left_ms < certificate_warning_ms)
       out.push_back(expiring_certificate(report, node, left_ms));

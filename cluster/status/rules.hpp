@@ -10,18 +10,25 @@ namespace troupe::status {
 
 void diagnose_links(const ensemble_view&, std::vector<finding>&);
 void diagnose_quorum(const ensemble_view&, std::vector<finding>&);
+void diagnose_memory(const ensemble_view&, std::vector<finding>&);
 void diagnose_resources(const ensemble_view&, std::vector<finding>&);
 void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
 void diagnose_mirror(const ensemble_view&, std::vector<finding>&);
 void diagnose_backups(const ensemble_view&, std::vector<finding>&);
 
+severity severity_of(health::state);
+
 /// For the connections that pairs_text names.
 remedy repair_network(const ensemble_view&, const std::vector<node_id>& nodes, link_state best, link_state worst);
+remedy raise_memory(const ensemble_view&, node_id);
 remedy repair_slow_disk(const ensemble_view&, node_id);
 remedy repair_checkpoint_volume(const ensemble_view&, node_id);
 
 /// A node on which commands for the whole ensemble can run: the viewing node, or else one that has reported.
 node_id command_node(const ensemble_view&);
+
+/// The node has no vote, and too little memory for the tree, so it would stop again after a start.
+bool is_outgrown(const ensemble_view&, node_id);
 
 /// The node follows ZooKeeper's leader, and so serves clients.
 bool is_mirror_in_sync(const ensemble_view&, node_id);

@@ -28,6 +28,7 @@ void effects::clear() {
   retired = false;
   positions.reset();
   reached.reset();
+  memories.reset();
 }
 
 }  // namespace troupe::zab

@@ -68,7 +68,8 @@ struct log_state {
   std::vector<zxid_t> damaged{};  ///< records behind the checkpoint that can't be read, but may be had from others
   bool is_new = false;            ///< this node has never belonged to an ensemble: it can't have forgotten anything
   bool copied = false;  ///< its files are a copy, perhaps an older one (persistence/directory/older_copies.hpp)
-  std::vector<reach> reached{};  ///< the last effects::reached that was kept
+  std::vector<reach> reached{};                   ///< the last effects::reached that was kept
+  std::vector<health::member_memory> memories{};  ///< the last effects::memories that was kept
   zxid_t origin =
       0;  ///< where the log ended when the node first started among others (persistence/directory/origin.hpp)
   zxid_t committed = 0;  ///< the log is committed at least up to this record (persistence/log/commit_point.hpp)
@@ -173,6 +174,8 @@ struct effects {
   std::optional<std::vector<learner_position>> positions;
   /// All that we know of how far voters have come: to be kept for the next start, behind `persist`. It need not be durable.
   std::optional<std::vector<reach>> reached;
+  /// The memory of the members has changed: to be kept for the next start. It need not be durable.
+  std::optional<std::vector<health::member_memory>> memories;
   void clear();
 };
 

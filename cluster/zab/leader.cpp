@@ -181,6 +181,8 @@ void leader::send_pings(std::int64_t now_ms, effects& fx, std::vector<node_id> o
     told_reach_ms_ = now_ms;
     asked.reached = reach_of_voters();
     self_.reached.learn(asked.reached, fx);
+    asked.memories = self_.memories.list;
+    asked.tree = self_.own_health.tree;
   }
   bool same = false;
   for (auto& [id, learner] : learners_) {
@@ -283,7 +285,7 @@ void leader::maybe_serve(std::int64_t now_ms, effects& fx) {
   phase_ = phase::serving;
   assigned_ = make_zxid(epoch_, 0);
   fx.log.push_back("leading epoch " + std::to_string(epoch_));
-  announce_write_limits(health_of_voters(), fx);
+  announce_write_limits(fx);
   self_.set_role(commit::role::leading, epoch_, self_.id(), fx);
   for (auto& [id, learner] : learners_) learner.progress_ms = now_ms;
   send_up_to_date(fx);
@@ -295,7 +297,7 @@ void leader::send_up_to_date(effects& fx) {
   for (auto& [id, learner] : learners_) {
     if (learner.up_to_date || learner.at != stage::synced || !is_bound(id)) continue;
     if (lagging_[id] && !lags_only_on_disk(learner, self_.settings)) continue;
-    announce_write_limits(health_of_voters(), fx);  // This learner's disk may complete a quorum that has space.
+    announce_write_limits(fx);  // This learner's disk may complete a quorum that has space.
     learner.up_to_date = true;
     self_.send(id, epoch_, up_to_date{self_.log.committed()}, fx);
   }

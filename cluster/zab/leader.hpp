@@ -106,7 +106,8 @@ class leader {
 
   // ---- leader_health.cpp
   health::ensemble_health health_of_voters() const;
-  void announce_write_limits(const health::ensemble_health&, effects&);
+  void collect_memories(effects&);
+  void announce_write_limits(effects&);
   void end_costly_copy(effects&);
   void end_futile_retention(std::int64_t now_ms, effects&);
   void review_health(std::int64_t now_ms, effects&);

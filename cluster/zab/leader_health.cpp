@@ -14,6 +14,7 @@ health::ensemble_health leader::health_of_voters() const {
   now.expects_voters = expects_voters_;
   now.of_leader = self_.own_health;
   now.can_transfer = self_.level >= level_since("Zab.successor");
+  now.memories = self_.memories;
   now.leader_priority = self_.settings.leader_priority;
   const auto is_connected = [this](node_id id) { return learners_.contains(id); };
   for (const auto& [id, learner] : learners_)
@@ -25,7 +26,16 @@ health::ensemble_health leader::health_of_voters() const {
   return now;
 }
 
-void leader::announce_write_limits(const health::ensemble_health& now, effects& fx) {
+void leader::collect_memories(effects& fx) {
+  std::vector<health::member_memory> reported{{self_.id(), self_.own_health.memory_limit_bytes}};
+  for (const auto& [id, learner] : learners_)
+    if (learner.health) reported.push_back({id, learner.health->memory_limit_bytes});
+  self_.learn_memories(std::move(reported), fx);
+}
+
+void leader::announce_write_limits(effects& fx) {
+  collect_memories(fx);
+  const auto now = health_of_voters();
   self_.voters_free_memory_bytes = health::least_free_memory_bytes(now);
   const auto limits = health::limits_of(now, self_.ensemble());
   if (limits == self_.write_limits) return;
@@ -77,10 +87,10 @@ void leader::review_health(std::int64_t now_ms, effects& fx) {
   if (phase_ != phase::serving || self_.ended || heir_ != 0) return;
   end_costly_copy(fx);
   end_futile_retention(now_ms, fx);
+  announce_write_limits(fx);
+  if (!self_.members.settled()) return;
   auto now = health_of_voters();
   now.recently_committed = commits_.committed_at(now_ms - self_.settings.ping_ms);
-  announce_write_limits(now, fx);
-  if (!self_.members.settled()) return;
   const auto transfer = self_.transfers.decide(now, self_.ensemble(), now_ms);
   if (!transfer) return;
   using reason = health::transfer::reason;

@@ -40,6 +40,11 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
     // Only then our own log reaches as far, so that no voter whom we know to be outdated is elected over us.
     if (at_ == stage::following) self_.reached.learn(body->reached, fx);
     last_ping_ = body->serial;
+    if (!body->memories.empty()) {
+      self_.learn_memories(std::move(body->memories), fx);
+      leader_tree_ = body->tree;
+      stop_if_outgrown(fx);
+    }
     if (at_ == stage::following)
       self_.voters_free_memory_bytes = body->free_memory_bytes != 0 ? body->free_memory_bytes : health::unlimited;
     for (const auto origin : body->origins) send_progress(origin, fx);
@@ -100,6 +105,18 @@ void learner::on_durable(std::int64_t now_ms, effects& fx) {
   commit_early(fx);
 }
 
+/// The leader's tree counts too, so that a snapshot that does not fit is never loaded.
+void learner::stop_if_outgrown(effects& fx) {
+  if (!leader_tree_) return;
+  const auto& own = self_.own_health;
+  const auto& tree = own.tree.bytes > leader_tree_->bytes ? own.tree : *leader_tree_;
+  if (!self_.memories.is_outgrown({self_.id(), own.memory_limit_bytes}, tree, self_.ensemble())) return;
+  fx.fatal = "the tree takes " + std::to_string(tree.bytes >> 20) + " MiB, which does not fit into the " +
+             std::to_string(own.memory_limit_bytes >> 20) +
+             " MiB of this node. A node without a vote does not limit the writes of the ensemble: raise `memory` to "
+             "that of the voters, and start the node again";
+}
+
 // ---- what goes to the leader for our clients
 
 void learner::send_pong(std::uint64_t serial, epoch_t epoch, std::int64_t now_ms, effects& fx) {
@@ -148,6 +165,7 @@ void learner::tick(std::int64_t now_ms, effects& fx) {
     return self_.end_for_lack_of_patience(self_.answer_patience_ms, "the elected leader does not answer");
   if (now_ms - heard_ms_ > settings.sync_timeout_ms)
     return self_.end("the leader is silent for longer than sync-timeout");
+  stop_if_outgrown(fx);
   maybe_ack_epoch(now_ms, fx);
   if (at_ == stage::following && self_.log.lag_bytes() > self_.max_unsynced_bytes)
     return self_.end("the disk of this node lags " + std::to_string(self_.log.lag_bytes() >> 20) +

@@ -54,6 +54,7 @@ class learner {
   // ---- learner.cpp
   void leave(const std::string& why, effects&);
   void refuse(const std::string& why, effects&);  ///< the same, because of what no honest leader sends
+  void stop_if_outgrown(effects&);
   /// With the sessions that were heard of. `serial`: of the ping; 0 if none asked for it.
   void send_pong(std::uint64_t serial, epoch_t, std::int64_t now_ms, effects&);
   // ---- discovery.cpp
@@ -111,7 +112,8 @@ class learner {
   std::vector<session_id> touched_;      ///< sessions heard of since the last pong; some of them several times
   std::size_t unique_at_ = 1u << 16;     ///< size at which it is made unique again
   health::node_health reported_health_;  ///< with the last pong
-  bool answered_ = false;                ///< the leader gave a sign of life
+  std::optional<health::tree_size> leader_tree_;
+  bool answered_ = false;  ///< the leader gave a sign of life
   std::int64_t started_ms_;
   std::int64_t heard_ms_;   ///< last sign of life
   std::int64_t ponged_ms_;  ///< when we last told of touched_

@@ -85,9 +85,11 @@ struct reach {
 };
 struct ping {
   std::uint64_t serial = 0;
-  std::vector<reach> reached{};         ///< now and then
-  std::vector<node_id> origins{};       ///< voters send `progress` to these learners at once
-  std::uint64_t free_memory_bytes = 0;  ///< of the voter that has least; 0: unknown
+  std::vector<reach> reached{};                   ///< now and then
+  std::vector<node_id> origins{};                 ///< voters send `progress` to these learners at once
+  std::uint64_t free_memory_bytes = 0;            ///< of the voter that has least; 0: unknown
+  std::vector<health::member_memory> memories{};  ///< now and then
+  health::tree_size tree{};                       ///< with `memories`
 };
 struct pong {
   std::uint64_t serial = 0;

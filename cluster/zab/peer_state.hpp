@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cluster/health/disk_speed.hpp"
+#include "cluster/health/member_memory.hpp"
 #include "cluster/health/transfer_policy.hpp"
 #include "cluster/zab/checkpoint_transfers.hpp"
 #include "cluster/zab/commit_delay.hpp"
@@ -48,7 +49,8 @@ struct peer_state {
         origin_is_standalone(found.base < found.origin && found.origin <= found.last),
         copied(found.copied),
         reached(found.reached),
-        members(settings.ensemble, found.members) {
+        members(settings.ensemble, found.members),
+        memories{found.memories} {
     members.committed(log.committed());
     reset_patience();
   }
@@ -75,6 +77,7 @@ struct peer_state {
 
   voters_reach reached;
   member_history members;
+  health::member_memories memories;
   own_sums sums;  ///< of what the commit processor has applied
   std::bitset<256> links;
   commit::role role = commit::role::looking;
@@ -155,6 +158,10 @@ struct peer_state {
   void commit(zxid_t up_to, effects& fx) {
     log.commit(up_to);
     if (members.committed(log.committed())) fx.members = members.now();
+  }
+
+  void learn_memories(std::vector<health::member_memory> news, effects& fx) {
+    if (memories.update(std::move(news), ensemble())) fx.memories = memories.list;
   }
 
   /// The first reason counts: what follows from it is no news.

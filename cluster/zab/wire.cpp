@@ -64,57 +64,58 @@ capnp::Data::Reader raw(const Text& s) {
 capnp::Text::Reader text(const std::string& s) { return {s.c_str(), s.size()}; }
 
 std::size_t body_words(const message& what) {
-  return std::visit(overloaded{
-                        [](const follower_info&) { return struct_words<wire::FollowerInfo>(); },
-                        [](const ack_epoch&) { return struct_words<wire::AckEpoch>(); },
-                        [](const snap_chunk& body) {
-                          return struct_words<wire::SnapChunk>() + words(body.chunk.size()) +
-                                 struct_words<wire::Record>() + words(body.members.payload.size());
-                        },
-                        [](const introduction& body) {
-                          return struct_words<wire::Introduction>() + struct_words<wire::Record>() +
-                                 words(body.members.payload.size());
-                        },
-                        [](const successor&) { return struct_words<wire::Successor>(); },
-                        [](const progress&) { return struct_words<wire::Progress>(); },
-                        [](const proposals& body) {
-                          auto count =
-                              struct_words<wire::Proposals>() + 1 + body.records.size() * struct_words<wire::Record>();
-                          for (auto& one : body.records) count += words(one.payload.size());
-                          return count + words(body.origins.size());
-                        },
-                        [](const records_wanted& body) { return body.zxids.size(); },
-                        [](const records_found& body) {
-                          auto count = struct_words<wire::RecordsFound>() + 1 + body.missing.size() +
-                                       body.records.size() * struct_words<wire::Record>();
-                          for (auto& one : body.records) count += words(one.payload.size());
-                          return count;
-                        },
-                        [](const ping& body) {
-                          return 1 + body.reached.size() * struct_words<wire::Reach>() + words(body.origins.size());
-                        },
-                        [](const pong& body) {
-                          return struct_words<wire::Pong>() + struct_words<wire::Health>() + body.touched.size() +
-                                 words(body.unreached.size());
-                        },
-                        [](const requests& body) {
-                          auto count = 1 + body.list.size() * struct_words<wire::Request>();
-                          for (auto& one : body.list) {
-                            count += words(one.body.size());
-                            if (!one.creds || one.creds->empty()) continue;
-                            count += 1 + one.creds->size() * struct_words<wire::Credential>();
-                            for (auto& c : *one.creds) count += words(c.scheme.size() + 1) + words(c.name.size() + 1);
-                          }
-                          return count;
-                        },
-                        [](const replies& body) {
-                          auto count = 1 + body.list.size() * struct_words<wire::Reply>();
-                          for (auto& one : body.list) count += words(one.body.size());
-                          return count;
-                        },
-                        [](const auto&) { return std::size_t{0}; },
-                    },
-                    what.body);
+  return std::visit(
+      overloaded{
+          [](const follower_info&) { return struct_words<wire::FollowerInfo>(); },
+          [](const ack_epoch&) { return struct_words<wire::AckEpoch>(); },
+          [](const snap_chunk& body) {
+            return struct_words<wire::SnapChunk>() + words(body.chunk.size()) + struct_words<wire::Record>() +
+                   words(body.members.payload.size());
+          },
+          [](const introduction& body) {
+            return struct_words<wire::Introduction>() + struct_words<wire::Record>() +
+                   words(body.members.payload.size());
+          },
+          [](const successor&) { return struct_words<wire::Successor>(); },
+          [](const progress&) { return struct_words<wire::Progress>(); },
+          [](const proposals& body) {
+            auto count = struct_words<wire::Proposals>() + 1 + body.records.size() * struct_words<wire::Record>();
+            for (auto& one : body.records) count += words(one.payload.size());
+            return count + words(body.origins.size());
+          },
+          [](const records_wanted& body) { return body.zxids.size(); },
+          [](const records_found& body) {
+            auto count = struct_words<wire::RecordsFound>() + 1 + body.missing.size() +
+                         body.records.size() * struct_words<wire::Record>();
+            for (auto& one : body.records) count += words(one.payload.size());
+            return count;
+          },
+          [](const ping& body) {
+            return 1 + body.reached.size() * struct_words<wire::Reach>() + words(body.origins.size()) + 1 +
+                   struct_words<wire::Memories>() + body.memories.size() * struct_words<wire::MemberMemory>();
+          },
+          [](const pong& body) {
+            return struct_words<wire::Pong>() + struct_words<wire::Health>() + body.touched.size() +
+                   words(body.unreached.size());
+          },
+          [](const requests& body) {
+            auto count = 1 + body.list.size() * struct_words<wire::Request>();
+            for (auto& one : body.list) {
+              count += words(one.body.size());
+              if (!one.creds || one.creds->empty()) continue;
+              count += 1 + one.creds->size() * struct_words<wire::Credential>();
+              for (auto& c : *one.creds) count += words(c.scheme.size() + 1) + words(c.name.size() + 1);
+            }
+            return count;
+          },
+          [](const replies& body) {
+            auto count = 1 + body.list.size() * struct_words<wire::Reply>();
+            for (auto& one : body.list) count += words(one.body.size());
+            return count;
+          },
+          [](const auto&) { return std::size_t{0}; },
+      },
+      what.body);
 }
 
 void write_records(capnp::List<wire::Record>::Builder list, const log_records& records) {
@@ -126,10 +127,21 @@ void write_records(capnp::List<wire::Record>::Builder list, const log_records& r
   }
 }
 
+void write_memories(wire::Memories::Builder out, const ping& body) {
+  out.setTreeBytes(body.tree.bytes);
+  out.setOversizedValueBytes(body.tree.oversized_value_bytes);
+  auto list = out.initMembers(static_cast<unsigned>(body.memories.size()));
+  for (unsigned i = 0; i < list.size(); ++i) {
+    list[i].setNode(body.memories[i].node);
+    list[i].setBytes(body.memories[i].bytes);
+  }
+}
+
 void write_ping(wire::Zab::Builder out, const ping& body) {
   out.setPing(body.serial);
   out.setFreeMemory(body.free_memory_bytes);
   if (!body.origins.empty()) out.setOrigins(raw(body.origins));
+  if (!body.memories.empty()) write_memories(out.initMemories(), body);
   if (body.reached.empty()) return;
   auto list = out.initReached(static_cast<unsigned>(body.reached.size()));
   for (unsigned i = 0; i < list.size(); ++i) {
@@ -358,6 +370,13 @@ health::node_health read_health(wire::Health::Reader in) {
 ping read_ping(wire::Zab::Reader in) {
   ping out{in.getPing(), {}, read_node_ids(in.getOrigins()), in.getFreeMemory()};
   for (auto one : in.getReached()) out.reached.push_back({one.getNode(), zxid(one.getZxid())});
+  const auto memories = in.getMemories();
+  for (auto one : memories.getMembers()) {
+    // Each node counts once, which also limits the size of the file that keeps the list.
+    if (out.memories.empty() || one.getNode() > out.memories.back().node)
+      out.memories.push_back({one.getNode(), one.getBytes()});
+  }
+  if (!out.memories.empty()) out.tree = {memories.getTreeBytes(), memories.getOversizedValueBytes()};
   return out;
 }
 

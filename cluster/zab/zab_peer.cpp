@@ -363,6 +363,7 @@ zxid_t zab_peer::commit_point() const { return std::min(delivered(), impl_->self
 std::size_t zab_peer::log_memory_bytes() const { return impl_->self.log.memory_bytes(); }
 const health::node_health& zab_peer::health() const { return impl_->self.own_health; }
 std::uint64_t zab_peer::voters_free_memory_bytes() const { return impl_->self.voters_free_memory_bytes; }
+const health::member_memories& zab_peer::memories() const { return impl_->self.memories; }
 epoch_t zab_peer::accepted_epoch() const { return impl_->self.accepted_epoch; }
 epoch_t zab_peer::current_epoch() const { return impl_->self.current_epoch; }
 commit::role zab_peer::role() const { return impl_->self.role; }

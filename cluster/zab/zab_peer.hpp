@@ -13,6 +13,7 @@
 #include <optional>
 #include <vector>
 
+#include "cluster/health/member_memory.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/tree/tree_sum.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
@@ -122,6 +123,7 @@ class zab_peer {
   const health::node_health& health() const;
   /// Of the voter that has least. 0 until a new leader's first ping; `health::unlimited` if the leader does not report it.
   std::uint64_t voters_free_memory_bytes() const;
+  const health::member_memories& memories() const;
   epoch_t accepted_epoch() const;
   epoch_t current_epoch() const;
   commit::role role() const;

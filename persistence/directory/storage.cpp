@@ -8,6 +8,7 @@
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/instance_file.hpp"
+#include "persistence/directory/member_memory_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -74,6 +75,7 @@ void open_stores(const storage_settings& s, medium& on, storage& out) {
 
 void look_for_copy(const storage_settings& s, medium& on, storage& out) {
   out.reached = read_reached(s.directory, on);
+  out.memories = read_member_memories(s.directory, on);
   out.copied = is_copy(s.directory, on);
   const auto instance = establish_instance(s.directory, out.copied, out.log->state().current_epoch != 0, on);
   out.instance = instance.id;
@@ -109,6 +111,7 @@ zab::log_state state_of(const storage& s) {
   out.is_new = s.is_new;
   out.copied = s.copied;
   out.reached = s.reached;
+  out.memories = s.memories;
   out.origin = s.origin;
   out.committed = s.committed;
   return out;

@@ -16,6 +16,7 @@
 ///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)
 ///   DIR/log/identity, DIR/state/identity   whose these are (data_directory.hpp)
 ///   DIR/log/original, DIR/log/reached   what tells an older copy (older_copies.hpp)
+///   DIR/log/memory  the memory of the members (member_memory_file.hpp)
 ///   DIR/log/instance, DIR/log/retired   the instance id (instance_file.hpp)
 ///   DIR/log/committed   the commit point (commit_point.hpp)
 ///   DIR/damaged/, DIR/recovering, DIR/suspect   after damage (healing.hpp)
@@ -57,11 +58,12 @@ struct storage {
   bool is_new = false;                       ///< it never belonged to an ensemble: zab::log_state
   bool copied = false;                       ///< the files are a copy, perhaps an older one: zab::log_state
   zab::instance_id instance = 0;
-  zxid_t origin = 0;                ///< zab::log_state
-  std::vector<zab::reach> reached;  ///< of the voters: zab::log_state
-  std::vector<zxid_t> damaged;      ///< records that it has to get from others: zab::log_state
-  zxid_t committed = 0;             ///< the commit point: zab::log_state
-  std::shared_ptr<void> lock;       ///< released last
+  zxid_t origin = 0;                            ///< zab::log_state
+  std::vector<zab::reach> reached;              ///< of the voters: zab::log_state
+  std::vector<health::member_memory> memories;  ///< zab::log_state
+  std::vector<zxid_t> damaged;                  ///< records that it has to get from others: zab::log_state
+  zxid_t committed = 0;                         ///< the commit point: zab::log_state
+  std::shared_ptr<void> lock;                   ///< released last
 };
 
 /// Creates what is missing, checks identity, sizes and epochs, finishes or drops an interrupted install, loads the
@@ -72,7 +74,7 @@ storage open_storage(const storage_settings&);
 /// that they fit each other, loads the checkpoint.
 void open_stores(const storage_settings&, medium&, storage&);
 
-/// The part behind that: fills in `copied`, `instance`, `reached`, `origin` and `is_new`. A copy stays one until its node has entered an epoch.
+/// The part behind that: fills in `copied`, `instance`, `reached`, `memories`, `origin` and `is_new`. A copy stays one until its node has entered an epoch.
 void look_for_copy(const storage_settings&, medium&, storage&);
 
 /// Fills in `committed`, once the stores are open and `damaged` is known. It is never below the checkpoint.

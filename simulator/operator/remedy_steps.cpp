@@ -87,7 +87,9 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
     case action::repair_checkpoint_volume:
       return repair_checkpoint_volume(one);
     case action::raise_memory:
-      if (std::exchange(one.file.memory_bytes, ample_memory_bytes) == ample_memory_bytes) return false;
+      if (std::exchange(one.file.memory_bytes, ample_memory_bytes) == ample_memory_bytes)
+        return view.is_down(one.id) && revive(one);
+      one.forsaken = false;
       restart(one);
       return true;
     case action::renew_certificate:

@@ -32,6 +32,7 @@ if(TARGET troupe)
   if(NOT TROUPE_SANITIZE)  # a sanitizer must be the first library of a process, and it multiplies the memory
     troupe_python_test(ensemble memory_limit.py)
     troupe_python_test(ensemble large_requests.py)
+    troupe_python_test(ensemble unequal_memory.py)
     troupe_python_test(ensemble resident_memory.py $<TARGET_FILE:chaos_fault_shim>)
     troupe_test_needs(ensemble/resident_memory chaos_fault_shim)
     troupe_python_test(ensemble full_node.py $<TARGET_FILE:chaos_fault_shim>)

@@ -11,12 +11,24 @@ from resident_memory import ANY_VERSION, MIB, SEQUENTIAL, SETTINGS, MeasuredTest
 
 LIMIT = 256 * MIB
 SYSTEM_ERROR = -1
+NOT_READ_ONLY = -119
 LARGE = 10_000_000
 READ = (raw.GET_DATA, raw.path_and_watch("/value"))
 
 
 def update(size):
     return raw.SET_DATA, raw.string("/value") + raw.string(bytes(size)) + ANY_VERSION
+
+
+def results_of(address, requests):
+    """Returns the set of the error codes."""
+    try:
+        client = raw.RawClient(address, timeout_s=harness.PATIENCE_S)
+        with client.socket:
+            client.connect(timeout_ms=600_000)
+            return {client.request(*request)[0] for request in requests}
+    except (raw.Closed, ConnectionError):
+        return {"closed"}
 
 
 class LargeRequests(MeasuredTest):
@@ -42,14 +54,11 @@ class LargeRequests(MeasuredTest):
         wait_until(has_grown, "the tree is at its limit", pause_s=0.01)
 
     def results(self, node, requests):
-        """Returns the set of the error codes."""
-        try:
-            client = raw.RawClient(self.ensemble.address(node), timeout_s=harness.PATIENCE_S)
-            with client.socket:
-                client.connect(timeout_ms=600_000)
-                return {client.request(*request)[0] for request in requests}
-        except (raw.Closed, ConnectionError):
-            return {"closed"}
+        return results_of(self.ensemble.address(node), requests)
+
+    def wait_for_refusal_in_status(self, node):
+        text = "node %d has recently refused" % node
+        wait_until(lambda: text in harness.run("status", "--dir=" + self.ensemble.directory)[1], text, pause_s=0.3)
 
     def at_once(self, nodes, requests):
         with ThreadPoolExecutor(len(nodes)) as pool:
@@ -64,13 +73,16 @@ class LargeRequests(MeasuredTest):
     def test_3_a_request_that_does_not_fit_is_refused_with_the_reason(self):
         self.assertEqual(self.results(self.leader, [update(50_000_000)]), {"closed"})
         wait_until(lambda: "too little free memory; raise `memory`" in self.ensemble.log(self.leader), "the node logs the reason")
+        self.wait_for_refusal_in_status(self.leader)
 
     def test_4_a_multi_of_many_small_operations_is_refused(self):
         def error_for(count):
             operation = struct.pack(">i?i", raw.SET_DATA, False, -1) + raw.string("/") + raw.string(b"") + ANY_VERSION
             return self.writer.request(raw.MULTI, operation * count + struct.pack(">i?i", -1, True, -1))[0]
 
+        before = self.metric(self.leader, "requests_refused_total")
         self.assertEqual([error_for(300_000), error_for(8_000)], [SYSTEM_ERROR, 0])
+        self.assertEqual(self.metric(self.leader, "requests_refused_total"), before + 1)
 
     def test_5_full_nodes_refuse_large_writes_and_keep_large_values_readable(self):
         self.fill(LIMIT * 0.38)
@@ -85,7 +97,9 @@ class LargeRequests(MeasuredTest):
             console.request(method, "/console/api/%s?path=/value&version=-1" % call, headers=headers)
             return console.getresponse().status
 
+        before = self.metric(1, "requests_refused_total")
         self.assertEqual([status_of("POST", "set", {"Content-Length": str(LARGE)}), status_of("GET", "export", {})], [413, 413])
+        wait_until(lambda: self.metric(1, "requests_refused_total") == before + 1, "the refusal is counted")
 
     def test_7_a_node_with_more_memory_accepts_no_more_right_after_its_start(self):
         self.doCleanups()  # This stops sampling the process that is about to be killed.
@@ -95,6 +109,22 @@ class LargeRequests(MeasuredTest):
         self.ensemble.restart(roomy)
         wait_until(lambda: self.results(roomy, [update(1_000_000)]) == {0}, "the node serves", pause_s=0.001)
         self.assertEqual(self.results(roomy, [update(LARGE)]), {"closed"})
+
+
+class WithoutLeader(harness.EnsembleTest):
+    processes = True
+    settings = {**LargeRequests.settings, "read-only-mode": "true", "peer-timeout": "5s", "sync-timeout": "5s"}
+
+    def test_a_node_that_has_never_had_a_leader_answers_a_large_request(self):
+        self.ensemble.wait_for_all()
+        for node in self.ensemble.nodes:
+            self.ensemble.kill(node)
+        self.ensemble.restart(1)
+        wait_until(lambda: self.ensemble.mode(1) == "read-only", "the node serves readers")
+        client = raw.RawClient(self.ensemble.address(1), timeout_s=harness.PATIENCE_S)
+        self.addCleanup(client.socket.close)
+        client.connect(read_only=b"\1")
+        self.assertEqual(client.request(*update(LARGE))[0], NOT_READ_ONLY)
 
 
 if __name__ == "__main__":

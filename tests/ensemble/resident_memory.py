@@ -1,6 +1,7 @@
 """`memory` holds for what the kernel counts: after deletes, beside a slow learner, and during a snapshot transfer.
 Run as: resident_memory.py FAULT_SHIM"""
 
+import contextlib
 import os
 import re
 import struct
@@ -41,13 +42,14 @@ class MeasuredTest(harness.EnsembleTest):
             return int(re.search(r"RssAnon:\s+(\d+) kB", status.read()).group(1)) * 1024
 
     def sample_resident(self, node):
-        """Returns a list that grows until the test ends. The kernel's own peak includes mapped files."""
+        """Returns a list that grows until the test or the process ends. The kernel's own peak includes mapped files."""
         samples = [self.resident(node)]
         ended = threading.Event()
 
         def sample():
-            while not ended.wait(0.005):
-                samples.append(self.resident(node))
+            with contextlib.suppress(OSError, AttributeError):  # the process has ended
+                while not ended.wait(0.005):
+                    samples.append(self.resident(node))
 
         thread = threading.Thread(target=sample)
         thread.start()

@@ -59,6 +59,7 @@ void write_submitter::prepare(const request_view& request, const credentials_poi
 void write_submitter::prepare_now(const request_view& request, effects& fx) {
   preparation_.prepare(request, clock_.wall_ms(), fx.proposals);
   fx.level_missing = std::max(fx.level_missing, preparation_.take_level_missing());
+  fx.memory_refusals += preparation_.take_memory_refusals();
   if (auto reason = preparation_.take_refusal(); !reason.empty()) fx.log.push_back(std::move(reason));
 }
 

@@ -198,6 +198,47 @@ TEST_CASE_FIXTURE(three_voters, "the voter with the least free memory limits req
   CHECK(least_free_memory_bytes(now) == 800);
 }
 
+TEST_CASE_FIXTURE(three_voters, "a smaller voter limits the tree also while it is down or receives a snapshot") {
+  now.of_leader = {.memory_limit_bytes = 4000 * mib, .tree_limit_bytes = 3000 * mib, .tree = {200 * mib}};
+  now.memories.list = {{1, 4000 * mib}, {2, 4000 * mib}, {3, 1000 * mib}};
+  follower(3).health = {.tree_limit_bytes = 890 * mib};
+  CHECK(limits_of(now, members) == write_limits{false, 890 * mib, 3});
+  SUBCASE("down") { now.followers.pop_back(); }
+  SUBCASE("snapshot") { follower(3).health = node_health{}; }
+  CHECK(limits_of(now, members) == write_limits{false, 868 * mib, 3});
+  members.members.back().observer = true;
+  CHECK(limits_of(now, members) == write_limits{false, 3000 * mib, 1});
+}
+
+TEST_CASE_FIXTURE(three_voters, "the memory of a node is kept while it is a member or connected") {
+  member_memories known;
+  CHECK(known.update({{9, 90}, {3, 30}, {1, 10}, {2, 0}}, members));
+  CHECK_FALSE(known.update({{9, 90}, {1, 10}}, members));
+  CHECK(known.update({{1, 11}}, members));
+  CHECK(known.list == std::vector<member_memory>{{1, 11}, {3, 30}});
+}
+
+TEST_CASE_FIXTURE(three_voters, "a small observer limits large requests until the tree has outgrown it") {
+  members.members.back().observer = true;
+  const member_memories known{{{1, 4000 * mib}, {2, 2000 * mib}, {3, 1000 * mib}}};
+  node_health own{.memory_limit_bytes = 4000 * mib, .tree = {868 * mib}};
+  CHECK(known.tightest(own, members).id == 3);
+  CHECK(known.tightest(own, members).health.memory_free_bytes() == 100 * mib);
+  own.tree.bytes += mib;
+  CHECK(known.is_outgrown(known.list.back(), own.tree, members));
+  CHECK(known.tightest(own, members).id == 2);
+  own.memory_limit_bytes = 2000 * mib;
+  CHECK(known.tightest(own, members).id == 0);
+  CHECK_FALSE(known.is_outgrown({2, 1000 * mib}, {2000 * mib}, members));
+  CHECK_FALSE(known.is_outgrown({3, 1990 * mib}, {2000 * mib}, members));
+}
+
+TEST_CASE("a small member lowers the limit on a request at once") {
+  request_size_limit limit;
+  CHECK(limit.update({1600 * mib, 1600 * mib, 0, 3}, 0) == 100 * mib);
+  CHECK(limit.update({1600 * mib, 1600 * mib, 0, 3, 160 * mib}, 1) == 10 * mib);
+}
+
 TEST_CASE("the limit on a request follows the tree at once, and other use of memory only when it lasts") {
   request_size_limit limit;
   const auto limit_mib = [&](std::uint64_t own_mib, std::uint64_t voters_mib, std::uint64_t tree_mib,

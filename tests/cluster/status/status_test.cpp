@@ -19,6 +19,7 @@ using names = std::vector<std::string>;
 using zab::discovery_verdict;
 using zab::voter_data;
 
+constexpr std::uint64_t mib = 1 << 20;
 constexpr std::int64_t day_s = 86'400;
 constexpr std::int64_t today_s = 20'000 * day_s;
 
@@ -444,6 +445,50 @@ TEST_CASE("disks, memory and certificates are reported for their node, the grave
   CHECK(s.first().node == 3);
   s.report(1).certificate_expires_s = today_s;
   CHECK(s.first().id == "certificate-expiring");
+}
+
+TEST_CASE("a member that is down is reported if the tree fills its memory") {
+  scene s;
+  s.stop(2);
+  s.leader().memories.list = {{1, 4000 * mib}, {2, 1000 * mib}, {3, 4000 * mib}};
+  s.leader().health = {.memory_limit_bytes = 4000 * mib, .tree = {700 * mib}};
+  CHECK(s.ids() == names{"node-down", "no-fault-tolerance"});
+  s.leader().health.tree.bytes = 869 * mib;
+  s.view = decode_status(encode(ensemble_status{s.view})).view;
+  SUBCASE("a voter") {
+    CHECK(s.says("node 2 is down, and would use 901 MiB of its 1000 MiB of memory, so new znodes are refused"));
+  }
+  SUBCASE("an observer") {
+    s.view.members.members.at(1).observer = true;
+    CHECK(s.ids() == names{"node-down", "no-fault-tolerance", "memory-low"});
+  }
+  CHECK(s.first().remedies.at(0).step == remedy_step{action::raise_memory, {2}});
+  CHECK(s.first().remedies.at(0).command == "systemctl start troupe");
+}
+
+TEST_CASE("refused requests are reported with the node that has the least free memory") {
+  scene s;
+  for (node_id id = 1; id <= 3; ++id)
+    s.report(id).health = {.memory_used_bytes = 20 * mib, .memory_limit_bytes = id * (256 * mib)};
+  s.report(3).refused_requests = 2;
+  s.report(3).memories.list = {{1, 256 * mib}};
+  SUBCASE("it runs") {}
+  SUBCASE("it is down") { s.stop(1); }
+  const auto found = diagnose(decode_status(encode(ensemble_status{s.view})).view).back();
+  CHECK(found.summary.starts_with("node 3 has recently refused 2 requests for lack of memory; node 1 has the least"));
+  CHECK(found.remedies.at(0).step == remedy_step{action::raise_memory, {1}});
+}
+
+TEST_CASE("refusals are reported until a quiet minute has passed, unless a finding says that memory is full") {
+  refusal_meter meter;
+  constexpr auto quiet_ms = refusal_meter::quiet_ms;
+  CHECK(meter.update(2, {}, quiet_ms) == 2);
+  CHECK(meter.update(3, {{"memory-low", severity::warning}}, 2 * quiet_ms) == 3);
+  CHECK(meter.update(3, {}, 3 * quiet_ms - 1) == 3);
+  CHECK(meter.update(3, {}, 3 * quiet_ms) == 0);
+  CHECK(meter.update(4, {}, 4 * quiet_ms) == 1);
+  CHECK(meter.update(5, {{"memory-low", severity::critical}}, 4 * quiet_ms) == 0);
+  CHECK(meter.update(5, {}, 4 * quiet_ms) == 0);
 }
 
 TEST_CASE("an outdated file, a stranger and a held feature level are reported") {

@@ -42,6 +42,7 @@ std::vector<message> one_of_each() {
       {8, ack_epoch{7, make_zxid(7, 9), false, false, false, true}},
       {8, proposals{{{make_zxid(8, 1), bytes("one")}}, 5, {2, 4}}},
       {8, ping{12, {}, {2, 4}, 1 << 20}},
+      {8, ping{12, {}, {}, 0, {{1, 1 << 30}, {3, 1 << 28}}, {5000, 2 << 20}}},
       {8, replies{{{5, zk::err::no_node, 13, "x"}}, 12}},
       {8, progress{77, make_zxid(8, 2), 12}},
       {8, confirmed{12}},
