@@ -133,6 +133,8 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::free_memory>& free) {
         processor_.fit_to_free_memory(free->bytes, free->knows_request_limit ? free->request_bytes : SIZE_MAX);
         inputs_.fit_to_free_memory(free->bytes);
+        checkpoint_parts_.fit_to_free_memory(free->bytes);
+        checkpoints_.set_memory_short(checkpoint_parts_.is_memory_short());
       },
       [this](boxed<msg::tick>&) {
         unless_role_changes(0, [this] {

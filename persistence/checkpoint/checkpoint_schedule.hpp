@@ -32,6 +32,8 @@ class checkpoint_schedule {
   /// the log may not be trimmed. `free`: what the checkpoint may take.
   void on_space(bool low, std::uint64_t free) { wanted_ = low, free_ = free; }
   std::uint64_t log_bytes() const { return bytes_; }  ///< since the last checkpoint or part began
+  /// Checkpoints then begin at half of the limits on bytes and entries, so that they fit into a smaller part (part_limit.hpp).
+  void set_memory_short(bool is_short) { divisor_ = is_short ? 2 : 1; }
   void written() { under_way_ = false; }
   /// What has just begun is only a part: the next part is due when this one is written.
   void continues() { unfinished_ = true; }
@@ -51,7 +53,8 @@ class checkpoint_schedule {
     // the same values were set, it holds each once.
     bool at_once = wanted_ && 2 * std::min(bytes_, data_bytes + bytes_around_entry * entries) <= free_;
     const bool has_grown = data_bytes - *data_bytes_ >= limits_.growth;
-    const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes || entries >= limits_.entries;
+    const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes / divisor_ ||
+                        entries >= limits_.entries / divisor_;
     if (!at_once && !has_grown && !is_far && !unfinished_) return false;
     unfinished_ = false;
     data_bytes_ = data_bytes;
@@ -68,6 +71,7 @@ class checkpoint_schedule {
   bool under_way_ = false, wanted_ = false;
   bool unfinished_ = false;
   std::uint64_t free_ = 0;
+  std::size_t divisor_ = 1;
 };
 
 }  // namespace troupe::persistence

@@ -15,7 +15,12 @@ class part_limit {
   part_limit(std::size_t least_bytes, std::size_t memory_bytes)
       : least_bytes_(least_bytes), memory_bytes_(memory_bytes) {}
 
+  /// The tenth of the memory that a full node keeps free must also hold what arrives meanwhile, so its parts have half the size.
+  void fit_to_free_memory(std::size_t free_bytes) { is_memory_short_ = free_bytes / 3 < least_bytes_ / 2; }
+  bool is_memory_short() const { return is_memory_short_; }
+
   std::size_t bytes(std::size_t tree_bytes) const {
+    if (is_memory_short_) return least_bytes_ / 2;
     return std::max(least_bytes_, (memory_bytes_ - std::min(memory_bytes_, tree_bytes)) / 4);
   }
 
@@ -39,6 +44,7 @@ class part_limit {
  private:
   std::size_t least_bytes_ = SIZE_MAX;
   std::size_t memory_bytes_ = 0;
+  bool is_memory_short_ = false;
   std::size_t taken_bytes_ = 0;
   std::uint64_t log_bytes_ = 0;
 };

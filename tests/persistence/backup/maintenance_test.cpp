@@ -21,8 +21,12 @@ TEST_CASE_FIXTURE(kept_node, "a dry run of pruning names the backup that pruning
 
 TEST_CASE("an expired base backup stays while the retained log after a gap needs it") {
   contents all;
-  for (const zxid_t last : {10, 20, 30, 40})
-    all.bases.push_back({.name = std::to_string(last), .checkpoint = last, .last = last});
+  for (const zxid_t last : {10, 20, 30, 40}) {
+    auto& base = all.bases.emplace_back();
+    base.name = std::to_string(last);
+    base.checkpoint = last;
+    base.last = last;
+  }
   all.bases.front().taken_ms = 100;  // of a node that lagged
   const auto expired = [&] { return expired_bases(all, {.keep = 1, .younger_than_ms = 50}, 100); };
   CHECK(expired().size() == 2);
