@@ -123,6 +123,9 @@ inline constexpr level_row level_table[] = {
     {"Memories.oversizedValueBytes", 1},
     {"MemberMemory.node", 1},
     {"MemberMemory.bytes", 1},
+    {"MemberMemory.version", 1},
+    {"FollowerInfo.memory", 1},
+    {"Pong.memories", 1},
 };
 
 /// For the log of a node that can't take part any more.

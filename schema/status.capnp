@@ -124,6 +124,9 @@ struct NodeReport {
   treeBytes @51 :UInt64;
   oversizedValueBytes @52 :UInt64;
   refusedRequests @53 :UInt64;
+  limitingNode @54 :UInt8;
+  limitingMemoryBytes @55 :UInt64;
+  limitingFreeBytes @56 :UInt64;
 }
 
 struct StatusMember {

@@ -90,6 +90,7 @@ struct Memories {
 struct MemberMemory {
   node @0 :UInt8;
   bytes @1 :UInt64;            # its key `memory`, as it last reported it
+  version @2 :UInt64;          # the larger one counts
 }
 
 struct RecordsFound {
@@ -110,6 +111,7 @@ struct FollowerInfo {
   observer @2 :Bool;
   instance @3 :UInt64;         # of the speaker's data directory; 0: it does not say
   leaderPriority @4 :UInt8;    # the key leader-priority
+  memory @5 :UInt64;           # the key memory; 0: it does not say
 }
 
 struct AckEpoch {
@@ -153,6 +155,7 @@ struct Pong {
   health @5 :Health;           # earlier releases do not send it
   receiving @6 :Bool;          # a long message of the leader is arriving
   unreached @7 :Data;          # ids of the voters to which the speaker has no connection
+  memories @8 :List(MemberMemory);  # after a ping whose list differs from the speaker's
 }
 
 struct Health {

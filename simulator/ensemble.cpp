@@ -852,7 +852,7 @@ void ensemble::on_fatal(node& n, const std::string& why, persistence::damage dam
     world_.count("stray gave way");
   else if (is_retired(n.instance) && why.find("is retired") != std::string::npos)
     world_.count("retired machine stopped");
-  else if (!membership().votes(n.id) && why.find("raise `memory`") != std::string::npos)
+  else if (world_.times("remedy: raise memory") != 0 && why.find("raise `memory`") != std::string::npos)
     abandon_outgrown(n);
   else
     observer_of(n).on_fatal(n, why, damage);

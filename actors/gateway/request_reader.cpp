@@ -96,7 +96,7 @@ void request_reader::enforce_input_limit() {
     if (!largest || flow_.share_of_input(conn) > flow_.share_of_input(*largest)) largest = &conn;
   });
   if (!largest) return;
-  ++port_.stats.frames_refused;
+  if (!largest->throttled) ++port_.stats.frames_refused;
   connections_.refuse(*largest, largest->throttled ? too_much_throttled : too_much_input);
 }
 

@@ -33,6 +33,7 @@ zab::zab_settings zab_settings_of(const node_config& c, zab::instance_id instanc
   s.delivers_before_sync = !c.read_only_mode;
   s.max_unsynced_bytes = c.max_unsynced_bytes != 0 ? c.max_unsynced_bytes : max_unsynced_bytes(c.memory_bytes);
   s.max_request_bytes = c.max_request_bytes;
+  s.memory_bytes = c.memory_bytes;
   s.slow_disk_ms = c.slow_disk_ms;
   s.slow_sync_us = c.slow_sync_us.value_or(s.slow_sync_us);
   s.leader_priority = static_cast<std::uint8_t>(c.leader_priority);

@@ -208,7 +208,7 @@ void status_actor::add_statistics(status::node_report& report) {
   report.totals.fsync_us = stats.log_writes.sum_us();
   report.rates = rates_.update(report.totals, env_.monotonic_ms());
   if (const auto shown = stats.status.get())
-    report.refused_requests = refusals_.update(stats.requests_refused(), shown->findings, env_.monotonic_ms());
+    report.refused = refusals_.update(stats.requests_refused(), *shown, env_.monotonic_ms());
   report.certificate_expires_s = stats.certificate_ends_s;
   if (!stats.backups.wanted) return;
   auto backups = stats.backups.get();

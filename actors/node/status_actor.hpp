@@ -16,6 +16,7 @@
 #include "actors/isolated_actor.hpp"
 #include "actors/node/start_record.hpp"
 #include "cluster/status/own_report.hpp"
+#include "cluster/status/refusal_meter.hpp"
 #include "cluster/status/tracker.hpp"
 
 namespace troupe::actors {

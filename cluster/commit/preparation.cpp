@@ -190,11 +190,13 @@ void preparation::delete_orphans(std::int64_t now_ms, std::vector<prepared>& out
   if (request.session == 0 || before_next_orphans_ != 0 || pending_.session_alive(request.session)) return;
   if (budget.is_spent()) return;
   auto paths = pending_.orphans_of(request.session, std::min(max_sweep_bytes, closing_bytes));
-  if (paths.empty()) return;
-  txn_.clear();
-  pending_.begin();
-  for (auto& path : paths) drop(std::move(path), zk::op::close_session);
-  propose(request, now_ms, false, out);
+  if (!paths.empty()) {
+    txn_.clear();
+    pending_.begin();
+    for (auto& path : paths) drop(std::move(path), zk::op::close_session);
+    propose(request, now_ms, false, out);
+  }
+  // Also if clients are deleting all of them: another search would find nothing, and spend the budget of every step.
   before_next_orphans_ = pending_.pending();
 }
 

@@ -1,7 +1,6 @@
 #include "cluster/health/member_memory.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "cluster/health/memory_budget.hpp"
 
@@ -9,11 +8,21 @@ namespace troupe::health {
 
 namespace {
 
-/// Recent transactions and checkpoints take about an eighth of a small tree, and do not need more for a large one.
-constexpr std::uint64_t most_working_bytes = std::uint64_t{16} << 20;
+/// What recent transactions and the allocator take beside the least overhead: about an eighth of a small tree, and at most this.
+constexpr std::uint64_t most_working_bytes = std::uint64_t{12} << 20;
 
-/// Equal machines differ a little in the memory that they report. The tenth above the limit covers this much.
-constexpr std::uint64_t equal_memory_percent = 95;
+/// Catching up at full speed takes about half of this.
+constexpr std::uint64_t little_room_bytes = std::uint64_t{64} << 20;
+
+/// Well above the limit on growth, so that a voter which has limited the tree can always return.
+constexpr std::uint64_t outgrown_percent = 95;
+constexpr std::uint64_t copies_of_received_value = 4;
+
+bool cannot_hold(std::uint64_t memory_bytes, const tree_size& tree) {
+  const auto used = estimate_health(memory_bytes, tree).memory_used_bytes;
+  return used > memory_bytes / 100 * outgrown_percent ||
+         used + copies_of_received_value * tree.oversized_value_bytes > memory_bytes;
+}
 
 }  // namespace
 
@@ -29,39 +38,74 @@ node_health estimate_health(std::uint64_t memory_bytes, const tree_size& tree) {
           .tree = tree};
 }
 
-bool member_memories::update(std::vector<member_memory> news, const zab::membership& members) {
-  for (const auto& known : list)
-    if (members.find(known.node) != nullptr && std::ranges::count(news, known.node, &member_memory::node) == 0)
-      news.push_back(known);
-  std::erase_if(news, [](const member_memory& one) { return one.bytes == 0; });
-  std::ranges::sort(news, {}, &member_memory::node);
-  return std::exchange(list, news) != news;
+bool has_little_room(std::uint64_t memory_bytes, const tree_size& tree) {
+  return memory_bytes != 0 && estimate_health(memory_bytes, tree).memory_free_bytes() < little_room_bytes;
 }
 
-std::vector<member_estimate> member_memories::smaller_than(const node_health& own) const {
+bool member_memories::report(node_id id, std::uint64_t bytes, epoch_t epoch) {
+  const auto known = std::ranges::find(list, id, &member_memory::node);
+  if (bytes == 0 || (known != list.end() && known->bytes == bytes)) return false;
+  const auto first_version = std::uint64_t{epoch} << 32;
+  return merge({{id, bytes, known == list.end() ? first_version : std::max(first_version, known->version + 1)}});
+}
+
+bool member_memories::merge(const std::vector<member_memory>& others) {
+  bool has_changed = false;
+  for (const auto& one : others) {
+    const auto place = std::ranges::lower_bound(list, one.node, {}, &member_memory::node);
+    const bool is_known = place != list.end() && place->node == one.node;
+    if (one.bytes == 0 || (is_known && place->version >= one.version)) continue;
+    if (is_known)
+      *place = one;
+    else
+      list.insert(place, one);
+    has_changed = true;
+  }
+  return has_changed;
+}
+
+bool member_memories::forget_strangers(const zab::membership& members, const std::vector<node_id>& connected) {
+  return 0 != std::erase_if(list, [&](const member_memory& one) {
+    return members.find(one.node) == nullptr && std::ranges::count(connected, one.node) == 0;
+  });
+}
+
+std::uint64_t member_memories::of(node_id id) const {
+  const auto known = std::ranges::find(list, id, &member_memory::node);
+  return known == list.end() ? 0 : known->bytes;
+}
+
+bool member_memories::is_outgrown(node_id id, const tree_size& tree, const zab::membership& members) const {
+  std::uint64_t largest_voter = 0;
+  auto smallest_able_voter = unlimited;
+  for (const auto& one : list) {
+    if (!members.votes(one.node)) continue;
+    largest_voter = std::max(largest_voter, one.bytes);
+    if (!cannot_hold(one.bytes, tree)) smallest_able_voter = std::min(smallest_able_voter, one.bytes);
+  }
+  const auto bytes = of(id);
+  if (!is_clearly_less(bytes, largest_voter)) return false;
+  if (cannot_hold(bytes, tree)) return true;
+  // Nothing slows the growth of the tree for an observer, so it stops where a voter would have writes refused.
+  return !members.votes(id) && is_clearly_less(bytes, smallest_able_voter) &&
+         tree.bytes > estimate_health(bytes, tree).tree_limit_bytes;
+}
+
+std::vector<member_estimate> member_memories::smaller_than(const node_health& own,
+                                                           const zab::membership& members) const {
   std::vector<member_estimate> smaller;
-  for (const auto& one : list)
-    if (own.memory_limit_bytes == 0 || one.bytes < own.memory_limit_bytes)
+  for (const auto& one : list) {
+    const bool is_smaller = own.memory_limit_bytes == 0 || one.bytes < own.memory_limit_bytes;
+    if (is_smaller && !is_outgrown(one.node, own.tree, members))
       smaller.push_back({one.node, estimate_health(one.bytes, own.tree)});
+  }
   return smaller;
-}
-
-bool member_memories::is_outgrown(const member_memory& node, const tree_size& tree,
-                                  const zab::membership& members) const {
-  auto of_voters = unlimited;
-  for (const auto& one : list)
-    if (members.votes(one.node)) of_voters = std::min(of_voters, one.bytes);
-  if (members.votes(node.node) || of_voters == unlimited) return false;
-  return node.bytes < of_voters / 100 * equal_memory_percent &&
-         tree.bytes > estimate_health(node.bytes, tree).tree_limit_bytes;
 }
 
 member_estimate member_memories::tightest(const node_health& own, const zab::membership& members) const {
   member_estimate found;
-  for (const auto& one : smaller_than(own)) {
-    if (is_outgrown({one.id, one.health.memory_limit_bytes}, own.tree, members)) continue;
+  for (const auto& one : smaller_than(own, members))
     if (found.id == 0 || one.health.memory_limit_bytes < found.health.memory_limit_bytes) found = one;
-  }
   return found;
 }
 

@@ -13,6 +13,14 @@ namespace troupe::health {
 /// The health of a node that has no clients, and holds this tree.
 node_health estimate_health(std::uint64_t memory_bytes, const tree_size&);
 
+/// Equal machines differ a little in the memory that they report. The tenth above the limit on growth covers that.
+constexpr bool is_clearly_less(std::uint64_t memory_bytes, std::uint64_t other_bytes) {
+  return memory_bytes != 0 && memory_bytes < other_bytes / 100 * 95;
+}
+
+/// Such a node must catch up in small steps: the usual buffers would not fit beside the tree.
+bool has_little_room(std::uint64_t memory_bytes, const tree_size&);
+
 struct member_estimate {
   node_id id = 0;
   node_health health{};
@@ -21,17 +29,22 @@ struct member_estimate {
 struct member_memories {
   std::vector<member_memory> list{};  ///< sorted by node
 
-  /// Takes over `news`, and keeps the other figures only for members. Returns whether the list has changed.
-  bool update(std::vector<member_memory> news, const zab::membership&);
+  /// The leader of `epoch` has this figure from the node itself. Returns whether the list has changed, as the next two do.
+  bool report(node_id, std::uint64_t bytes, epoch_t epoch);
+  /// Takes the figures of another node that are newer.
+  bool merge(const std::vector<member_memory>&);
+  bool forget_strangers(const zab::membership&, const std::vector<node_id>& connected);
+  /// 0: unknown.
+  std::uint64_t of(node_id) const;
 
-  /// The nodes with less memory than `own`, if they held its tree. For the others, `own` itself is the stricter measure.
-  std::vector<member_estimate> smaller_than(const node_health& own) const;
+  /// The node has clearly less memory than the voters, and cannot hold this tree. It stops, and limits nothing. An observer gets
+  /// there when the tree grows. A voter limits that growth, so it gets there only if it starts with less memory than before.
+  bool is_outgrown(node_id, const tree_size&, const zab::membership&) const;
 
-  /// An observer must not be able to stop the ensemble, so one that has clearly less memory than every voter stops itself at the
-  /// point where a voter would have writes refused.
-  bool is_outgrown(const member_memory&, const tree_size&, const zab::membership&) const;
-
-  /// Of `smaller_than`, the node with the least free memory that still receives the writes. Id 0: there is none.
+  /// The nodes with less memory than `own`, if they held its tree, without the outgrown ones. For all others, `own` itself is the
+  /// stricter measure.
+  std::vector<member_estimate> smaller_than(const node_health& own, const zab::membership&) const;
+  /// The first of those to run out of memory. Id 0: there is none.
   member_estimate tightest(const node_health& own, const zab::membership&) const;
 };
 

@@ -190,7 +190,10 @@ void write_load(wire::NodeReport::Builder to, const node_report& from) {
   to.setMemoryLimitBytes(from.health.memory_limit_bytes);
   to.setTreeBytes(from.health.tree.bytes);
   to.setOversizedValueBytes(from.health.tree.oversized_value_bytes);
-  to.setRefusedRequests(from.refused_requests);
+  to.setRefusedRequests(from.refused.count);
+  to.setLimitingNode(from.refused.limiting_node);
+  to.setLimitingMemoryBytes(from.refused.memory_bytes);
+  to.setLimitingFreeBytes(from.refused.free_bytes);
   auto memories = to.initMemories(size_of(from.memories.list));
   for (unsigned i = 0; i < memories.size(); ++i) {
     memories[i].setNode(from.memories.list[i].node);
@@ -216,7 +219,7 @@ void read_load(wire::NodeReport::Reader from, node_report& to) {
   to.health.memory_used_bytes = from.getMemoryUsedBytes();
   to.health.memory_limit_bytes = from.getMemoryLimitBytes();
   to.health.tree = {from.getTreeBytes(), from.getOversizedValueBytes()};
-  to.refused_requests = from.getRefusedRequests();
+  to.refused = {from.getRefusedRequests(), from.getLimitingNode(), from.getLimitingMemoryBytes(), from.getLimitingFreeBytes()};
   for (const auto one : limited(from.getMemories())) to.memories.list.push_back({one.getNode(), one.getBytes()});
 }
 

@@ -1,8 +1,9 @@
 /// Findings about memory: nodes that are nearly full, nodes that could not return, and requests that were refused.
 
-#include <algorithm>
+#include <optional>
 
 #include "cluster/status/commands.hpp"
+#include "cluster/status/findings.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
 
@@ -21,56 +22,46 @@ finding low_memory(const ensemble_view& view, const node_report& report) {
                 node_text(report.id) + " uses " + size_text(report.health.memory_used_bytes) + " of its " +
                     size_text(report.health.memory_limit_bytes) + " of memory"};
   if (report.health.memory == health::state::critical) found.summary += ", so new znodes or watches are refused";
+  // The restart is refused while the quorum needs this node.
+  std::vector<node_id> missing;
+  for (const auto& member : view.members.members)
+    if (!member.observer && view.is_down(member.id) && !is_outgrown(view, member.id)) missing.push_back(member.id);
+  if (!missing.empty() && !safe_to_stop(view, report.id).safe) add_start_remedies(view, missing, found.remedies);
   found.remedies.push_back(raise_memory(view, report.id));
   found.remedies.push_back(
       {"Or find the clients that create the znodes and watches.", node_commands(view, report.id).for_http_port("top")});
   return found;
 }
 
-finding low_memory_while_down(const ensemble_view& view, const health::member_estimate& member) {
-  const bool votes = view.members.votes(member.id);
-  finding found{"memory-low", votes ? severity_of(member.health.memory) : severity::warning, member.id,
-                node_text(member.id) + " is down, and would use " + size_text(member.health.memory_used_bytes) +
-                    " of its " + size_text(member.health.memory_limit_bytes) + " of memory"};
-  if (!votes) found.summary += ", so it cannot serve";
+/// Nothing if the node could return, and its memory is not nearly full.
+std::optional<finding> low_memory_while_down(const ensemble_view& view, const node_report& leader, node_id id) {
+  const auto memory_bytes = leader.memories.of(id);
+  if (memory_bytes == 0 || memory_bytes >= leader.health.memory_limit_bytes) return std::nullopt;
+  const auto estimate = health::estimate_health(memory_bytes, leader.health.tree);
+  const bool can_return = !is_outgrown(view, id);
+  if (can_return && (!view.members.votes(id) || estimate.memory == health::state::ok)) return std::nullopt;
+  finding found{"memory-low", can_return ? severity_of(estimate.memory) : severity::warning, id,
+                node_text(id) + " is down, and would use " + size_text(estimate.memory_used_bytes) + " of its " +
+                    size_text(memory_bytes) + " of memory"};
+  if (!can_return) found.summary += ", so it cannot serve";
   if (found.level == severity::critical) found.summary += ", so new znodes are refused";
-  found.remedies.push_back(raise_memory(view, member.id));
-  add_removal(found, view, member.id);
+  found.remedies.push_back(raise_memory(view, id));
+  add_removal(found, view, id);
   return found;
 }
 
-void diagnose_down_members(const ensemble_view& view, const node_report& leader, std::vector<finding>& out) {
-  for (const auto& member : leader.memories.smaller_than(leader.health)) {
-    if (view.members.find(member.id) == nullptr || !view.is_down(member.id)) continue;
-    const bool is_full_voter = view.members.votes(member.id) && member.health.memory != health::state::ok;
-    if (is_full_voter || is_outgrown(view, member.id)) out.push_back(low_memory_while_down(view, member));
-  }
-}
-
-/// The same nodes as in health::request_size_limit.
-health::member_estimate node_with_least_free_memory(const ensemble_view& view, const node_report& refusing) {
-  auto least = refusing.memories.tightest(refusing.health, view.members);
-  for (const auto& entry : view.nodes) {
-    const bool counts = entry.id == refusing.id || entry.id == least.id || view.members.votes(entry.id);
-    if (!counts || !entry.report || entry.report->health.memory_limit_bytes == 0) continue;
-    if (least.id == 0 || entry.report->health.memory_free_bytes() < least.health.memory_free_bytes())
-      least = {entry.id, entry.report->health};
-  }
-  return least.id != 0 ? least : health::member_estimate{refusing.id, refusing.health};
-}
-
 finding refused_requests(const ensemble_view& view, const node_report& report) {
-  const auto least = node_with_least_free_memory(view, report);
+  const auto& refused = report.refused;
   finding found{"requests-refused", severity::warning, report.id,
-                node_text(report.id) + " has recently refused " + std::to_string(report.refused_requests) +
-                    (report.refused_requests == 1 ? " request" : " requests") + " for lack of memory; " +
-                    node_text(least.id) + " has the least free memory, " + size_text(least.health.memory_free_bytes()) +
-                    " of " + size_text(least.health.memory_limit_bytes)};
-  found.remedies.push_back(raise_memory(view, least.id));
+                node_text(report.id) + " has recently refused " + std::to_string(refused.count) +
+                    (refused.count == 1 ? " request" : " requests") + " for lack of memory; " +
+                    node_text(refused.limiting_node) + " had the least free memory, " + size_text(refused.free_bytes) +
+                    " of " + size_text(refused.memory_bytes)};
+  found.remedies.push_back(raise_memory(view, refused.limiting_node));
   found.remedies.front().text += " Do the same on each node that has as little.";
-  found.remedies.push_back(
-      {"Or make the client send smaller requests. The server log of " + node_text(report.id) + " names the limit."});
-  if (view.is_down(least.id)) add_removal(found, view, least.id);
+  found.remedies.push_back({"Or make the client send smaller requests. The server log of " + node_text(report.id) +
+                            " names the limit."});
+  if (view.is_down(refused.limiting_node)) add_removal(found, view, refused.limiting_node);
   return found;
 }
 
@@ -80,24 +71,27 @@ remedy raise_memory(const ensemble_view& view, node_id id) {
   const node_commands node(view, id);
   const auto text = "Raise `memory` in " + node.config_file() + ", or the limit of its container, and ";
   const remedy_step step{action::raise_memory, {id}};
+  if (hangs(view, id)) return {text + "restart " + node_text(id) + ", which hangs.", node.forced_restart(), step};
   if (!view.is_down(id)) return {text + "restart " + node_text(id) + ".", node.safe_restart(), step};
   return {text + "start " + node_text(id) + ". If it runs already, check its network connection.", node.start(), step};
 }
 
 bool is_outgrown(const ensemble_view& view, node_id id) {
   const auto* leader = view.report_of(view.leader());
-  return leader != nullptr && std::ranges::any_of(leader->memories.list, [&](const health::member_memory& one) {
-           return one.node == id && leader->memories.is_outgrown(one, leader->health.tree, view.members);
-         });
+  return leader != nullptr && leader->memories.is_outgrown(id, leader->health.tree, view.members);
 }
 
 void diagnose_memory(const ensemble_view& view, std::vector<finding>& out) {
   for (const auto& entry : view.nodes)
     if (entry.report && entry.report->health.memory != health::state::ok)
       out.push_back(low_memory(view, *entry.report));
-  if (const auto* leader = view.report_of(view.leader())) diagnose_down_members(view, *leader, out);
+  const auto* leader = view.report_of(view.leader());
+  for (const auto& member : view.members.members) {
+    if (leader == nullptr || !view.is_down(member.id)) continue;
+    if (auto found = low_memory_while_down(view, *leader, member.id)) out.push_back(std::move(*found));
+  }
   for (const auto& entry : view.nodes)
-    if (entry.report && entry.report->refused_requests != 0) out.push_back(refused_requests(view, *entry.report));
+    if (entry.report && entry.report->refused.count != 0) out.push_back(refused_requests(view, *entry.report));
 }
 
 }  // namespace troupe::status

@@ -82,6 +82,14 @@ struct link_report {
   std::string problem{};           ///< why it is not connected, as far as known
 };
 
+/// Requests that the node has recently refused for lack of memory (refusal_meter.hpp).
+struct refusals {
+  std::uint64_t count = 0;
+  node_id limiting_node = 0;  ///< it had the least free memory at the last refusal
+  std::uint64_t memory_bytes = 0;  ///< of that node, at that time
+  std::uint64_t free_bytes = 0;
+};
+
 struct node_report {
   node_id id = 0;
   std::string
@@ -128,7 +136,7 @@ struct node_report {
   std::vector<link_report> links{};  ///< to the other members; earlier releases report none
   bool checkpoint_stalled = false;
   health::member_memories memories{};
-  std::uint64_t refused_requests = 0;  ///< for lack of memory, recently: see refusal_meter
+  refusals refused{};
 
   bool is_complete() const { return !release.empty(); }
   /// It belongs to a working quorum. Read-only mode and mirroring do not count.

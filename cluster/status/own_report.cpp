@@ -1,7 +1,6 @@
 #include "cluster/status/own_report.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::status {
 
@@ -101,13 +100,6 @@ traffic_rates rate_meter::update(const traffic_totals& now, std::int64_t now_ms)
   }
   samples_.push_back({now, now_ms});
   return rates_;
-}
-
-std::uint64_t refusal_meter::update(std::uint64_t total, const std::vector<finding>& shown, std::int64_t now_ms) {
-  if (std::exchange(total_, total) != total) last_refusal_ms_ = now_ms;
-  const auto says_full = [](const finding& one) { return one.id == "memory-low" && one.level == severity::critical; };
-  if (now_ms - last_refusal_ms_ >= quiet_ms || std::ranges::any_of(shown, says_full)) total_before_spell_ = total;
-  return total - total_before_spell_;
 }
 
 }  // namespace troupe::status

@@ -6,7 +6,6 @@
 #include <deque>
 #include <vector>
 
-#include "cluster/status/ensemble_status.hpp"
 #include "cluster/status/node_report.hpp"
 #include "cluster/zab/zab_peer.hpp"
 
@@ -34,20 +33,6 @@ class rate_meter {
   };
   std::deque<sample> samples_;
   traffic_rates rates_;
-};
-
-/// Counts the requests that the node has refused for lack of memory, from the first until none was refused for `quiet_ms`.
-class refusal_meter {
- public:
-  static constexpr std::int64_t quiet_ms = 60'000;
-
-  /// `shown`: the last findings. While one of them says that memory is full, it stands for the refusals, and they end with it.
-  std::uint64_t update(std::uint64_t total, const std::vector<finding>& shown, std::int64_t now_ms);
-
- private:
-  std::uint64_t total_ = 0;
-  std::uint64_t total_before_spell_ = 0;
-  std::int64_t last_refusal_ms_ = 0;
 };
 
 }  // namespace troupe::status

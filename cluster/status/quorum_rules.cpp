@@ -72,38 +72,11 @@ std::string missing_text(const ensemble_view& view, const electorate& voters) {
   return joined(parts, "; ");
 }
 
-bool hangs(const ensemble_view& view, node_id id) { return view.find(id) != nullptr && view.find(id)->hangs; }
-
 remedy restart_hanging_node(const ensemble_view& view, node_id id) {
   return {"If the process of " + node_text(id) +
               " hangs, restart it. Its server log shows whether it is only loading its data.",
           node_commands(view, id).forced_restart(),
           {action::start_nodes, {id}}};
-}
-
-/// Nodes that one command starts share a remedy.
-void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& ids, std::vector<remedy>& to) {
-  std::map<std::string, std::vector<node_id>> by_command;
-  std::vector<node_id> running;
-  for (const auto id : ids) {
-    if (hangs(view, id))
-      to.push_back(restart_hanging_node(view, id));
-    else
-      (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);
-  }
-  if (!running.empty()) {
-    to.push_back({"Check the firewall and the network at the peer port of " + nodes_text(running) +
-                      ", and that all nodes have the same peer TLS settings, secret and ensemble id.",
-                  "",
-                  {action::start_nodes, running}});
-  }
-  for (const auto& [command, nodes] : by_command) {
-    to.push_back({"Start " + nodes_text(nodes) + (nodes.size() == 1 ? ". If it runs" : ". If they run") +
-                      " already, check the server log and the network, and that all nodes have the same peer TLS "
-                      "settings, secret and ensemble id. Restart a process that does not answer.",
-                  command,
-                  {action::start_nodes, nodes}});
-  }
 }
 
 remedy confirm_copy(const ensemble_view& view, node_id id) {
@@ -344,7 +317,8 @@ remedy gain_fault_tolerance(const ensemble_view& view) {
             node.for_node("member sync"),
             {action::equalize_votes}};
   }
-  const auto observer = std::ranges::find_if(members, &zab::member::observer);
+  const auto can_vote = [&](const zab::member& one) { return one.observer && !is_outgrown(view, one.id); };
+  const auto observer = std::ranges::find_if(members, can_vote);
   if (observer != members.end()) {
     return {"Give the observer, " + node_text(observer->id) + ", a vote.",
             node.for_ensemble("member promote " + std::to_string(observer->id)),
@@ -388,6 +362,32 @@ void diagnose_fault_tolerance(const ensemble_view& view, const electorate& voter
 }
 
 }  // namespace
+
+bool hangs(const ensemble_view& view, node_id id) { return view.find(id) != nullptr && view.find(id)->hangs; }
+
+void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& ids, std::vector<remedy>& to) {
+  std::map<std::string, std::vector<node_id>> by_command;
+  std::vector<node_id> running;
+  for (const auto id : ids) {
+    if (hangs(view, id))
+      to.push_back(restart_hanging_node(view, id));
+    else
+      (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);
+  }
+  if (!running.empty()) {
+    to.push_back({"Check the firewall and the network at the peer port of " + nodes_text(running) +
+                      ", and that all nodes have the same peer TLS settings, secret and ensemble id.",
+                  "",
+                  {action::start_nodes, running}});
+  }
+  for (const auto& [command, nodes] : by_command) {
+    to.push_back({"Start " + nodes_text(nodes) + (nodes.size() == 1 ? ". If it runs" : ". If they run") +
+                      " already, check the server log and the network, and that all nodes have the same peer TLS "
+                      "settings, secret and ensemble id. Restart a process that does not answer.",
+                  command,
+                  {action::start_nodes, nodes}});
+  }
+}
 
 void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {
   const electorate voters(view);

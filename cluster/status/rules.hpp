@@ -18,6 +18,8 @@ void diagnose_backups(const ensemble_view&, std::vector<finding>&);
 
 severity severity_of(health::state);
 
+/// Nodes that one command starts share a remedy.
+void add_start_remedies(const ensemble_view&, const std::vector<node_id>&, std::vector<remedy>& to);
 /// For the connections that pairs_text names.
 remedy repair_network(const ensemble_view&, const std::vector<node_id>& nodes, link_state best, link_state worst);
 remedy raise_memory(const ensemble_view&, node_id);
@@ -27,7 +29,8 @@ remedy repair_checkpoint_volume(const ensemble_view&, node_id);
 /// A node on which commands for the whole ensemble can run: the viewing node, or else one that has reported.
 node_id command_node(const ensemble_view&);
 
-/// The node has no vote, and too little memory for the tree, so it would stop again after a start.
+bool hangs(const ensemble_view&, node_id);
+/// The node has too little memory for the tree, so it would stop again after a start.
 bool is_outgrown(const ensemble_view&, node_id);
 
 /// The node follows ZooKeeper's leader, and so serves clients.

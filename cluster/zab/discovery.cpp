@@ -106,6 +106,7 @@ void leader::on_follower_info(node_id from, const follower_info& info, std::int6
   learner.id = from;
   learner.instance = info.instance;
   learner.leader_priority = info.leader_priority;
+  learner.memory_bytes = info.memory_bytes;
   learner.voter = self_.ensemble().votes(from);
   learner.accepted_epoch = info.accepted_epoch;
   learner.last = info.last;
@@ -114,9 +115,7 @@ void leader::on_follower_info(node_id from, const follower_info& info, std::int6
   learners_[from] = learner;
   if (learner.voter) self_.epoch_floor = std::max(self_.epoch_floor, info.accepted_epoch);
 
-  // A node must know whether the tree fits before it catches up, and its pong reports its own memory.
-  if (!self_.memories.list.empty())
-    self_.send(from, 0, ping{.memories = self_.memories.list, .tree = self_.own_health.tree}, fx);
+  tell_memories(learner, fx);
   if (phase_ == phase::gathering) {
     self_.send(from, 0, ping{ping_serial_}, fx);  // a sign of life while it waits for the others
     return try_new_epoch(now_ms, fx);

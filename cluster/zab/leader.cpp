@@ -67,6 +67,8 @@ void leader::on_message(node_id from, message said, std::int64_t now_ms, effects
   if (const auto* body = std::get_if<pong>(&said.body)) {
     learner->health = body->health;
     learner->unreached = body->unreached;
+    if (body->health && body->health->memory_limit_bytes != 0) learner->memory_bytes = body->health->memory_limit_bytes;
+    if (self_.memories.merge(body->memories)) fx.memories = self_.memories.list;
   }
   // What belongs to another epoch than ours is a sign of life, and no more.
   if (!epoch_announced_ || said.epoch != epoch_) return;

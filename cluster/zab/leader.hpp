@@ -107,6 +107,8 @@ class leader {
   // ---- leader_health.cpp
   health::ensemble_health health_of_voters() const;
   void collect_memories(effects&);
+  void tell_memories(const learner_progress&, effects&);
+  bool replay_may_not_fit(learner_progress&, std::size_t bytes) const;
   void announce_write_limits(effects&);
   void end_costly_copy(effects&);
   void end_futile_retention(std::int64_t now_ms, effects&);
@@ -127,7 +129,7 @@ class leader {
   void on_snap_ack(learner_progress&, std::uint32_t index, std::int64_t now_ms, effects&);
   void send_checkpoint_chunk(const learner_progress&, effects&);
   void stream(learner_progress&, std::int64_t now_ms, effects&);
-  void send_chunk(learner_progress&, log_records, effects&);
+  void send_chunk(learner_progress&, log_records, std::int64_t now_ms, effects&);
   void send_new_leader(learner_progress&, std::int64_t now_ms, effects&);
   bool needs_witnesses(const learner_progress&) const;
   void ask_for_witnesses(learner_progress&, std::int64_t now_ms, effects&);

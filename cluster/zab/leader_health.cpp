@@ -27,10 +27,38 @@ health::ensemble_health leader::health_of_voters() const {
 }
 
 void leader::collect_memories(effects& fx) {
-  std::vector<health::member_memory> reported{{self_.id(), self_.own_health.memory_limit_bytes}};
-  for (const auto& [id, learner] : learners_)
-    if (learner.health) reported.push_back({id, learner.health->memory_limit_bytes});
-  self_.learn_memories(std::move(reported), fx);
+  auto& known = self_.memories;
+  bool has_changed = known.report(self_.id(), self_.settings.memory_bytes, self_.accepted_epoch);
+  std::vector<node_id> connected;
+  connected.reserve(learners_.size());
+  for (const auto& [id, learner] : learners_) {
+    connected.push_back(id);
+    has_changed |= known.report(id, learner.memory_bytes, self_.accepted_epoch);
+  }
+  has_changed |= known.forget_strangers(self_.ensemble(), connected);
+  if (has_changed) fx.memories = known.list;
+}
+
+/// A node must know whether the tree fits before it catches up. A voter that the quorum may need is not asked to check that.
+void leader::tell_memories(const learner_progress& learner, effects& fx) {
+  collect_memories(fx);
+  if (self_.memories.list.empty() || (learner.voter && phase_ != phase::serving)) return;
+  self_.send(learner.id, 0, ping{.memories = self_.memories.list, .tree = self_.own_health.tree}, fx);
+}
+
+/// The tree may once have been larger, and its writes too, than a learner with less memory can hold. Unless the records are few
+/// and small for its free memory, it copies the checkpoint instead.
+bool leader::replay_may_not_fit(learner_progress& learner, std::size_t bytes) const {
+  if (learner.must_replay || !health::is_clearly_less(learner.memory_bytes, self_.settings.memory_bytes)) return false;
+  if (phase_ != phase::serving || self_.checkpoint_stalled) return false;
+  if (learner.replayed_bytes == 0) {
+    const bool is_measured = learner.health && learner.health->memory_used_bytes != 0;
+    const auto free_bytes = is_measured ? learner.health->memory_free_bytes() : learner.memory_bytes / 2;
+    learner.replay_limit_bytes = std::max<std::uint64_t>(free_bytes / 3, self_.settings.window_bytes);
+  }
+  learner.replayed_bytes += bytes;
+  const bool is_large = bytes > std::max<std::uint64_t>(learner.replay_limit_bytes / 4, 2 * self_.settings.chunk_bytes);
+  return is_large || learner.replayed_bytes > learner.replay_limit_bytes;
 }
 
 void leader::announce_write_limits(effects& fx) {

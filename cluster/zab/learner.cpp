@@ -4,6 +4,7 @@
 #include "base/hex.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::zab {
 
@@ -22,7 +23,7 @@ void learner::on_link_up(std::int64_t now_ms, effects& fx) {
   heard_ms_ = now_ms;
   self_.send(leader_, 0,
              follower_info{self_.accepted_epoch, self_.log.last(), !self_.votes(), self_.settings.instance,
-                           self_.settings.leader_priority},
+                           self_.settings.leader_priority, self_.settings.memory_bytes},
              fx);
 }
 
@@ -40,11 +41,7 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
     // Only then our own log reaches as far, so that no voter whom we know to be outdated is elected over us.
     if (at_ == stage::following) self_.reached.learn(body->reached, fx);
     last_ping_ = body->serial;
-    if (!body->memories.empty()) {
-      self_.learn_memories(std::move(body->memories), fx);
-      leader_tree_ = body->tree;
-      stop_if_outgrown(fx);
-    }
+    if (!body->memories.empty()) on_memories(*body, fx);
     if (at_ == stage::following)
       self_.voters_free_memory_bytes = body->free_memory_bytes != 0 ? body->free_memory_bytes : health::unlimited;
     for (const auto origin : body->origins) send_progress(origin, fx);
@@ -105,16 +102,28 @@ void learner::on_durable(std::int64_t now_ms, effects& fx) {
   commit_early(fx);
 }
 
-/// The leader's tree counts too, so that a snapshot that does not fit is never loaded.
-void learner::stop_if_outgrown(effects& fx) {
-  if (!leader_tree_) return;
-  const auto& own = self_.own_health;
-  const auto& tree = own.tree.bytes > leader_tree_->bytes ? own.tree : *leader_tree_;
-  if (!self_.memories.is_outgrown({self_.id(), own.memory_limit_bytes}, tree, self_.ensemble())) return;
+void learner::on_memories(const ping& told, effects& fx) {
+  auto& known = self_.memories;
+  std::vector<node_id> mentioned;
+  mentioned.reserve(told.memories.size());
+  for (const auto& one : told.memories) mentioned.push_back(one.node);
+  bool has_changed = known.merge(told.memories);
+  has_changed |= known.forget_strangers(self_.ensemble(), mentioned);
+  if (has_changed) fx.memories = known.list;
+  knows_other_memories_ = known.list != told.memories;
+  if (at_ != stage::following && health::has_little_room(self_.settings.memory_bytes, told.tree))
+    self_.log.limit_window(0);
+  // From the next stage on, the quorum may come to depend on a voter.
+  if (at_ == stage::informed || !self_.votes()) stop_if_outgrown(told.tree, fx);
+}
+
+void learner::stop_if_outgrown(const health::tree_size& tree, effects& fx) {
+  if (!self_.memories.is_outgrown(self_.id(), tree, self_.ensemble())) return;
   fx.fatal = "the tree takes " + std::to_string(tree.bytes >> 20) + " MiB, which does not fit into the " +
-             std::to_string(own.memory_limit_bytes >> 20) +
-             " MiB of this node. A node without a vote does not limit the writes of the ensemble: raise `memory` to "
-             "that of the voters, and start the node again";
+             std::to_string(self_.settings.memory_bytes >> 20) + " MiB of this node";
+  if (tree.oversized_value_bytes != 0)
+    *fx.fatal += " beside the copies of its largest value, " + std::to_string(tree.oversized_value_bytes >> 20) + " MiB";
+  *fx.fatal += "; raise `memory` to that of the other nodes, and start this node again";
 }
 
 // ---- what goes to the leader for our clients
@@ -125,6 +134,7 @@ void learner::send_pong(std::uint64_t serial, epoch_t epoch, std::int64_t now_ms
   // A tree that is being loaded counts as overhead, which must not make the ensemble refuse writes.
   if (at_ == stage::installing) answer.health->tree_limit_bytes = health::unlimited;
   reported_health_ = *answer.health;
+  if (std::exchange(knows_other_memories_, false)) answer.memories = self_.memories.list;
   if (at_ == stage::following) {
     for (const auto& one : self_.ensemble().members)
       if (!one.observer && one.id != self_.id() && !self_.links.test(one.id)) answer.unreached.push_back(one.id);
@@ -165,7 +175,8 @@ void learner::tick(std::int64_t now_ms, effects& fx) {
     return self_.end_for_lack_of_patience(self_.answer_patience_ms, "the elected leader does not answer");
   if (now_ms - heard_ms_ > settings.sync_timeout_ms)
     return self_.end("the leader is silent for longer than sync-timeout");
-  stop_if_outgrown(fx);
+  // The tree grows between two pings too.
+  if (at_ == stage::following && !self_.votes()) stop_if_outgrown(self_.own_health.tree, fx);
   maybe_ack_epoch(now_ms, fx);
   if (at_ == stage::following && self_.log.lag_bytes() > self_.max_unsynced_bytes)
     return self_.end("the disk of this node lags " + std::to_string(self_.log.lag_bytes() >> 20) +

@@ -54,7 +54,8 @@ class learner {
   // ---- learner.cpp
   void leave(const std::string& why, effects&);
   void refuse(const std::string& why, effects&);  ///< the same, because of what no honest leader sends
-  void stop_if_outgrown(effects&);
+  void on_memories(const ping&, effects&);
+  void stop_if_outgrown(const health::tree_size&, effects&);
   /// With the sessions that were heard of. `serial`: of the ping; 0 if none asked for it.
   void send_pong(std::uint64_t serial, epoch_t, std::int64_t now_ms, effects&);
   // ---- discovery.cpp
@@ -112,7 +113,7 @@ class learner {
   std::vector<session_id> touched_;      ///< sessions heard of since the last pong; some of them several times
   std::size_t unique_at_ = 1u << 16;     ///< size at which it is made unique again
   health::node_health reported_health_;  ///< with the last pong
-  std::optional<health::tree_size> leader_tree_;
+  bool knows_other_memories_ = false;  ///< than the leader has told; the next pong reports them
   bool answered_ = false;  ///< the leader gave a sign of life
   std::int64_t started_ms_;
   std::int64_t heard_ms_;   ///< last sign of life

@@ -61,6 +61,9 @@ class log_window {
   /// A number for a log read that no other has.
   std::uint64_t new_serial() { return ++serial_; }
 
+  /// How much of the durable log stays in memory.
+  void limit_window(std::size_t bytes) { window_bytes_ = bytes; }
+
  private:
   friend class invariants;
 

@@ -20,6 +20,7 @@ struct follower_info {
   bool observer = false;
   instance_id instance = 0;
   std::uint8_t leader_priority = 0;
+  std::uint64_t memory_bytes = 0;  ///< 0: unknown
 };
 struct leader_info {
   bool no_vote = false;  ///< the learner is part of no quorum, whatever it has heard of the members
@@ -100,6 +101,7 @@ struct pong {
   std::optional<health::node_health> health{};  ///< earlier releases do not send it
   bool receiving = false;                       ///< a long message of the leader is arriving
   std::vector<node_id> unreached{};             ///< the voters to which the sender has no connection
+  std::vector<health::member_memory> memories{};  ///< after a ping whose list differs
 };
 struct requests {
   std::vector<commit::forwarded_request> list;

@@ -160,10 +160,6 @@ struct peer_state {
     if (members.committed(log.committed())) fx.members = members.now();
   }
 
-  void learn_memories(std::vector<health::member_memory> news, effects& fx) {
-    if (memories.update(std::move(news), ensemble())) fx.memories = memories.list;
-  }
-
   /// The first reason counts: what follows from it is no news.
   void end(std::string why) {
     if (!ended) ended = std::move(why);
@@ -203,6 +199,7 @@ struct peer_state {
     if (role != commit::role::looking) {
       reset_patience();
       partial_install = {};
+      log.limit_window(settings.window_bytes);
     }
     limit_unsynced(max_unsynced_bytes);
     voters_free_memory_bytes = role == commit::role::leading ? health::unlimited : 0;

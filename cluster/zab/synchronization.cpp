@@ -54,6 +54,7 @@ void leader::place(learner_progress& learner, zxid_t position, std::int64_t now_
     return self_.send(learner.id, epoch_, trunc{position}, fx);
   }
   learner.at = stage::copying;
+  learner.must_replay = true;
   learner.leader_health_before_copy = self_.own_health;
   self_.checkpoints.begin(learner.id, std::exchange(learner.resume, {}), fx);
   send_checkpoint_chunk(learner, fx);
@@ -89,7 +90,7 @@ void leader::on_log_read(const read_log& read, zab_peer::log_read_result result,
     learner->last = learner->sent;  // trimmed away while it was slow
     return place(*learner, -1, now_ms, fx);
   }
-  if (!result.records.empty()) send_chunk(*learner, std::move(result.records), fx);
+  if (!result.records.empty()) send_chunk(*learner, std::move(result.records), now_ms, fx);
   stream(*learner, now_ms, fx);
 }
 
@@ -101,6 +102,10 @@ void leader::on_checkpoint_read(node_id to, bool fits, std::int64_t now_ms, effe
   if (!fits) return drop(to, "the leader's checkpoint has changed during the transfer", fx);
   learner->progress_ms = now_ms;
   const auto* chunk = self_.checkpoints.chunk_for(to);
+  if (chunk && std::exchange(learner->may_skip_copy, false) && chunk->zxid <= learner->last) {
+    self_.checkpoints.close(to, fx);
+    return start_sync(*learner, now_ms, fx);
+  }
   if (chunk && chunk->zxid <= learner->last)
     return drop(to, "the leader's checkpoint at " + std::to_string(chunk->zxid) + " cannot bring that node up to date",
                 fx);
@@ -132,8 +137,13 @@ void leader::on_snap_ack(learner_progress& learner, std::uint32_t index, std::in
 
 // ---- leader: DIFF, then NEWLEADER
 
-void leader::send_chunk(learner_progress& learner, log_records records, effects& fx) {
+void leader::send_chunk(learner_progress& learner, log_records records, std::int64_t now_ms, effects& fx) {
   auto bytes = diff_bytes(records);
+  if (replay_may_not_fit(learner, bytes)) {
+    learner.last = learner.sent;
+    learner.may_skip_copy = true;
+    return place(learner, -1, now_ms, fx);
+  }
   learner.gained_bytes += static_cast<std::int64_t>(bytes);
   learner.sent = records.back().zxid;
   learner.in_flight.push_back({learner.sent, bytes});
@@ -145,6 +155,7 @@ void leader::send_chunk(learner_progress& learner, log_records records, effects&
 void leader::stream(learner_progress& learner, std::int64_t now_ms, effects& fx) {
   auto& log = self_.log;
   auto chunk_bytes = self_.settings.chunk_bytes;
+  const auto chunks = health::has_little_room(learner.memory_bytes, self_.own_health.tree) ? 1 : max_chunks_in_flight;
   while (learner.at == stage::streaming && !learner.log_read) {
     if (learner.sent == log.last()) {
       self_.checkpoints.close(learner.id, fx);  // not before: until now the log has to reach back to it
@@ -152,9 +163,9 @@ void leader::stream(learner_progress& learner, std::int64_t now_ms, effects& fx)
       if (needs_witnesses(learner)) return ask_for_witnesses(learner, now_ms, fx);
       return send_new_leader(learner, now_ms, fx);
     }
-    if (learner.in_flight_bytes >= max_chunks_in_flight * chunk_bytes) return;  // goes on with its next ack
+    if (learner.in_flight_bytes > (chunks - 1) * chunk_bytes) return;  // goes on with its next ack
     if (log.in_memory(learner.sent)) {
-      send_chunk(learner, log.slice(learner.sent, chunk_bytes), fx);
+      send_chunk(learner, log.slice(learner.sent, chunk_bytes), now_ms, fx);
     } else {
       learner.log_read = log.new_serial();
       fx.log_reads.push_back({learner.id, learner.sent, chunk_bytes, learner.log_read});

@@ -96,7 +96,7 @@ std::size_t body_words(const message& what) {
           },
           [](const pong& body) {
             return struct_words<wire::Pong>() + struct_words<wire::Health>() + body.touched.size() +
-                   words(body.unreached.size());
+                   words(body.unreached.size()) + 1 + body.memories.size() * struct_words<wire::MemberMemory>();
           },
           [](const requests& body) {
             auto count = 1 + body.list.size() * struct_words<wire::Request>();
@@ -127,13 +127,11 @@ void write_records(capnp::List<wire::Record>::Builder list, const log_records& r
   }
 }
 
-void write_memories(wire::Memories::Builder out, const ping& body) {
-  out.setTreeBytes(body.tree.bytes);
-  out.setOversizedValueBytes(body.tree.oversized_value_bytes);
-  auto list = out.initMembers(static_cast<unsigned>(body.memories.size()));
+void write_memories(capnp::List<wire::MemberMemory>::Builder list, const std::vector<health::member_memory>& all) {
   for (unsigned i = 0; i < list.size(); ++i) {
-    list[i].setNode(body.memories[i].node);
-    list[i].setBytes(body.memories[i].bytes);
+    list[i].setNode(all[i].node);
+    list[i].setBytes(all[i].bytes);
+    list[i].setVersion(all[i].version);
   }
 }
 
@@ -141,7 +139,12 @@ void write_ping(wire::Zab::Builder out, const ping& body) {
   out.setPing(body.serial);
   out.setFreeMemory(body.free_memory_bytes);
   if (!body.origins.empty()) out.setOrigins(raw(body.origins));
-  if (!body.memories.empty()) write_memories(out.initMemories(), body);
+  if (!body.memories.empty()) {
+    auto to = out.initMemories();
+    to.setTreeBytes(body.tree.bytes);
+    to.setOversizedValueBytes(body.tree.oversized_value_bytes);
+    write_memories(to.initMembers(static_cast<unsigned>(body.memories.size())), body.memories);
+  }
   if (body.reached.empty()) return;
   auto list = out.initReached(static_cast<unsigned>(body.reached.size()));
   for (unsigned i = 0; i < list.size(); ++i) {
@@ -169,7 +172,8 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setLastZxid(body.last);
                    to.setObserver(body.observer);
                    to.setInstance(body.instance);
-                   to.setLeaderPriority(body.leader_priority);
+to.setLeaderPriority(body.leader_priority);
+to.setMemory(body.memory_bytes);
                  },
                  [&](const leader_info& body) {
                    out.setLeaderInfo();
@@ -223,7 +227,8 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setDigestForm(body.digest_form);
                    to.setReceiving(body.receiving);
                    if (!body.unreached.empty()) to.setUnreached(raw(body.unreached));
-                   if (body.health) write_health(to.initHealth(), *body.health);
+                   if (!body.memories.empty()) write_memories(to.initMemories(static_cast<unsigned>(body.memories.size())), body.memories);
+if (body.health) write_health(to.initHealth(), *body.health);
                  },
                  [&](const records_wanted& body) {
                    auto list = out.initRecordsWanted(static_cast<unsigned>(body.zxids.size()));
@@ -367,15 +372,18 @@ health::node_health read_health(wire::Health::Reader in) {
   return out;
 }
 
+std::vector<health::member_memory> read_memories(capnp::List<wire::MemberMemory>::Reader list) {
+  std::vector<health::member_memory> all;
+  for (auto one : list)
+    if (all.empty() || one.getNode() > all.back().node) all.push_back({one.getNode(), one.getBytes(), one.getVersion()});
+  return all;
+}
+
 ping read_ping(wire::Zab::Reader in) {
   ping out{in.getPing(), {}, read_node_ids(in.getOrigins()), in.getFreeMemory()};
   for (auto one : in.getReached()) out.reached.push_back({one.getNode(), zxid(one.getZxid())});
   const auto memories = in.getMemories();
-  for (auto one : memories.getMembers()) {
-    // Each node counts once, which also limits the size of the file that keeps the list.
-    if (out.memories.empty() || one.getNode() > out.memories.back().node)
-      out.memories.push_back({one.getNode(), one.getBytes()});
-  }
+  out.memories = read_memories(memories.getMembers());
   if (!out.memories.empty()) out.tree = {memories.getTreeBytes(), memories.getOversizedValueBytes()};
   return out;
 }
@@ -439,7 +447,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
     case wire::Zab::FOLLOWER_INFO: {
       auto body = in.getFollowerInfo();
       out.body = follower_info{body.getAcceptedEpoch(), zxid(body.getLastZxid()), body.getObserver(),
-                               body.getInstance(), body.getLeaderPriority()};
+                               body.getInstance(), body.getLeaderPriority(), body.getMemory()};
       break;
     }
     case wire::Zab::LEADER_INFO:
@@ -503,6 +511,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       pong answer{body.getSerial(), {}, zxid(body.getDigestZxid()), body.getDigest(), body.getDigestForm()};
       answer.receiving = body.getReceiving();
       answer.unreached = read_node_ids(body.getUnreached());
+      answer.memories = read_memories(body.getMemories());
       answer.touched.reserve(list.size());
       for (auto id : list) answer.touched.push_back(id);
       if (body.hasHealth()) answer.health = read_health(body.getHealth());

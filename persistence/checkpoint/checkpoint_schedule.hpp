@@ -43,21 +43,26 @@ class checkpoint_schedule {
     unfinished_ = false;
     transactions_ = bytes_ = 0;
     data_bytes_.reset();
+    most_data_bytes_ = 0;
   }
 
   /// True: one begins now, and is under way until `written`. `entries`: that have changed; `data_bytes`: of all there are.
   bool begins(std::size_t entries, std::uint64_t data_bytes) {
     data_bytes_ = std::min(data_bytes_.value_or(data_bytes), data_bytes);
+    most_data_bytes_ = std::max(most_data_bytes_, data_bytes);
     if (under_way_ || (transactions_ == 0 && !unfinished_)) return false;
     // Values take whole pages, at most twice their size. A checkpoint that does not fit would end the node. However often
     // the same values were set, it holds each once.
     bool at_once = wanted_ && 2 * std::min(bytes_, data_bytes + bytes_around_entry * entries) <= free_;
     const bool has_grown = data_bytes - *data_bytes_ >= limits_.growth;
+    // A node with less memory must be able to copy the checkpoint if it can hold the present tree.
+    const bool has_shrunk = (most_data_bytes_ - data_bytes) / 4 >= limits_.growth;
     const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes / divisor_ ||
                         entries >= limits_.entries / divisor_;
-    if (!at_once && !has_grown && !is_far && !unfinished_) return false;
+    if (!at_once && !has_grown && !has_shrunk && !is_far && !unfinished_) return false;
     unfinished_ = false;
     data_bytes_ = data_bytes;
+    most_data_bytes_ = data_bytes;
     under_way_ = true, wanted_ = false;
     transactions_ = bytes_ = 0;
     return true;
@@ -68,6 +73,7 @@ class checkpoint_schedule {
   checkpoint_limits limits_;
   std::uint64_t transactions_ = 0, bytes_ = 0;  ///< applied since the last one began
   std::optional<std::uint64_t> data_bytes_;     ///< the least since then
+  std::uint64_t most_data_bytes_ = 0;
   bool under_way_ = false, wanted_ = false;
   bool unfinished_ = false;
   std::uint64_t free_ = 0;

@@ -1,5 +1,5 @@
 #pragma once
-/// DIR/log/memory: for each member u8 id, u64 bytes (cluster/health/member_memory.hpp). It is a hint file
+/// DIR/log/memory: for each member u8 id, u64 bytes, u64 version (cluster/health/member_memory.hpp). It is a hint file
 /// (persistence/store/hint_file.hpp): a node without it learns the figures from its leader.
 
 #include <filesystem>
