@@ -8,18 +8,18 @@ namespace troupe::health {
 
 namespace {
 
-/// What recent transactions and the allocator take beside the least overhead: about an eighth of a small tree, and at most this.
+/// What recent transactions and the allocator take beside the least overhead, once the tree has some size.
 constexpr std::uint64_t most_working_bytes = std::uint64_t{12} << 20;
 
 /// Catching up at full speed takes about half of this.
 constexpr std::uint64_t little_room_bytes = std::uint64_t{64} << 20;
 
-/// Well above the limit on growth, so that a voter which has limited the tree can always return.
-constexpr std::uint64_t outgrown_percent = 95;
+/// More than memory_budget ever allows, so that a voter which has limited the tree can always return.
+constexpr std::uint64_t outgrown_percent = 93;
 constexpr std::uint64_t copies_of_received_value = 4;
 
 bool cannot_hold(std::uint64_t memory_bytes, const tree_size& tree) {
-  const auto used = estimate_health(memory_bytes, tree).memory_used_bytes;
+  const auto used = tree.bytes + memory_budget::least_overhead_bytes;
   return used > memory_bytes / 100 * outgrown_percent ||
          used + copies_of_received_value * tree.oversized_value_bytes > memory_bytes;
 }
@@ -28,7 +28,7 @@ bool cannot_hold(std::uint64_t memory_bytes, const tree_size& tree) {
 
 node_health estimate_health(std::uint64_t memory_bytes, const tree_size& tree) {
   const memory_use use{.tree = tree.bytes,
-                       .buffers = std::min(tree.bytes / 8, most_working_bytes),
+                       .buffers = std::min(tree.bytes / 2, most_working_bytes),
                        .oversized_value = tree.oversized_value_bytes};
   const auto allowed = memory_budget(memory_bytes).update(use);
   return {.memory = allowed.level,
@@ -66,8 +66,8 @@ bool member_memories::merge(const std::vector<member_memory>& others) {
 
 bool member_memories::forget_strangers(const zab::membership& members, const std::vector<node_id>& connected) {
   return 0 != std::erase_if(list, [&](const member_memory& one) {
-    return members.find(one.node) == nullptr && std::ranges::count(connected, one.node) == 0;
-  });
+           return members.find(one.node) == nullptr && std::ranges::count(connected, one.node) == 0;
+         });
 }
 
 std::uint64_t member_memories::of(node_id id) const {

@@ -58,11 +58,15 @@ memory_allowance memory_budget::update(const memory_use& use) {
   return allowed;
 }
 
+std::uint64_t room_to_grow(std::uint64_t memory_bytes, std::uint64_t used_bytes) {
+  return left_of(memory_bytes * memory_budget::limit_percent / 100, used_bytes);
+}
+
 std::uint64_t max_send_queue_bytes(const node_health& leader, std::uint64_t uncommitted_bytes) {
   if (leader.memory_limit_bytes == 0) return unlimited;
   // The queue is part of the used memory, so it reaches its limit while there is still room for the clients.
-  const auto limit = leader.memory_limit_bytes * memory_budget::limit_percent / 100;
-  const auto room = leader.memory == state::critical ? 0 : left_of(limit, leader.memory_used_bytes);
+  const auto room =
+      leader.memory == state::critical ? 0 : room_to_grow(leader.memory_limit_bytes, leader.memory_used_bytes);
   return least_send_queue_bytes + uncommitted_bytes + std::min(room / 2, leader.memory_limit_bytes / 8);
 }
 

@@ -55,6 +55,9 @@ class memory_budget {
   std::uint64_t peak_bytes_ = 0;  ///< of the counts, less what has gone back to the kernel since
 };
 
+/// Below the limit on growth.
+std::uint64_t room_to_grow(std::uint64_t memory_bytes, std::uint64_t used_bytes);
+
 /// A learner that is fed from the transaction log or from a checkpoint has less than this in flight.
 inline constexpr std::uint64_t least_send_queue_bytes = std::uint64_t{8} << 20;
 

@@ -219,7 +219,8 @@ void read_load(wire::NodeReport::Reader from, node_report& to) {
   to.health.memory_used_bytes = from.getMemoryUsedBytes();
   to.health.memory_limit_bytes = from.getMemoryLimitBytes();
   to.health.tree = {from.getTreeBytes(), from.getOversizedValueBytes()};
-  to.refused = {from.getRefusedRequests(), from.getLimitingNode(), from.getLimitingMemoryBytes(), from.getLimitingFreeBytes()};
+  to.refused = {from.getRefusedRequests(), from.getLimitingNode(), from.getLimitingMemoryBytes(),
+                from.getLimitingFreeBytes()};
   for (const auto one : limited(from.getMemories())) to.memories.list.push_back({one.getNode(), one.getBytes()});
 }
 

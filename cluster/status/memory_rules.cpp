@@ -59,8 +59,8 @@ finding refused_requests(const ensemble_view& view, const node_report& report) {
                     " of " + size_text(refused.memory_bytes)};
   found.remedies.push_back(raise_memory(view, refused.limiting_node));
   found.remedies.front().text += " Do the same on each node that has as little.";
-  found.remedies.push_back({"Or make the client send smaller requests. The server log of " + node_text(report.id) +
-                            " names the limit."});
+  found.remedies.push_back(
+      {"Or make the client send smaller requests. The server log of " + node_text(report.id) + " names the limit."});
   if (view.is_down(refused.limiting_node)) add_removal(found, view, refused.limiting_node);
   return found;
 }

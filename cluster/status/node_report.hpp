@@ -85,7 +85,7 @@ struct link_report {
 /// Requests that the node has recently refused for lack of memory (refusal_meter.hpp).
 struct refusals {
   std::uint64_t count = 0;
-  node_id limiting_node = 0;  ///< it had the least free memory at the last refusal
+  node_id limiting_node = 0;       ///< it had the least free memory at the last refusal
   std::uint64_t memory_bytes = 0;  ///< of that node, at that time
   std::uint64_t free_bytes = 0;
 };

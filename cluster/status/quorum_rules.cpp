@@ -254,7 +254,6 @@ void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters
 
 finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
-  if (is_outgrown(view, id)) found.remedies.push_back(raise_memory(view, id));
   add_start_remedies(view, {id}, found.remedies);
   if (view.report_of(id) != nullptr) return found;
   if (!hangs(view, id)) found.remedies.push_back(restart_hanging_node(view, id));
@@ -369,7 +368,9 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
   std::map<std::string, std::vector<node_id>> by_command;
   std::vector<node_id> running;
   for (const auto id : ids) {
-    if (hangs(view, id))
+    if (is_outgrown(view, id) && view.is_down(id))
+      to.push_back(raise_memory(view, id));
+    else if (hangs(view, id))
       to.push_back(restart_hanging_node(view, id));
     else
       (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);

@@ -108,6 +108,7 @@ class leader {
   health::ensemble_health health_of_voters() const;
   void collect_memories(effects&);
   void tell_memories(const learner_progress&, effects&);
+  bool has_less_memory(const learner_progress&) const;
   bool replay_may_not_fit(learner_progress&, std::size_t bytes) const;
   void announce_write_limits(effects&);
   void end_costly_copy(effects&);
@@ -129,7 +130,7 @@ class leader {
   void on_snap_ack(learner_progress&, std::uint32_t index, std::int64_t now_ms, effects&);
   void send_checkpoint_chunk(const learner_progress&, effects&);
   void stream(learner_progress&, std::int64_t now_ms, effects&);
-  void send_chunk(learner_progress&, log_records, std::int64_t now_ms, effects&);
+  void send_chunk(learner_progress&, log_records, effects&);
   void send_new_leader(learner_progress&, std::int64_t now_ms, effects&);
   bool needs_witnesses(const learner_progress&) const;
   void ask_for_witnesses(learner_progress&, std::int64_t now_ms, effects&);
@@ -175,8 +176,9 @@ class leader {
   zxid_t published_ = 0;           ///< the last of `effects::proposed`
   batch_pacing pacing_{self_.settings.slow_sync_us};
   commit_timeline commits_{self_.settings.ping_ms, self_.settings.sync_timeout_ms};
-  std::bitset<256> lagging_;  ///< by node id, also across connections: see update_lagging
-  node_id heir_ = 0;          ///< whom we hand over to: we propose nothing more
+  std::bitset<256> copies_for_memory_;  ///< these learners get the checkpoint, although the log reaches back to them
+  std::bitset<256> lagging_;            ///< by node id, also across connections: see update_lagging
+  node_id heir_ = 0;                    ///< whom we hand over to: we propose nothing more
   std::int64_t handing_until_ms_ = 0;
   zxid_t ended_change_ = 0;              ///< beginMembers whose end the preparer was given
   in_step told_in_step_;                 ///< as the preparer knows it

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "cluster/health/memory_budget.hpp"
 #include "cluster/zab/leader.hpp"
 
 namespace troupe::zab {
@@ -46,19 +47,24 @@ void leader::tell_memories(const learner_progress& learner, effects& fx) {
   self_.send(learner.id, 0, ping{.memories = self_.memories.list, .tree = self_.own_health.tree}, fx);
 }
 
+bool leader::has_less_memory(const learner_progress& learner) const {
+  return health::is_clearly_less(learner.memory_bytes, self_.settings.memory_bytes);
+}
+
 /// The tree may once have been larger, and its writes too, than a learner with less memory can hold. Unless the records are few
 /// and small for its free memory, it copies the checkpoint instead.
 bool leader::replay_may_not_fit(learner_progress& learner, std::size_t bytes) const {
-  if (learner.must_replay || !health::is_clearly_less(learner.memory_bytes, self_.settings.memory_bytes)) return false;
-  if (phase_ != phase::serving || self_.checkpoint_stalled) return false;
+  if (learner.must_replay || !has_less_memory(learner) || phase_ != phase::serving || self_.checkpoint_stalled)
+    return false;
   if (learner.replayed_bytes == 0) {
     const bool is_measured = learner.health && learner.health->memory_used_bytes != 0;
-    const auto free_bytes = is_measured ? learner.health->memory_free_bytes() : learner.memory_bytes / 2;
-    learner.replay_limit_bytes = std::max<std::uint64_t>(free_bytes / 3, self_.settings.window_bytes);
+    const auto used_bytes = is_measured ? learner.health->memory_used_bytes : learner.memory_bytes / 2;
+    learner.replay_limit_bytes = health::room_to_grow(learner.memory_bytes, used_bytes) / 2;
   }
   learner.replayed_bytes += bytes;
-  const bool is_large = bytes > std::max<std::uint64_t>(learner.replay_limit_bytes / 4, 2 * self_.settings.chunk_bytes);
-  return is_large || learner.replayed_bytes > learner.replay_limit_bytes;
+  const auto least_bytes = 2 * self_.settings.chunk_bytes;
+  return bytes > std::max(learner.replay_limit_bytes / 4, least_bytes) ||
+         learner.replayed_bytes > std::max(learner.replay_limit_bytes, least_bytes);
 }
 
 void leader::announce_write_limits(effects& fx) {

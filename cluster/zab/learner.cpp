@@ -112,7 +112,7 @@ void learner::on_memories(const ping& told, effects& fx) {
   if (has_changed) fx.memories = known.list;
   knows_other_memories_ = known.list != told.memories;
   if (at_ != stage::following && health::has_little_room(self_.settings.memory_bytes, told.tree))
-    self_.log.limit_window(0);
+    self_.log.limit_window(std::min(self_.settings.window_bytes, 2 * self_.settings.chunk_bytes));
   // From the next stage on, the quorum may come to depend on a voter.
   if (at_ == stage::informed || !self_.votes()) stop_if_outgrown(told.tree, fx);
 }
@@ -122,7 +122,8 @@ void learner::stop_if_outgrown(const health::tree_size& tree, effects& fx) {
   fx.fatal = "the tree takes " + std::to_string(tree.bytes >> 20) + " MiB, which does not fit into the " +
              std::to_string(self_.settings.memory_bytes >> 20) + " MiB of this node";
   if (tree.oversized_value_bytes != 0)
-    *fx.fatal += " beside the copies of its largest value, " + std::to_string(tree.oversized_value_bytes >> 20) + " MiB";
+    *fx.fatal +=
+        " beside the copies of its largest value, " + std::to_string(tree.oversized_value_bytes >> 20) + " MiB";
   *fx.fatal += "; raise `memory` to that of the other nodes, and start this node again";
 }
 

@@ -113,8 +113,8 @@ class learner {
   std::vector<session_id> touched_;      ///< sessions heard of since the last pong; some of them several times
   std::size_t unique_at_ = 1u << 16;     ///< size at which it is made unique again
   health::node_health reported_health_;  ///< with the last pong
-  bool knows_other_memories_ = false;  ///< than the leader has told; the next pong reports them
-  bool answered_ = false;  ///< the leader gave a sign of life
+  bool knows_other_memories_ = false;    ///< than the leader has told; the next pong reports them
+  bool answered_ = false;                ///< the leader gave a sign of life
   std::int64_t started_ms_;
   std::int64_t heard_ms_;   ///< last sign of life
   std::int64_t ponged_ms_;  ///< when we last told of touched_

@@ -40,7 +40,7 @@ struct learner_progress {
   // ---- what it told of itself
   instance_id instance = 0;
   std::uint8_t leader_priority = 0;
-  std::uint64_t memory_bytes = 0;  ///< 0: unknown
+  std::uint64_t memory_bytes = 0;    ///< 0: unknown
   std::vector<node_id> unreached{};  ///< from its last pong
   epoch_t accepted_epoch = 0;
   discovery_answer answer;  ///< its AckEpoch
@@ -65,8 +65,7 @@ struct learner_progress {
   // ---- a learner with less memory: leader::replay_may_not_fit
   std::uint64_t replayed_bytes = 0;
   std::uint64_t replay_limit_bytes = 0;
-  bool may_skip_copy = false;  ///< the transaction log has all that it lacks
-  bool must_replay = false;    ///< a further copy would not help
+  bool must_replay = false;  ///< a further copy would not help
 
   // ---- our checkpoint, as it copies it and catches up from there
   health::node_health leader_health_before_copy;

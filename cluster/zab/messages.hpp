@@ -98,9 +98,9 @@ struct pong {
   zxid_t digest_zxid = 0;  ///< 0: it has summed up no tree yet
   std::uint64_t digest = 0;
   std::uint8_t digest_form = 0;
-  std::optional<health::node_health> health{};  ///< earlier releases do not send it
-  bool receiving = false;                       ///< a long message of the leader is arriving
-  std::vector<node_id> unreached{};             ///< the voters to which the sender has no connection
+  std::optional<health::node_health> health{};    ///< earlier releases do not send it
+  bool receiving = false;                         ///< a long message of the leader is arriving
+  std::vector<node_id> unreached{};               ///< the voters to which the sender has no connection
   std::vector<health::member_memory> memories{};  ///< after a ping whose list differs
 };
 struct requests {

@@ -41,6 +41,7 @@ void leader::start_sync(learner_progress& learner, std::int64_t now_ms, effects&
 
 /// `position`: the largest zxid in our log that is not above the learner's last one; -1: our log begins after it.
 void leader::place(learner_progress& learner, zxid_t position, std::int64_t now_ms, effects& fx) {
+  if (position == learner.last && copies_for_memory_.test(learner.id) && has_less_memory(learner)) position = -1;
   if (position == learner.last) {  // zxids are unique: a common one means a common history up to it
     learner.at = stage::streaming;
     learner.sent = learner.last;
@@ -90,7 +91,13 @@ void leader::on_log_read(const read_log& read, zab_peer::log_read_result result,
     learner->last = learner->sent;  // trimmed away while it was slow
     return place(*learner, -1, now_ms, fx);
   }
-  if (!result.records.empty()) send_chunk(*learner, std::move(result.records), now_ms, fx);
+  if (replay_may_not_fit(*learner, diff_bytes(result.records))) {
+    copies_for_memory_.set(
+        learner->id);  // A learner that has got records accepts a checkpoint only after it has reconnected.
+    return drop(learner->id, "the transaction log that it lacks may not fit into its memory, so it gets a snapshot",
+                fx);
+  }
+  if (!result.records.empty()) send_chunk(*learner, std::move(result.records), fx);
   stream(*learner, now_ms, fx);
 }
 
@@ -102,7 +109,8 @@ void leader::on_checkpoint_read(node_id to, bool fits, std::int64_t now_ms, effe
   if (!fits) return drop(to, "the leader's checkpoint has changed during the transfer", fx);
   learner->progress_ms = now_ms;
   const auto* chunk = self_.checkpoints.chunk_for(to);
-  if (chunk && std::exchange(learner->may_skip_copy, false) && chunk->zxid <= learner->last) {
+  if (chunk && chunk->zxid <= learner->last && copies_for_memory_.test(to)) {
+    copies_for_memory_.reset(to);
     self_.checkpoints.close(to, fx);
     return start_sync(*learner, now_ms, fx);
   }
@@ -128,6 +136,7 @@ void leader::on_snap_ack(learner_progress& learner, std::uint32_t index, std::in
   const bool is_complete = chunk->last;
   if (is_complete) {
     learner.last = chunk->zxid;
+    copies_for_memory_.reset(learner.id);
     learner.copied_ms = now_ms;
     learner.gained_bytes = 0;
   }
@@ -137,13 +146,8 @@ void leader::on_snap_ack(learner_progress& learner, std::uint32_t index, std::in
 
 // ---- leader: DIFF, then NEWLEADER
 
-void leader::send_chunk(learner_progress& learner, log_records records, std::int64_t now_ms, effects& fx) {
+void leader::send_chunk(learner_progress& learner, log_records records, effects& fx) {
   auto bytes = diff_bytes(records);
-  if (replay_may_not_fit(learner, bytes)) {
-    learner.last = learner.sent;
-    learner.may_skip_copy = true;
-    return place(learner, -1, now_ms, fx);
-  }
   learner.gained_bytes += static_cast<std::int64_t>(bytes);
   learner.sent = records.back().zxid;
   learner.in_flight.push_back({learner.sent, bytes});
@@ -165,7 +169,7 @@ void leader::stream(learner_progress& learner, std::int64_t now_ms, effects& fx)
     }
     if (learner.in_flight_bytes > (chunks - 1) * chunk_bytes) return;  // goes on with its next ack
     if (log.in_memory(learner.sent)) {
-      send_chunk(learner, log.slice(learner.sent, chunk_bytes), now_ms, fx);
+      send_chunk(learner, log.slice(learner.sent, chunk_bytes), fx);
     } else {
       learner.log_read = log.new_serial();
       fx.log_reads.push_back({learner.id, learner.sent, chunk_bytes, learner.log_read});

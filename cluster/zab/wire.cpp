@@ -172,8 +172,8 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setLastZxid(body.last);
                    to.setObserver(body.observer);
                    to.setInstance(body.instance);
-to.setLeaderPriority(body.leader_priority);
-to.setMemory(body.memory_bytes);
+                   to.setLeaderPriority(body.leader_priority);
+                   to.setMemory(body.memory_bytes);
                  },
                  [&](const leader_info& body) {
                    out.setLeaderInfo();
@@ -227,8 +227,9 @@ to.setMemory(body.memory_bytes);
                    to.setDigestForm(body.digest_form);
                    to.setReceiving(body.receiving);
                    if (!body.unreached.empty()) to.setUnreached(raw(body.unreached));
-                   if (!body.memories.empty()) write_memories(to.initMemories(static_cast<unsigned>(body.memories.size())), body.memories);
-if (body.health) write_health(to.initHealth(), *body.health);
+                   if (!body.memories.empty())
+                     write_memories(to.initMemories(static_cast<unsigned>(body.memories.size())), body.memories);
+                   if (body.health) write_health(to.initHealth(), *body.health);
                  },
                  [&](const records_wanted& body) {
                    auto list = out.initRecordsWanted(static_cast<unsigned>(body.zxids.size()));
@@ -375,7 +376,8 @@ health::node_health read_health(wire::Health::Reader in) {
 std::vector<health::member_memory> read_memories(capnp::List<wire::MemberMemory>::Reader list) {
   std::vector<health::member_memory> all;
   for (auto one : list)
-    if (all.empty() || one.getNode() > all.back().node) all.push_back({one.getNode(), one.getBytes(), one.getVersion()});
+    if (all.empty() || one.getNode() > all.back().node)
+      all.push_back({one.getNode(), one.getBytes(), one.getVersion()});
   return all;
 }
 
@@ -447,7 +449,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
     case wire::Zab::FOLLOWER_INFO: {
       auto body = in.getFollowerInfo();
       out.body = follower_info{body.getAcceptedEpoch(), zxid(body.getLastZxid()), body.getObserver(),
-                               body.getInstance(), body.getLeaderPriority(), body.getMemory()};
+                               body.getInstance(),      body.getLeaderPriority(), body.getMemory()};
       break;
     }
     case wire::Zab::LEADER_INFO:

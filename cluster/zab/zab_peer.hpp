@@ -42,7 +42,7 @@ struct zab_settings {
   bool delivers_before_sync = false;  ///< while we serve, committed records do not wait for our own disk
   /// How far our disk may fall behind the commits. Beyond that a leader waits for its disk, and a learner leaves.
   std::size_t max_unsynced_bytes = std::size_t{256} << 20;
-  std::uint64_t memory_bytes = 0;  ///< the key `memory`; 0: there is no limit
+  std::uint64_t memory_bytes = 0;     ///< the key `memory`; 0: there is no limit
   std::size_t max_request_bytes = 0;  ///< however short memory is, a healthy disk may lag by two such writes
   std::int64_t slow_disk_ms = 0;      ///< health::disk_speed; 0: our disk never counts as slow
   instance_id instance = 0;           ///< of our data directory

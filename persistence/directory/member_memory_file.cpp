@@ -18,7 +18,8 @@ std::vector<health::member_memory> read_member_memories(const std::filesystem::p
   std::vector<health::member_memory> all;
   for (std::size_t at = 0; at + entry_bytes <= content.size(); at += entry_bytes) {
     const auto bytes_at = at + sizeof(node_id);
-    all.push_back({number_at<node_id>(content, at), number_at<std::uint64_t>(content, bytes_at), number_at<std::uint64_t>(content, bytes_at + sizeof(std::uint64_t))});
+    all.push_back({number_at<node_id>(content, at), number_at<std::uint64_t>(content, bytes_at),
+                   number_at<std::uint64_t>(content, bytes_at + sizeof(std::uint64_t))});
   }
   return all;
 }

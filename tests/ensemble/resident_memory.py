@@ -42,15 +42,19 @@ class MeasuredTest(harness.EnsembleTest):
             return int(re.search(r"RssAnon:\s+(\d+) kB", status.read()).group(1)) * 1024
 
     def sample_resident(self, node):
-        """Returns a list that grows until the test or the process ends. The kernel's own peak includes mapped files."""
-        samples = [self.resident(node)]
+        """Returns a list that grows until the test ends. The kernel's own peak includes mapped files."""
+        samples = []
         ended = threading.Event()
 
-        def sample():
-            with contextlib.suppress(OSError, AttributeError):  # the process has ended
-                while not ended.wait(0.005):
-                    samples.append(self.resident(node))
+        def take_sample():
+            with contextlib.suppress(OSError, AttributeError):  # the node does not run
+                samples.append(self.resident(node))
 
+        def sample():
+            while not ended.wait(0.005):
+                take_sample()
+
+        take_sample()
         thread = threading.Thread(target=sample)
         thread.start()
         self.addCleanup(thread.join)

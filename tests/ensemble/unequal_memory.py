@@ -2,6 +2,7 @@
 refused for its sake shows in `troupe status`."""
 
 import json
+import shutil
 
 import harness
 import raw_client as raw
@@ -54,6 +55,20 @@ class OneSmallMember(MeasuredTest):
         print("peak in MiB:", max(samples) // MIB)
         self.assertLess(max(samples), LIMIT)
 
+    def return_within_limit(self):
+        wait_until(lambda: not self.ensemble.runs(SMALL), "the small node is down")
+        self.ensemble.restart(SMALL)
+        samples = self.sample_resident(SMALL)
+        self.ensemble.wait_for_all()
+        self.check_peak(samples)
+
+    def delete_fill(self):
+        client = self.client(1)
+        for name in client.get_children("/"):
+            if name.startswith("fill"):
+                client.delete("/" + name)
+        client.sync("/")
+
 
 class SmallVoter(OneSmallMember):
     def test_a_voter_that_is_down_limits_requests_and_the_tree_across_a_restart_of_all(self):
@@ -66,15 +81,12 @@ class SmallVoter(OneSmallMember):
 
         for node in (1, 2):
             self.assertEqual(self.results(node, [TOO_LARGE]), {"closed"})
-        refused = self.wait_for_finding("requests-refused", "node 3 has the least free memory")
+        refused = self.wait_for_finding("requests-refused", "node 3 had the least free memory")
         self.assertIn("start node 3", refused["remedies"][0]["text"])
         self.assertEqual(self.results(leader, [GROW] * (LIMIT // 130_000)), {0, SYSTEM_ERROR})
         self.wait_for_finding("memory-low", "node 3 is down")
 
-        self.ensemble.restart(SMALL)
-        samples = self.sample_resident(SMALL)
-        self.ensemble.wait_for_all()
-        self.check_peak(samples)
+        self.return_within_limit()
 
         self.set_memory_of_small_node(4096 * MIB)
         wait_until(lambda: self.results(leader, [GROW, TOO_LARGE]) == {0}, "the writes pass", pause_s=0.5)
@@ -98,13 +110,32 @@ class SmallObserver(OneSmallMember):
         stops_with_reason(1)
         self.check_peak(samples)
         self.assertIn("Raise `memory`", self.wait_for_finding("node-down", "node 3")["remedies"][0]["text"])
-        self.assertEqual(self.results(1, [TOO_LARGE]), {0})
+        self.assertEqual(self.results(1, [TOO_LARGE, update(1)]), {0})
 
         self.ensemble.restart(SMALL)
         samples = self.sample_resident(SMALL)
         stops_with_reason(2)
         self.check_peak(samples)
+
+        self.delete_fill()
+        self.return_within_limit()
+
+
+class SmallReplacement(OneSmallMember):
+    def test_a_voter_joins_only_if_the_tree_fits_and_never_replays_a_larger_one(self):
         self.set_memory_of_small_node(4096 * MIB)
+        wait_until(lambda: self.results(1, [TOO_LARGE]) == {0}, "large writes pass", pause_s=0.5)
+        self.assertEqual(self.results(1, [update(1)] + [GROW] * (LIMIT * 3 // 2 // 130_000)), {0})
+        self.ensemble.kill(SMALL)
+        self.ensemble.wait_for_all([1, 2])
+        shutil.rmtree(self.ensemble.data(SMALL))
+        self.ensemble.configure(SMALL, {"memory": '"%dMiB"' % (LIMIT // MIB)})
+        self.ensemble.restart(SMALL)
+        self.wait_for_finding("memory-low", "so it cannot serve")
+        self.assertEqual(self.results(1, [GROW]), {0})
+
+        self.delete_fill()
+        self.return_within_limit()
 
 
 if __name__ == "__main__":

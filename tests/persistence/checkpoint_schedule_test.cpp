@@ -125,10 +125,25 @@ TEST_CASE("the next part of a checkpoint is due without further transactions") {
   CHECK_FALSE(s.begins(1, much));
 }
 
+TEST_CASE("a checkpoint begins earlier while memory is short, and after the tree has shrunk") {
+  checkpoint_schedule s({.bytes = 6 * applied_bytes, .growth = 1000});
+  s.applied(applied(3));
+  CHECK_FALSE(s.begins(1, 10'000));
+  CHECK_FALSE(s.begins(1, 6'001));
+  auto data_bytes = 6'001U;
+  SUBCASE("short") { s.set_memory_short(true); }
+  SUBCASE("shrunk") { --data_bytes; }
+  CHECK(s.begins(1, data_bytes));
+}
+
 TEST_CASE("parts shrink as the tree grows, and are spooled when they cannot keep up and the log needs trimming") {
   part_limit limit(10, 100);
   CHECK(limit.bytes(20) == 20);
   CHECK(limit.bytes(200) == 10);
+  limit.fit_to_free_memory(14);
+  CHECK(limit.bytes(20) == 5);
+  limit.fit_to_free_memory(15);
+  CHECK(limit.bytes(20) == 20);
   for (int part = 0; part < 6; ++part) {
     CHECK_FALSE(limit.needs_spool(30, 0));
     limit.on_partial(10, 10);

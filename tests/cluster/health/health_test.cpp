@@ -205,32 +205,44 @@ TEST_CASE_FIXTURE(three_voters, "a smaller voter limits the tree also while it i
   CHECK(limits_of(now, members) == write_limits{false, 890 * mib, 3});
   SUBCASE("down") { now.followers.pop_back(); }
   SUBCASE("snapshot") { follower(3).health = node_health{}; }
-  CHECK(limits_of(now, members) == write_limits{false, 868 * mib, 3});
+  CHECK(limits_of(now, members) == write_limits{false, 872 * mib, 3});
   members.members.back().observer = true;
   CHECK(limits_of(now, members) == write_limits{false, 3000 * mib, 1});
 }
 
-TEST_CASE_FIXTURE(three_voters, "the memory of a node is kept while it is a member or connected") {
-  member_memories known;
-  CHECK(known.update({{9, 90}, {3, 30}, {1, 10}, {2, 0}}, members));
-  CHECK_FALSE(known.update({{9, 90}, {1, 10}}, members));
-  CHECK(known.update({{1, 11}}, members));
-  CHECK(known.list == std::vector<member_memory>{{1, 11}, {3, 30}});
+TEST_CASE_FIXTURE(three_voters, "the newest figure of a node's memory counts, while it is a member or connected") {
+  member_memories stale;
+  CHECK(stale.report(3, 30, 1));
+  CHECK_FALSE(stale.report(3, 30, 2));
+  auto known = stale;
+  CHECK(known.report(3, 31, 1));
+  CHECK_FALSE(known.merge(stale.list));
+  CHECK(stale.report(3, 32, 2));
+  CHECK(known.merge(stale.list));
+  CHECK(known.report(9, 90, 2));
+  CHECK_FALSE(known.forget_strangers(members, {9}));
+  CHECK(known.forget_strangers(members, {}));
+  CHECK(known.of(3) == 32);
+  CHECK(known.of(9) == 0);
 }
 
-TEST_CASE_FIXTURE(three_voters, "a small observer limits large requests until the tree has outgrown it") {
-  members.members.back().observer = true;
-  const member_memories known{{{1, 4000 * mib}, {2, 2000 * mib}, {3, 1000 * mib}}};
-  node_health own{.memory_limit_bytes = 4000 * mib, .tree = {868 * mib}};
+TEST_CASE_FIXTURE(three_voters, "a small member limits large requests until the tree has outgrown it") {
+  member_memories known{{{1, 4000 * mib}, {2, 2000 * mib}, {3, 1000 * mib}}};
+  node_health own{.memory_limit_bytes = 4000 * mib};
+  SUBCASE("an observer") {
+    members.members.back().observer = true;
+    own.tree.bytes = 872 * mib;
+  }
+  SUBCASE("a voter") { own.tree.bytes = 913 * mib + mib / 2; }
   CHECK(known.tightest(own, members).id == 3);
-  CHECK(known.tightest(own, members).health.memory_free_bytes() == 100 * mib);
   own.tree.bytes += mib;
-  CHECK(known.is_outgrown(known.list.back(), own.tree, members));
+  CHECK(known.is_outgrown(3, own.tree, members));
   CHECK(known.tightest(own, members).id == 2);
   own.memory_limit_bytes = 2000 * mib;
   CHECK(known.tightest(own, members).id == 0);
-  CHECK_FALSE(known.is_outgrown({2, 1000 * mib}, {2000 * mib}, members));
-  CHECK_FALSE(known.is_outgrown({3, 1990 * mib}, {2000 * mib}, members));
+  CHECK(known.is_outgrown(3, {250 * mib, 250 * mib}, members));
+  known.list = {{1, 1020 * mib}, {2, 1020 * mib}, {3, 1000 * mib}};
+  CHECK_FALSE(known.is_outgrown(3, {2000 * mib}, members));
 }
 
 TEST_CASE("a small member lowers the limit on a request at once") {

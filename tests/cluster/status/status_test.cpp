@@ -10,6 +10,7 @@
 #include "cluster/status/fresh_reports.hpp"
 #include "cluster/status/link_meter.hpp"
 #include "cluster/status/own_report.hpp"
+#include "cluster/status/refusal_meter.hpp"
 #include "cluster/status/tracker.hpp"
 
 namespace troupe::status {
@@ -453,7 +454,7 @@ TEST_CASE("a member that is down is reported if the tree fills its memory") {
   s.leader().memories.list = {{1, 4000 * mib}, {2, 1000 * mib}, {3, 4000 * mib}};
   s.leader().health = {.memory_limit_bytes = 4000 * mib, .tree = {700 * mib}};
   CHECK(s.ids() == names{"node-down", "no-fault-tolerance"});
-  s.leader().health.tree.bytes = 869 * mib;
+  s.leader().health.tree.bytes = 873 * mib;
   s.view = decode_status(encode(ensemble_status{s.view})).view;
   SUBCASE("a voter") {
     CHECK(s.says("node 2 is down, and would use 901 MiB of its 1000 MiB of memory, so new znodes are refused"));
@@ -466,29 +467,42 @@ TEST_CASE("a member that is down is reported if the tree fills its memory") {
   CHECK(s.first().remedies.at(0).command == "systemctl start troupe");
 }
 
-TEST_CASE("refused requests are reported with the node that has the least free memory") {
+TEST_CASE("the remedy for low memory restarts a node that hangs, and first starts a voter that the restart needs") {
   scene s;
-  for (node_id id = 1; id <= 3; ++id)
-    s.report(id).health = {.memory_used_bytes = 20 * mib, .memory_limit_bytes = id * (256 * mib)};
-  s.report(3).refused_requests = 2;
-  s.report(3).memories.list = {{1, 256 * mib}};
-  SUBCASE("it runs") {}
-  SUBCASE("it is down") { s.stop(1); }
-  const auto found = diagnose(decode_status(encode(ensemble_status{s.view})).view).back();
-  CHECK(found.summary.starts_with("node 3 has recently refused 2 requests for lack of memory; node 1 has the least"));
-  CHECK(found.remedies.at(0).step == remedy_step{action::raise_memory, {1}});
+  s.stop(2);
+  s.report(1).health.memory = health::state::critical;
+  CHECK(s.first().remedies.at(0).step == remedy_step{action::start_nodes, {2}});
+  CHECK(s.first().remedies.at(1).step == remedy_step{action::raise_memory, {1}});
+  s.report(1).health = {};
+  s.view.find(2)->hangs = true;
+  s.leader().memories.list = {{2, 1000 * mib}};
+  s.leader().health = {.memory_limit_bytes = 4000 * mib, .tree = {873 * mib}};
+  CHECK(s.first().remedies.at(0).command == node_commands(s.view, 2).forced_restart());
 }
 
-TEST_CASE("refusals are reported until a quiet minute has passed, unless a finding says that memory is full") {
-  refusal_meter meter;
+TEST_CASE("refused requests are reported with the limiting node, until their cause is gone") {
   constexpr auto quiet_ms = refusal_meter::quiet_ms;
-  CHECK(meter.update(2, {}, quiet_ms) == 2);
-  CHECK(meter.update(3, {{"memory-low", severity::warning}}, 2 * quiet_ms) == 3);
-  CHECK(meter.update(3, {}, 3 * quiet_ms - 1) == 3);
-  CHECK(meter.update(3, {}, 3 * quiet_ms) == 0);
-  CHECK(meter.update(4, {}, 4 * quiet_ms) == 1);
-  CHECK(meter.update(5, {{"memory-low", severity::critical}}, 4 * quiet_ms) == 0);
-  CHECK(meter.update(5, {}, 4 * quiet_ms) == 0);
+  scene s;
+  for (node_id id = 1; id <= 3; ++id) {
+    s.report(id).health = {.memory_used_bytes = 20 * mib, .memory_limit_bytes = (id == 2 ? 256 : 1024) * mib};
+    s.report(1).memories.report(id, s.report(id).health.memory_limit_bytes, 1);
+  }
+  s.stop(2);
+  refusal_meter meter;
+  const auto count_at = [&](std::int64_t now_ms) { return meter.update(2, {s.view, diagnose(s.view)}, now_ms).count; };
+  s.report(1).refused = meter.update(2, {s.view}, quiet_ms);
+  const auto found = diagnose(decode_status(encode(ensemble_status{s.view})).view).back();
+  CHECK(found.summary ==
+        "node 1 has recently refused 2 requests for lack of memory; node 2 had the least free memory, 240 MiB of 256 "
+        "MiB");
+  CHECK(found.remedies.at(0).step == remedy_step{action::raise_memory, {2}});
+  auto now_ms = 2 * quiet_ms - 1;
+  CHECK(count_at(now_ms) == 2);
+  SUBCASE("a minute passes") { ++now_ms; }
+  SUBCASE("the node has more memory") { s.report(1).memories.report(2, 1024 * mib, 1); }
+  SUBCASE("the node is removed") { s.view.nodes.erase(s.view.nodes.begin() + 1); }
+  SUBCASE("another finding says that memory is full") { s.report(3).health.memory = health::state::critical; }
+  CHECK(count_at(now_ms) == 0);
 }
 
 TEST_CASE("an outdated file, a stranger and a held feature level are reported") {
