@@ -101,8 +101,8 @@ TEST_CASE("a checkpoint is due when the tree has grown, not when the same data a
   CHECK(begins_at(51'000));
   schedule.written();
   CHECK(!begins_at(51'000));
-  CHECK(!begins_at(20'000));
-  CHECK(begins_at(21'000));
+  CHECK(!begins_at(48'000));
+  CHECK(begins_at(49'000));
 }
 
 TEST_CASE("on a low disk a value that was set again and again counts once") {

@@ -259,6 +259,25 @@ TEST_CASE("a follower far behind copies the checkpoint, wherever that is interru
   }
 }
 
+TEST_CASE("a follower with less memory copies the checkpoint instead of a long log, unless the checkpoint is too old") {
+  ensemble e({.window_bytes = 200, .chunk_bytes = 100, .small_node = 1});
+  start(e);
+  write(e, 3);
+  REQUIRE(e.leader() != 1);
+  e.crash(1);
+  for (int i = 0; i < 20; ++i) write(e, 4);
+  int copies = 0;
+  SUBCASE("the checkpoint is too old") {}
+  SUBCASE("the checkpoint is recent") {
+    e.checkpoint(e.leader(), false);
+    copies = 1;
+  }
+  e.restart(1);
+  e.until("the follower serves", [&] { return e.at(1).role == troupe::commit::role::following; });
+  CHECK(e.at(1).installs == copies);
+  CHECK(e.counts().at("dropping learner ") == 1);
+}
+
 TEST_CASE("a checkpoint transfer resumes, although every chunk or acknowledgement is lost once with its connection") {
   for (std::uint64_t seed = 0; seed < 12; ++seed) {
     CAPTURE(seed);

@@ -135,6 +135,7 @@ void ensemble::restart(node_id id) {
   s.window_bytes = options_.window_bytes;
   s.chunk_bytes = options_.chunk_bytes;
   s.max_counter = options_.max_counter;
+  if (options_.small_node != 0) s.memory_bytes = std::uint64_t{id == options_.small_node ? 64U : 1024U} << 20;
   election_settings e;
   e.self = id;
   e.ensemble.members = options_.members;
@@ -153,6 +154,8 @@ void ensemble::restart(node_id id) {
   found.reached = d.reached;
   found.is_new = options_.all_are_new && d.current == 0;
   n.peer = std::make_unique<zab_peer>(s, found, d.checkpoint_zxid());
+  if (id == options_.small_node)
+    n.peer->on_resources({.memory_used_bytes = s.memory_bytes, .memory_limit_bytes = s.memory_bytes}, first_level);
   e.ensemble = n.peer->members();
   n.vote = std::make_unique<zab::election>(e);
   trace("restart " + std::to_string(id) + " last " + z(d.last()) + " current " + std::to_string(d.current));
@@ -733,6 +736,7 @@ options random_options(std::uint64_t seed) {
   o.snapshot_chunk_records = 1 + r() % 20;
   if (r() % 3 == 0) o.change_members = 50;
   if (r() % 3 == 0) o.hand_over = 30;
+  if (seed % 3 == 0) o.small_node = 1;
   return o;
 }
 

@@ -38,6 +38,7 @@ struct options {
   bool all_are_new = false;               ///< and know it
   int change_members = 0, hand_over = 0;  ///< chances out of 10,000 steps
   bool trace = false;                     ///< to stderr
+  node_id small_node = 0;                 ///< it has less memory than the others, and no room to grow
 };
 
 /// What survives a crash: the log environment and the checkpoint of one node.
