@@ -106,10 +106,11 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     about.last = state.last;
     about.current_epoch = state.current_epoch;
     about.accepted_epoch = state.accepted_epoch;
-    about.history = history_of(directory, state.members, about.checkpoint, on);
+    // What the only voter has logged is committed, so its observers may have the founding record.
+    const bool decides_alone = !on.exists(directory / origin_file);
+    about.history = history_of(directory, state.members, decides_alone ? INT64_MAX : about.checkpoint, on);
     // Until the founding record, each node of an imported ensemble has another id.
-    if (!on.exists(directory / origin_file) || about.history != read_history_file(directory, on))
-      about.ensemble_id = about.history.id;
+    if (decides_alone || about.history != read_history_file(directory, on)) about.ensemble_id = about.history.id;
   });
   // A recovery also keeps a founding record that this node did not know to be committed.
   if (from.log && about.history.id == 0)
