@@ -1,6 +1,7 @@
 #pragma once
 /// A read of committed records from the transaction log, and its result.
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -26,6 +27,16 @@ struct past_records {
   zxid_t base = 0;
   /// One entry per record, from commit_processor::add_acls. Empty if no ACL restricts any of the records.
   std::vector<path_acls> acls{};
+
+  /// Ends the records before the first one that is larger. If that is the first, it counts as trimmed.
+  void leave_out_larger_than(std::size_t bytes) {
+    const auto large = std::ranges::find_if(records, [&](const log_record& one) { return one.payload.size() > bytes; });
+    if (large == records.end()) return;
+    too_old = large == records.begin();
+    if (too_old) base = large->zxid;
+    records.erase(large, records.end());
+    acls.resize(std::min(acls.size(), records.size()));
+  }
 };
 
 }  // namespace troupe::commit

@@ -299,14 +299,16 @@ void subscriptions::tell_returned(const subscriber& listener, const transaction_
   }
 }
 
-void subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payload,
+bool subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payload,
                            std::span<const commit::path_acl> acls, delivery_batch& out) {
   transaction_changes changes(payload, acls);
   changes.zxid = zxid;
   built last;
   std::vector<std::uint32_t> hits;
+  const auto most_bytes = out.bytes.size() + std::min(limits_.pace_bytes, limits_.batch_bytes);
   for (auto& [number, s] : its_line.subscribers) {
     if (s->wants_state || s->told >= zxid) continue;
+    if (out.bytes.size() > most_bytes) return false;
     s->told = zxid;
     if (s->returned) {
       if (zxid <= s->until) tell_returned(*s, changes, out);
@@ -318,6 +320,7 @@ void subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payl
     tell(*s, changes, hits, last, out);
   }
   its_line.told = std::max(its_line.told, zxid);
+  return true;
 }
 
 std::size_t subscriptions::pump(line& its_line, delivery_batch& out) {
@@ -399,9 +402,12 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
       }
       if (matches && skip(its_line, *matches, read)) continue;
       looked_at += read.front().payload.size() + bytes_of_an_entry;
-      replay(its_line, read.front().zxid, read.front().payload, acls[acls.size() - read.size()], out);
+      const bool is_complete =
+          replay(its_line, read.front().zxid, read.front().payload, acls[acls.size() - read.size()], out);
       keep_pace();
-      read = read.subspan(1);
+      if (is_complete) read = read.subspan(1);
+      // Reading the record again costs less than what it has brought this connection.
+      if (!is_complete && its_line.pacing) break;
       continue;
     }
     if (its_line.told < recent_after_) {

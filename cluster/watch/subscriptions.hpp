@@ -125,7 +125,8 @@ class subscriptions {
   void tell(subscriber&, const transaction_changes&, const std::vector<std::uint32_t>& hits, built&, delivery_batch&);
   /// The events that returned watches would have been told.
   void tell_returned(const subscriber&, const transaction_changes&, delivery_batch&);
-  void replay(line&, zxid_t, const shared_bytes& payload, std::span<const commit::path_acl>, delivery_batch&);
+  /// False: the connection has so many subscriptions for this transaction that the others must wait.
+  bool replay(line&, zxid_t, const shared_bytes& payload, std::span<const commit::path_acl>, delivery_batch&);
   /// As far as it goes in a turn. Back with the bytes of the transactions that it looked at.
   std::size_t pump(line&, delivery_batch&);
   std::size_t pump(line&, delivery_batch&, std::span<const log_record>& read, std::span<const commit::path_acls> acls);

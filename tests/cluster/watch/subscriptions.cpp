@@ -487,6 +487,44 @@ TEST_CASE("a batch that grows too large lets connections fall behind, and they l
   }
 }
 
+TEST_CASE("one transaction for many subscriptions of a connection is told at the connection's pace") {
+  watch::subscription_limits l;
+  l.batch_bytes = 1'000;
+  l.pace_bytes = 1'000;
+  SUBCASE("from the recent transactions") {}
+  SUBCASE("from the log") { l.recent_bytes = 0; }
+  rig r(l);
+  actor_client a(r);
+  for (int number = 1; number <= 30; ++number) a.send(op::subscribe, subscribe_body(number, "/a"));
+  r.settle();
+  a.told();
+  r.create("/a", std::string(400, 'x'));
+  std::size_t all = 0;
+  for (;;) {
+    while (!r.reads_wanted.empty() || r.turn) r.step(r.turn ? 3 : 0);
+    const auto count = a.told().size();
+    CHECK(count <= 6);
+    all += count;
+    if (r.drained.empty()) break;
+    r.step(2);
+  }
+  CHECK(all == 30);
+}
+
+TEST_CASE("a past transaction that is too large counts as trimmed") {
+  const log_record small{z(1), shared_bytes::copy_of("s")};
+  const log_record large{z(2), shared_bytes::copy_of("large")};
+  watch::past_records past{{}, {small, large}};
+  past.leave_out_larger_than(4);
+  CHECK(past.records.size() == 1);
+  CHECK_FALSE(past.too_old);
+  past.records = {large};
+  past.leave_out_larger_than(4);
+  CHECK(past.records.empty());
+  CHECK(past.too_old);
+  CHECK(past.base == z(2));
+}
+
 TEST_CASE("whoever looks at much lets others have their turn") {
   watch::subscription_limits l;
   l.turn_bytes = 500;
