@@ -42,10 +42,10 @@ bool has_little_room(std::uint64_t memory_bytes, const tree_size& tree) {
   return memory_bytes != 0 && estimate_health(memory_bytes, tree).memory_free_bytes() < little_room_bytes;
 }
 
-bool member_memories::report(node_id id, std::uint64_t bytes, epoch_t epoch) {
+bool member_memories::report(node_id id, std::uint64_t bytes, zxid_t last) {
   const auto known = std::ranges::find(list, id, &member_memory::node);
   if (bytes == 0 || (known != list.end() && known->bytes == bytes)) return false;
-  const auto first_version = std::uint64_t{epoch} << 32;
+  const auto first_version = static_cast<std::uint64_t>(last);
   return merge({{id, bytes, known == list.end() ? first_version : std::max(first_version, known->version + 1)}});
 }
 
@@ -73,6 +73,11 @@ bool member_memories::forget_strangers(const zab::membership& members, const std
 std::uint64_t member_memories::of(node_id id) const {
   const auto known = std::ranges::find(list, id, &member_memory::node);
   return known == list.end() ? 0 : known->bytes;
+}
+
+bool member_memories::is_unchanged_since(node_id id, zxid_t zxid) const {
+  const auto known = std::ranges::find(list, id, &member_memory::node);
+  return known != list.end() && known->version <= static_cast<std::uint64_t>(zxid);
 }
 
 bool member_memories::is_outgrown(node_id id, const tree_size& tree, const zab::membership& members) const {

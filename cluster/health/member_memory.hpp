@@ -29,13 +29,15 @@ struct member_estimate {
 struct member_memories {
   std::vector<member_memory> list{};  ///< sorted by node
 
-  /// The leader of `epoch` has this figure from the node itself. Returns whether the list has changed, as the next two do.
-  bool report(node_id, std::uint64_t bytes, epoch_t epoch);
+  /// The figure comes from the node itself, when the log ends at `last`. Returns whether the list has changed, as the next two do.
+  bool report(node_id, std::uint64_t bytes, zxid_t last);
   /// Takes the figures of another node that are newer.
   bool merge(const std::vector<member_memory>&);
   bool forget_strangers(const zab::membership&, const std::vector<node_id>& connected);
   /// 0: unknown.
   std::uint64_t of(node_id) const;
+  /// The node has had its present memory for all transactions after this one.
+  bool is_unchanged_since(node_id, zxid_t) const;
 
   /// The node has clearly less memory than the voters, and cannot hold this tree. It stops, and limits nothing. An observer gets
   /// there when the tree grows. A voter limits that growth, so it gets there only if it starts with less memory than before.

@@ -23,7 +23,7 @@ struct tree_size {
 struct member_memory {
   node_id node = 0;
   std::uint64_t bytes = 0;    ///< its key `memory`
-  std::uint64_t version = 0;  ///< grows with each change; the upper half is the epoch of the leader that saw the change
+  std::uint64_t version = 0;  ///< grows with each change, and is at least the zxid at which a leader saw it
   bool operator==(const member_memory&) const = default;
 };
 

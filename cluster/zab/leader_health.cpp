@@ -29,12 +29,13 @@ health::ensemble_health leader::health_of_voters() const {
 
 void leader::collect_memories(effects& fx) {
   auto& known = self_.memories;
-  bool has_changed = known.report(self_.id(), self_.settings.memory_bytes, self_.accepted_epoch);
+  const auto last = self_.log.last();
+  bool has_changed = known.report(self_.id(), self_.settings.memory_bytes, last);
   std::vector<node_id> connected;
   connected.reserve(learners_.size());
   for (const auto& [id, learner] : learners_) {
     connected.push_back(id);
-    has_changed |= known.report(id, learner.memory_bytes, self_.accepted_epoch);
+    has_changed |= known.report(id, learner.memory_bytes, last);
   }
   has_changed |= known.forget_strangers(self_.ensemble(), connected);
   if (has_changed) fx.memories = known.list;
@@ -56,6 +57,8 @@ bool leader::has_less_memory(const learner_progress& learner) const {
 bool leader::replay_may_not_fit(learner_progress& learner, std::size_t bytes) const {
   if (learner.must_replay || !has_less_memory(learner) || phase_ != phase::serving || self_.checkpoint_stalled)
     return false;
+  // A voter has limited the writes that it has missed.
+  if (learner.voter && learner.last != 0 && self_.memories.is_unchanged_since(learner.id, learner.last)) return false;
   if (learner.replayed_bytes == 0) {
     const bool is_measured = learner.health && learner.health->memory_used_bytes != 0;
     const auto used_bytes = is_measured ? learner.health->memory_used_bytes : learner.memory_bytes / 2;

@@ -108,6 +108,7 @@ void learner::on_memories(const ping& told, effects& fx) {
   mentioned.reserve(told.memories.size());
   for (const auto& one : told.memories) mentioned.push_back(one.node);
   bool has_changed = known.merge(told.memories);
+  has_changed |= known.report(self_.id(), self_.settings.memory_bytes, self_.log.last());
   has_changed |= known.forget_strangers(self_.ensemble(), mentioned);
   if (has_changed) fx.memories = known.list;
   knows_other_memories_ = known.list != told.memories;

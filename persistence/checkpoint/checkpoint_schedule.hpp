@@ -26,7 +26,10 @@ class checkpoint_schedule {
 
   void applied(const log_records& records) {
     transactions_ += records.size();
-    for (auto& r : records) bytes_ += stored_bytes(r);
+    for (auto& r : records) {
+      bytes_ += stored_bytes(r);
+      has_large_record_ |= stored_bytes(r) / 4 >= limits_.growth;
+    }
   }
   /// While the disk is low on space this is said again and again, each time for one checkpoint at once: until there is one,
   /// the log may not be trimmed. `free`: what the checkpoint may take.
@@ -55,14 +58,15 @@ class checkpoint_schedule {
     // the same values were set, it holds each once.
     bool at_once = wanted_ && 2 * std::min(bytes_, data_bytes + bytes_around_entry * entries) <= free_;
     const bool has_grown = data_bytes - *data_bytes_ >= limits_.growth;
-    // A node with less memory must be able to copy the checkpoint if it can hold the present tree.
-    const bool has_shrunk = (most_data_bytes_ - data_bytes) / 4 >= limits_.growth;
+    // A node with less memory that can hold the present tree must be able to copy the checkpoint, and to replay the log after it.
+    const bool is_oversized = has_large_record_ || (most_data_bytes_ - data_bytes) / 4 >= limits_.growth;
     const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes / divisor_ ||
                         entries >= limits_.entries / divisor_;
-    if (!at_once && !has_grown && !has_shrunk && !is_far && !unfinished_) return false;
+    if (!at_once && !has_grown && !is_oversized && !is_far && !unfinished_) return false;
     unfinished_ = false;
     data_bytes_ = data_bytes;
     most_data_bytes_ = data_bytes;
+    has_large_record_ = false;
     under_way_ = true, wanted_ = false;
     transactions_ = bytes_ = 0;
     return true;
@@ -76,6 +80,7 @@ class checkpoint_schedule {
   std::uint64_t most_data_bytes_ = 0;
   bool under_way_ = false, wanted_ = false;
   bool unfinished_ = false;
+  bool has_large_record_ = false;
   std::uint64_t free_ = 0;
   std::size_t divisor_ = 1;
 };

@@ -93,7 +93,7 @@ TEST_CASE("on a low disk no checkpoint begins that might not fit") {
 TEST_CASE("a checkpoint is due when the tree has grown, not when the same data are set again") {
   checkpoint_schedule schedule({.growth = 1'000});
   const auto begins_at = [&](std::uint64_t data_bytes) {
-    schedule.applied(records(1, 1, 1, 5'000).records);
+    schedule.applied(records(1, 1, 1, 3'000).records);
     return schedule.begins(1, data_bytes);
   };
   CHECK(!begins_at(50'000));
@@ -125,9 +125,15 @@ TEST_CASE("the next part of a checkpoint is due without further transactions") {
   CHECK_FALSE(s.begins(1, much));
 }
 
-TEST_CASE("a checkpoint begins earlier while memory is short, and after the tree has shrunk") {
-  checkpoint_schedule s({.bytes = 6 * applied_bytes, .growth = 1000});
-  s.applied(applied(3));
+TEST_CASE(
+    "a checkpoint begins earlier while memory is short, after the tree has shrunk, and after a large transaction") {
+  checkpoint_schedule s({.bytes = 60 * applied_bytes, .growth = 1000});
+  SUBCASE("a large transaction") {
+    s.applied(applied(1, 4000));
+    CHECK(s.begins(1, 0));
+    return;
+  }
+  s.applied(applied(30));
   CHECK_FALSE(s.begins(1, 10'000));
   CHECK_FALSE(s.begins(1, 6'001));
   auto data_bytes = 6'001U;

@@ -217,8 +217,10 @@ TEST_CASE_FIXTURE(three_voters, "the newest figure of a node's memory counts, wh
   auto known = stale;
   CHECK(known.report(3, 31, 1));
   CHECK_FALSE(known.merge(stale.list));
-  CHECK(stale.report(3, 32, 2));
+  CHECK(stale.report(3, 32, 10));
   CHECK(known.merge(stale.list));
+  CHECK(known.is_unchanged_since(3, 10));
+  CHECK_FALSE(known.is_unchanged_since(3, 9));
   CHECK(known.report(9, 90, 2));
   CHECK_FALSE(known.forget_strangers(members, {9}));
   CHECK(known.forget_strangers(members, {}));

@@ -267,15 +267,18 @@ TEST_CASE("a follower with less memory copies the checkpoint instead of a long l
   e.crash(1);
   for (int i = 0; i < 20; ++i) write(e, 4);
   int copies = 0;
-  SUBCASE("the checkpoint is too old") {}
+  SUBCASE("the checkpoint is too old") { e.replace(1, {}); }
   SUBCASE("the checkpoint is recent") {
     e.checkpoint(e.leader(), false);
+    e.replace(1, {});
     copies = 1;
   }
-  e.restart(1);
+  SUBCASE("it has limited the writes that it lacks") {
+    e.checkpoint(e.leader(), false);
+    e.restart(1);
+  }
   e.until("the follower serves", [&] { return e.at(1).role == troupe::commit::role::following; });
   CHECK(e.at(1).installs == copies);
-  CHECK(e.counts().at("dropping learner ") == 1);
 }
 
 TEST_CASE("a checkpoint transfer resumes, although every chunk or acknowledgement is lost once with its connection") {
