@@ -92,8 +92,8 @@ void leader::on_log_read(const read_log& read, zab_peer::log_read_result result,
     return place(*learner, -1, now_ms, fx);
   }
   if (replay_may_not_fit(*learner, diff_bytes(result.records))) {
-    copies_for_memory_.set(
-        learner->id);  // A learner that has got records accepts a checkpoint only after it has reconnected.
+    // A learner that has got records accepts a checkpoint only after it has reconnected.
+    copies_for_memory_.set(learner->id);
     return drop(learner->id, "the transaction log that it lacks may not fit into its memory, so it gets a snapshot",
                 fx);
   }
