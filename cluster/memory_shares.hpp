@@ -38,8 +38,6 @@ inline constexpr share one_reply{4, 2 * mib};
 inline constexpr share replies_of_step{4, 6 * mib};
 /// Names that are kept for the next page of a list, once for reads and once for the leader's pending writes.
 inline constexpr share listed_names{8, mib};
-/// One record of the transaction log for a subscription that catches up. A write may take half as much.
-inline constexpr share past_transaction{8, 2 * mib};
 inline constexpr share unapplied_transactions{4, 8 * mib};
 
 // ---- Watch notifier

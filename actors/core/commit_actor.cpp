@@ -82,10 +82,8 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::past_records>& m) {
         with_tree([this, m] {
           const auto next_read = processor_.add_acls(*m);
-          if (next_read)
-            return to_.log_writer.send(msg::read_past_records{*next_read, settings_.chunk_bytes, own_inbox()});
-          m->leave_out_larger_than(max_past_transaction_bytes_);
-          to_.notifier.send(m);
+          if (!next_read) return to_.notifier.send(m);
+          to_.log_writer.send(msg::read_past_records{*next_read, settings_.chunk_bytes, own_inbox()});
         });
       },
       [this](boxed<msg::committed_wanted>& m) {
@@ -135,7 +133,6 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::free_memory>& free) {
         processor_.fit_to_free_memory(free->bytes, free->knows_request_limit ? free->request_bytes : SIZE_MAX);
         inputs_.fit_to_free_memory(free->bytes);
-        max_past_transaction_bytes_ = memory_shares::past_transaction.limit(SIZE_MAX, free->bytes);
         checkpoint_parts_.fit_to_free_memory(free->bytes);
         checkpoints_.set_memory_short(checkpoint_parts_.is_memory_short());
       },

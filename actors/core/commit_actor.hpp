@@ -133,7 +133,6 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   zab::history_identity inherited_;         ///< the parent of that ensemble
   level_t announced_level_ = 0;
   io::rate_limit level_warnings_{10'000};
-  std::size_t max_past_transaction_bytes_ = SIZE_MAX;
   persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;
   persistence::checkpoint_schedule checkpoints_;
   std::unique_ptr<persistence::checkpoint_spool> spool_;  ///< takes the next parts

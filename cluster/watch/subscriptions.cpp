@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/memory_shares.hpp"
 #include "cluster/tree/path.hpp"
 #include "cluster/watch/notification.hpp"
 
@@ -526,6 +527,10 @@ void subscriptions::on_past_records(past_records&& past, delivery_batch& out) {
   if (its_line && its_line->reading != past.what.serial) its_line = nullptr;
   while (!past.records.empty() && past.records.back().zxid > past.what.upto) past.records.pop_back();
   past.acls.resize(past.records.size());
+  // A subscription copies the values, and can take the state instead. A persistent watch does neither.
+  const auto is_watch = [](const auto& entry) { return static_cast<bool>(entry.second->returned); };
+  if (!its_line || std::ranges::none_of(its_line->subscribers, is_watch))
+    past.leave_out_larger_than(std::max(limits_.batch_bytes, memory_shares::events_of_step.least_bytes));
   // Nothing is left of what should be there: a checkpoint has taken its place.
   if (its_line && its_line->held && past.records.empty() && its_line->told == past.what.after)
     ask_for_states(*its_line, past.too_old ? past.base : past.what.upto);

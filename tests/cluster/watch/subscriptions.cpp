@@ -525,6 +525,35 @@ TEST_CASE("a past transaction that is too large counts as trimmed") {
   CHECK(past.base == z(2));
 }
 
+TEST_CASE("for a past transaction that does not fit, a subscription gets the state, and a persistent watch its event") {
+  watch::subscription_limits l;
+  l.recent_bytes = 0;
+  l.batch_bytes = 1'000;
+  commit::settings settings;
+  settings.max_request = 4 << 20;
+  rig r(l, settings);
+  actor_client a(r);
+  const auto since = r.create("/a");
+  r.set("/a", std::string(3 << 20, 'x'));
+  r.set("/a", "y");
+  a.told();
+  SUBCASE("subscription") {
+    a.send(op::subscribe, subscribe_body(1, "/a", scope::node, since));
+    r.settle();
+    CHECK(r.states == 1);
+  }
+  SUBCASE("persistent watch") {
+    std::string watches;
+    jute::writer out(watches);
+    out.i64(since);
+    for (const int paths : {0, 0, 0, 0, 1}) out.i32(paths);
+    out.ustring("/a");
+    a.send(op::set_watches2, watches);
+    r.settle();
+    CHECK(a.told().size() == 3);  // two events and the reply
+  }
+}
+
 TEST_CASE("whoever looks at much lets others have their turn") {
   watch::subscription_limits l;
   l.turn_bytes = 500;
