@@ -132,8 +132,15 @@ void diagnose_backups(const ensemble_view& view, std::vector<finding>& out) {
   const auto id = backup_node(view, *state);
   const node_commands node(view, id);
   if (auto found = mismatched_keys(view)) out.push_back(std::move(*found));
-  if (auto found = backup_failure(*state, id, node)) out.push_back(std::move(*found));
-  if (state->late) out.push_back(late_backups(*state, id, node));
+  // Without a leader no node tries again, so a repair of the repository would not end these findings.
+  const auto add = [&](finding found) {
+    if (!view.is_serving() && !view.is_mirroring())
+      found.remedies.insert(found.remedies.begin(),
+                            {"Backups resume once the ensemble has a leader.", "", {action::wait}});
+    out.push_back(std::move(found));
+  };
+  if (auto found = backup_failure(*state, id, node)) add(std::move(*found));
+  if (state->late) add(late_backups(*state, id, node));
   if (state->archive.gaps != 0) out.push_back(archive_gap(*state, node));
 }
 
