@@ -5,16 +5,17 @@
 #   include/troupe/{base,schema,cluster,actors} what these include; programs may name them as in this tree: "actors/client/messages.hpp"
 #   lib/libtroupe_*.a, lib/cmake/troupe, lib/pkgconfig
 set(package_include ${PROJECT_BINARY_DIR}/package/include)
-set(package_headers)
-foreach(folder include/troupe base schema cluster/tree cluster/extension actors/client actors/recipes actors/extension actors/async actors/testing)
-  file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.hpp ${PROJECT_SOURCE_DIR}/${folder}/*.capnp)
-  list(APPEND package_headers ${headers})
-endforeach()
+set(header_list ${PROJECT_SOURCE_DIR}/cmake/installed_headers.txt)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${header_list})
+file(STRINGS ${header_list} package_headers REGEX "^[^#]")
+list(TRANSFORM package_headers REPLACE " .*" "")
+list(TRANSFORM package_headers PREPEND ${PROJECT_BINARY_DIR}/generated/ REGEX "[.]capnp[.]h$|^schema/version[.]hpp$")
+list(TRANSFORM package_headers PREPEND ${PROJECT_SOURCE_DIR}/ REGEX "^[^/]")
 add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/package/headers
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DGENERATED=${PROJECT_BINARY_DIR}/generated -DTO=${package_include}
           -P ${PROJECT_SOURCE_DIR}/cmake/package_headers.cmake
   COMMAND ${CMAKE_COMMAND} -E touch ${PROJECT_BINARY_DIR}/package/headers
-  DEPENDS ${package_headers} ${PROJECT_SOURCE_DIR}/cmake/package_headers.cmake
+  DEPENDS ${header_list} ${package_headers} ${PROJECT_SOURCE_DIR}/cmake/package_headers.cmake
   COMMENT "Headers of the package")
 add_custom_target(troupe_package_headers DEPENDS ${PROJECT_BINARY_DIR}/package/headers)
 add_dependencies(troupe_package_headers troupe_schema_sources)

@@ -3,7 +3,8 @@
 # In this tree headers name each other from its root: "schema/ids.hpp". A program may have such a file itself, so in the copies they
 # stand below troupe/.
 cmake_minimum_required(VERSION 3.25)
-set(folders base schema cluster/tree cluster/extension actors/client actors/recipes actors/extension actors/async actors/testing)
+file(STRINGS ${SOURCE}/cmake/installed_headers.txt lines REGEX "^[^#]")
+list(TRANSFORM lines REPLACE " .*" "" OUTPUT_VARIABLE headers)
 set(wanted)
 
 function(troupe_package_header text to)
@@ -15,34 +16,30 @@ function(troupe_package_header text to)
   if(NOT text STREQUAL before)  # or all that includes it would be compiled again
     file(WRITE ${TO}/${to} "${text}")
   endif()
+  set(wanted ${wanted} ${to} PARENT_SCOPE)
 endfunction()
 
-function(troupe_package_folder root folder below)
-  file(GLOB_RECURSE files RELATIVE ${root}/${folder} ${root}/${folder}/*.hpp ${root}/${folder}/*.h ${root}/${folder}/*.capnp)
-  foreach(file IN LISTS files)
-    file(READ ${root}/${folder}/${file} text)
-    troupe_package_header("${text}" ${below}/${file})
-    list(APPEND wanted ${below}/${file})
+foreach(line IN LISTS lines)
+  string(REPLACE " " ";" former_paths "${line}")
+  list(POP_FRONT former_paths header)
+  if(EXISTS ${GENERATED}/${header})
+    file(READ ${GENERATED}/${header} text)
+  else()
+    file(READ ${SOURCE}/${header} text)
+  endif()
+  string(REGEX MATCHALL "\n#include \"[a-z]+/[^\"]+" includes "${text}")
+  list(TRANSFORM includes REPLACE ".*\"" "")
+  list(REMOVE_ITEM includes ${headers})
+  if(includes)
+    message(FATAL_ERROR "The installed header ${header} includes ${includes}, which is not installed. "
+                        "Remove that include, or add the file to cmake/installed_headers.txt.")
+  endif()
+  string(REGEX REPLACE "^include/troupe/" "" path ${header})
+  troupe_package_header("${text}" troupe/${path})
+  foreach(path IN LISTS former_paths)
+    troupe_package_header("#include \"${header}\"\n" troupe/${path})
   endforeach()
-  set(wanted ${wanted} PARENT_SCOPE)
-endfunction()
-
-troupe_package_folder(${SOURCE} include/troupe troupe)
-foreach(folder IN LISTS folders)
-  troupe_package_folder(${SOURCE} ${folder} troupe/${folder})
 endforeach()
-troupe_package_folder(${GENERATED} schema troupe/schema)
-
-# These headers were released in the folder above their present one.
-macro(troupe_forward_headers folder subfolder)
-  foreach(name ${ARGN})
-    troupe_package_header("#include \"${folder}/${subfolder}/${name}.hpp\"\n" troupe/${folder}/${name}.hpp)
-    list(APPEND wanted troupe/${folder}/${name}.hpp)
-  endforeach()
-endmacro()
-troupe_forward_headers(actors/client core
-  codec framing machine node_choice outside request_queue ring sasl_user subscriptions tls_files values)
-troupe_forward_headers(actors/recipes logic belonging contender counting exactly_once gathering mirror queueing surroundings)
 
 # What was renamed or removed must not be found any more.
 file(GLOB_RECURSE present RELATIVE ${TO} ${TO}/*)
