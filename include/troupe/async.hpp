@@ -21,5 +21,5 @@
 ///
 /// g++ 12 miscompiles a struct or list in braces inside a co_await expression. Put it into a variable first.
 
-#include "actors/async/client.hpp"
-#include "actors/async/recipes.hpp"
+#include "actors/client/async/client.hpp"
+#include "actors/client/async/recipes.hpp"

@@ -17,7 +17,7 @@
 ///       }
 ///     }
 ///
-/// Every call: actors/client/blocking.hpp. Every recipe: actors/recipes/blocking.hpp.
+/// Every call: actors/client/blocking.hpp. Every recipe: actors/client/recipes/blocking.hpp.
 
 #include "actors/client/blocking.hpp"
-#include "actors/recipes/blocking.hpp"
+#include "actors/client/recipes/blocking.hpp"

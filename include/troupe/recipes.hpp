@@ -24,10 +24,10 @@
 ///
 /// What each promises is said in its header below. Without actors: <troupe/blocking.hpp>.
 
-#include "actors/recipes/barrier.hpp"
-#include "actors/recipes/cache.hpp"
-#include "actors/recipes/counter.hpp"
-#include "actors/recipes/election.hpp"
-#include "actors/recipes/lock.hpp"
-#include "actors/recipes/membership.hpp"
-#include "actors/recipes/queue.hpp"
+#include "actors/client/recipes/barrier.hpp"
+#include "actors/client/recipes/cache.hpp"
+#include "actors/client/recipes/counter.hpp"
+#include "actors/client/recipes/election.hpp"
+#include "actors/client/recipes/lock.hpp"
+#include "actors/client/recipes/membership.hpp"
+#include "actors/client/recipes/queue.hpp"

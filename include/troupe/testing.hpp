@@ -13,4 +13,4 @@
 ///       std::cout << zk.get_data("/job").get().bytes << std::endl;
 ///     }
 
-#include "actors/testing/ensemble.hpp"
+#include "actors/client/testing/ensemble.hpp"

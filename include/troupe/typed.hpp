@@ -21,6 +21,6 @@
 ///                    [](const caf::error& e) { std::cerr << client::failure_of(e).what() << std::endl; });
 ///     }
 ///
-/// Every interface: actors/recipes/typed.hpp.
+/// Every interface: actors/client/recipes/typed.hpp.
 
-#include "actors/recipes/typed.hpp"
+#include "actors/client/recipes/typed.hpp"

@@ -3,9 +3,9 @@
 #include <array>
 #include <atomic>
 
-#include "actors/recipes/barrier.hpp"
-#include "actors/recipes/cache.hpp"
-#include "actors/recipes/membership.hpp"
+#include "actors/client/recipes/barrier.hpp"
+#include "actors/client/recipes/cache.hpp"
+#include "actors/client/recipes/membership.hpp"
 #include "tests/recipes/stage.hpp"
 
 namespace troupe::recipes_trial {

@@ -41,11 +41,11 @@ ALLOWED = {
     "actors/kerberos": "",
     "actors/zkclient": "cluster/tree actors/io actors/kerberos",
     "actors/client/core": "cluster/tree actors/io",
-    "actors/recipes/logic": "actors/client/core",
-    "actors/async": "actors/io actors/client/core actors/recipes/logic",
-    "actors/testing": "actors/io actors/client/core",
+    "actors/client/recipes/logic": "actors/client/core",
+    "actors/client/async": "actors/io actors/client/core actors/client/recipes/logic",
+    "actors/client/testing": "actors/io actors/client/core",
     "actors/client": "actors/io actors/client/core",
-    "actors/recipes": "actors/client actors/client/core actors/recipes/logic",
+    "actors/client/recipes": "actors/client actors/client/core actors/client/recipes/logic",
     "actors/operations/data": "cluster/tree actors/zkclient",
     "actors/operations/status": "cluster/members cluster/status",
     "actors/admin": "cluster/*",
@@ -77,7 +77,7 @@ ALLOWED = {
     "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration",
     "tools": "tools/commands",
 
-    "include/troupe": "cluster/extension actors/client actors/recipes actors/extension actors/async actors/testing",
+    "include/troupe": "cluster/extension actors/client actors/client/recipes actors/extension actors/client/async actors/client/testing",
 }
 
 # The includes that go against the table, and so close a cycle: the headers that a folder may include nevertheless.
@@ -103,8 +103,9 @@ TABLE = "tests/structure/include_direction.py"
 def folder_of(file):
     """The row that a file belongs to. Each folder directly below a layer needs its own row; the simulator is one subsystem."""
     parts = pathlib.PurePath(file).parent.parts
-    if "/".join(parts[:3]) in ALLOWED:
-        return "/".join(parts[:3])
+    for depth in (4, 3):
+        if "/".join(parts[:depth]) in ALLOWED:
+            return "/".join(parts[:depth])
     folder = "/".join(parts[:2])
     if folder not in ALLOWED and parts[0] in ("base", "schema", "simulator"):
         return parts[0]
