@@ -17,7 +17,7 @@ endforeach()
 find_library(ZSTD zstd REQUIRED)
 find_package(CURL 7.88 REQUIRED)
 find_package(EXPAT REQUIRED)
-troupe_add_folder(troupe_backup STATIC persistence/backup HEADERS pure)
+troupe_add_folder(troupe_backup STATIC persistence/backup ONE_BATCH HEADERS pure)
 target_link_libraries(troupe_backup PUBLIC troupe_backup_state troupe_persistence
                       PRIVATE ${ZSTD} OpenSSL::Crypto CURL::libcurl EXPAT::EXPAT)
 

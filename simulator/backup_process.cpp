@@ -1,6 +1,6 @@
 #include "simulator/backup_process.hpp"
 
-#include "persistence/backup/pacing.hpp"
+#include "persistence/backup/repository/pacing.hpp"
 
 namespace troupe::sim {
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <optional>
 
-#include "persistence/backup/worker.hpp"
+#include "persistence/backup/worker/worker.hpp"
 #include "simulator/disk/disk.hpp"
 #include "simulator/faults/memory_repository.hpp"
 #include "simulator/suspendable.hpp"

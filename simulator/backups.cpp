@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "cluster/backup/coordinator.hpp"
-#include "persistence/backup/local_directories.hpp"
-#include "persistence/backup/manual_backup.hpp"
-#include "persistence/backup/repository_id.hpp"
+#include "persistence/backup/operations/local_directories.hpp"
+#include "persistence/backup/operations/manual_backup.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
 #include "simulator/backup_process.hpp"
 
 namespace troupe::sim {

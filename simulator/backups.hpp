@@ -1,14 +1,14 @@
 #pragma once
 /// Backups of the ensemble while it lives through its faults. Each node runs the state machine of its backup actor
 /// (cluster/backup/coordinator.hpp), whose heartbeats cross the simulated network, and the assigned node runs the worker of its
-/// backup process (persistence/backup/worker.hpp). In half of the seeds the repository has faults too.
+/// backup process (persistence/backup/worker/worker.hpp). In half of the seeds the repository has faults too.
 
 #include <map>
 #include <memory>
 #include <string>
 
 #include "cluster/backup/messages.hpp"
-#include "persistence/backup/worker.hpp"
+#include "persistence/backup/worker/worker.hpp"
 #include "simulator/checks/backup_check.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/faults/memory_repository.hpp"

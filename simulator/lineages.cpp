@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "persistence/backup/recovery.hpp"
+#include "persistence/backup/operations/recovery.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/recovery/oracle.hpp"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "actors/backup/archive_file.hpp"
-#include "persistence/backup/store.hpp"
+#include "persistence/backup/repository/store.hpp"
 
 namespace troupe::actors {
 

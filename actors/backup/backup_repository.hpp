@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "actors/config/backup_config.hpp"
-#include "persistence/backup/store.hpp"
+#include "persistence/backup/repository/store.hpp"
 
 namespace troupe::backup_service {
 

@@ -16,9 +16,9 @@
 #include "actors/backup/backup_repository.hpp"
 #include "actors/backup/pipe_frames.hpp"
 #include "base/clock.hpp"
-#include "persistence/backup/pacing.hpp"
-#include "persistence/backup/repository_id.hpp"
-#include "persistence/backup/worker.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/repository/pacing.hpp"
+#include "persistence/backup/worker/worker.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/store/log_store.hpp"
 

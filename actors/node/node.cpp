@@ -38,7 +38,7 @@
 #include "actors/node/supervisor.hpp"
 #include "actors/node/system_environment.hpp"
 #include "actors/peer/peer_links.hpp"
-#include "persistence/backup/timelines.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe {

@@ -11,7 +11,7 @@
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/wording.hpp"
-#include "persistence/backup/timelines.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "schema/version.hpp"
 

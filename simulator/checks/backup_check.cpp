@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "persistence/backup/restoring.hpp"
+#include "persistence/backup/repository/restoring.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "simulator/checks/tree_hash.hpp"
 #include "simulator/recovery/oracle.hpp"

@@ -8,7 +8,7 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
-#include "persistence/backup/lease.hpp"
+#include "persistence/backup/worker/lease.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::sim {

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "persistence/backup/store.hpp"
+#include "persistence/backup/repository/store.hpp"
 #include "simulator/world.hpp"
 
 namespace troupe::sim {

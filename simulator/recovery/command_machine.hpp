@@ -4,7 +4,7 @@
 #include <map>
 #include <optional>
 
-#include "persistence/backup/environment.hpp"
+#include "persistence/backup/operations/environment.hpp"
 #include "simulator/ensemble.hpp"
 
 namespace troupe::sim {

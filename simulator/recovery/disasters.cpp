@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "actors/node/startup.hpp"
-#include "persistence/backup/recovery.hpp"
+#include "persistence/backup/operations/recovery.hpp"
 #include "persistence/repair/directory_check.hpp"
 #include "simulator/recovery/recovery_operator.hpp"
 

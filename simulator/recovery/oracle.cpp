@@ -4,7 +4,7 @@
 
 #include "base/hex.hpp"
 #include "cluster/members/members_record.hpp"
-#include "persistence/backup/corrupted_files.hpp"
+#include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/directory/new_history.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/memory_store.hpp"

@@ -2,8 +2,8 @@
 /// Judges the operator's commands by the transactions that the observers saw. Each section below is one rule of checks.cpp.
 
 #include "actors/operations/data/earlier_subtree.hpp"
-#include "persistence/backup/ensemble_restore.hpp"
-#include "persistence/backup/undelete_history.hpp"
+#include "persistence/backup/operations/ensemble_restore.hpp"
+#include "persistence/backup/operations/undelete_history.hpp"
 #include "simulator/recovery/command_machine.hpp"
 
 namespace troupe::sim {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "persistence/backup/maintenance.hpp"
-#include "persistence/backup/manual_backup.hpp"
-#include "persistence/backup/verify_all.hpp"
+#include "persistence/backup/operations/maintenance.hpp"
+#include "persistence/backup/operations/manual_backup.hpp"
+#include "persistence/backup/operations/verify_all.hpp"
 
 namespace troupe::sim {
 

@@ -4,7 +4,7 @@
 #include <sstream>
 
 #include "base/printable.hpp"
-#include "persistence/backup/new_timeline.hpp"
+#include "persistence/backup/operations/new_timeline.hpp"
 
 namespace troupe::tools {
 

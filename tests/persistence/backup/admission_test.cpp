@@ -1,8 +1,8 @@
 // Who may write to a repository, with which key, and what a restore may chain together.
 
-#include "persistence/backup/admission.hpp"
-#include "persistence/backup/manual_backup.hpp"
-#include "persistence/backup/restoring.hpp"
+#include "persistence/backup/ownership/admission.hpp"
+#include "persistence/backup/operations/manual_backup.hpp"
+#include "persistence/backup/repository/restoring.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "tests/persistence/backup/kept_node.hpp"

@@ -1,10 +1,10 @@
 // Restorable ranges and gaps of a listing.
 
-#include "persistence/backup/coverage.hpp"
+#include "persistence/backup/repository/coverage.hpp"
 
 #include <doctest/doctest.h>
 
-#include "persistence/backup/store.hpp"
+#include "persistence/backup/repository/store.hpp"
 
 namespace troupe::backup {
 namespace {

@@ -1,6 +1,6 @@
 // Where a recursive delete begins in the transaction log.
 
-#include "persistence/backup/deletion_search.hpp"
+#include "persistence/backup/operations/deletion_search.hpp"
 
 #include <doctest/doctest.h>
 

@@ -3,8 +3,8 @@
 
 #include <functional>
 
-#include "persistence/backup/repository_id.hpp"
-#include "persistence/backup/worker.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/worker/worker.hpp"
 
 namespace troupe::backup {
 

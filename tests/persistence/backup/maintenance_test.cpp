@@ -1,4 +1,4 @@
-#include "persistence/backup/maintenance.hpp"
+#include "persistence/backup/operations/maintenance.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "persistence/backup/pacing.hpp"
+#include "persistence/backup/repository/pacing.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,10 +1,10 @@
-#include "persistence/backup/plan.hpp"
+#include "persistence/backup/worker/plan.hpp"
 
 #include <doctest/doctest.h>
 
 #include "cluster/tree/compact_row.hpp"
 
-#include "persistence/backup/manifest.hpp"
+#include "persistence/backup/repository/manifest.hpp"
 
 using namespace troupe;
 using namespace troupe::backup;

@@ -1,4 +1,4 @@
-#include "persistence/backup/s3_credentials.hpp"
+#include "persistence/backup/s3/s3_credentials.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "persistence/backup/s3_client.hpp"
-#include "persistence/backup/s3_listing.hpp"
+#include "persistence/backup/s3/s3_client.hpp"
+#include "persistence/backup/s3/s3_listing.hpp"
 
 namespace troupe::backup {
 namespace {

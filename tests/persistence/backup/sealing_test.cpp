@@ -1,4 +1,4 @@
-#include "persistence/backup/sealing.hpp"
+#include "persistence/backup/repository/sealing.hpp"
 
 #include <doctest/doctest.h>
 

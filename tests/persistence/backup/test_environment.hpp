@@ -3,8 +3,8 @@
 
 #include <map>
 
-#include "persistence/backup/local_directories.hpp"
-#include "persistence/backup/manual_backup.hpp"
+#include "persistence/backup/operations/local_directories.hpp"
+#include "persistence/backup/operations/manual_backup.hpp"
 
 namespace troupe::backup {
 

@@ -1,4 +1,4 @@
-#include "persistence/backup/undelete_history.hpp"
+#include "persistence/backup/operations/undelete_history.hpp"
 
 #include <doctest/doctest.h>
 

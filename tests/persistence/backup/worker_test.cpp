@@ -1,6 +1,6 @@
 // What goes on at a node and in its store while backups are taken and tried.
 
-#include "persistence/backup/worker.hpp"
+#include "persistence/backup/worker/worker.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -9,9 +9,9 @@
 #include <fstream>
 #include <set>
 
-#include "persistence/backup/corrupted_files.hpp"
-#include "persistence/backup/pacing.hpp"
-#include "persistence/backup/restoring.hpp"
+#include "persistence/backup/repository/corrupted_files.hpp"
+#include "persistence/backup/repository/pacing.hpp"
+#include "persistence/backup/repository/restoring.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/storage.hpp"

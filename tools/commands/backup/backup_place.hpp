@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "actors/config/configuration.hpp"
-#include "persistence/backup/restoring.hpp"
+#include "persistence/backup/repository/restoring.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 /// The real machine, for the operations in persistence/backup.
 
-#include "persistence/backup/local_directories.hpp"
+#include "persistence/backup/operations/local_directories.hpp"
 #include "tools/commands/backup/backup_place.hpp"
 
 namespace troupe::tools {

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "cluster/members/membership.hpp"
-#include "persistence/backup/recovery.hpp"
+#include "persistence/backup/operations/recovery.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"

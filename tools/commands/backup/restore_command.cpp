@@ -7,8 +7,8 @@
 
 #include "actors/operations/status/lifecycle.hpp"
 #include "base/clock.hpp"
-#include "persistence/backup/ensemble_restore.hpp"
-#include "persistence/backup/timelines.hpp"
+#include "persistence/backup/operations/ensemble_restore.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/log/high_water.hpp"

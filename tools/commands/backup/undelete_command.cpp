@@ -12,7 +12,7 @@
 #include "base/clock.hpp"
 #include "base/hex.hpp"
 #include "cluster/tree/path.hpp"
-#include "persistence/backup/undelete_history.hpp"
+#include "persistence/backup/operations/undelete_history.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/backup/process_id.hpp"
 #include "tools/commands/commands.hpp"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "persistence/backup/corrupted_files.hpp"
-#include "persistence/backup/known_repository.hpp"
+#include "persistence/backup/ownership/known_repository.hpp"
+#include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup/command_environment.hpp"

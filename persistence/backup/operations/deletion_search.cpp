@@ -1,0 +1,60 @@
+#include "persistence/backup/operations/deletion_search.hpp"
+
+#include <utility>
+
+#include "schema/flat_message.hpp"
+#include "schema/records.capnp.h"
+
+namespace troupe::backup {
+
+void deletion_search::add(const log_record& record) {
+  wire::flat_message message(record.payload);
+  const auto transaction = message.get<wire::Transaction>();
+  const auto session = transaction.getSession();
+  const auto time_ms = transaction.getTimeMs();
+  if (!first_record_ms_) first_record_ms_ = time_ms;
+  for (const auto change : transaction.getChanges()) {
+    if (change.isCloseSession()) series_.erase(change.getCloseSession());
+    const auto path = wire::view(change.getPath());
+    const bool in_subtree = path.starts_with(path_) && (path.size() == path_.size() || path[path_.size()] == '/');
+    if (!in_subtree || change.isCheck()) continue;
+    if (!change.isDelete()) {
+      series_.erase(session);
+      shared_ = {};
+      continue;
+    }
+    add_delete({std::string(path), record.zxid}, session, time_ms);
+  }
+}
+
+void deletion_search::add_delete(deleted_znode znode, session_id session, std::int64_t time_ms) {
+  const auto zxid = znode.zxid;
+  const bool is_top = znode.path == path_;
+  next_.deletes.push_back(std::move(znode));
+  if (next_.deletes.size() > max_listed_deletes) {
+    next_.deletes.pop_front();
+    ++next_.unlisted_deletes;
+  }
+  const auto continues = [&](const series& one) { return one.first != 0 && time_ms - one.last_ms <= longest_pause_ms; };
+  const bool by_server = session == 0;
+  if (shared_.first == 0 || (!by_server && !continues(shared_))) shared_ = {zxid, time_ms, time_ms};
+  auto& own = series_[session];
+  if (by_server || !continues(own) || shared_.first < own.first) own = shared_;
+  own.last_ms = time_ms;
+  shared_.last_ms = time_ms;
+  if (!is_top) return;
+  next_.first = own.first;
+  next_.first_ms = own.first_ms;
+  next_.last = zxid;
+  next_.last_ms = time_ms;
+  next_.session = session;
+  found_ = std::exchange(next_, {});
+  series_.clear();
+  shared_ = {};
+}
+
+bool deletion_search::is_conclusive() const {
+  return found_ && first_record_ms_ && found_->first_ms - *first_record_ms_ > longest_pause_ms;
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,75 @@
+#pragma once
+/// `troupe restore`: a backup becomes a tree in memory, or the data of a new ensemble.
+
+#include "persistence/backup/operations/new_timeline.hpp"
+#include "persistence/backup/repository/restoring.hpp"
+
+namespace troupe::backup {
+
+struct restore_request {
+  std::string base_name{};  ///< empty: the newest that reaches the moment
+  moment when{};
+  std::vector<std::filesystem::path> into{};
+  bool replace = false;                     ///< the files of a stopped node are set aside
+  std::string mark{};                       ///< of the same restore on another machine; empty: this is the first
+  std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
+  std::string timeline{};                   ///< in place of `base_name`; empty: any
+  bool drill = false;                       ///< the new ensemble never writes backups
+};
+
+/// Where a restore ends, and which archived transactions it leaves out.
+struct restore_point {
+  zxid_t zxid = 0;
+  std::int64_t time_ms = 0;
+  std::size_t znodes = 0;     ///< without ephemerals, which no restore keeps
+  zxid_t left_out_until = 0;  ///< the repository has, or once had, later transactions up to this one; 0: none
+  std::optional<gap> stopped_by{};
+  bool archive_ends_early = false;  ///< the requested moment may be after the last archived transaction
+};
+
+/// A node's data that the restore would set aside.
+struct replaced_data {
+  std::filesystem::path directory;
+  std::optional<zxid_t> last{};  ///< the end of its transaction log; nothing: it cannot be read
+  std::string problem{};
+};
+
+struct restore_plan {
+  std::unique_ptr<replay> restored;
+  restore_point point{};
+  std::vector<replaced_data> replaced{};
+};
+
+struct restore_result {
+  restore_point point;
+  std::string mark;  ///< if generated: "RANDOM-at-ZXID-epoch-EPOCH"
+};
+
+/// Every step throws invalid_request, archive_gap or persistence::storage_error.
+class ensemble_restore {
+ public:
+  using listener = std::function<void(const written_directory&, const restore_point&)>;
+
+  /// Chooses the base backup and the epoch, checks the directories, and writes nothing.
+  ensemble_restore(environment&, restore_request);
+
+  /// Restores in memory. `execute` reaches the same point without this step, which would double the time of an outage.
+  restore_plan plan(const progress& = no_progress) const;
+  /// Fills the requested directories, and calls the listener after each.
+  restore_result execute(const progress& = no_progress, const listener& = {}) const;
+
+ private:
+  void follow_mark(zxid_t marked);
+  void stop_before_unreadable_timeline();
+  epoch_t choose_epoch() const;
+  restore_point point_of(const replay&) const;
+
+  environment& env_;
+  restore_request request_;
+  contents all_;
+  manifest base_;
+  std::int64_t planned_ms_ = 0;
+  epoch_t epoch_ = 0;
+};
+
+}  // namespace troupe::backup

@@ -1,0 +1,142 @@
+#include "persistence/backup/operations/manual_backup.hpp"
+
+#include <algorithm>
+#include "persistence/backup/ownership/known_repository.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/repository/base_names.hpp"
+#include "persistence/backup/worker/lease.hpp"
+#include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/log/commit_point.hpp"
+
+namespace troupe::backup {
+
+using persistence::storage_error;
+
+namespace {
+
+/// A running node records its commit point with a delay.
+constexpr int commit_point_attempts = 150;
+constexpr std::int64_t commit_point_pause_ms = 20;
+constexpr int listing_attempts = 10;
+
+zxid_t recorded_commit_point(const node_files& node) {
+  const auto point = persistence::read_commit_point(node.data, *node.on);
+  // Only the record itself proves that the log before it is the committed history.
+  const bool is_logged = point != 0 && node_log(node).record_at(point);
+  const persistence::lmdb_state checkpoint(node.data / "state", persistence::storage_settings{}.map_size_bytes,
+                                           *node.on);
+  return std::max(checkpoint.zxid(), is_logged ? point : 0);
+}
+
+/// Backups are ordered by the node's accepted epoch first, which a node learns before it has caught up.
+void require_no_step_back(const contents& all, const node_files& node, zxid_t committed) {
+  if (all.bases.empty()) return;
+  const auto& newest = all.bases.back();
+  if (committed >= newest.last || node_log(node).epoch() <= newest.epoch) return;
+  throw storage_error(node.data.string() + ": is known to be committed only up to " +
+                      persistence::zxid_text(committed) + ", and its backup would supersede the more complete backup " +
+                      newest.name + "; back up a node that serves");
+}
+
+/// If nothing was written since a backup, that backup stands in for the new one.
+void check_repeated_backup(store& repository, const contents& all, const std::string& name, const progress& told) {
+  const auto* same = find_same_moment(all, name);
+  if (same == nullptr || same->key != repository.key_id()) return;
+  try {
+    repository.open(*same).check_sum(*same, told);
+  } catch (const damaged_file&) {
+    repository.mark_corrupted(same->file_name(), true);
+  } catch (const unreadable_file&) {
+    if (repository.has(same->file_name())) throw;  // Otherwise it was pruned since the listing.
+  }
+}
+
+}  // namespace
+
+manual_backup::manual_backup(environment& env, const manual_backup_request& request)
+    : env_(env),
+      request_{.node = env.open_node(request.data),
+               .by_hand = true,
+               .take_over = request.take_over,
+               .new_key = request.new_key},
+      store_(env.repository()) {
+  require_known_repository(env, request.data);
+  request_.recorded = recorded_backups(env, request.data);
+  for (int attempt = 1;; ++attempt) {
+    listing_ = store_.list();
+    find_commit_point();
+    request_.committed = plan_.committed;
+    try {
+      plan_.admitted = admit(store_, listing_, read_repository_id(store_), request_);
+      break;
+    } catch (const unreadable_file&) {
+      // The worker may have merged or pruned the file since the listing.
+      if (attempt == listing_attempts || store_.list().log == listing_.log) throw;
+    }
+  }
+  if (plan_.admitted.new_timeline || (request_.take_over && !plan_.admitted.proven)) check_take_over();
+  plan_.owner_unknown = !plan_.admitted.proven && !request.take_over;
+  require_no_step_back(listing_, request_.node, plan_.committed);
+}
+
+void manual_backup::find_commit_point() {
+  const auto& node = request_.node;
+  if (node_log(node).is_replaced())
+    throw storage_error(node.data.string() +
+                        ": the node has not finished copying the leader's data; back up another node");
+  plan_.logged = node_log(node).last();
+  if (node_log(node).decides_alone()) {
+    env_.sync_journal(node.data);
+    plan_.committed = plan_.logged;
+    return;
+  }
+  plan_.committed = recorded_commit_point(node);
+  for (int attempt = 0; attempt < commit_point_attempts && plan_.committed < plan_.logged; ++attempt) {
+    env_.sleep_ms(commit_point_pause_ms);
+    plan_.committed = recorded_commit_point(node);
+  }
+  if (plan_.committed == 0 && plan_.logged != 0)
+    throw storage_error(
+        node.data.string() +
+        ": no transaction is known to be committed; back up a node that serves, or see `troupe recover`");
+}
+
+/// A restore drill may run the same cron job as the ensemble whose backup it has restored.
+void manual_backup::check_take_over() const {
+  if (env_.is_unclaimed(request_.node.data))
+    throw storage_error("the repository has backups of another ensemble, and no node has started on " +
+                        request_.node.data.string() + "; start the node first, or name another repository");
+  const auto lease = check_foreign_lease(store_, request_.node, env_.now_ms(), nullptr, !plan_.admitted.proven);
+  if (!request_.take_over) lease.require_not_renewed();
+  if (lease.remaining_ms != 0)
+    throw storage_error("another ensemble holds the lease on the repository for " +
+                        std::to_string(lease.remaining_ms / 1000 + 1) +
+                        " s more. Name another repository, or stop that ensemble and retry when its lease (lease.json) "
+                        "has expired. If that ensemble is stopped and the wait does not shrink, remove lease.json");
+  if (plan_.committed < plan_.admitted.must_reach || node_log(request_.node).epoch() < listing_.bases.back().epoch)
+    throw storage_error("the repository has backups of another ensemble with later zxids than " +
+                        persistence::zxid_text(plan_.committed) +
+                        ", which a restore would prefer; name another repository");
+}
+
+manifest manual_backup::execute(const progress& told) {
+  const auto name = name_of(node_log(request_.node).epoch(), plan_.committed);
+  check_repeated_backup(store_, listing_, name, told);
+  auto base = store_.prepare_base(request_.node, plan_.committed, env_.now_ms(), told);
+  const auto all = store_.list();
+  require_no_new_owner(listing_, all, plan_.admitted.writer);
+  store_.upload_base(base, all, false);
+  const auto after = store_.list();
+  require_no_new_owner(listing_, after, plan_.admitted.writer);
+  const auto& own = base.described;
+  // Once a later backup is listed, pruning takes our file for abandoned.
+  if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name()))
+    return after.bases.back();
+  store_.publish_base(base);
+  if (is_hidden_after_rollback(own))
+    env_.warn("earlier releases ignore the backup " + own.name +
+              "; before a rollback, write to the ensemble and take another backup");
+  return base.described;
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,69 @@
+#include "persistence/backup/operations/manual_restore_test.hpp"
+
+#include "persistence/backup/repository/corrupted_files.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+/// Otherwise the ensemble would report healthy backups until its next scheduled restore test.
+void request_restore_test(environment& env) {
+  try {
+    auto proof = env.repository().last_proof();
+    if (!proof) return;  // a test is due anyway
+    proof->failed_ms = env.now_ms();
+    env.repository().keep_proof(*proof);
+  } catch (const persistence::storage_error& e) {
+    env.warn(std::string("the failure is not recorded in the repository: ") + e.what());
+  }
+}
+
+void record_corruption(environment& env, const contents& all, const manifest& base) {
+  try {
+    mark_corrupted_files(env.repository(), all, base);
+  } catch (const persistence::storage_error& e) {
+    env.warn(std::string("the corrupted files are not marked in the repository: ") + e.what());
+  }
+}
+
+/// Unlike a restore, a test must not pass over a backup that is marked as corrupted.
+manifest base_to_test(contents all, const std::string& name) {
+  all.corrupted.clear();
+  return choose_base(all, name, {});
+}
+
+}  // namespace
+
+tested_backup run_restore_test(environment& env, const std::filesystem::path& data, const std::string& name,
+                               const progress& told, const std::function<bool()>& was_cancelled) {
+  const auto known_archived = known_archived_zxid(env, data);
+  const auto all = list_known_repository(env, data, !name.empty());
+  const auto base = base_to_test(all, name);
+  for (const auto& gap : coverage_of(all, known_archived).gaps) {
+    if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
+    if (gap.after == all.end_of(base) && gap.cuts_off_log()) {
+      record_corruption(env, all, base);  // The moments before the gap stay listed.
+      throw archive_gap(gap.text() + "; put the missing files back, or take a new base backup");
+    }
+    env.warn(gap.text());
+  }
+  const bool is_newest = base.name == all.bases.back().name;
+  verdict found;
+  try {
+    found = verify(env.repository(), all, base, told);
+  } catch (const std::exception& e) {
+    if (dynamic_cast<const damaged_file*>(&e) != nullptr && !was_cancelled()) record_corruption(env, all, base);
+    if (is_newest && !was_cancelled()) request_restore_test(env);
+    throw;
+  }
+  if (!found.problem.empty()) env.warn(found.problem);
+  try {
+    clear_corruption_marks(env.repository(), all, base);
+    if (is_newest) env.repository().keep_proof({env.now_ms(), base.name, found.last});
+  } catch (const persistence::storage_error& e) {
+    env.warn(std::string("the restore test is not recorded in the repository: ") + e.what());
+  }
+  return {base.name, found};
+}
+
+}  // namespace troupe::backup

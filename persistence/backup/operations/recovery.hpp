@@ -1,0 +1,105 @@
+#pragma once
+/// `troupe recover`: a new ensemble from the remaining data directories or from the backup repository, after a quorum is lost for good.
+
+#include <memory>
+#include "persistence/backup/operations/new_timeline.hpp"
+#include "persistence/backup/repository/coverage.hpp"
+#include "persistence/repair/survivors.hpp"
+#include "persistence/store/memory_store.hpp"
+
+namespace troupe::backup {
+
+/// A tree from which the new ensemble can begin. It is held in memory, because its source may be replaced.
+struct recovery_source {
+  std::unique_ptr<persistence::memory_state> rows;  ///< null: the source is absent, or has a problem
+  std::string problem;                              ///< why the source cannot be read
+  zxid_t zxid = 0;
+  std::int64_t time_ms = 0;
+  std::size_t znodes = 0;
+  std::uint64_t sum = 0;
+  lineage origin;
+  zab::history_identity parent;  ///< of an ensemble that begins with this tree
+  known_epoch last_epoch;        ///< may be known despite a problem
+};
+
+struct surviving_data : recovery_source {
+  std::vector<persistence::survivor> directories;
+  persistence::survivor newest;
+  std::vector<persistence::survivor> superseded;  ///< their logs are longer than the newest, but of an older epoch
+  std::vector<std::string> notes;
+  zxid_t lost_from = 0;  ///< as in persistence::survivors::result
+};
+
+struct archived_data : recovery_source {
+  std::string taken_by;
+  std::vector<std::string> warnings;  ///< contents::problems
+  std::optional<gap> open_gap;
+  zxid_t once_held = 0;  ///< the last transaction that was archived, restorable or not
+};
+
+enum class recovery_choice : std::uint8_t { undecided, data, repository };
+
+struct recovery_request {
+  std::vector<std::filesystem::path> data;
+  std::vector<std::filesystem::path> into{};
+  bool in_place = false;
+  recovery_choice choice = recovery_choice::undecided;
+  std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
+};
+
+/// What the choice of a source loses of the other source. Whatever only the lost nodes had is lost in any case.
+enum class recovery_loss : std::uint8_t {
+  nothing,
+  later_transactions,
+  other_timeline,  ///< zxids do not show which source has more writes
+  unknown,         ///< the other source is not named, cannot be read, or has lost later transactions
+};
+
+struct recovery_plan {
+  const recovery_source* source = nullptr;
+  epoch_t epoch = 0;  ///< Of the recovered data. The same inputs give the same epoch and mark, on any machine.
+  epoch_t accepted_epoch =
+      0;  ///< The first leader begins above it, and so above an earlier recovery from the same inputs.
+  lineage founded;
+  recovery_loss loss = recovery_loss::unknown;
+  std::vector<std::filesystem::path> directories;
+  inherited_repository repository;
+  std::int64_t planned_ms = 0;
+};
+
+class recovery {
+ public:
+  recovery(environment& env, recovery_request request) : env_(env), request_(std::move(request)) {}
+
+  /// Reads both sources, and writes nothing. Throws persistence::storage_error if the directories belong to different ensembles, or
+  /// are the only source and unusable; data().directories then shows what was found.
+  void survey(const progress& = no_progress);
+
+  const surviving_data& data() const { return data_; }
+  const archived_data& archive() const { return archive_; }
+  /// If so, zxids do not tell which source has more writes.
+  bool sources_differ_in_timeline() const;
+  /// `chosen`: data() or archive().
+  recovery_loss loss_of(const recovery_source& chosen) const;
+  /// False if no source is usable, or if the repository is unreadable and the operator has not chosen the data.
+  bool is_possible() const;
+
+  /// Throws invalid_request if only the operator can choose the source, and
+  /// persistence::storage_error if a source or a directory is unusable. The plan refers to this object.
+  recovery_plan plan() const;
+  /// Calls `on_written` after each directory.
+  void execute(const recovery_plan&, const progress& = no_progress,
+               const std::function<void(const written_directory&)>& on_written = {}) const;
+
+ private:
+  void survey_data(const persistence::survivors&, const progress&);
+  void read_repository(const progress&);
+  void require_data_is_newest() const;
+
+  environment& env_;
+  recovery_request request_;
+  surviving_data data_;
+  archived_data archive_;
+};
+
+}  // namespace troupe::backup

@@ -1,0 +1,211 @@
+#include "persistence/backup/operations/undelete_history.hpp"
+
+#include <algorithm>
+
+#include "base/clock.hpp"
+#include "base/hex.hpp"
+#include "persistence/backup/operations/new_timeline.hpp"
+#include "persistence/backup/repository/corrupted_files.hpp"
+#include "persistence/backup/repository/time_limit.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+/// A recovery keeps transactions that were never archived, and a new timeline may serve before its first base backup.
+bool hides_own_transactions(const contents& all, const gap& between) {
+  const auto& own = all.bases.back().history;
+  const auto branches_within = [&](const zab::ancestor& one) {
+    return between.after < one.branch_zxid && one.branch_zxid < between.resumes;
+  };
+  if (std::ranges::any_of(own.ancestors, branches_within)) return true;
+  const auto& next = *std::ranges::find(all.bases, between.resumes, &manifest::checkpoint);
+  const auto begins = make_zxid(epoch_in_mark(next.timeline).value_or(epoch_of(next.checkpoint)), 1);
+  return next.checkpoint > begins && (next.history.id == own.id || own.descends_from(next.history.id));
+}
+
+/// `deleted`: the last deletion that the repository shows, or 0.
+void require_no_hidden_deletion(environment& env, const undelete_request& request, const contents& all,
+                                zxid_t deleted) {
+  for (const auto& between : coverage_of(all).gaps) {
+    if (!between.new_timeline || deleted > between.after || !hides_own_transactions(all, between)) continue;
+    const auto what =
+        between.text() + "; the repository lacks transactions in between, which may have deleted " + request.path;
+    if (!request.when.allow_gap) throw archive_gap(what);
+    env.warn(what);
+  }
+}
+
+}  // namespace
+
+undelete_history::undelete_history(environment& env, undelete_request request)
+    : env_(env),
+      request_(std::move(request)),
+      store_(env.repository()),
+      all_(without_marked_files(list_known_repository(env, request_.configured_data, false))) {
+  if (all_.bases.empty())
+    throw invalid_request("undelete: the repository has no base backup yet, or only corrupted ones");
+}
+
+void undelete_history::catch_up(running_ensemble& ensemble) {
+  const auto committed = ensemble.committed_zxid();
+  require_not_ahead_of(committed);
+  const auto& zxid = request_.when.zxid;
+  if (zxid && *zxid >= committed)
+    throw invalid_request("undelete: --at=" + to_hex(*zxid + 1) + " is in the future: the ensemble is at " +
+                          to_hex(committed));
+  own_ = ensemble.log_own_transaction();
+  wait_for(zxid ? *zxid + 1 : committed, *own_, ensemble);
+  // The wait also ends if another timeline appears in the repository.
+  require_not_ahead_of(ensemble.committed_zxid());
+}
+
+undelete_plan undelete_history::plan(const progress& told) {
+  skip_backups_without_key();
+  require_same_ensemble(own_.value());
+  auto when = request_.when;
+  if (when.zxid || when.time_ms) return state_at(when, told);
+  auto found = last_deletion(told);
+  when.zxid = found.first - 1;
+  auto planned = state_at(when, told);
+  planned.undone = std::move(found);
+  return planned;
+}
+
+/// Returns once the history reaches `needed`. Waits for `own` too if it can arrive, because it identifies the ensemble.
+void undelete_history::wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble) {
+  const auto deadline_ms = ensemble.monotonic_ms() + request_.wait_ms;
+  const auto awaited = all_.log.empty() && request_.data.empty() ? needed : own.last;
+  while (!reaches(awaited) && ensemble.monotonic_ms() < deadline_ms) {
+    ensemble.idle_ms(500);
+    all_ = without_marked_files(store_.list());
+    if (all_.bases.empty())
+      throw std::runtime_error("the repository no longer lists a base backup; check `troupe backup list`");
+  }
+  if (live_end_ != 0 || reaches(needed)) return;
+  const auto what = "the repository ends at " + to_hex(archived()) + ", and the ensemble is at " + to_hex(needed);
+  const auto advice = request_.data.empty() ? "on the machine of a node, --data=DATA-DIR reads the rest from its log"
+                                            : "the transaction log in " + request_.data.string() +
+                                                  " does not have the rest, so try another node's --data";
+  if (!request_.when.allow_gap) throw archive_gap(what + "; " + advice);
+  env_.warn(what);
+}
+
+/// A key that was lost, or backups from before encryption, must not block the use of the later backups.
+void undelete_history::skip_backups_without_key() {
+  const auto lacks_key = [&](const manifest& base) { return !store_.can_read(base); };
+  const auto last = std::find_if(all_.bases.rbegin(), all_.bases.rend(), lacks_key);
+  if (last == all_.bases.rend() || last == all_.bases.rbegin()) return;
+  env_.warn("the backups up to " + last->name + " are not used, because that backup needs " + key_text(last->key));
+  all_.bases.erase(all_.bases.begin(), last.base());
+}
+
+deletion undelete_history::last_deletion(const progress& told) const {
+  const inherited_log inherited(all_);
+  auto starts = all_.bases;
+  std::ranges::sort(starts, {}, &manifest::checkpoint);
+  // Most deletions are recent, so the search begins at the newest base backup, and doubles its reach.
+  for (std::size_t bases = 1;; bases = std::min(2 * bases, all_.bases.size())) {
+    deletion_search search(request_.path);
+    const auto add = [&](const log_record& record) {
+      told(0, 0);
+      if (inherited.contains(record.zxid)) search.add(record);
+      return true;
+    };
+    for_each_record(store_, all_, starts[starts.size() - bases].checkpoint + 1, add);
+    read_node_log(add);
+    if (!search.is_conclusive() && bases != all_.bases.size()) continue;
+    const auto& found = search.found();
+    require_no_gap_since(found.value_or(deletion{}));
+    require_no_hidden_deletion(env_, request_, all_, found ? found->last : 0);
+    if (found) return *found;
+    throw std::runtime_error(request_.path + " was not deleted since " + utc_text(starts.front().checkpoint_ms) +
+                             ", where the repository begins; name the deleted znode itself, or a moment with --at");
+  }
+}
+
+undelete_plan undelete_history::state_at(const moment& when, const progress& told) const {
+  auto in_archive = when;
+  if (live_end_ != 0 && when.zxid) in_archive.zxid = std::min(*when.zxid, archived());
+  const auto base = choose_base(all_, "", in_archive);
+  require_related_to_newest(all_, base);
+  if (live_end_ != 0 && all_.end_of(base) == archived()) in_archive.allow_gap = true;
+  auto restored = restore(store_, all_, base, in_archive, nullptr, told);
+  bool done = restored->tree().zxid() != archived();
+  time_limit limit(when.time_ms);
+  if (!done || when.time_ms)
+    read_node_log([&](const log_record& record) {
+      done = done || (when.zxid ? record.zxid > *when.zxid : time_of(record) > when.time_ms);
+      if (done)
+        limit.add_left_out(record);
+      else
+        restored->apply(record);
+      return !done || when.time_ms;
+    });
+  limit.require_unambiguous(restored->tree().zxid());
+  return {std::nullopt, base, std::move(restored)};
+}
+
+/// Another ensemble may have started a timeline in the repository, and its deletions and data are not ours.
+/// `committed` must be more recent than the listing.
+void undelete_history::require_not_ahead_of(zxid_t committed) const {
+  if (archived() <= committed) return;
+  throw std::runtime_error("the repository ends at " + to_hex(archived()) + ", and the ensemble is only at " +
+                           to_hex(committed) +
+                           ": its newest backups are of another ensemble or timeline. Name this ensemble's "
+                           "repository, or use `troupe restore --path` with --to-zxid");
+}
+
+void undelete_history::require_same_ensemble(const own_transaction& own) const {
+  if (!request_.data.empty()) require_backups_of(env_.open_node(request_.data), own.last, store_, all_);
+  const auto of_node = request_.data.empty() ? log_owner::unknown : owner_of(env_.open_node(request_.data), own);
+  const auto of_archive = owner_of(store_, all_, own);
+  if (of_node == log_owner::another_ensemble || of_archive == log_owner::another_ensemble)
+    throw std::runtime_error((of_node == log_owner::another_ensemble ? request_.data.string() : "the repository") +
+                             " is of another ensemble or timeline than " + request_.servers +
+                             "; check --server. To copy between ensembles, use `troupe restore --path`");
+  if (of_node == log_owner::unknown && of_archive == log_owner::unknown)
+    env_.warn("cannot confirm that the repository belongs to the ensemble at " + request_.servers +
+              "; on the machine of a running node, --data=DATA-DIR checks that");
+}
+
+zxid_t undelete_history::archived() const { return all_.end_of(all_.bases.back()); }
+
+bool undelete_history::reaches(zxid_t zxid) { return archived() >= zxid || node_log_reaches(zxid); }
+
+bool undelete_history::node_log_reaches(zxid_t zxid) {
+  if (request_.data.empty()) return false;
+  zxid_t last = 0;
+  node_log log(env_.open_node(request_.data));
+  if (log.is_replaced()) return false;
+  log.read(archived(), zxid, [&](const log_record& record) {
+    last = record.zxid;
+    return true;
+  });
+  live_end_ = last == zxid ? zxid : 0;
+  return live_end_ != 0;
+}
+
+void undelete_history::read_node_log(const std::function<bool(const log_record&)>& f) const {
+  if (live_end_ != 0 && !node_log(env_.open_node(request_.data)).read(archived(), live_end_, f))
+    throw std::runtime_error(request_.data.string() + ": its transaction log was trimmed meanwhile; try again");
+}
+
+/// A gap could hide a later deletion, or the beginning of the one that was found. Only zxids show that a gap lies before a
+/// deletion, because a clock may have gone back.
+void undelete_history::require_no_gap_since(const deletion& found) const {
+  const auto earliest_ms = found.first_ms - deletion_search::longest_pause_ms;
+  const auto covered = coverage_of(all_);
+  for (std::size_t i = 0; i < covered.ranges.size(); ++i) {
+    const auto* gap = covered.gap_after(covered.ranges[i].last);
+    if (gap == nullptr || gap->new_timeline) continue;
+    const bool is_closed = gap->resumes != 0;
+    if (is_closed ? gap->resumes < found.first && covered.ranges[i + 1].first_ms < earliest_ms : live_end_ != 0)
+      continue;
+    const auto what = gap->text() + "; a deletion of " + request_.path + " may lie in the gap";
+    if (!request_.when.allow_gap) throw archive_gap(what);
+    env_.warn(what);
+  }
+}
+
+}  // namespace troupe::backup

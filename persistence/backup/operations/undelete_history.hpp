@@ -1,0 +1,67 @@
+#pragma once
+/// `troupe undelete`: finds the earlier state in the repository, followed by the transaction log of a node on this machine.
+
+#include "persistence/backup/operations/deletion_search.hpp"
+#include "persistence/backup/ownership/known_repository.hpp"
+#include "persistence/backup/ownership/own_history.hpp"
+
+namespace troupe::backup {
+
+class running_ensemble {
+ public:
+  virtual ~running_ensemble() = default;
+  virtual zxid_t committed_zxid() = 0;
+  /// The transaction changes no znode.
+  virtual own_transaction log_own_transaction() = 0;
+  /// Waits, and keeps the session alive.
+  virtual void idle_ms(std::int64_t) = 0;
+  virtual std::int64_t monotonic_ms() = 0;
+};
+
+struct undelete_request {
+  std::string path;
+  moment when;                            ///< without a zxid and a time: just before the last deletion
+  std::filesystem::path data;             ///< of a running node; empty: only the repository is read
+  std::filesystem::path configured_data;  ///< as for list_known_repository
+  std::string servers;                    ///< names the ensemble in messages
+  std::int64_t wait_ms = 0;               ///< for the log archive
+};
+
+struct undelete_plan {
+  std::optional<deletion> undone;  ///< nothing if the request names a moment
+  manifest base;
+  std::unique_ptr<replay> earlier;
+};
+
+/// Throws archive_gap if missing transactions could change the result, unless the request allows gaps.
+class undelete_history {
+ public:
+  undelete_history(environment&, undelete_request);
+
+  /// Waits until the history reaches the ensemble. The session may end afterwards, because planning can outlast it.
+  void catch_up(running_ensemble&);
+  /// Call catch_up first.
+  undelete_plan plan(const progress& = no_progress);
+
+ private:
+  void wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble);
+  void skip_backups_without_key();
+  deletion last_deletion(const progress& told) const;
+  undelete_plan state_at(const moment& when, const progress& told) const;
+  void require_not_ahead_of(zxid_t committed) const;
+  void require_same_ensemble(const own_transaction& own) const;
+  zxid_t archived() const;
+  bool reaches(zxid_t zxid);
+  bool node_log_reaches(zxid_t zxid);
+  void read_node_log(const std::function<bool(const log_record&)>& f) const;
+  void require_no_gap_since(const deletion&) const;
+
+  environment& env_;
+  undelete_request request_;
+  store& store_;
+  contents all_;
+  std::optional<own_transaction> own_;
+  zxid_t live_end_ = 0;  ///< 0: the node's log is not used
+};
+
+}  // namespace troupe::backup

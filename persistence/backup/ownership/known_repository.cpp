@@ -1,0 +1,92 @@
+#include "persistence/backup/ownership/known_repository.hpp"
+
+#include <algorithm>
+
+#include "base/hex.hpp"
+#include "persistence/backup/operations/new_timeline.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/repository/base_names.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+/// What the node has recorded of the repository at this place; empty if it uses another one, or none.
+archive_state recorded_at_location(environment& env, const std::filesystem::path& data) {
+  auto state = recorded_backups(env, data);
+  if (state.location != env.repository_location()) return {};
+  return state;
+}
+
+/// A manifest is written last, so its name proves that the backup was complete, even if its files are now lost or corrupted.
+zxid_t last_zxid_of_manifests(const store& from) {
+  zxid_t last = 0;
+  for (const auto& name : from.file_names()) {
+    const auto dash = name.find('-');
+    if (dash == std::string::npos || !name.ends_with(".json") || !is_repository_file(name)) continue;
+    const auto digits = plain_name_of(name).substr(dash + 1);
+    last = std::max(last, static_cast<zxid_t>(parse_hex_digits(digits).value_or(0)));
+  }
+  return last;
+}
+
+}  // namespace
+
+archive_state recorded_backups(environment& env, const std::filesystem::path& data) {
+  if (data.empty()) return {};
+  try {
+    return env.read_archive_state(data);
+  } catch (const std::exception& e) {
+    env.warn(std::string(e.what()) + "; going on without the node's record of its backups");
+  }
+  return {};
+}
+
+contents list_known_repository(environment& env, const std::filesystem::path& data, bool older_will_do) {
+  auto all = env.repository().list_readable();
+  if (!older_will_do || all.bases.empty()) all.require_newest();
+  for (const auto& problem : all.problems) env.warn(problem);
+  if (all.bases.empty()) require_known_repository(env, data);
+  return all;
+}
+
+zxid_t known_archived_zxid(environment& env, const std::filesystem::path& data) {
+  const auto& from = env.repository();
+  auto known = last_zxid_of_manifests(from);
+  try {
+    const auto recorded = recorded_at_location(env, data);
+    if (recorded.archived != 0 && read_repository_id(from) == recorded.repository_id)
+      known = std::max(known, recorded.archived);
+    if (const auto proof = from.last_proof()) known = std::max(known, proof->last);
+  } catch (const persistence::storage_error& e) {
+    env.warn(e.what());  // no restore depends on these files
+  }
+  return known;
+}
+
+void require_known_repository(environment& env, const std::filesystem::path& data) {
+  auto& in = env.repository();
+  const auto recorded = recorded_at_location(env, data);
+  if (recorded.repository_id != 0)
+    require_presence(in.list(), read_repository_id(in), recorded.repository_id, recorded.base_name);
+}
+
+void warn_of_gaps(environment& env, const contents& all, zxid_t first) {
+  for (const auto& gap : coverage_of(all).gaps)
+    if (!gap.new_timeline && (gap.resumes == 0 || gap.resumes >= first)) env.warn(gap.text());
+}
+
+manifest choose_base(const contents& all, const std::string& name, const moment& when) {
+  auto some = all;
+  if (!name.empty()) std::erase_if(some.bases, [&](const auto& m) { return m.name != name; });
+  if (const auto found = choose(some, when)) return *found;
+  if (some.bases.empty())
+    throw invalid_request("there is no backup" + (name.empty() ? "" : " '" + name + "'") +
+                          " in the repository; check the location with `troupe backup list`");
+  for (const auto& gap : coverage_of(all, when.known_archived).gaps)
+    if (when.zxid && *when.zxid > gap.after && (gap.resumes == 0 || *when.zxid < gap.resumes))
+      throw archive_gap(gap.text());
+  throw invalid_request("no backup reaches that moment; `troupe backup list` prints the restorable time ranges");
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,29 @@
+#pragma once
+/// Compares a repository with what is remembered of it, so that a missing mount or lost files do not pass for an older state.
+/// `data` is the data directory of a node that uses the repository, or empty.
+
+#include "persistence/backup/operations/environment.hpp"
+#include "persistence/backup/repository/restoring.hpp"
+
+namespace troupe::backup {
+
+/// Warns, and returns an empty record, if the record cannot be read.
+archive_state recorded_backups(environment&, const std::filesystem::path& data);
+
+/// Throws persistence::storage_error if the node knows a repository at this location, and it is not there.
+void require_known_repository(environment&, const std::filesystem::path& data);
+
+/// Warns of unreadable files. Throws as above, and also if the newest manifest is unreadable, unless `older_will_do`.
+contents list_known_repository(environment&, const std::filesystem::path& data, bool older_will_do);
+
+/// The last transaction that the repository once held, by the names of its manifests, its last restore test and the node's record;
+/// 0 if unknown. Call it before listing the repository, which may grow in between.
+zxid_t known_archived_zxid(environment&, const std::filesystem::path& data);
+
+/// Warns of each gap that hides transactions from `first` on.
+void warn_of_gaps(environment&, const contents&, zxid_t first);
+
+/// The newest base backup that reaches the moment, or the named one. Throws invalid_request or archive_gap.
+manifest choose_base(const contents&, const std::string& name, const moment&);
+
+}  // namespace troupe::backup

@@ -1,0 +1,57 @@
+#include "persistence/backup/ownership/lineage.hpp"
+
+#include <algorithm>
+#include "base/hex.hpp"
+#include "persistence/backup/repository/sha256.hpp"
+
+namespace troupe::backup {
+
+bool diverge(const lineage& one, const lineage& other) {
+  if (one.history.id == 0 || other.history.id == 0 || one.history.id == other.history.id) return false;
+  return one.mark != other.mark ||
+         !(one.history.descends_from(other.history.id) || other.history.descends_from(one.history.id));
+}
+
+bool same_timeline(const lineage& one, const lineage& other) { return one.mark == other.mark && !diverge(one, other); }
+
+bool are_related(const zab::history_identity& one, const zab::history_identity& other) {
+  const auto is_shared = [&](std::uint64_t id) { return id != 0 && (id == other.id || other.descends_from(id)); };
+  return is_shared(one.id) || std::ranges::any_of(one.ancestors, is_shared, &zab::ancestor::id);
+}
+
+std::uint64_t derived_id(std::string_view text) {
+  sha256 sum;
+  sum.add(text);
+  return std::max<std::uint64_t>(parse_hex_digits(sum.text().substr(0, 16)).value(), 1);
+}
+
+zab::history_identity repository_ancestor(std::uint64_t repository_id) {
+  return {repository_id == 0 ? 0 : derived_id("repository " + std::to_string(repository_id))};
+}
+
+zab::history_identity parent_identity(const manifest& base, std::uint64_t repository_id) {
+  return base.history.id != 0 ? base.history : repository_ancestor(repository_id).child(derived_id(base.sha256), 0);
+}
+
+std::string history_id_text(const zab::history_identity& history) {
+  return history.id == 0 ? "unknown" : to_hex_digits(history.id, 16);
+}
+
+std::string to_label(const lineage& of) { return of.history.id == 0 ? "" : of.history.text() + "\n" + of.mark; }
+
+lineage parse_label(std::string_view label) {
+  if (label.empty()) return {};
+  const auto end = label.find('\n');
+  const auto history = zab::parse_history_identity(label.substr(0, end));
+  if (!history || end == std::string_view::npos) throw std::runtime_error("the file has a malformed history id");
+  return {*history, std::string(label.substr(end + 1))};
+}
+
+void require_log_of(const manifest& base, std::string_view label) {
+  const auto log = parse_label(label);
+  if (!diverge(lineage_of(base), log)) return;
+  throw std::runtime_error("the file is of another ensemble (history " + history_id_text(log.history) +
+                           ") than the backup " + base.name + " (history " + history_id_text(base.history) + ")");
+}
+
+}  // namespace troupe::backup

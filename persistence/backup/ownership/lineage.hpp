@@ -1,0 +1,38 @@
+#pragma once
+/// Whose data a base backup or a log file holds, and what a restore may chain together. Pure.
+
+#include <string>
+#include <string_view>
+#include "persistence/backup/repository/manifest.hpp"
+#include "persistence/directory/founding.hpp"
+
+namespace troupe::backup {
+
+using persistence::lineage;
+
+inline lineage lineage_of(const manifest& base) { return {base.history, base.timeline}; }
+
+/// True if both have ids, and these show that one transaction log cannot hold both. The log does continue when nodes found an ensemble
+/// on standalone or restored data: the id changes then, but the mark stays.
+bool diverge(const lineage&, const lineage&);
+/// No restore or recovery lies between the two, and no id shows that they are of different ensembles.
+bool same_timeline(const lineage&, const lineage&);
+/// True if the two are equal, if one descends from the other, or if they have a common ancestor.
+bool are_related(const zab::history_identity&, const zab::history_identity&);
+
+/// An id that every machine derives from the same text. Never 0.
+std::uint64_t derived_id(std::string_view text);
+/// Stands in for the unknown history of data that belongs to this repository. It outlasts every backup. Unknown for the id 0.
+zab::history_identity repository_ancestor(std::uint64_t repository_id);
+/// The parent of an ensemble that is restored from this backup. A backup without an id is identified by its checksum.
+zab::history_identity parent_identity(const manifest&, std::uint64_t repository_id = 0);
+std::string history_id_text(const zab::history_identity&);
+
+/// The label of a log file: the identity, a newline, and the mark. Empty if the id is unknown.
+std::string to_label(const lineage&);
+/// Throws std::runtime_error if the label is malformed.
+lineage parse_label(std::string_view);
+/// Throws std::runtime_error if a log file with this label must not be applied to the base backup.
+void require_log_of(const manifest&, std::string_view label);
+
+}  // namespace troupe::backup

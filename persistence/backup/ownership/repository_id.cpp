@@ -1,0 +1,57 @@
+#include "persistence/backup/ownership/repository_id.hpp"
+
+#include <algorithm>
+#include <random>
+
+#include "base/hex.hpp"
+#include "persistence/store/log_store.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+constexpr std::size_t id_digits = 16;
+
+std::optional<std::uint64_t> fetch_repository_id(const store& from) {
+  const auto text = from.get_text(repository_id_name);
+  if (text.size() != id_digits + 1) return std::nullopt;
+  const auto id = parse_hex_digits(std::string_view(text).substr(0, id_digits));
+  return id.value_or(0) != 0 ? id : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::uint64_t> read_repository_id(const store& from) {
+  if (!from.has(repository_id_name)) return std::nullopt;
+  return fetch_repository_id(from);
+}
+
+void write_repository_id(store& to, std::uint64_t id) {
+  to.put_text(repository_id_name, repository_id_text(id) + "\n");
+}
+
+void require_repository_id(const store& from, std::uint64_t id) {
+  if (fetch_repository_id(from) == id) return;
+  throw backup_error(problem_kind::repository_missing, "the repository no longer has the id " + repository_id_text(id) +
+                                                           "; check that the right file system is mounted");
+}
+
+void require_presence(const contents& all, std::optional<std::uint64_t> found, std::uint64_t known,
+                      const std::string& known_base) {
+  if (found) return;
+  const auto is_ours = [&](const manifest& base) { return base.name == known_base; };
+  if (std::any_of(all.bases.begin(), all.bases.end(), is_ours)) return;  // only the id was lost
+  throw backup_error(problem_kind::repository_missing,
+                     "the backup repository " + repository_id_text(known) + " is missing: " + repository_id_name +
+                         " is not at the configured location. Mount the repository; if it is lost for "
+                         "good, start a new one with `troupe backup init`");
+}
+
+std::uint64_t new_repository_id() {
+  std::random_device source;
+  return std::uniform_int_distribution<std::uint64_t>(1)(source);
+}
+
+std::string repository_id_text(std::uint64_t id) { return to_hex_digits(id, id_digits); }
+
+}  // namespace troupe::backup

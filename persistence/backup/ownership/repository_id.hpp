@@ -1,0 +1,27 @@
+#pragma once
+/// The object `repository.id` tells a repository from an empty directory in its place, such as a mount point without its mount.
+/// It holds 16 hexadecimal digits and a newline. Release 0.2 ignores it.
+
+#include <cstdint>
+#include <optional>
+
+#include "persistence/backup/repository/store.hpp"
+
+namespace troupe::backup {
+
+inline constexpr auto repository_id_name = "repository.id";
+
+/// Nothing if the object is absent or corrupted. Throws persistence::storage_error if the repository cannot be read.
+std::optional<std::uint64_t> read_repository_id(const store&);
+void write_repository_id(store&, std::uint64_t id);
+/// Throws persistence::storage_error unless the repository has this id. Needs no listing.
+void require_repository_id(const store&, std::uint64_t id);
+/// An empty directory in the place of the known repository is a mount point without its mount, or a repository that was deleted.
+/// Throws persistence::storage_error if neither an id was `found` nor the base backup of the `known` repository is listed.
+void require_presence(const contents&, std::optional<std::uint64_t> found, std::uint64_t known,
+                      const std::string& known_base);
+/// Random, and not 0.
+std::uint64_t new_repository_id();
+std::string repository_id_text(std::uint64_t id);
+
+}  // namespace troupe::backup

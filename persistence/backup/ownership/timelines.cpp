@@ -1,0 +1,42 @@
+#include "persistence/backup/ownership/timelines.hpp"
+
+#include <algorithm>
+
+#include "persistence/backup/operations/new_timeline.hpp"
+#include "persistence/backup/ownership/known_repository.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+std::string timeline_name_of(const manifest& base) { return base.timeline.empty() ? "original" : base.timeline; }
+
+}  // namespace
+
+std::vector<timeline_summary> timelines_of(const contents& all) {
+  std::vector<timeline_summary> found;
+  for (const auto& base : all.bases) {
+    const auto name = timeline_name_of(base);
+    if (found.empty() || found.back().name != name) found.push_back({name, base.checkpoint, 0});
+    found.back().first = std::min(found.back().first, base.checkpoint);
+    found.back().last = std::max(found.back().last, all.end_of(base));
+  }
+  return found;
+}
+
+manifest base_on_timeline(const contents& all, const std::string& timeline, const moment& when) {
+  auto own = all;
+  std::erase_if(own.bases, [&](const manifest& base) { return timeline_name_of(base) != timeline; });
+  if (own.bases.empty()) {
+    std::string known;
+    for (const auto& one : timelines_of(all)) known += (known.empty() ? "" : ", ") + one.name;
+    throw invalid_request("the repository has no timeline '" + timeline + "'; it has " +
+                          (known.empty() ? "none" : known));
+  }
+  if (const auto found = choose(own, when)) return *found;
+  const auto other = choose_base(all, {}, when);
+  throw invalid_request("that moment is not on the timeline " + timeline +
+                        "; use --timeline=" + timeline_name_of(other));
+}
+
+}  // namespace troupe::backup

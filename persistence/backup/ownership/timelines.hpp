@@ -1,0 +1,26 @@
+#pragma once
+/// The timelines of a repository, as an operator names them, and the marks of restore drills. Pure.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "persistence/backup/repository/restoring.hpp"
+
+namespace troupe::backup {
+
+struct timeline_summary {
+  std::string name;  ///< the mark of the restore or recovery that began the timeline, or "original"
+  zxid_t first = 0, last = 0;
+};
+/// Oldest first.
+std::vector<timeline_summary> timelines_of(const contents&);
+
+/// The newest base backup of the timeline that reaches the moment. Throws invalid_request or archive_gap.
+manifest base_on_timeline(const contents&, const std::string& timeline, const moment&);
+
+/// A drill is recorded in the mark, because the mark also reaches the nodes that join with an empty data directory.
+inline constexpr std::string_view drill_prefix = "drill:";
+inline bool is_drill(std::string_view mark) { return mark.starts_with(drill_prefix); }
+
+}  // namespace troupe::backup

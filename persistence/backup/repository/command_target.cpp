@@ -1,0 +1,206 @@
+/// Backups behind commands of the user's, in the manner of PostgreSQL's archive_command.
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <sstream>
+#include <system_error>
+#include <thread>
+
+#include "base/child_process.hpp"
+#include "persistence/backup/repository/private_directory.hpp"
+#include "persistence/backup/repository/target.hpp"
+#include "persistence/store/file_io.hpp"
+
+namespace troupe::backup {
+
+namespace fs = std::filesystem;
+using persistence::fail_file;
+using persistence::storage_error;
+
+namespace {
+
+constexpr auto look_every = std::chrono::milliseconds(10);
+/// Of what a command says: enough for its last line, or for the names of a million files.
+constexpr std::size_t longest_output = std::size_t{64} << 20;
+
+std::string filled_in(const std::string& command, const std::string& file, const std::string& path) {
+  std::string out;
+  for (std::size_t i = 0; i < command.size(); ++i) {
+    const char next = command[i] == '%' && i + 1 < command.size() ? command[i + 1] : '\0';
+    if (next != 'f' && next != 'p' && next != '%') {
+      out += command[i];
+      continue;
+    }
+    out += next == 'f' ? file : next == 'p' ? path : "%";
+    ++i;
+  }
+  return out;
+}
+
+std::string last_line(const std::string& text) {
+  std::istringstream lines(text);
+  std::string last;
+  for (std::string line; std::getline(lines, line);)
+    if (line.find_first_not_of(" \t\r") != std::string::npos) last = line;
+  return last;
+}
+
+/// A process of its own group, so that all that it started can be ended with it.
+class child {
+ public:
+  child(const std::string& command, const fs::path& directory, const fs::path& output, const fs::path& errors) {
+    const auto output_file = persistence::open_file(output, O_WRONLY | O_CREAT | O_EXCL);
+    const auto errors_file = persistence::open_file(errors, O_WRONLY | O_CREAT | O_EXCL);
+    try {
+      id_ = spawn_process({.program = "/bin/sh",
+                           .arguments = {"sh", "-c", command},
+                           .input = spawn_options::null_device,
+                           .output = output_file.get(),
+                           .errors = errors_file.get(),
+                           .directory = directory.string(),
+                           .isolate = spawn_options::isolation::process_group});
+    } catch (const std::system_error& e) {
+      throw storage_error("cannot run a command: " + e.code().message());
+    }
+  }
+  ~child() {
+    if (ended_) return;
+    ::kill(-id_, SIGKILL);
+    ::waitpid(id_, nullptr, 0);
+  }
+  child(const child&) = delete;
+  child& operator=(const child&) = delete;
+
+  /// False: it runs.
+  bool ended(int& status) {
+    const auto found = ::waitpid(id_, &status, WNOHANG);
+    ended_ = found == id_ || (found < 0 && errno != EINTR);
+    if (ended_ && found < 0) fail_file("/bin/sh", "get the exit status of a repository command", errno);
+    return ended_;
+  }
+
+ private:
+  pid_t id_ = 0;
+  bool ended_ = false;
+};
+
+class command_target : public target {
+ public:
+  explicit command_target(const target_options& o) : options_(o), scratch_(scratch_directory(o)) {}
+
+  const fs::path& scratch() const override { return scratch_.path(); }
+
+  void put(const fs::path& made, const std::string& name) override {
+    run("put", options_.commands.put, name, made.filename());
+    fs::remove(made);
+  }
+
+  fetched get(const std::string& name) const override {
+    fetched out(unique("get"), true);
+    run("get", options_.commands.get, name, out.file().filename());
+    std::error_code ignored;
+    if (!fs::is_regular_file(out.file(), ignored))
+      throw storage_error("get of " + name + ": the command succeeded but wrote no file; it must write to %p");
+    return out;
+  }
+
+  std::vector<std::string> list() const override {
+    std::istringstream lines(run_list());
+    std::vector<std::string> out;
+    for (std::string line; std::getline(lines, line);) {
+      while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
+      // Some tools print more than the name, which stands last then.
+      const auto at = line.find_last_of(" \t/");
+      if (at != std::string::npos) line.erase(0, at + 1);
+      if (!line.empty()) out.push_back(std::move(line));
+    }
+    return out;
+  }
+
+  void remove(const std::string& name) override { run("remove", options_.commands.remove, name, ""); }
+
+  std::string place(const std::string& name) const override { return name; }
+
+ private:
+  /// `aws s3 ls` and `rclone lsf` fail on a place without files, and the exit code does not tell that from an outage. After a
+  /// successful `put` the place is not empty, so a second failure is a real one.
+  std::string run_list() const {
+    if (!has_listed_ && !options_.read_only) {
+      try {
+        auto names = run("list", options_.commands.list, "", "");
+        has_listed_ = true;
+        return names;
+      } catch (const storage_error& e) {
+        if (options_.cancelled()) throw;
+        put_marker(e.what());
+      }
+    }
+    auto names = run("list", options_.commands.list, "", "");
+    has_listed_ = true;
+    return names;
+  }
+
+  void put_marker(const std::string& why) const {
+    const fetched marker(unique("marker"), true);
+    persistence::write_at(persistence::open_file(marker.file(), O_WRONLY | O_CREAT | O_EXCL), marker.file(),
+                          "This is a backup repository of Troupe.\n", 0);
+    try {
+      run("put", options_.commands.put, "troupe-repository.txt", marker.file().filename());
+    } catch (const storage_error& e) {
+      throw storage_error(why + "; " + e.what());
+    }
+  }
+
+  fs::path unique(const char* what) const {
+    static std::atomic<unsigned> number{0};
+    return scratch_.path() / ("new-" + std::to_string(::getpid()) + "-" + what + std::to_string(++number));
+  }
+
+  /// Returns what it printed.
+  std::string run(const char* what, const std::string& command, const std::string& name, const fs::path& local) const {
+    const fetched output(unique("out"), true);
+    const fetched errors(unique("err"), true);
+    const auto begun = std::chrono::steady_clock::now();
+    const auto said = name.empty() ? std::string(what) : what + (" of " + name);
+    int status = 0;
+    child process(filled_in(command, name, local.empty() ? "" : "./" + local.string()), scratch_.path(), output.file(),
+                  errors.file());
+    while (!process.ended(status)) {
+      if (options_.cancelled()) throw storage_error(said + ": cancelled");
+      if (std::chrono::steady_clock::now() - begun > std::chrono::milliseconds(options_.patience_ms))
+        throw storage_error(said + ": the command timed out after " + std::to_string(options_.patience_ms / 1000) +
+                            " s; check that the repository is reachable, or raise command-timeout");
+      std::this_thread::sleep_for(look_every);
+    }
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return content_of(output.file());
+    const auto why = last_line(content_of(errors.file()));
+    throw storage_error(said + ": the command failed with " + exit_status_text(status) +
+                        (why.empty() ? " and printed no error" : ": " + why));
+  }
+
+  static std::string content_of(const fs::path& file) {
+    const auto fd = persistence::open_file(file, O_RDONLY);
+    const auto size = fs::file_size(file);
+    // A truncated listing would look like lost files.
+    if (size > longest_output)
+      throw storage_error("a repository command printed more than 64 MiB; list only the files of this repository");
+    return persistence::read_at(fd, file, size, 0);
+  }
+
+  target_options options_;
+  private_directory scratch_;
+  mutable bool has_listed_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<target> open_commands(const target_options& o) { return std::make_unique<command_target>(o); }
+
+}  // namespace troupe::backup

@@ -1,0 +1,40 @@
+#include "persistence/backup/repository/replay.hpp"
+
+#include <stdexcept>
+
+#include "persistence/backup/repository/node_log.hpp"
+#include "persistence/directory/stopped_directory.hpp"
+#include "persistence/store/state_chunk.hpp"
+
+namespace troupe::backup {
+
+tree_outline outline_of(const tree::database& t) { return {t.sum(), t.node_count(), t.session_count()}; }
+
+void replay::add_rows(const shared_bytes& chunk) {
+  persistence::for_each_entry(chunk, [&](const persistence::stored_entry& e) {
+    rows_.add(e.where, e.key, e.stored);
+    tree_->load(e.where, e.key, e.stored.substr(persistence::sealed_header_bytes));
+  });
+}
+
+void replay::rows_end(zxid_t checkpoint) {
+  if (checkpoint != 0) tree_->loaded(checkpoint);
+  checkpoint_ = outline_of(*tree_);
+}
+
+void replay::apply(const log_record& r) {
+  if (r.zxid <= tree_->zxid()) return;
+  if (!persistence::follows(tree_->zxid(), r.zxid))
+    throw std::runtime_error("the transactions between " + persistence::zxid_text(tree_->zxid()) + " and " +
+                             persistence::zxid_text(r.zxid) + " are missing");
+  try {
+    persistence::apply_record(*tree_, r, changes_);
+  } catch (const std::logic_error& e) {
+    throw std::runtime_error("transaction " + persistence::zxid_text(r.zxid) + " does not fit the tree: " + e.what());
+  }
+  last_ = r;
+}
+
+std::int64_t replay::time_ms() const { return last_.zxid == 0 ? 0 : time_of(last_); }
+
+}  // namespace troupe::backup

@@ -1,0 +1,320 @@
+#include "persistence/backup/repository/restoring.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "base/hand_over.hpp"
+#include "persistence/backup/repository/corrupted_files.hpp"
+#include "persistence/backup/repository/time_limit.hpp"
+
+namespace troupe::backup {
+
+using persistence::storage_error;
+using persistence::zxid_text;
+
+namespace {
+
+bool reaches(const contents& all, const manifest& m, const moment& when) {
+  if (when.zxid) return m.checkpoint <= *when.zxid && (when.allow_gap || *when.zxid <= all.end_of(m));
+  // One that ends before that time holds it too: nobody wrote in between, as far as is known.
+  if (when.time_ms) return m.checkpoint_ms <= *when.time_ms;
+  return true;
+}
+
+bool is_later(const log_record& r, const moment& when) {
+  if (when.zxid) return r.zxid > *when.zxid;
+  return when.time_ms && time_of(r) > *when.time_ms;
+}
+
+using unpacked = std::pair<part, shared_bytes>;
+
+/// Rows go to an empty store as they are. The last of them must be marked, so that one always waits.
+class copier {
+ public:
+  copier(persistence::state_store* to, zxid_t checkpoint) : to_(to), checkpoint_(checkpoint) {}
+  void add(const unpacked& next) {
+    if (to_ == nullptr || next.first != part::rows) return;
+    if (!waiting_.empty()) install(false);
+    waiting_ = next.second;
+  }
+  void finish() {
+    if (!waiting_.empty()) install(true);
+  }
+
+ private:
+  void install(bool last) { to_->install_chunk({checkpoint_, index_++, last, std::exchange(waiting_, {})}); }
+
+  persistence::state_store* to_;
+  zxid_t checkpoint_;
+  std::uint32_t index_ = 0;
+  shared_bytes waiting_;  ///< empty: none
+};
+
+/// One file after another; the records end where the moment is.
+class restoration {
+ public:
+  restoration(const store& from, replay& to, const moment& when) : from_(from), to_(to), when_(when) {}
+
+  /// Unpacking, the tree and the copy keep a thread each busy, if there is much.
+  void read_base(container_reader& parts, const manifest& m, persistence::state_store* copy) {
+    const bool much = m.bytes >= much_bytes && !from_.gentle();
+    const auto unpack = [&](const std::function<void(unpacked)>& give) {
+      while (auto next = parts.next()) give({next->first, shared_bytes::take(std::move(next->second))});
+    };
+    const auto build = [&](const std::function<void(unpacked)>& give) {
+      persistence::hand_over<unpacked>(much, unpack, [&](unpacked next) {
+        add_base(next, m.checkpoint);
+        give(std::move(next));
+      });
+      end_rows(m.checkpoint);
+    };
+    copier rows(copy, m.checkpoint);
+    persistence::hand_over<unpacked>(much && copy != nullptr, build, [&](const unpacked& next) { rows.add(next); });
+    rows.finish();
+  }
+  void read_log(container_reader& parts, const manifest& base, zxid_t last) {
+    last_listed_ = last;
+    for (auto next = parts.next(); next; next = parts.next()) add_records(next->second);
+    require_log_of(base, parts.label());
+  }
+  const time_limit& limit() const { return limit_; }
+  bool done() const { return done_; }
+
+ private:
+  static constexpr std::uint64_t much_bytes = std::uint64_t{4} << 20;
+  static constexpr std::size_t records_in_a_step = 100;
+
+  void add_base(const unpacked& next, zxid_t checkpoint) {
+    if (next.first != part::rows) {
+      end_rows(checkpoint);
+      return add_records(next.second.view());
+    }
+    if (rows_ended_) throw std::runtime_error("the file is corrupted: checkpoint rows follow its log records");
+    to_.add_rows(next.second);
+    from_.step_done();
+  }
+  void end_rows(zxid_t checkpoint) {
+    if (!std::exchange(rows_ended_, true)) to_.rows_end(checkpoint);
+    compare_digest();
+  }
+  void compare_digest() const {
+    const auto& expected = when_.digest;
+    if (expected.zxid == 0 || to_.tree().zxid() != expected.zxid || to_.tree().sum() == expected.sum) return;
+    throw storage_error("the restored tree differs from the running ensemble's digest at " + zxid_text(expected.zxid));
+  }
+  void add_records(std::string_view records) {
+    if (done_ && !when_.time_ms) return;
+    for_each_record(records, [&](const log_record& r) {
+      if (r.zxid <= to_.tree().zxid() || r.zxid > last_listed_) return;
+      done_ = done_ || is_later(r, when_);
+      if (done_) limit_.add_left_out(r);
+      if (!done_) to_.apply(r);
+      compare_digest();
+      if (++records_ % records_in_a_step == 0) from_.step_done();
+    });
+  }
+
+  const store& from_;
+  replay& to_;
+  const moment& when_;
+  time_limit limit_{when_.zxid ? std::nullopt : when_.time_ms};
+  zxid_t last_listed_ = INT64_MAX;  ///< a merged file may go beyond the listing
+  std::size_t records_ = 0;
+  bool rows_ended_ = false, done_ = false;
+};
+
+/// The worker may have merged the file into a larger one since the listing.
+void read_or_merged(const store& from, const log_piece& piece, const std::function<void(container_reader&)>& read) {
+  try {
+    from.open(piece).read(read, no_progress);
+  } catch (const storage_error&) {
+    const auto names = from.file_names();
+    if (std::ranges::find(names, piece.name()) != names.end()) throw;
+    for (const auto& name : names) {
+      const auto merged = parse_log_name(name);
+      if (merged && merged->after <= piece.after && merged->last >= piece.last)
+        return from.open(*merged).read(read, no_progress);
+    }
+    throw;
+  }
+}
+
+std::string hint_of(const manifest& m, zxid_t good) {
+  return "; the state before this file can be restored: --backup=" + m.name + " --to-zxid=" + zxid_text(good);
+}
+
+/// For a restore that uses up the log of its base backup without passing the moment.
+void require_nothing_later(const contents& all, const manifest& m, const moment& when) {
+  const auto end = all.end_of(m);
+  if (when.allow_gap || (when.zxid && *when.zxid <= end)) return;
+  const auto covered = coverage_of(all, when.known_archived);
+  const auto* next = covered.gap_after(end);
+  // Without a moment, only this base backup and its own log are asked for.
+  if (next != nullptr && (next->cuts_off_log() || when.zxid || when.time_ms)) throw archive_gap(next->text());
+  const auto better = when.zxid || when.time_ms ? choose(all, when) : std::nullopt;
+  if (when.zxid || (better && all.end_of(*better) > end))
+    throw archive_gap("the log of the backup " + m.name + " ends at " + zxid_text(end) + ", before that moment" +
+                      (better ? "; use the backup " + better->name : ""));
+}
+
+/// Avoids the files that are marked as corrupted, if others lead as far.
+std::vector<log_piece> log_to_apply(const contents& all, const manifest& base, const moment& when) {
+  const auto intact = without_marked_files(all);
+  const bool suffices = intact.end_of(base) >= std::min(all.end_of(base), when.zxid.value_or(INT64_MAX));
+  return pieces_after(base.last, suffices ? intact.log : all.log);
+}
+
+const manifest* base_before(const store& from, const contents& all, const manifest& m) {
+  const auto leads_there = [&](const manifest& other) {
+    return other.checkpoint < m.checkpoint && m.checkpoint <= all.end_of(other) && from.can_read(other) &&
+           !diverge(lineage_of(other), lineage_of(m));
+  };
+  const auto found = std::find_if(all.bases.rbegin(), all.bases.rend(), leads_there);
+  return found == all.bases.rend() ? nullptr : &*found;
+}
+
+}  // namespace
+
+std::optional<manifest> choose(const contents& all, const moment& when) {
+  const auto found =
+      std::find_if(all.bases.rbegin(), all.bases.rend(), [&](const auto& m) { return reaches(all, m, when); });
+  if (found == all.bases.rend()) return std::nullopt;
+  if (when.zxid && !all.corrupted.empty()) {
+    auto unmarked = without_marked_files(all);
+    unmarked.corrupted.clear();
+    if (auto base = choose(unmarked, {.zxid = when.zxid})) return base;
+  }
+  // An earlier base backup stands in for a corrupted one if its log goes as far.
+  const auto intact = std::find_if(found, all.bases.rend(), [&](const auto& m) {
+    const auto needed = std::min(all.end_of(*found), when.zxid.value_or(INT64_MAX));
+    return !all.corrupted.contains(m.file_name()) && reaches(all, m, when) && all.end_of(m) >= needed;
+  });
+  return intact != all.bases.rend() ? *intact : *found;
+}
+
+std::unique_ptr<replay> restore(const store& from, const contents& all, const manifest& m, const moment& when,
+                                persistence::state_store* copy, const progress& told) {
+  // Only the records have times; any other request can be refused before the work.
+  if (!when.time_ms) require_nothing_later(all, m, when);
+  auto out = std::make_unique<replay>();
+  restoration to(from, *out, when);
+  const auto log = log_to_apply(all, m, when);
+  // A list of the store tells no sizes.
+  constexpr std::uint64_t bytes_of_a_piece = 256 << 10;
+  const auto all_bytes = m.bytes + log.size() * bytes_of_a_piece;
+  {
+    const auto base = from.open(m);
+    base.check_sum(m, no_progress);
+    base.read([&](container_reader& parts) { to.read_base(parts, m, copy); },
+              [&](std::uint64_t done, std::uint64_t) { told(done, all_bytes); });
+  }
+  from.read_ahead(log);
+  auto bytes_done = m.bytes;
+  for (const auto& piece : log) {
+    told(bytes_done, all_bytes);
+    bytes_done += bytes_of_a_piece;
+    if (when.zxid && (to.done() || out->tree().zxid() >= *when.zxid)) break;
+    const bool only_for_times = to.done();
+    const auto good = out->tree().zxid();
+    try {
+      read_or_merged(from, piece, [&](container_reader& parts) { to.read_log(parts, m, piece.last); });
+    } catch (const damaged_file& e) {
+      if (only_for_times) break;  // Nothing after this file could be restored.
+      throw damaged_file(e.what() + hint_of(m, good));
+    } catch (const unreadable_file& e) {
+      throw unreadable_file(e.what() + hint_of(m, good), e.kind());
+    } catch (const storage_error& e) {
+      throw storage_error(e.what() + hint_of(m, good));
+    }
+    if (!to.done() && out->tree().zxid() != piece.last)
+      throw damaged_file(piece.name() + ": ends at " + zxid_text(out->tree().zxid()) + hint_of(m, good));
+  }
+  to.limit().require_unambiguous(out->tree().zxid());
+  if (when.time_ms && !to.done()) require_nothing_later(all, m, when);
+  if (out->tree().zxid() == 0) throw storage_error("the backup " + m.name + " is empty");
+  return out;
+}
+
+void for_each_record(const store& from, const contents& all, zxid_t first,
+                     const std::function<bool(const log_record&)>& f) {
+  auto last = first - 1;
+  zxid_t last_listed = 0;  // A file that was merged since the listing may go further.
+  bool wanted = true;
+  const auto take = [&](container_reader& parts) {
+    for (auto next = parts.next(); next && wanted; next = parts.next())
+      if (next->first == part::records)
+        for_each_record(next->second, [&](const log_record& r) {
+          if (r.zxid <= last || r.zxid > last_listed || !wanted) return;
+          last = r.zxid;
+          wanted = f(r);
+        });
+  };
+  // A later base backup of another node may have an earlier checkpoint, and so hold earlier transactions.
+  auto bases = all.bases;
+  std::ranges::stable_sort(bases, {}, &manifest::checkpoint);
+  for (const auto& m : bases) {
+    const auto end = all.end_of(m);
+    const auto take_log = [&](container_reader& parts) {
+      take(parts);
+      if (last <= end) require_log_of(m, parts.label());
+    };
+    const auto log = pieces_after(std::max(m.last, last), all.log);
+    last_listed = log.empty() ? m.last : log.back().last;
+    if (m.last > last && wanted) from.open(m).read(take, no_progress);
+    for (const auto& piece : log)
+      if (wanted && piece.last > last) read_or_merged(from, piece, take_log);
+  }
+}
+
+std::int64_t end_time_ms(const store& from, const contents& all, const restorable_range& range) {
+  const auto piece =
+      std::find_if(all.log.begin(), all.log.end(), [&](const log_piece& one) { return one.last == range.last; });
+  if (range.last_ms != 0 || piece == all.log.end()) return range.last_ms;
+  log_record last;
+  const auto read_through = [&](container_reader& parts) {
+    while (const auto next = parts.next())
+      for_each_record(next->second, [&](log_record r) {
+        if (r.zxid <= range.last) last = std::move(r);
+      });
+  };
+  read_or_merged(from, *piece, read_through);
+  if (last.zxid != range.last) throw damaged_file(piece->name() + ": ends at " + zxid_text(last.zxid));
+  return time_of(last);
+}
+
+verdict verify(const store& from, const contents& all, const manifest& m, const progress& told,
+               tree::tree_sum ensemble_digest) {
+  verdict out;
+  tree_outline checkpoint;
+  {
+    auto unmarked = all;
+    unmarked.corrupted.clear();  // A test that passes removes the marks, so it has to read those files.
+    const auto restored = restore(from, unmarked, m, {.digest = ensemble_digest}, nullptr, told);
+    const auto& rows = restored->rows();
+    if (rows.count != m.rows || rows.hash != m.digest)
+      throw storage_error("the backup " + m.name + " does not match the digest in its manifest; take a new backup");
+    checkpoint = restored->checkpoint();
+    const auto& tree = restored->tree();
+    out.last = tree.zxid();
+    out.znodes = tree.node_count();
+    out.sessions = tree.session_count();
+  }
+  const auto* other = base_before(from, all, m);
+  if (other == nullptr) return out;
+  std::unique_ptr<replay> restored;
+  try {
+    restored = restore(from, all, *other, {m.checkpoint, {}}, nullptr, told);
+  } catch (const damaged_file& e) {
+    out.problem = std::string("the previous backup is corrupted: ") + e.what();
+    return out;
+  }
+  if (restored->tree().zxid() != m.checkpoint) return out;  // of another history
+  if (outline_of(restored->tree()) != checkpoint)
+    throw storage_error("the backups " + other->name + " and " + m.name + " lead to different trees at " +
+                        zxid_text(m.checkpoint) + ": take a new one on another node, and compare (troupe diff)");
+  out.compared_with = other->name;
+  return out;
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,488 @@
+#include "persistence/backup/repository/store.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <set>
+#include <stdexcept>
+
+#include "persistence/backup/operations/maintenance.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/repository/base_names.hpp"
+#include "persistence/backup/repository/sha256.hpp"
+#include "persistence/backup/repository/taking.hpp"
+#include "persistence/store/new_file.hpp"
+
+namespace troupe::backup {
+
+namespace fs = std::filesystem;
+using persistence::storage_error;
+
+namespace {
+
+constexpr std::size_t read_at_once = std::size_t{1} << 20;
+constexpr std::size_t read_gently = std::size_t{64} << 10;
+constexpr std::size_t longest_text = 64 << 10;
+constexpr auto proof_name = "proof.json";
+constexpr auto corruption_suffix = ".corrupted";
+
+/// A failure of `access` says nothing about the content of the file.
+template <class Access>
+auto or_unreadable(const Access& access) {
+  try {
+    return access();
+  } catch (const storage_error& e) {
+    throw unreadable_file(e.what());
+  }
+}
+
+/// A file in pieces, from its beginning.
+class pieces {
+ public:
+  pieces(fs::path name, const progress& told, throttle* pace)
+      : name_(std::move(name)),
+        fd_(or_unreadable([this] { return persistence::open_file(name_, O_RDONLY); })),
+        told_(told),
+        throttle_(pace) {
+    ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_SEQUENTIAL);
+    struct stat st {};
+    if (::fstat(fd_.get(), &st) != 0) persistence::fail_file(name_, "stat", errno);
+    size_ = static_cast<std::uint64_t>(st.st_size);
+  }
+  std::string_view next() {
+    const auto wanted = std::min<std::uint64_t>(throttle_ ? read_gently : read_at_once, size_ - at_);
+    piece_ = or_unreadable([&] { return persistence::read_at(fd_, name_, wanted, at_); });
+    at_ += piece_.size();
+    told_(at_, size_);
+    if (throttle_ != nullptr) throttle_->pause();
+    return piece_;
+  }
+  std::uint64_t size() const { return size_; }
+
+ private:
+  fs::path name_;
+  persistence::unique_fd fd_;
+  const progress& told_;
+  throttle* throttle_;
+  std::string piece_;
+  std::size_t at_ = 0;
+  std::uint64_t size_ = 0;
+};
+
+std::string described_by(const manifest& m) { return m.name + ".json"; }
+
+void withdraw_claim(target& repository, const std::string& claim) {
+  try {
+    or_unreadable([&] { repository.remove(claim); });
+  } catch (const unreadable_file&) {
+    // A writer may lack the right to remove files. Pruning tries again, and reports its failure.
+  }
+}
+
+/// The manifests before the backup `expired` whose `.backup` file is lost.
+std::vector<std::string> orphaned_manifests(const std::vector<std::string>& names, const manifest& expired) {
+  auto found = names;
+  std::erase_if(found, [&](const std::string& name) {
+    return !is_backup_name(name, ".json") || name >= expired.name ||
+           std::ranges::count(names, fs::path(name).replace_extension(".backup").string()) != 0;
+  });
+  return found;
+}
+
+}  // namespace
+
+zxid_t contents::end_of(const manifest& m) const {
+  const auto behind = pieces_after(m.last, log);
+  return behind.empty() ? m.last : behind.back().last;
+}
+
+zxid_t contents::last_listed() const {
+  zxid_t last = 0;
+  for (const auto& base : bases) last = std::max(last, base.last);
+  for (const auto& piece : log) last = std::max(last, piece.last);
+  return last;
+}
+
+void contents::require_newest() const {
+  if (unreadable.empty()) return;
+  const auto& [name, problem] = *unreadable.rbegin();
+  if (bases.empty() || name > described_by(bases.back()))
+    throw unreadable_file("the newest manifest cannot be read: " + problem);
+}
+
+// ---- reading
+
+saved_file::saved_file(fetched file, std::string place, std::optional<secret> s, throttle* pace)
+    : file_(std::move(file)), place_(std::move(place)), secret_(std::move(s)), throttle_(pace) {}
+
+void saved_file::check_sum(const manifest& m, const progress& told) const {
+  pieces file(file_.file(), told, throttle_);
+  if (file.size() != m.bytes)
+    throw damaged_file(place_ + ": has " + std::to_string(file.size()) + " bytes instead of " +
+                       std::to_string(m.bytes) + "; restore another backup with --backup=NAME, and take a new one");
+  sha256 sum;
+  for (auto piece = file.next(); !piece.empty(); piece = file.next()) sum.add(piece);
+  if (sum.text() != m.sha256)
+    throw damaged_file(place_ +
+                       ": the file is corrupted: its checksum differs from the manifest; restore another backup with "
+                       "--backup=NAME, and take a new one");
+}
+
+void saved_file::read(const std::function<void(container_reader&)>& f, const progress& told) const {
+  pieces file(file_.file(), told, throttle_);
+  try {
+    opener plain(secret_, [&] { return file.next(); });
+    container_reader parts([&] { return plain.next(); });
+    f(parts);
+  } catch (const storage_error&) {
+    throw;
+  } catch (const missing_key& e) {
+    // The status shows this text without a login, so it omits the location of the repository.
+    throw unreadable_file(std::string(key_problem_prefix) + fs::path(place_).filename().string() + ": " + e.what(),
+                          problem_kind::key_mismatch);
+  } catch (const std::runtime_error& e) {
+    throw damaged_file(place_ + ": " + e.what());
+  }
+}
+
+secret read_secret(const fs::path& key_file) {
+  const auto fd = persistence::open_file(key_file, O_RDONLY);
+  try {
+    return secret(persistence::read_at(fd, key_file, longest_text, 0));
+  } catch (const std::runtime_error& e) {
+    throw storage_error(key_file.string() + ": " + e.what());
+  }
+}
+
+// ---- writing
+
+/// A file that is made in the target's scratch, and goes unless it is put.
+class store::making {
+ public:
+  making(store& of, std::size_t flushed_at_once)
+      : store_(of),
+        name_(unique_name(of.target_->scratch())),
+        file_(std::make_unique<persistence::new_file>(name_, flushed_at_once)),
+        sealed_(of.secret_ ? std::make_unique<sealer>(*of.secret_, [this](std::string_view b) { write(b); }) : nullptr),
+        parts_([this](std::string_view b) { sealed_ ? sealed_->write(b) : write(b); }) {}
+  ~making() {
+    std::error_code ignored;
+    if (!file_) fs::remove(name_, ignored);
+  }
+  making(const making&) = delete;
+  making& operator=(const making&) = delete;
+
+  container_writer& parts() { return parts_; }
+  /// Compressed at once, so that no step is longer than another.
+  void add_in_a_step(part what, std::string_view bytes) {
+    parts_.add(what, bytes);
+    parts_.flush();
+    store_.step_done();
+  }
+  void finish(std::string_view label = {}) {
+    parts_.finish(label);
+    if (sealed_) sealed_->finish();
+    bytes_ = file_->size();
+    file_->finish();
+    file_.reset();
+  }
+  std::uint64_t bytes() const { return bytes_; }
+  std::string sum() { return sum_.text(); }
+  void put(const std::string& name) {
+    or_unreadable([&] { store_.target_->put(name_, name); });
+  }
+
+ private:
+  static fs::path unique_name(const fs::path& directory) {
+    static std::atomic<unsigned> number{0};
+    return directory / ("new-" + std::to_string(::getpid()) + "-" + std::to_string(++number));
+  }
+  void write(std::string_view bytes) {
+    file_->write(bytes);
+    sum_.add(bytes);
+  }
+
+  store& store_;
+  fs::path name_;
+  std::unique_ptr<persistence::new_file> file_;
+  sha256 sum_;
+  std::uint64_t bytes_ = 0;
+  std::unique_ptr<sealer> sealed_;
+  container_writer parts_;
+};
+
+store::store(std::unique_ptr<target> t, std::optional<secret> s) : target_(std::move(t)), secret_(std::move(s)) {}
+
+void store::step_done() const {
+  if (throttle_ != nullptr) throttle_->pause();
+}
+
+std::vector<std::string> store::file_names() const {
+  return or_unreadable([this] { return target_->list(); });
+}
+
+void store::remove_file(const std::string& name) {
+  or_unreadable([&] { target_->remove(name); });
+}
+
+void store::mark_corrupted(const std::string& name, bool corrupted) {
+  if (corrupted)
+    put_text(name + corruption_suffix, "A restore test has found " + name + " corrupted.\n");
+  else
+    remove_file(name + corruption_suffix);
+}
+
+contents store::list() {
+  auto all = list_readable();
+  all.require_newest();
+  return all;
+}
+
+contents store::list_readable() {
+  auto all = read_manifests(file_names());
+  // A manifest that was pruned after the listing is not unreadable, and the rest of that listing is outdated too.
+  while (!all.unreadable.empty()) {
+    const auto names = file_names();
+    const auto is_listed = [&](const auto& problem) { return std::ranges::count(names, problem.first) != 0; };
+    if (std::ranges::all_of(all.unreadable, is_listed)) break;
+    all = read_manifests(names);
+  }
+  return all;
+}
+
+contents store::read_manifests(const std::vector<std::string>& names) {
+  contents out;
+  const std::set<std::string> there(names.begin(), names.end());
+  out.has_id = there.contains(repository_id_name);
+  out.has_proof = there.contains(proof_name);
+  for (const auto& name : there) {
+    if (name.ends_with(corruption_suffix)) {
+      const auto marked = name.substr(0, name.rfind('.'));
+      if (is_repository_file(marked)) out.corrupted.insert(marked);
+    }
+    if (const auto piece = parse_log_name(name)) out.log.push_back(*piece);
+    if (is_backup_name(name, ".backup") && !there.contains(fs::path(name).replace_extension(".json").string()))
+      out.unfinished.push_back(name);
+    if (is_backup_name(name, ".claim")) out.claims.push_back(name);
+    if (!is_backup_name(name, ".json")) continue;
+    try {
+      auto at = known_.find(name);
+      if (at == known_.end()) {
+        const auto m = parse_manifest(get_text(name));
+        if (described_by(m) != name) throw std::runtime_error("the manifest describes another backup: " + m.name);
+        at = known_.emplace(name, m).first;
+      }
+      if (!there.contains(at->second.file_name()))
+        throw std::runtime_error(at->second.file_name() + " is missing, so this backup cannot be restored");
+      out.bases.push_back(at->second);
+    } catch (const storage_error& e) {
+      out.problems.emplace_back(e.what());
+      out.unreadable[name] = out.problems.back();
+    } catch (const newer_format& e) {
+      out.problems.push_back(target_->place(name) + ": " + e.what());
+      out.unreadable[name] = out.problems.back();
+    } catch (const std::runtime_error& e) {
+      out.problems.push_back(target_->place(name) + ": " + e.what());
+    }
+  }
+  return out;
+}
+
+store::prepared_base store::prepare_base(const node_files& node, zxid_t committed, std::int64_t now_ms,
+                                         const progress& told) {
+  target_->remove_unfinished();
+  auto file = std::make_shared<making>(
+      *this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
+  auto m = read_node(node, committed, now_ms, file->parts(), [&](std::uint64_t done, std::uint64_t total) {
+    step_done();
+    told(done, total);
+  });
+  file->finish();
+  m.bytes = file->bytes();
+  m.sha256 = file->sum();
+  m.key = key_id();
+  return {std::move(m), std::move(file)};
+}
+
+void store::upload_base(prepared_base& base, const contents& all, bool replace) {
+  auto& m = base.described;
+  const auto* same = find_same_moment(all, m.name);
+  if (same == nullptr || same->key != m.key || replace || all.corrupted.contains(same->file_name())) {
+    base.claim = claim_for(m);
+    put_text(base.claim, m.source + " is uploading a base backup.\n");
+    try {
+      m.name = claimed_name(base.claim, list());
+      base.file->put(m.file_name());
+    } catch (const unreadable_file&) {
+      // Each encrypted attempt has its own claim, which would deny the plain name to the next. Other claims may be shared.
+      if (!m.key.empty()) withdraw_claim(*target_, base.claim);
+      throw;
+    }
+    return;
+  }
+  // Nothing was written since that backup, which lacks at most the identity.
+  const auto history = m.history;
+  base.is_listed = same->history.id == history.id || history.id == 0;
+  m = *same;
+  if (!base.is_listed) m.history = history;
+}
+
+void store::publish_base(const prepared_base& base) {
+  if (base.is_listed) return;
+  put_text(described_by(base.described), to_json(base.described));
+  known_.erase(described_by(base.described));
+  // Once a later backup is listed, `prune` takes a file without a manifest for abandoned. Both sides check after their own step.
+  const auto names = file_names();
+  const auto is_later = [&](const std::string& name) {
+    return is_backup_name(name, ".json") && name > described_by(base.described);
+  };
+  if (std::ranges::count(names, base.described.file_name()) == 0 && std::ranges::any_of(names, is_later))
+    remove_file(described_by(base.described));
+  if (base.claim.empty()) return;
+  if (std::ranges::count(names, base.described.file_name() + corruption_suffix) != 0)
+    mark_corrupted(base.described.file_name(), false);
+  withdraw_claim(*target_, base.claim);
+}
+
+manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told) {
+  auto base = prepare_base(node, committed, now_ms, told);
+  upload_base(base, list(), false);
+  publish_base(base);
+  return base.described;
+}
+
+log_piece store::add_log(zxid_t after, const log_records& records, const lineage& of) {
+  making file(*this, persistence::new_file::small_flushes);
+  std::string part;
+  for (const auto& r : records) {
+    append_record(part, r);
+    if (part.size() < gentle_step_bytes) continue;
+    file.add_in_a_step(part::records, part);
+    part.clear();
+  }
+  if (!part.empty()) file.parts().add(part::records, part);
+  file.finish(to_label(of));
+  const log_piece out{after, records.back().zxid};
+  file.put(out.name());
+  return out;
+}
+
+log_piece store::merge(const std::vector<log_piece>& all) {
+  making file(*this, persistence::new_file::small_flushes);
+  lineage merged;
+  for (const auto& piece : all)
+    open(piece).read(
+        [&](container_reader& parts) {
+          for (auto next = parts.next(); next; next = parts.next()) file.add_in_a_step(next->first, next->second);
+          const auto own = parse_label(parts.label());
+          if (diverge(merged, own)) throw std::runtime_error("the file is of another ensemble than the log before it");
+          if (own.history.id != 0) merged = own;
+        },
+        no_progress);
+  file.finish(to_label(merged));
+  const log_piece out{all.front().after, all.back().last};
+  file.put(out.name());
+  for (const auto& piece : all) remove(piece);
+  return out;
+}
+
+saved_file store::open(const manifest& m) const {
+  if (secret_ && !m.key.empty() && !can_read(m))
+    throw unreadable_file(std::string(key_problem_prefix) + "the backup " + m.name + " is encrypted with the key " +
+                              m.key + "; add that key to the key file",
+                          problem_kind::key_mismatch);
+  return fetch(m.file_name());
+}
+
+saved_file store::open(const log_piece& piece) const { return fetch(piece.name()); }
+
+void store::read_ahead(const std::vector<log_piece>& log) const {
+  if (gentle()) return;
+  std::vector<std::string> names;
+  names.reserve(log.size());
+  for (const auto& piece : log) names.push_back(piece.name());
+  target_->read_ahead(names);
+}
+
+saved_file store::fetch(const std::string& name) const {
+  return {or_unreadable([&] { return target_->get(name); }), target_->place(name), secret_, throttle_};
+}
+
+// ---- small files
+
+void store::put_text(const std::string& name, const std::string& text) {
+  const auto made = target_->scratch() / ("new-" + std::to_string(::getpid()) + "-" + name);
+  persistence::new_file file(made);
+  file.write(text);
+  file.finish();
+  try {
+    or_unreadable([&] { target_->put(made, name); });
+  } catch (...) {
+    std::error_code ignored;
+    fs::remove(made, ignored);
+    throw;
+  }
+}
+
+std::string store::get_text(const std::string& name) const {
+  const auto file = or_unreadable([&] { return target_->get(name); });
+  const auto fd = persistence::open_file(file.file(), O_RDONLY);
+  return persistence::read_at(fd, file.file(), longest_text, 0);
+}
+
+bool store::has(const std::string& name) const {
+  const auto names = file_names();
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+std::optional<proof> store::last_proof() const {
+  if (!has(proof_name)) return {};
+  return read_proof();
+}
+
+std::optional<proof> store::read_proof() const { return parse_proof(get_text(proof_name)); }
+
+void store::keep_proof(const proof& p) { put_text(proof_name, to_json(p)); }
+
+// ---- removing
+
+std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,
+                                   std::int64_t period_ms) {
+  const auto all = list();
+  auto old = expired_bases(all, {keep, younger_than_ms, period_ms}, now_ms);
+  zxid_t needed = all.bases.empty() ? 0 : all.bases.back().last;
+  for (const auto& m : all.bases)
+    if (std::none_of(old.begin(), old.end(), [&](const auto& o) { return o.name == m.name; }))
+      needed = std::min(needed, m.last);
+  // A manifest that could not be fetched may belong to an intact backup, which still needs its log. Without a certain answer,
+  // the log waits for the next pruning.
+  if (!all.unreadable.empty()) needed = 0;
+  for (const auto& m : old) {
+    remove_file(described_by(m));  // first: without it there is no backup
+    remove_file(m.file_name());
+    known_.erase(described_by(m));
+  }
+  if (!old.empty() && !all.problems.empty())
+    for (const auto& name : orphaned_manifests(file_names(), old.back())) remove_file(name);
+  for (const auto& piece : all.log)
+    if (piece.last <= needed) remove(piece);
+  // One that stands behind the newest may be on its way.
+  for (const auto& name : all.unfinished) {
+    if (all.bases.empty() || name >= all.bases.back().name) continue;
+    remove_file(name);
+    const auto published_meanwhile = fs::path(name).replace_extension(".json").string();
+    if (has(published_meanwhile)) remove_file(published_meanwhile);
+  }
+  for (const auto& claim : all.claims)
+    if (!all.bases.empty() && plain_name_of(claim) < plain_name_of(all.bases.back().name)) remove_file(claim);
+  for (const auto& name : all.corrupted)
+    if (!has(name)) mark_corrupted(name, false);
+  target_->remove_unfinished();
+  return old;
+}
+
+}  // namespace troupe::backup

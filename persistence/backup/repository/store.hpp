@@ -1,0 +1,144 @@
+#pragma once
+/// Backups in a target: base backups (NAME.backup and, written last, NAME.json) and the log between them (manifest.hpp).
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/progress.hpp"
+#include "persistence/backup/ownership/lineage.hpp"
+#include "persistence/backup/repository/container.hpp"
+#include "persistence/backup/repository/errors.hpp"
+#include "persistence/backup/repository/manifest.hpp"
+#include "persistence/backup/repository/node_log.hpp"
+#include "persistence/backup/repository/sealing.hpp"
+#include "persistence/backup/repository/target.hpp"
+
+namespace troupe::backup {
+
+using persistence::no_progress;
+using persistence::progress;
+
+/// Slows down the work beside a node that serves.
+class throttle {
+ public:
+  virtual ~throttle() = default;
+  /// Called after each slice of work, which is shorter than a write takes. May sleep or throw, and must not use the store.
+  virtual void pause() = 0;
+};
+
+struct contents {
+  std::vector<manifest> bases;          ///< oldest first
+  std::vector<log_piece> log;           ///< in no order
+  std::vector<std::string> unfinished;  ///< files of backups that never came to be listed
+  std::vector<std::string> claims;      ///< of uploads that are in progress or have failed (base_names.hpp)
+  std::vector<std::string> problems;    ///< what could not be read, one line each
+  /// The problems of those manifests that may be intact, by file name.
+  std::map<std::string, std::string> unreadable;
+  std::set<std::string> corrupted;  ///< the names of files that are marked so (corrupted_files.hpp)
+  bool has_id = false;
+  bool has_proof = false;
+  /// The last transaction that can be restored from a base backup.
+  zxid_t end_of(const manifest&) const;
+  /// The last transaction in any base backup or log file, even after a gap.
+  zxid_t last_listed() const;
+  /// Throws unreadable_file if the newest base backup may be missing from `bases`.
+  void require_newest() const;
+};
+
+/// A file of the store, here to be read.
+class saved_file {
+ public:
+  saved_file(fetched, std::string place, std::optional<secret>, throttle*);
+  /// Throws damaged_file unless the file is that of the manifest.
+  void check_sum(const manifest&, const progress&) const;
+  void read(const std::function<void(container_reader&)>&, const progress&) const;
+
+ private:
+  fetched file_;
+  std::string place_;
+  std::optional<secret> secret_;
+  throttle* throttle_;
+};
+
+class store {
+  class making;
+
+ public:
+  store(std::unique_ptr<target>, std::optional<secret>);
+
+  /// Null: full speed.
+  void set_throttle(throttle* to) { throttle_ = to; }
+  bool gentle() const { return throttle_ != nullptr; }
+  /// For those who work with what they have read.
+  void step_done() const;
+
+  /// Throws unreadable_file if the newest manifest cannot be read, because that manifest names the repository's owner.
+  contents list();
+  /// For callers that deal with contents::unreadable themselves.
+  contents list_readable();
+  /// The next listing reads every manifest again.
+  void forget_manifests() { known_.clear(); }
+
+  struct prepared_base {
+    manifest described;
+    std::shared_ptr<making> file;
+    bool is_listed = false;  ///< the repository has the same backup already
+    std::string claim{};
+  };
+  /// The three steps of a base backup, which counts only after the last. Transactions after `committed` are left out.
+  prepared_base prepare_base(const node_files&, zxid_t committed, std::int64_t now_ms, const progress&);
+  /// `replace`: an existing backup of the same transaction does not stand in for this one. May change the backup's name.
+  void upload_base(prepared_base&, const contents&, bool replace);
+  void publish_base(const prepared_base&);
+  /// All three steps, without a check of who owns the repository.
+  manifest take(const node_files&, zxid_t committed, std::int64_t now_ms, const progress& = no_progress);
+
+  /// Records that follow on `after`.
+  log_piece add_log(zxid_t after, const log_records&, const lineage&);
+  /// One file in the place of several, which follow on each other.
+  log_piece merge(const std::vector<log_piece>&);
+  saved_file open(const manifest&) const;
+  saved_file open(const log_piece&) const;
+  /// See target::read_ahead. Beside a serving node this does nothing, because the files would take the node's disk space.
+  void read_ahead(const std::vector<log_piece>&) const;
+  void remove(const log_piece& piece) { remove_file(piece.name()); }
+  void mark_corrupted(const std::string& name, bool corrupted);
+
+  std::vector<std::string> file_names() const;
+  bool has(const std::string& name) const;
+  void put_text(const std::string& name, const std::string& text);
+  std::string get_text(const std::string& name) const;
+  std::optional<proof> last_proof() const;
+  /// For a caller whose listing has the file.
+  std::optional<proof> read_proof() const;
+  void keep_proof(const proof&);
+
+  /// Removes all base backups but the newest `keep` and, beside them, those younger than so long; and the log that only they
+  /// needed. With a `period_ms`, the first of each of the last `keep` such periods that have any stays, too: backups that are taken
+  /// out of turn must not drive out those of the days before. Returns the removed.
+  std::vector<manifest> prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,
+                              std::int64_t period_ms = 0);
+  /// Of the key that new files are encrypted with; empty: none.
+  std::string key_id() const { return secret_ ? secret_->id() : ""; }
+  bool can_read(const manifest& base) const { return secret_ ? has_key(secret_->ids(), base.key) : base.key.empty(); }
+
+ private:
+  contents read_manifests(const std::vector<std::string>& names);
+  void remove_file(const std::string& name);
+  saved_file fetch(const std::string& name) const;
+
+  std::unique_ptr<target> target_;
+  std::optional<secret> secret_;
+  throttle* throttle_ = nullptr;
+  std::map<std::string, manifest> known_;  ///< they never change
+};
+
+/// Throws persistence::storage_error with what is wrong.
+secret read_secret(const std::filesystem::path& key_file);
+
+}  // namespace troupe::backup

@@ -1,0 +1,24 @@
+#pragma once
+/// A base backup of one node's data, also while the node runs: what its disk holds as of one moment.
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "base/progress.hpp"
+#include "persistence/backup/repository/container.hpp"
+#include "persistence/backup/repository/manifest.hpp"
+#include "persistence/backup/repository/node_log.hpp"
+
+namespace troupe::backup {
+
+/// The name of the node's ensemble; empty if no node has started on the directory.
+std::string ensemble_name_of(const node_files&);
+
+/// Writes the checkpoint and the log behind it up to `committed`, and says what they are. Of the manifest the file's size and
+/// checksum are left to the caller. Throws persistence::storage_error.
+manifest read_node(const node_files&, zxid_t committed, std::int64_t now_ms, container_writer&,
+                   const persistence::progress&);
+
+}  // namespace troupe::backup

@@ -1,0 +1,157 @@
+#include "persistence/backup/repository/target.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
+#include <random>
+#include <stdexcept>
+
+#include "persistence/backup/repository/base_names.hpp"
+#include "persistence/backup/repository/manifest.hpp"
+#include "persistence/backup/repository/private_directory.hpp"
+#include "persistence/backup/worker/lease.hpp"
+#include "persistence/store/file_io.hpp"
+#include "persistence/store/new_file.hpp"
+
+namespace troupe::backup {
+
+namespace fs = std::filesystem;
+using persistence::fail_file;
+using persistence::storage_error;
+
+namespace {
+
+constexpr std::size_t copy_at_once = std::size_t{1} << 20;
+
+/// Where `made` cannot be renamed to: another disk.
+void copy_durably(const fs::path& made, const fs::path& to) {
+  const auto from = persistence::open_file(made, O_RDONLY);
+  persistence::new_file copy(to);
+  while (true) {
+    const auto piece = persistence::read_at(from, made, copy_at_once, copy.size());
+    if (piece.empty()) break;
+    copy.write(piece);
+  }
+  copy.finish();
+}
+
+/// Nodes that stop together archive the same log file. With a common temporary name, one would publish another's incomplete copy.
+void copy_beside_other_writers(const fs::path& made, const fs::path& to) {
+  const fs::path own = to.string() + "~" + std::to_string(std::random_device()()) + ".unfinished";
+  copy_durably(made, own);
+  if (::rename(own.c_str(), to.c_str()) != 0) fail_file(to, "write", errno);
+}
+
+class directory_target : public target {
+ public:
+  explicit directory_target(const target_options& o)
+      : directory_(o.directory), scratch_(o.scratch.empty() ? o.directory : o.scratch) {
+    std::error_code ignored;
+    if (!fs::is_directory(directory_, ignored))
+      throw storage_error(directory_.string() + ": is not a directory; create or mount the backup repository");
+  }
+
+  const fs::path& scratch() const override { return scratch_.path(); }
+
+  void put(const fs::path& made, const std::string& name) override {
+    const auto to = directory_ / name;
+    if (::rename(made.c_str(), to.c_str()) != 0) {
+      if (errno != EXDEV) fail_file(to, "write", errno);
+      if (parse_log_name(name))
+        copy_beside_other_writers(made, to);
+      else
+        copy_durably(made, to);
+      fs::remove(made);
+    }
+    give_to_owner(to);
+    persistence::sync_directory(directory_);
+  }
+
+  fetched get(const std::string& name) const override { return {directory_ / name, false}; }
+
+  std::vector<std::string> list() const override {
+    std::vector<std::string> out;
+    std::error_code ec;
+    for (fs::directory_iterator at(directory_, ec), end; !ec && at != end; at.increment(ec))
+      out.push_back(at->path().filename().string());
+    if (ec) fail_file(directory_, "read", ec.value());
+    return out;
+  }
+
+  void remove(const std::string& name) override {
+    std::error_code ec;
+    fs::remove(directory_ / name, ec);
+    if (ec) fail_file(directory_ / name, "remove", ec.value());
+  }
+
+  void remove_unfinished() override {
+    constexpr std::string_view suffix = ".unfinished";
+    const auto long_ago = fs::file_time_type::clock::now() - std::chrono::hours(24);
+    for (const auto& name : list()) {
+      if (!name.ends_with(suffix)) continue;
+      if (!is_repository_file(name.substr(0, std::min(name.find('~'), name.size() - suffix.size())))) continue;
+      std::error_code gone;
+      const auto changed = fs::last_write_time(directory_ / name, gone);
+      if (!gone && changed < long_ago) remove(name);
+    }
+  }
+
+  std::string place(const std::string& name) const override { return (directory_ / name).string(); }
+
+ private:
+  /// What root puts by hand, the nodes have to read. A file system that has no owners keeps it from nobody.
+  void give_to_owner(const fs::path& file) const {
+    struct stat st {};
+    if (::geteuid() != 0 || ::stat(directory_.c_str(), &st) != 0) return;
+    [[maybe_unused]] const int ignored = ::lchown(file.c_str(), st.st_uid, st.st_gid);
+  }
+
+  fs::path directory_;
+  private_directory scratch_;
+};
+
+}  // namespace
+
+fetched::fetched(fetched&& other) noexcept
+    : file_(std::move(other.file_)), temporary_(std::exchange(other.temporary_, false)) {}
+
+fetched::~fetched() {
+  std::error_code ignored;
+  if (temporary_) fs::remove(file_, ignored);
+}
+
+fs::path scratch_directory(const target_options& options) {
+  if (!options.scratch.empty()) return fs::absolute(options.scratch);
+  const auto* named = std::getenv("TMPDIR");
+  auto directory = fs::absolute(named != nullptr && *named != '\0' ? named : "/tmp");
+  if (::access(directory.c_str(), W_OK) != 0)
+    throw storage_error(directory.string() + ": temporary files cannot be written there; set TMPDIR");
+  return directory;
+}
+
+bool is_repository_file(std::string_view name) {
+  if (name == "proof.json" || name == lease_name || parse_log_name(name)) return true;
+  return is_backup_name(name, ".backup") || is_backup_name(name, ".json") || is_backup_name(name, ".claim");
+}
+
+std::unique_ptr<target> open_directory(const target_options& o) { return std::make_unique<directory_target>(o); }
+
+std::unique_ptr<target> open_target(const target_options& o) {
+  if ((o.directory.empty() && o.s3.url.empty()) == !o.commands.any())
+    throw std::invalid_argument(
+        "name the backup repository: either a directory or s3://bucket/prefix (--repository), or the commands put, "
+        "get, list and remove");
+  if (!o.s3.url.empty()) return open_s3(o);
+  if (!o.directory.empty()) return open_directory(o);
+  const auto& c = o.commands;
+  if (c.put.empty() || c.get.empty() || c.list.empty() || c.remove.empty())
+    throw std::invalid_argument("a repository command is missing; set all of put, get, list and remove");
+  return open_commands(o);
+}
+
+}  // namespace troupe::backup

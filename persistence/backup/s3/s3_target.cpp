@@ -1,0 +1,228 @@
+/// A backup repository in an S3 bucket: each file is an object directly below the prefix.
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "base/clock.hpp"
+#include "persistence/backup/repository/private_directory.hpp"
+#include "persistence/backup/repository/target.hpp"
+#include "persistence/backup/s3/s3_client.hpp"
+#include "persistence/backup/s3/s3_listing.hpp"
+#include "persistence/backup/worker/lease.hpp"
+#include "persistence/store/file_io.hpp"
+
+namespace troupe::backup {
+
+namespace fs = std::filesystem;
+using persistence::storage_error;
+
+namespace {
+
+class s3_target : public target {
+ public:
+  explicit s3_target(const target_options& options)
+      : options_(options.s3), client_(options), scratch_(scratch_directory(options)) {}
+
+  const fs::path& scratch() const override { return scratch_.path(); }
+
+  void put(const fs::path& made, const std::string& name) override {
+    const auto file = persistence::open_file(made, O_RDONLY);
+    const std::size_t size = fs::file_size(made);
+    const auto headers = s3_object_headers(options_, name, system_clock_ms());
+    if (size > part_bytes) {
+      put_in_parts(file, made, size, key_of(name), headers);
+    } else {
+      const auto bytes = persistence::read_at(file, made, size, 0);
+      const auto sent = send({.method = "PUT", .key = key_of(name), .headers = headers, .body = bytes});
+      if (name == lease_name) remove_previous_lease(sent.version_id);
+    }
+    fs::remove(made);
+  }
+
+  fetched get(const std::string& name) const override {
+    auto next =
+        listing_ && !announced_.empty() && announced_.front() == name ? take_announced() : prepare_download(name);
+    client_.send(next.request, std::move(next.transfer));
+    return std::move(next.file);
+  }
+
+  void read_ahead(const std::vector<std::string>& names) const override {
+    downloads_.clear();
+    announced_.assign(names.begin(), names.end());
+  }
+
+  std::vector<std::string> list() const override {
+    read_ahead({});
+    if (options_.as_of_ms == 0) listing_.reset();
+    return listing().names();
+  }
+
+  void remove(const std::string& name) override { send({.method = "DELETE", .key = key_of(name), .missing_ok = true}); }
+
+  /// The parts of an interrupted upload are billed, and no listing of objects shows them.
+  void remove_unfinished() override {
+    constexpr std::int64_t day_ms = std::int64_t{24} * 60 * 60 * 1000;
+    const auto long_ago = utc_text(system_clock_ms() - day_ms);
+    try {
+      const auto uploads = ask({.method = "GET", .query = {{"prefix", prefix()}, {"uploads", ""}}, .retry = false},
+                               "ListMultipartUploads");
+      const auto keys = uploads.all("Upload/Key");
+      const auto ids = uploads.all("Upload/UploadId");
+      const auto times = uploads.all("Upload/Initiated");
+      if (ids.size() != keys.size() || times.size() != keys.size()) return;
+      for (std::size_t i = 0; i < keys.size(); ++i)
+        if (is_repository_file(s3_name_in(prefix(), keys[i])) && times[i] < long_ago) abort_upload(keys[i], ids[i]);
+    } catch (const storage_error&) {
+      // Listing uploads takes a permission of its own. Backups must work without it.
+      return;
+    }
+  }
+
+  std::string retention_warning() const override {
+    std::string problem;
+    try {
+      if (ask({.method = "GET", .query = {{"versioning", ""}}, .retry = false}, "Versioning").first("Status") !=
+          "Enabled")
+        return {};
+      problem = "its lifecycle rules cannot be read";
+      const s3_reply rules(
+          send({.method = "GET", .query = {{"lifecycle", ""}}, .missing_ok = true, .retry = false}).body);
+      if (expires_old_versions(rules, prefix())) return {};
+      problem = "no lifecycle rule expires old versions";
+    } catch (const storage_error& e) {
+      if (problem.empty()) return {};  // Many services have no versioning, and the permission to ask is optional.
+      problem += std::string(" (") + e.what() + ")";
+    }
+    return place("") + ": the bucket is versioned, and " + problem +
+           "; removed backups take space until a rule with NoncurrentVersionExpiration covers them";
+  }
+
+  std::string place(const std::string& name) const override {
+    return "s3://" + client_.location().bucket + "/" + key_of(name);
+  }
+
+ private:
+  static constexpr std::size_t part_bytes = std::size_t{8} << 20;
+  static constexpr std::size_t most_parts = 10'000;  ///< S3's limit
+
+  const std::string& prefix() const { return client_.location().prefix; }
+  std::string key_of(const std::string& name) const { return prefix() + name; }
+
+  const s3_listing& listing() const {
+    if (listing_) return *listing_;
+    s3_listing pages(prefix(), options_.as_of_ms);
+    while (!pages.query().empty())
+      pages.add_page(
+          ask({.method = "GET", .query = pages.query()}, options_.as_of_ms == 0 ? "ListBucket" : "ListVersions"));
+    return listing_.emplace(std::move(pages));
+  }
+
+  struct download {
+    fetched file;
+    s3_request request;
+    std::unique_ptr<http_transfer> transfer{};
+  };
+
+  download prepare_download(const std::string& name) const {
+    const auto file = scratch() / ("download-" + std::to_string(++download_count_));
+    download out{{file, true}, {.method = "GET", .key = key_of(name), .download_to = file}};
+    if (options_.as_of_ms == 0) return out;
+    const auto version = listing().version_of(name);
+    if (version.empty()) throw storage_error(place(name) + ": did not exist at " + utc_text(options_.as_of_ms));
+    out.request.query["versionId"] = version;
+    return out;
+  }
+
+  download take_announced() const {
+    for (const auto window = listing().download_window(announced_); downloads_.size() < window;) {
+      auto& next = downloads_.emplace_back(prepare_download(announced_[downloads_.size()]));
+      next.transfer = client_.start_early(next.request);
+    }
+    auto first = std::move(downloads_.front());
+    downloads_.pop_front();
+    announced_.pop_front();
+    return first;
+  }
+
+  http_response send(const s3_request& request) const { return client_.send(request); }
+
+  /// Any web server answers with status 200, and its page must not pass for an empty repository. Services differ in whether the
+  /// name of the root ends with "Result".
+  s3_reply ask(const s3_request& request, const std::string& root) const {
+    s3_reply reply(send(request).body);
+    if (!reply.root().starts_with(root))
+      throw storage_error(client_.location().bucket_url + ": the reply is not S3's " + root +
+                          "Result; check s3-endpoint");
+    return reply;
+  }
+
+  void put_in_parts(const persistence::unique_fd& file, const fs::path& made, std::size_t size, const std::string& key,
+                    const http_headers& headers) {
+    const auto id =
+        ask({.method = "POST", .key = key, .query = {{"uploads", ""}}, .headers = headers}, "InitiateMultipartUpload")
+            .first("UploadId");
+    try {
+      const auto bytes_each = std::max(part_bytes, size / most_parts + 1);
+      std::string parts = "<CompleteMultipartUpload>";
+      for (std::size_t offset = 0; offset < size; offset += bytes_each) {
+        const auto number = std::to_string(offset / bytes_each + 1);
+        const auto bytes = persistence::read_at(file, made, bytes_each, offset);
+        const auto sent =
+            send({.method = "PUT", .key = key, .query = {{"partNumber", number}, {"uploadId", id}}, .body = bytes});
+        parts += "<Part><PartNumber>" + number + "</PartNumber><ETag>" + sent.etag + "</ETag></Part>";
+      }
+      parts += "</CompleteMultipartUpload>";
+      ask({.method = "POST", .key = key, .query = {{"uploadId", id}}, .body = parts}, "CompleteMultipartUpload");
+    } catch (const storage_error&) {
+      const auto cause = std::current_exception();
+      try {
+        abort_upload(key, id);
+      } catch (const storage_error&) {
+        std::rethrow_exception(cause);  // remove_unfinished tries again
+      }
+      throw;
+    }
+  }
+
+  void abort_upload(const std::string& key, const std::string& id) {
+    send({.method = "DELETE", .key = key, .query = {{"uploadId", id}}, .missing_ok = true, .retry = false});
+  }
+
+  /// A versioned bucket would keep every renewal, and some services limit the versions of an object.
+  void remove_previous_lease(const std::string& current_version) {
+    constexpr std::int64_t pause_after_failure_ms = 3'600'000;
+    const auto previous = std::exchange(lease_version_, current_version);
+    // "null" is not a fixed version: it names whatever was last written without versioning.
+    if (previous.empty() || previous == "null" || previous == current_version ||
+        steady_clock_ms() < keep_leases_until_ms_)
+      return;
+    try {
+      send({.method = "DELETE",
+            .key = key_of(lease_name),
+            .query = {{"versionId", previous}},
+            .missing_ok = true,
+            .retry = false});
+    } catch (const storage_error&) {
+      // The version is locked, or the permission is withheld on purpose. The bucket's lifecycle rule removes it.
+      keep_leases_until_ms_ = steady_clock_ms() + pause_after_failure_ms;
+    }
+  }
+
+  s3_options options_;
+  mutable s3_client client_;
+  private_directory scratch_;
+  mutable std::optional<s3_listing> listing_;  ///< the latest
+  mutable std::deque<std::string> announced_;
+  mutable std::deque<download> downloads_;  ///< of the first announced files
+  mutable std::uint64_t download_count_ = 0;
+  std::string lease_version_;
+  std::int64_t keep_leases_until_ms_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<target> open_s3(const target_options& options) { return std::make_unique<s3_target>(options); }
+
+}  // namespace troupe::backup

@@ -1,0 +1,241 @@
+#include "persistence/backup/worker/archive_ledger.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "persistence/backup/repository/corrupted_files.hpp"
+
+namespace troupe::backup {
+
+archive_ledger::archive_ledger(const policy& when, archive_state known) : when_(when), state_(std::move(known)) {
+  now_.base_ms = state_.base_ms;
+  now_.kept = state_.log_end;
+  now_.proven_ms = state_.verified_ms;
+  now_.failed_trials = state_.failed_verifications;
+  now_.failed_ms = state_.verification_failed_ms;
+  now_.damaged = state_.damaged;
+  now_.prove_after_ms = state_.verify_after_ms;
+}
+
+archive_state archive_ledger::state() const {
+  auto state = state_;
+  state.base_ms = state.base_name.empty() ? 0 : now_.base_ms;
+  state.log_end = now_.kept;
+  state.verified_ms = now_.proven_ms;
+  state.failed_verifications = now_.failed_trials;
+  state.verification_failed_ms = now_.failed_ms;
+  state.damaged = now_.damaged;
+  state.verify_after_ms = now_.prove_after_ms;
+  return state;
+}
+
+void archive_ledger::set_time(std::int64_t now_ms) {
+  now_.now_ms = now_ms;
+  // A clock that was set back, or the faster clock of an earlier worker, must not postpone the work.
+  for (auto* time_ms : {&now_.base_ms, &now_.log_ms, &now_.proven_ms, &now_.failed_ms, &state_.checked_ms})
+    *time_ms = std::min(*time_ms, now_.now_ms);
+  if (now_.prove_after_ms - now_.now_ms > when_.prove_every_ms)
+    now_.prove_after_ms = now_.now_ms + when_.prove_every_ms;
+}
+
+void archive_ledger::on_order(const work_order& order) {
+  constexpr std::size_t max_digests = 256;
+  now_.committed = order.committed;
+  while (digests_.size() > 1 && digests_[1].zxid <= state_.archived) digests_.pop_front();
+  if (order.digest.zxid == 0) return;
+  while (!digests_.empty() && (digests_.back().zxid >= order.digest.zxid || digests_.size() == max_digests))
+    digests_.pop_back();
+  digests_.push_back(order.digest);
+}
+
+std::optional<tree::tree_sum> archive_ledger::digest_to_compare() const {
+  for (auto one = digests_.rbegin(); one != digests_.rend(); ++one)
+    if (state_.restorable_from <= one->zxid && one->zxid <= state_.archived) return *one;
+  return digests_.empty() ? std::optional(tree::tree_sum{}) : std::nullopt;
+}
+
+// ---- listings
+
+std::vector<std::string> archive_ledger::on_listed(const listing_check::result& check, std::uint32_t location,
+                                                   bool may_write) {
+  const bool unchanged = check.found == listing_check::finding::unchanged;
+  if (!unchanged && state_.repository_id != 0 && check.repository_id != 0 &&
+      check.repository_id != state_.repository_id) {
+    state_ = {};
+    now_ = {.now_ms = now_.now_ms, .committed = now_.committed};
+  }
+  state_.unavailable = false;
+  state_.checked_ms = now_.now_ms;
+  if (unchanged) {
+    set_listing(check.listing);
+    adopt_test(check.last_test);
+    return {};
+  }
+  state_.repository_id = check.repository_id;
+  state_.location = location;
+  const auto archived_before = state_.archived;
+  plan_from_listing(check);
+  adopt_test(check.last_test);
+  if (!may_write) return {};
+
+  std::vector<std::string> losses;
+  if (state_.archived < archived_before)
+    losses.push_back("the repository has lost files: it could be restored up to " +
+                     persistence::zxid_text(archived_before) + ", and now up to " +
+                     persistence::zxid_text(state_.archived));
+  if (const auto hole = newest_base() != nullptr ? open_gap_in(listing_) : std::nullopt) {
+    now_.base_wanted = true;
+    if (now_.failed_trials == 0) note_failed_test(false);
+    losses.push_back("the backup " + state_.base_name + " has failed its restore test: " + hole->text() +
+                     "; taking a new base backup");
+  }
+  return losses;
+}
+
+void archive_ledger::plan_from_listing(const listing_check::result& check) {
+  writer_ = check.admitted.writer;
+  starts_timeline_ = check.admitted.new_timeline;
+  const auto base_before = state_.base_name;
+  set_listing(check.listing);
+  if (state_.base_name != base_before || now_.base_ms == 0) now_.base_ms = now_.now_ms;
+  const auto& end = check.admitted.end;
+  if (end && end->zxid == state_.archived) state_.archived_ms = end->time_ms;
+  now_.behind_base = 0;
+  now_.log_ms = 0;
+  const auto* base = newest_base();
+  // A backup that a faster clock has dated ages from when it was first seen. Otherwise each listing would postpone its replacement.
+  now_.base_ms = base != nullptr ? std::min(base->taken_ms, now_.base_ms) : 0;
+  now_.base_wanted = base != nullptr && !check.can_read_newest;
+  const auto id = writer_.history.id;
+  now_.base_outdated = base != nullptr && (base->key != check.key_id || (id != 0 && base->history.id != id));
+  now_.kept = base != nullptr ? end_of_archived_log(listing_) : 0;
+  if (base == nullptr) now_.proven_ms = 0;
+}
+
+/// The reported state is always derived from a listing, never from what the worker meant to write.
+void archive_ledger::set_listing(contents all) {
+  listing_ = std::move(all);
+  const auto covered = intact_coverage_of(listing_);
+  state_.catalog = catalog_of(listing_, covered, state_);
+  const auto& gaps = covered.gaps;
+  state_.gaps = static_cast<std::uint32_t>(
+      std::count_if(gaps.begin(), gaps.end(), [](const gap& one) { return !one.new_timeline; }));
+  const manifest none;
+  const auto* newest = newest_base();
+  const auto& base = newest != nullptr ? *newest : none;
+  const auto end = newest != nullptr ? listing_.end_of(base) : 0;
+  if (base.name != state_.base_name) now_.damaged = false;
+  if (end != state_.archived) state_.archived_ms = end == now_.kept && end != base.last ? log_end_ms_ : base.last_ms;
+  state_.base_name = base.name;
+  state_.restorable_from = base.checkpoint;
+  state_.archived = end;
+}
+
+/// Of this timeline; null if there is none.
+const manifest* archive_ledger::newest_base() const {
+  return listing_.bases.empty() || starts_timeline_ ? nullptr : &listing_.bases.back();
+}
+
+// ---- the log archive and base backups
+
+void archive_ledger::on_archived(const log_archiving::result& done, zxid_t in_base) {
+  if (done.trimmed && now_.kept < in_base) {
+    now_.kept = in_base;
+    return;
+  }
+  if (!done.more_waits) now_.log_ms = now_.now_ms;
+  if (done.trimmed) now_.base_wanted = true;
+  if (!done.file) return;
+  now_.kept = done.file->last;
+  log_end_ms_ = done.last_ms;
+  now_.behind_base += done.transactions;
+  listing_.log.push_back(*done.file);
+  if (done.file->after <= state_.archived && state_.archived < done.file->last && newest_base() != nullptr) {
+    state_.archived = done.file->last;
+    state_.archived_ms = done.last_ms;
+  }
+}
+
+void archive_ledger::on_base_begun() {
+  // Otherwise the log goes on where it was, so that the previous base backup has it too.
+  if (now_.base_wanted || now_.base_ms == 0) now_.kept = now_.committed;
+  now_.base_wanted = false;
+  now_.behind_base = 0;
+  files_before_base_ = listing_.log.size();
+}
+
+void archive_ledger::on_base_taken(const base_backup::result& done) {
+  const auto last = done.taken->last;
+  if (now_.base_wanted && now_.kept < last) {
+    now_.kept = last;  // The backup closes a gap that has opened meanwhile.
+    now_.base_wanted = false;
+  }
+  now_.base_ms = done.listing.bases.empty() ? 0 : done.begun_ms;
+  now_.damaged = false;
+  now_.base_outdated = false;
+  starts_timeline_ = false;
+  if (now_.kept <= last) now_.behind_base = 0;
+  // Log files may have been archived since the task's listing.
+  auto all = done.listing;
+  for (auto i = files_before_base_; i < listing_.log.size(); ++i)
+    if (std::ranges::find(all.log, listing_.log[i]) == all.log.end()) all.log.push_back(listing_.log[i]);
+  set_listing(std::move(all));
+}
+
+// ---- restore tests
+
+void archive_ledger::on_test_begun() {
+  // A restore test that never ends may have killed its node, and must not go on to the next node at once.
+  constexpr std::int64_t interrupted_test_waits_ms = 600'000;
+  now_.test_requested = false;
+  now_.prove_after_ms = now_.now_ms + std::min(when_.prove_every_ms, interrupted_test_waits_ms);
+}
+
+void archive_ledger::on_test_ended(std::optional<catalog::outcome> outcome, std::int64_t passed_ms) {
+  if (!outcome) {
+    now_.test_requested = true;
+    now_.prove_after_ms = now_.now_ms + std::min(when_.prove_every_ms, when_.check_every_ms());
+    return;
+  }
+  now_.prove_after_ms = 0;
+  if (outcome == catalog::outcome::failed) return note_failed_test(true);
+  now_.failed_trials = 0;
+  now_.damaged = false;
+  state_.verify_skipped = outcome == catalog::outcome::skipped;
+  if (state_.verify_skipped)
+    now_.prove_after_ms = now_.now_ms + when_.prove_every_ms;
+  else
+    now_.proven_ms = passed_ms;
+  state_.catalog.add_test(state_.verify_skipped ? now_.now_ms : passed_ms, *outcome);
+}
+
+/// `troupe backup verify` records its result in the repository too.
+void archive_ledger::adopt_test(const std::optional<proof>& found) {
+  const auto* newest = newest_base();
+  if (!found || newest == nullptr) return;
+  // A test by hand may have failed for a reason of its own, such as a wrong key, so only the ensemble's test counts.
+  if (found->failed_ms > std::max({requested_ms_, now_.proven_ms, now_.failed_ms}) && found->failed_ms <= now_.now_ms) {
+    requested_ms_ = found->failed_ms;
+    now_.test_requested = true;
+    if (state_.verify_skipped) now_.prove_after_ms = 0;  // The checksums are still checked.
+  }
+  if (found->proven_ms <= now_.proven_ms || found->proven_ms > now_.now_ms) return;
+  const auto is_tested = [&](const manifest& base) {
+    return base.name == found->name && base.timeline == newest->timeline;
+  };
+  if (std::none_of(listing_.bases.begin(), listing_.bases.end(), is_tested)) return;
+  now_.proven_ms = found->proven_ms;
+  state_.catalog.add_test(found->proven_ms, catalog::outcome::passed);
+  if (found->name != newest->name || found->proven_ms <= now_.failed_ms) return;
+  now_.failed_trials = 0;
+  now_.damaged = false;
+}
+
+void archive_ledger::note_failed_test(bool damaged) {
+  ++now_.failed_trials;
+  now_.failed_ms = now_.now_ms;
+  now_.damaged = damaged;
+  state_.catalog.add_test(now_.failed_ms, catalog::outcome::failed);
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,56 @@
+#include "persistence/backup/worker/base_backup.hpp"
+
+#include "persistence/backup/ownership/admission.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
+
+namespace troupe::backup {
+
+bool base_backup::step(task_host& host) {
+  auto& repository = host.repository();
+  require_repository_id(repository, request_.repository_id);
+  if (phase_ == phase::copy) {
+    if (node_log(request_.node).is_replaced()) return true;
+    copy(host);
+    phase_ = phase::upload;
+    return false;
+  }
+  if (phase_ == phase::upload) {
+    repository.upload_base(prepared_, list_own_repository(repository), request_.replace);
+    phase_ = phase::publish;
+    return false;
+  }
+  const auto all = list_own_repository(repository);  // The upload may have taken minutes.
+  // Once a later backup is listed, `prune` takes our file for abandoned.
+  const auto& own = prepared_.described;
+  if (!all.bases.empty() && own.name < all.bases.back().name && !repository.has(own.file_name())) return true;
+  repository.publish_base(prepared_);
+  result_.listing = list_own_repository(repository);
+  const auto& taken = result_.taken.emplace(prepared_.described);
+  log(severity::info, "base backup " + taken.name + ", " + std::to_string(taken.bytes) + " bytes in " +
+                          std::to_string(host.now_ms() - result_.begun_ms) + " ms");
+  return true;
+}
+
+void base_backup::copy(task_host& host) {
+  result_.begun_ms = host.now_ms();
+  const auto check_space = [&](std::uint64_t, std::uint64_t) { require_disk_space(host, 0, "a backup"); };
+  prepared_ = host.repository().prepare_base(request_.node, request_.committed, result_.begun_ms, check_space);
+  const auto& before = request_.admitted;
+  if (request_.starts_timeline && prepared_.described.last <= before.end_of(before.bases.back()))
+    throw persistence::storage_error("the first transaction of the new timeline is not on this node's disk yet");
+}
+
+contents base_backup::list_own_repository(store& repository) const {
+  repository.forget_manifests();
+  auto all = repository.list();
+  require_no_new_owner(request_.admitted, all, request_.writer);
+  return all;
+}
+
+bool pruning::step(task_host& host) {
+  for (const auto& old : host.repository().prune(rule_.keep, rule_.younger_than_ms, host.now_ms(), rule_.period_ms))
+    log(severity::info, "removed the backup " + old.name);
+  return true;
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,135 @@
+#include "persistence/backup/worker/listing_check.hpp"
+
+#include <algorithm>
+
+#include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/worker/lease.hpp"
+
+namespace troupe::backup {
+
+bool listing_check::step(task_host& host) {
+  auto& repository = host.repository();
+  result_.found = request_.admitted && is_unchanged(repository) ? finding::unchanged : seek_admission(host);
+  try {
+    if (result_.listing.has_proof) result_.last_test = repository.read_proof();
+  } catch (const persistence::storage_error& e) {
+    log(severity::warning, e.what());  // The next restore test writes the file anew.
+  }
+  return true;
+}
+
+bool listing_check::is_unchanged(store& repository) {
+  const auto& known = request_.known;
+  if (request_.thorough) repository.forget_manifests();
+  result_.listing = repository.list();
+  const auto& all = result_.listing;
+  if (!all.has_id || all.bases.empty() || all.bases.back().name != known.base_name) return false;
+  if (request_.thorough) require_repository_id(repository, known.repository_id);
+  if (node_log(request_.node).lineage_at(request_.committed).history.id != request_.admitted->history.id) return false;
+  const auto end = all.end_of(all.bases.back());
+  return end == known.archived && end >= known.log_end && !open_gap_in(all);
+}
+
+/// Nothing is written to a repository before it has passed every check.
+listing_check::finding listing_check::seek_admission(task_host& host) {
+  auto& repository = host.repository();
+  const auto& known = request_.known;
+  auto& all = result_.listing;
+  repository.forget_manifests();
+  all = repository.list();
+  const auto id = read_repository_id(repository);
+  const auto known_id = known.location == request_.location ? known.repository_id : 0;
+  if (known_id != 0) require_presence(all, id, known_id, known.base_name);
+  if (request_.may_write)
+    for (const auto& problem : all.problems) log(severity::warning, problem);
+
+  if (node_log(request_.node).is_replaced()) return finding::must_wait;
+  result_.admitted = admit(repository, all, id, {request_.node, request_.committed, known});
+  if (result_.admitted.new_timeline && !lease_has_expired(host)) return finding::must_wait;
+  if (request_.committed < result_.admitted.must_reach) return finding::node_lags;
+
+  for (const auto& corrupted : result_.admitted.corrupted) std::erase(all.log, corrupted.piece);
+  result_.can_read_newest = !all.bases.empty() && repository.can_read(all.bases.back());
+  result_.key_id = repository.key_id();
+  result_.repository_id = id.value_or(known_id);
+  if (!request_.may_write) return finding::admitted;
+  repair(repository);
+  if (result_.repository_id == 0) result_.repository_id = host.new_repository_id();
+  if (!id) write_repository_id(repository, result_.repository_id);
+  if (result_.admitted.new_timeline)
+    log(severity::info,
+        "this ensemble was restored or recovered: its backups start a new timeline after " + all.bases.back().name);
+  return finding::admitted;
+}
+
+bool listing_check::lease_has_expired(task_host& host) {
+  const auto lease = check_foreign_lease(host.repository(), request_.node, host.now_ms(),
+                                         request_.may_write ? &host.data_medium() : nullptr);
+  lease.require_not_renewed();
+  if (lease.remaining_ms != 0 && request_.may_write && !lease.remembered)
+    log(severity::info, "waiting " + std::to_string(lease.remaining_ms / 1000 + 1) +
+                            " s for the previous ensemble's lease on the repository to expire");
+  return lease.remaining_ms == 0;
+}
+
+void listing_check::repair(store& repository) {
+  for (const auto& [file, problem] : result_.admitted.corrupted) {
+    log(severity::warning, problem + "; it is written again");
+    if (result_.listing.corrupted.erase(file.name()) != 0) repository.mark_corrupted(file.name(), false);
+    repository.remove(file);
+  }
+  for (const auto& base : result_.listing.bases)
+    if (!base.key.empty() && !repository.can_read(base))
+      log(severity::warning,
+          "the backup " + base.name + " cannot be restored until the key " + base.key + " is added to the key file");
+}
+
+zxid_t end_of_archived_log(const contents& all) {
+  const auto& newest = all.bases.back();
+  const auto end = all.end_of(newest);
+  if (end != newest.last || all.bases.size() < 2) return end;
+  const auto& previous = all.bases[all.bases.size() - 2];
+  const auto before = all.end_of(previous);
+  return before >= newest.checkpoint && same_timeline(lineage_of(previous), lineage_of(newest))
+             ? std::min(before, newest.last)
+             : end;
+}
+
+std::optional<gap> open_gap_in(const contents& all) {
+  contents newest;
+  newest.bases = {all.bases.back()};
+  newest.log = all.log;
+  const auto gaps = coverage_of(newest).gaps;
+  return gaps.empty() ? std::nullopt : std::optional(gaps.back());
+}
+
+namespace {
+
+/// The name of a log file has no time, so the end of a range is dated only if the earlier state knew that transaction.
+std::int64_t end_time_of(const restorable_range& range, const archive_state& earlier) {
+  if (range.last_ms != 0) return range.last_ms;
+  if (range.last == earlier.archived) return earlier.archived_ms;
+  const auto& known = earlier.catalog.ranges;
+  const auto same = std::find_if(known.begin(), known.end(), [&](const auto& one) { return one.last == range.last; });
+  return same != known.end() ? same->last_ms : 0;
+}
+
+}  // namespace
+
+catalog catalog_of(const contents& all, const coverage& covered, const archive_state& earlier) {
+  catalog result;
+  result.bases.reserve(all.bases.size());
+  for (const auto& base : all.bases) result.bases.push_back({base.taken_ms, base.last, base.bytes});
+  result.ranges.reserve(covered.ranges.size());
+  for (const auto& range : covered.ranges) {
+    auto ending = catalog::ending::none;
+    if (const auto* next = covered.gap_after(range.last))
+      ending = next->new_timeline ? catalog::ending::new_timeline : catalog::ending::gap;
+    result.ranges.push_back({range.first, range.last, range.first_ms, end_time_of(range, earlier), ending});
+  }
+  result.tests = earlier.catalog.tests;
+  result.trim();
+  return result;
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,54 @@
+#pragma once
+/// Finds out what the repository holds, and whether it is this ensemble's.
+
+#include "persistence/backup/ownership/admission.hpp"
+#include "persistence/backup/repository/coverage.hpp"
+#include "persistence/backup/worker/task.hpp"
+
+namespace troupe::backup {
+
+/// Two requests suffice if the listing is as expected. Otherwise the node has to be admitted again.
+class listing_check final : public task {
+ public:
+  struct request {
+    node_files node;
+    zxid_t committed = 0;
+    archive_state known{};
+    std::uint32_t location = 0;
+    bool may_write = true;
+    std::optional<lineage> admitted{};  ///< nothing: `known` may be out of date
+    bool thorough = false;              ///< the repository id and the manifests are read again in any case
+  };
+  enum class finding : std::uint8_t { must_wait, node_lags, unchanged, admitted };
+  struct result {
+    finding found = finding::must_wait;
+    contents listing{};
+    std::optional<proof> last_test{};
+    // ---- unless the listing is unchanged
+    admission admitted{};
+    std::uint64_t repository_id = 0;
+    bool can_read_newest = false;
+    std::string key_id{};
+  };
+
+  explicit listing_check(request wanted) : request_(std::move(wanted)) {}
+  const result& outcome() const { return result_; }
+
+ private:
+  bool step(task_host&) override;
+  bool is_unchanged(store&);
+  finding seek_admission(task_host&);
+  bool lease_has_expired(task_host&);
+  void repair(store&);
+
+  request request_;
+  result result_;
+};
+
+/// From where on the log is still to be archived. Not simply from the newest base backup: the log of the previous one goes on.
+zxid_t end_of_archived_log(const contents&);
+/// A gap in the log after the newest base backup.
+std::optional<gap> open_gap_in(const contents&);
+catalog catalog_of(const contents&, const coverage&, const archive_state& earlier);
+
+}  // namespace troupe::backup

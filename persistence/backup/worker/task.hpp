@@ -1,0 +1,79 @@
+#pragma once
+/// A piece of work that the backup worker hands out. A task owns its inputs and its result and never sees the worker, so its steps may
+/// run on any thread and take any time. A task may be dropped between two steps.
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/backup/messages.hpp"
+#include "persistence/backup/repository/store.hpp"
+
+namespace troupe::backup {
+
+/// The machine on which a task runs.
+class task_host {
+ public:
+  virtual ~task_host() = default;
+  /// Connects on first use, and may throw.
+  virtual store& repository() = 0;
+  /// How much of the node's disk temporary files may take.
+  virtual std::uint64_t spare_disk_bytes() = 0;
+  /// Throws memory_shortage unless a second tree fits beside the node.
+  virtual void require_memory_for_tree() = 0;
+  /// For the few files that a task writes to the node's data directory.
+  virtual persistence::medium& data_medium() { return persistence::system_medium(); }
+  virtual std::uint64_t new_repository_id() = 0;
+  virtual std::int64_t now_ms() = 0;
+};
+
+/// How the host throttles a step.
+enum class workload : std::uint8_t {
+  urgent,
+  paced,
+  builds_tree,  ///< paced, and the throttle may throw memory_shortage
+};
+
+struct task_failure {
+  problem_kind kind = problem_kind::other;
+  std::string text;
+};
+
+class task {
+ public:
+  virtual ~task() = default;
+
+  /// True if the task has ended, with or without a failure.
+  bool run_step(task_host& host) {
+    try {
+      return step(host);
+    } catch (const backup_error& e) {
+      failure_ = {e.kind(), e.what()};
+    } catch (const std::exception& e) {
+      failure_ = {problem_kind::other, e.what()};
+    }
+    return true;
+  }
+
+  virtual workload next_workload() const { return workload::urgent; }
+  const std::optional<task_failure>& failure() const { return failure_; }
+  const std::vector<notice>& notices() const { return notices_; }
+
+ protected:
+  void log(severity level, std::string text) { notices_.push_back({level, std::move(text)}); }
+
+  static void require_disk_space(task_host& host, std::uint64_t bytes, const char* purpose) {
+    if (host.spare_disk_bytes() > bytes) return;
+    throw backup_error(problem_kind::disk_space,
+                       std::string("not enough disk space for ") + purpose +
+                           " in the data directory, beside what is reserved for the node; free some space");
+  }
+
+ private:
+  virtual bool step(task_host&) = 0;
+
+  std::optional<task_failure> failure_;
+  std::vector<notice> notices_;
+};
+
+}  // namespace troupe::backup

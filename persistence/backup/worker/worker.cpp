@@ -1,0 +1,330 @@
+#include "persistence/backup/worker/worker.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/clock.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+/// Leaves the scheme and the host of each URL. An endpoint may have a password, and the path of a container's credentials is a secret.
+std::string without_url_secrets(std::string text) {
+  constexpr std::string_view separator = "://";
+  for (auto begin = text.find(separator); begin != std::string::npos; begin = text.find(separator, begin)) {
+    const bool names_object = std::string_view(text).substr(0, begin).ends_with("s3");
+    begin += separator.size();
+    if (names_object) continue;
+    auto rest = text.substr(begin, text.find(' ', begin) - begin);
+    if (rest.ends_with(':')) rest.pop_back();
+    const auto login_end = rest.rfind('@');
+    const auto address = login_end == std::string::npos ? rest : rest.substr(login_end + 1);
+    text.replace(begin, rest.size(), address.substr(0, address.find_first_of("/?#")));
+  }
+  return text;
+}
+
+}  // namespace
+
+worker::worker(node_files node, const worker_settings& settings, const archive_state& known)
+    : node_(std::move(node)),
+      settings_(settings),
+      ledger_(settings.when, known),
+      failures_(known.failures),
+      problem_{known.cause, known.problem},
+      reported_(known) {
+  node_.gently = true;
+  at(lane::archive).failures = known.consecutive_failures;
+}
+
+// ---- queries
+
+task* worker::task_in(lane which) {
+  auto& running = at(which).running;
+  return running ? std::visit([](task& one) { return &one; }, *running) : nullptr;
+}
+
+archive_state worker::state() const {
+  auto state = ledger_.state();
+  const auto& background = at(lane::background).running;
+  state.busy = background && !std::holds_alternative<log_merge>(*background);
+  state.failures = failures_;
+  // Failures move the work to another node, which would abandon a base backup that may well succeed.
+  state.consecutive_failures = std::max(state.busy ? 0 : at(lane::archive).failures, at(lane::background).failures);
+  state.problem = problem_.text;
+  state.cause = problem_.kind;
+  return state;
+}
+
+std::vector<report> worker::take_reports() {
+  if (auto current = state(); current != reported_) {
+    reported_ = std::move(current);
+    reports_.emplace_back(reported_);
+  }
+  return std::exchange(reports_, {});
+}
+
+pace worker::background_pace() const {
+  if (now().committed - background_begun_at_ < settings_.hurry_after) return pace::slow;
+  // After a gap, nothing is safe until the next base backup is complete.
+  return closes_gap_ || now().base_wanted ? pace::full_speed : pace::hurried;
+}
+
+bool worker::is_ready(lane which) const {
+  const auto wait_ms = at(which).retry_ms - now().now_ms;
+  const bool clock_was_set_back = wait_ms > settings_.longest_retry_ms;
+  return !at(which).running && (wait_ms <= 0 || clock_was_set_back);
+}
+
+bool worker::is_idle() const {
+  return now().now_ms - last_commit_ms_ >= settings_.idle_after_ms && problem_.text.empty();
+}
+
+// ---- starting tasks
+
+void worker::advance(const work_order& order, std::int64_t now_ms) {
+  if (order.committed != order_.committed || now_ms < last_commit_ms_) last_commit_ms_ = now_ms;
+  if (order.observe_only || order_.observe_only) admitted_ = false;
+  order_ = order;
+  ledger_.set_time(now_ms);
+  ledger_.on_order(order);
+  if (order.node_stopped) return schedule_last_log();
+  if (order.committed == 0) return;
+  schedule_work();
+  schedule_lease();
+  review_health();
+}
+
+/// Listing checks and background tasks start only while both lanes are free, so that no task in progress outdates what they see.
+void worker::schedule_work() {
+  if (!is_ready(lane::archive)) return;
+  const auto& when = settings_.when;
+  const auto next = next_step(when, now());
+  const bool awaits_digest = next == step::prove && !ledger_.digest_to_compare();
+  if (!at(lane::background).running) {
+    const auto unchecked_ms = now().now_ms - ledger_.state().checked_ms;
+    if (order_.observe_only) {
+      if (unchecked_ms >= std::min(when.log_every_ms, when.check_every_ms())) start_listing_check();
+      return;
+    }
+    const bool test_starts = next == step::prove && !awaits_digest && !pruning_wanted_ && is_ready(lane::background);
+    const bool check_is_due = unchecked_ms >= (is_idle() ? idle_interval_ms : when.check_every_ms());
+    if (!admitted_ || listing_wanted_ || (!just_listed_ && (check_is_due || test_starts))) return start_listing_check();
+    just_listed_ = false;
+    if (is_ready(lane::background)) start_background(awaits_digest ? step::nothing : next);
+  }
+  if (order_.observe_only) return;
+  if (now().kept == 0 || now().base_wanted || now().committed <= now().kept) {
+    at(lane::archive).failures = 0;
+    return;
+  }
+  constexpr std::int64_t before_test_ms = 1000;
+  const auto every_ms = awaits_digest ? std::min(when.log_every_ms, before_test_ms) : when.log_every_ms;
+  if (now().now_ms - now().log_ms >= every_ms) start_archiving();
+}
+
+/// Other nodes may be writing the same files, so only a listing check proves that the log is archived.
+void worker::schedule_last_log() {
+  constexpr std::uint32_t max_failures = 3;
+  if (at(lane::archive).failures >= max_failures) ended_ = true;
+  if (ended_ || !is_ready(lane::archive)) return;
+  if (!admitted_) return start_listing_check();
+  ended_ = now().kept == 0 || now().base_wanted || ledger_.state().archived >= now().committed;
+  if (!ended_) start_archiving();
+}
+
+void worker::schedule_lease() {
+  if (!settings_.renews_lease || !holds_lease_ || !may_write() || at(lane::lease).running) return;
+  const auto known = ledger_.state();
+  const bool is_long = order_.long_lease && is_idle() && !at(lane::background).running && at(lane::lease).failures == 0;
+  const auto usual_ms = lease_renewal_interval_ms(settings_.when.log_every_ms);
+  const auto age_ms = now().now_ms - renewed_ms_;
+  // A long lease follows each listing check, which has just shown that the repository is mounted.
+  const bool follows_check = is_long && known.checked_ms > renewed_ms_ && now().now_ms - known.checked_ms < usual_ms;
+  const auto due_ms = is_long && lease_is_long_ ? idle_interval_ms + usual_ms : usual_ms;
+  if (!follows_check && age_ms >= 0 && age_ms < due_ms / settings_.lease_divisor) return;
+  renewed_ms_ = now().now_ms;
+  lease_is_long_ = is_long;
+  const auto duration_ms = lease_duration_ms(is_long ? idle_interval_ms : usual_ms) / settings_.lease_divisor;
+  at(lane::lease).running.emplace(lease_renewal(node_, follows_check ? 0 : known.repository_id, duration_ms));
+}
+
+void worker::start_listing_check() {
+  listing_check::request wanted{node_, now().committed, ledger_.state(), settings_.location, may_write()};
+  if (admitted_) wanted.admitted = ledger_.writer();
+  wanted.thorough = listing_wanted_ || next_step(settings_.when, now()) == step::prove;
+  listing_wanted_ = false;
+  at(lane::archive).running.emplace(listing_check(std::move(wanted)));
+}
+
+void worker::start_background(step next) {
+  auto& running = at(lane::background).running;
+  const auto id = ledger_.state().repository_id;
+  background_begun_at_ = now().committed;
+  closes_gap_ = now().base_wanted;
+  if (std::exchange(pruning_wanted_, false)) {
+    running.emplace(pruning({settings_.keep, settings_.keep_for_ms, settings_.when.period_ms()}));
+  } else if (next == step::base) {
+    running.emplace(base_backup(
+        {node_, id, now().committed, ledger_.listing(), ledger_.writer(), ledger_.starts_timeline(), now().damaged}));
+    ledger_.on_base_begun();
+  } else if (next == step::prove) {
+    running.emplace(restore_test({id, ledger_.listing(), *ledger_.digest_to_compare(), settings_.downloads}));
+    ledger_.on_test_begun();
+  } else if (unmerged_.size() >= settings_.pieces_to_merge || unmerged_bytes_ >= settings_.merged_bytes) {
+    running.emplace(log_merge(std::exchange(unmerged_, {}), std::exchange(unmerged_bytes_, 0)));
+  } else if (!now().test_requested) {
+    at(lane::background).failures = 0;
+  }
+}
+
+void worker::start_archiving() {
+  at(lane::archive)
+      .running.emplace(
+          log_archiving({node_, ledger_.state().repository_id, now().kept, now().committed, settings_.piece_bytes}));
+}
+
+// ---- the results of tasks
+
+void worker::finish(lane which, std::int64_t now_ms) {
+  ledger_.set_time(now_ms);
+  const auto& ended = *task_in(which);
+  reports_.insert(reports_.end(), ended.notices().begin(), ended.notices().end());
+  if (which == lane::background && !ended.failure()) at(which).failures = 0;
+  std::visit([this](const auto& one) { on_ended(one); }, *at(which).running);
+  if (which != lane::lease && ended.failure()) fail(which, *ended.failure());
+  at(which).running.reset();
+}
+
+void worker::on_ended(const listing_check& check) {
+  using finding = listing_check::finding;
+  const auto& result = check.outcome();
+  admitted_ = !check.failure() && (result.found == finding::unchanged || result.found == finding::admitted);
+  if (check.failure()) {
+    holds_lease_ = false;
+    return ledger_.on_unavailable();
+  }
+  if (!admitted_) {
+    constexpr std::int64_t check_again_ms = 250;
+    at(lane::archive).retry_ms = now().now_ms + std::min(check_again_ms, settings_.longest_retry_ms);
+    ended_ = order_.node_stopped;
+    if (result.found != finding::node_lags) return;
+    if (ended_ && result.admitted.proven && !result.admitted.new_timeline)
+      ledger_.on_overtaken(result.admitted.must_reach);
+    if (!lags_since_ms_) lags_since_ms_ = now().now_ms;
+    if (now().now_ms - *lags_since_ms_ <= settings_.lag_timeout_ms) return;
+    holds_lease_ = false;
+    ledger_.on_unavailable();
+    return fail(lane::archive, {problem_kind::foreign_repository,
+                                "the repository goes up to " + persistence::zxid_text(result.admitted.must_reach) +
+                                    ", and this node only to " + persistence::zxid_text(now().committed) +
+                                    ". Unless the node is catching up, the backups are of another ensemble of this "
+                                    "name; give each ensemble its own repository"});
+  }
+  lags_since_ms_.reset();
+  just_listed_ = true;
+  holds_lease_ = may_write();
+  if (order_.observe_only) at(lane::archive).failures = 0;
+  const auto known_id = ledger_.state().repository_id;
+  if (known_id != 0 && result.repository_id != 0 && result.repository_id != known_id)
+    log(severity::warning, "backups now go to the repository " + repository_id_text(result.repository_id) +
+                               " instead of " + repository_id_text(known_id));
+  for (const auto& loss : ledger_.on_listed(result, settings_.location, may_write())) {
+    // A gap that stays open for lack of space must not hide its cause.
+    if (problem_.kind != problem_kind::disk_space) note_problem({problem_kind::damaged_backup, loss});
+  }
+}
+
+void worker::on_ended(const log_archiving& archiving) {
+  if (archiving.failure()) return;
+  const auto& result = archiving.outcome();
+  if (result.trimmed)
+    log(severity::warning, "gap in the log archive: transactions after " + persistence::zxid_text(now().kept) +
+                               " were trimmed before they were archived; taking a new base backup. If this recurs, "
+                               "raise log-retain-bytes");
+  const auto& background = at(lane::background).running;
+  const bool takes_base = background && std::holds_alternative<base_backup>(*background);
+  const auto in_running_base = takes_base ? background_begun_at_ : 0;
+  // A stopped node takes no base backup. If it lacks the log of the previous one, it continues the newest.
+  ledger_.on_archived(result, order_.node_stopped ? ledger_.state().archived : in_running_base);
+  at(lane::archive).failures = 0;
+  if (order_.node_stopped) {
+    admitted_ = result.more_waits || result.trimmed;
+    ended_ = !result.file && !result.trimmed;
+  }
+  if (!result.file) return;
+  if (!unmerged_.empty() &&
+      (unmerged_.back().last != result.file->after || unmerged_bytes_ >= settings_.merged_bytes)) {
+    unmerged_.clear();
+    unmerged_bytes_ = 0;
+  }
+  unmerged_.push_back(*result.file);
+  unmerged_bytes_ += result.bytes;
+}
+
+void worker::on_ended(const log_merge& merge) {
+  if (merge.failure() && merge.failure()->kind == problem_kind::damaged_backup)
+    ledger_.on_test_ended(catalog::outcome::failed);
+}
+
+void worker::on_ended(const base_backup& backup) {
+  pruning_wanted_ = backup.outcome().taken.has_value();
+  if (pruning_wanted_)
+    ledger_.on_base_taken(backup.outcome());
+  else
+    admitted_ = false;
+}
+
+void worker::on_ended(const pruning&) { listing_wanted_ = true; }
+
+void worker::on_ended(const restore_test& test) {
+  ledger_.on_test_ended(test.outcome(), test.passed_ms());
+  listing_wanted_ = !test.outcome() || !test.restored().problem.empty() || !ledger_.listing().corrupted.empty();
+}
+
+void worker::on_ended(const lease_renewal& renewal) {
+  auto& failures = at(lane::lease).failures;
+  failures = renewal.failure() ? failures + 1 : 0;
+  if (failures == 1)
+    log(severity::warning,
+        "cannot renew the lease that keeps restore drills out of the repository: " + renewal.failure()->text);
+}
+
+// ---- problems
+
+void worker::fail(lane which, const task_failure& failure) {
+  admitted_ = false;
+  at(which).retry_ms = now().now_ms + std::min(pause_after(++at(which).failures), settings_.longest_retry_ms);
+  note_problem(failure);
+}
+
+void worker::note_problem(const task_failure& failure) {
+  constexpr std::uint64_t repeat_every = 10;
+  ++failures_;
+  // The status shows the problem without a login.
+  problem_ = {failure.kind, without_url_secrets(failure.text)};
+  if (settings_.uses_commands && failure.kind == problem_kind::repository_access)
+    problem_.text = "a repository command has failed; the server log has its output";
+  if (failure.text == last_warning_ && failures_ % repeat_every != 0) return;
+  last_warning_ = failure.text;
+  log(severity::warning, failure.text);
+}
+
+void worker::review_health() {
+  constexpr std::int64_t warn_again_ms = std::int64_t{6} * 3600 * 1000;
+  if (!admitted_ && !order_.observe_only) return;
+  const bool overdue = now().proven_ms != 0 && (now().now_ms - now().proven_ms) / 2 >= settings_.when.prove_every_ms;
+  if (overdue && now().now_ms >= age_warning_ms_ && !at(lane::background).running) {
+    age_warning_ms_ = now().now_ms + warn_again_ms;
+    log(severity::warning, "no restore test has passed since " + utc_text(now().proven_ms));
+  }
+  if (problem_.text.empty() || now().failed_trials != 0 || now().test_requested || ledger_.state().unavailable) return;
+  if (at(lane::archive).failures != 0 || at(lane::background).failures != 0) return;
+  log(severity::info, "backups work again");
+  problem_ = {};
+  last_warning_.clear();
+}
+
+}  // namespace troupe::backup
