@@ -11,8 +11,8 @@
 #include "actors/io/pinned_actor.hpp"
 #include "actors/mirror/condition.hpp"
 #include "actors/mirror/protocol/machine.hpp"
+#include "actors/mirror/protocol/recopy.hpp"
 #include "actors/mirror/zookeeper_socket.hpp"
-#include "actors/operations/migration/recopy.hpp"
 #include "actors/zkclient/client.hpp"
 #include "cluster/tree/tree_sum.hpp"
 #include "cluster/tree/znode.hpp"
@@ -246,8 +246,7 @@ void recopy_if_requested(const node_config& config) {
     return std::ranges::any_of(parse_mirror_servers(config.mirror_servers),
                                [](const endpoint& server) { return zkclient::client::is_listening(server.text()); });
   };
-  const auto warning =
-      migration::handle_recopy_request(*migration::local_recopy_disk(config.data_dir), is_leader_reachable);
+  const auto warning = mirror::handle_recopy_request(*mirror::local_recopy_disk(config.data_dir), is_leader_reachable);
   if (!warning.empty()) spdlog::warn(warning);
 }
 

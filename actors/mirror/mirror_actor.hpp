@@ -24,7 +24,7 @@ struct mirror_start {
   std::unique_ptr<tree::database> checkpoint;  ///< null after the take-over
 };
 
-/// Acts on DIR/recopy (actors/operations/migration/recopy.hpp). Call it before the storage is opened.
+/// Acts on DIR/recopy (actors/mirror/protocol/recopy.hpp). Call it before the storage is opened.
 void recopy_if_requested(const node_config&);
 
 /// Nothing if the node needs no mirror actor. Throws persistence::storage_error if the data does not fit the configuration.

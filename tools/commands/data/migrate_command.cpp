@@ -5,9 +5,9 @@
 #include <memory>
 
 #include "actors/config/mirror_config.hpp"
+#include "actors/mirror/protocol/recopy.hpp"
 #include "actors/operations/migration/advice.hpp"
 #include "actors/operations/migration/cut_over.hpp"
-#include "actors/operations/migration/recopy.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
@@ -212,11 +212,10 @@ int request_recopy(const migrate_options& o) {
   const auto is_leader_reachable = [&] {
     return !migration::sign_of_listener(parse_mirror_servers(config.mirror_servers)).empty();
   };
-  const auto disk = migration::local_recopy_disk(directory);
-  const auto plan = migration::plan_recopy(*disk, is_leader_reachable);
-  if (plan != migration::recopy_plan::give_up_copy)
-    throw usage_error("migrate recopy: " + migration::obstacle_of(plan));
-  if (!o.is_dry_run) migration::request_recopy(*disk, plan);
+  const auto disk = mirror::local_recopy_disk(directory);
+  const auto plan = mirror::plan_recopy(*disk, is_leader_reachable);
+  if (plan != mirror::recopy_plan::give_up_copy) throw usage_error("migrate recopy: " + mirror::obstacle_of(plan));
+  if (!o.is_dry_run) mirror::request_recopy(*disk, plan);
   std::cout << "At its next start the node " << (o.is_dry_run ? "would" : "will") << " move its files to "
             << (directory / "before-TIME").string() << ", and copy ZooKeeper's data again.\n";
   return 0;

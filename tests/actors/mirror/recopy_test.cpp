@@ -1,8 +1,8 @@
-#include "actors/operations/migration/recopy.hpp"
+#include "actors/mirror/protocol/recopy.hpp"
 
 #include <doctest/doctest.h>
 
-namespace troupe::migration {
+namespace troupe::mirror {
 
 namespace {
 
@@ -74,4 +74,4 @@ TEST_CASE_FIXTURE(node_with_copy, "A node that cannot read its note keeps the fi
   CHECK(has_files);
 }
 
-}  // namespace troupe::migration
+}  // namespace troupe::mirror

@@ -1,6 +1,6 @@
-#include "actors/operations/migration/recopy.hpp"
+#include "actors/mirror/protocol/recopy.hpp"
 
-namespace troupe::migration {
+namespace troupe::mirror {
 
 recopy_plan plan_recopy(recopy_disk& disk, const std::function<bool()>& is_leader_reachable) {
   const auto found = disk.note();
@@ -43,4 +43,4 @@ std::string handle_recopy_request(recopy_disk& disk, const std::function<bool()>
          ", which you can delete once the node is in sync";
 }
 
-}  // namespace troupe::migration
+}  // namespace troupe::mirror

@@ -2,10 +2,10 @@
 
 #include <fstream>
 
-#include "actors/operations/migration/recopy.hpp"
+#include "actors/mirror/protocol/recopy.hpp"
 #include "persistence/directory/set_aside.hpp"
 
-namespace troupe::migration {
+namespace troupe::mirror {
 
 namespace {
 
@@ -45,4 +45,4 @@ std::unique_ptr<recopy_disk> local_recopy_disk(const std::filesystem::path& dire
   return std::make_unique<recopy_directory>(directory);
 }
 
-}  // namespace troupe::migration
+}  // namespace troupe::mirror

@@ -10,7 +10,7 @@
 
 #include "actors/mirror/protocol/note.hpp"
 
-namespace troupe::migration {
+namespace troupe::mirror {
 
 /// A node's data directory. Failures throw.
 class recopy_disk {
@@ -42,4 +42,4 @@ void request_recopy(recopy_disk&, recopy_plan);
 /// the server log, which is empty without a request.
 std::string handle_recopy_request(recopy_disk&, const std::function<bool()>& is_leader_reachable);
 
-}  // namespace troupe::migration
+}  // namespace troupe::mirror
