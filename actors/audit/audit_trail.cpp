@@ -127,7 +127,7 @@ void trail::open_again() {
   if (fd_ && ::stat(file_.c_str(), &named) == 0 && ::fstat(fd_.get(), &ours) == 0 && named.st_ino == ours.st_ino &&
       named.st_dev == ours.st_dev)
     return;
-  io::descriptor fresh(::open(file_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, file_mode));
+  unique_fd fresh(::open(file_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, file_mode));
   if (fresh) fd_ = std::move(fresh);
 }
 

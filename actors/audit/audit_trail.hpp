@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "actors/audit/audit_line.hpp"
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::audit {
 
@@ -43,7 +43,7 @@ class trail {
   const std::filesystem::path file_;
   const form form_;
   const std::string user_;  ///< whom this process belongs to
-  io::descriptor fd_;
+  unique_fd fd_;
   std::uint64_t missing_ = 0;
 
   std::mutex mutex_;  ///< guards what follows

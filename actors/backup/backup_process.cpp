@@ -28,13 +28,13 @@ std::vector<std::string> backup_process_arguments(const node_config& config) {
 }
 
 struct pipe_ends {
-  io::descriptor read, write;
+  unique_fd read, write;
 };
 
 pipe_ends open_pipe() {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw std::system_error(errno, std::generic_category());
-  return {io::descriptor(ends[0]), io::descriptor(ends[1])};
+  return {unique_fd(ends[0]), unique_fd(ends[1])};
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 
 #include "actors/backup/pipe_frames.hpp"
 #include "actors/config/configuration.hpp"
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 #include "cluster/backup/messages.hpp"
 
 namespace troupe::actors {
@@ -31,8 +31,8 @@ class backup_process {
 
  private:
   pid_t id_ = 0;
-  io::descriptor to_process_;
-  io::descriptor from_process_;
+  unique_fd to_process_;
+  unique_fd from_process_;
   backup_service::frame_buffer received_;
 };
 

@@ -16,7 +16,7 @@
 #include <string>
 
 #include "actors/extension/node_actor.hpp"
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe {
 
@@ -39,7 +39,7 @@ class audit_file {
 
   std::filesystem::path path_;
   sync sync_;
-  io::descriptor fd_;
+  unique_fd fd_;
   zxid_t after_ = 0;
   std::size_t skip_ = 0;  ///< lines of the next transaction that are there already
 };

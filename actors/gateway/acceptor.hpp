@@ -10,7 +10,7 @@ namespace troupe::gateway {
 
 class acceptor final : public io::fd_handler {
  public:
-  using accept_handler = std::function<void(io::descriptor, io::peer_name)>;
+  using accept_handler = std::function<void(unique_fd, io::peer_name)>;
 
   /// Only the first gateway of a port has a socket in its listener.
   acceptor(port_context&, io::listener, accept_handler);
@@ -31,7 +31,7 @@ class acceptor final : public io::fd_handler {
   port_context& port_;
   io::listener listener_;
   const accept_handler on_accept_;
-  io::descriptor reserve_;  ///< given up to accept and close a connection when the process has no descriptor left
+  unique_fd reserve_;  ///< given up to accept and close a connection when the process has no descriptor left
   bool started_ = false;
   bool paused_ = false;
 };

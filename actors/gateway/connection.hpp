@@ -66,7 +66,7 @@ class connection_owner {
 
 class connection final : public io::fd_handler {
  public:
-  connection(connection_owner& owner, conn_id id, io::descriptor fd, io::peer_name peer)
+  connection(connection_owner& owner, conn_id id, unique_fd fd, io::peer_name peer)
       : id(id), fd(std::move(fd)), peer(std::move(peer)), owner_(owner) {}
   void on_ready(int, std::uint32_t events) override { owner_.on_connection_ready(*this, events); }
 
@@ -79,7 +79,7 @@ class connection final : public io::fd_handler {
   };
 
   const conn_id id;
-  io::descriptor fd;
+  unique_fd fd;
   std::unique_ptr<io::tls_stream> secured;  ///< null: the client speaks no TLS, or nothing more is said
   const io::peer_name peer;
   std::string certificate;  ///< the subject of that which its client has shown; empty: none

@@ -44,7 +44,7 @@ connection_manager::connection_manager(port_context& port, connection_owner& own
 
 // ---- Admission
 
-connection* connection_manager::admit(io::descriptor fd, io::peer_name peer, std::string certificate) {
+connection* connection_manager::admit(unique_fd fd, io::peer_name peer, std::string certificate) {
   // The other gateways get only connections that the first one has counted.
   const auto refusal = group_.is_first() ? limits_.refusal(peer.address) : std::string();
   if (!refusal.empty() && !limits_.has_room_for_word()) {
@@ -200,7 +200,7 @@ void connection_manager::detach_from_session(connection& conn) {
 }
 
 /// Destroys the connection, except for its socket.
-io::descriptor connection_manager::release(connection& conn) {
+unique_fd connection_manager::release(connection& conn) {
   flow_.remove_input(conn.in.size());
   port_.loop.unwatch(conn.fd.get());
   auto fd = std::move(conn.fd);

@@ -27,7 +27,7 @@ class connection_manager {
 
   // ---- Admission
   /// Null if the connection is refused.
-  connection* admit(io::descriptor, io::peer_name, std::string certificate = {});
+  connection* admit(unique_fd, io::peer_name, std::string certificate = {});
   /// For a connection that was admitted only for a four-letter word, and wants a session. False if it was dropped.
   bool admit_fully(connection&);
   /// True if another gateway serves the connection from now on, beginning with `received`.
@@ -79,7 +79,7 @@ class connection_manager {
   void expire(deadline_queue&, std::int64_t now_ms);
   void record_rejection(const io::peer_name&, const std::string& reason);
   void detach_from_session(connection&);
-  io::descriptor release(connection&);
+  unique_fd release(connection&);
 
   port_context& port_;
   connection_owner& owner_;

@@ -39,7 +39,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
         batcher_(flow_),
         connections_(port_, *this, group_, flow_, batcher_),
         acceptor_(port_, std::move(listener),
-                  [this](io::descriptor fd, io::peer_name peer) {
+                  [this](unique_fd fd, io::peer_name peer) {
                     if (port_.opts.detect_tls) return port_.opts.detect_tls(std::move(fd), std::move(peer));
                     connections_.admit(std::move(fd), std::move(peer));
                   }),

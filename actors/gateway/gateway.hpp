@@ -37,7 +37,7 @@ struct start {
 /// TLS port or HTTP port -> gateway: a connection to serve as if it had been accepted here. The first gateway sends
 /// the same to another, with the bytes that it has received already.
 struct adopted {
-  io::descriptor fd;          ///< a non-blocking stream socket, such as one end of a socketpair
+  unique_fd fd;               ///< a non-blocking stream socket, such as one end of a socketpair
   io::peer_name peer;         ///< the client's address, for limits, ACLs of the scheme ip, and the server log
   std::string certificate{};  ///< the subject of the client's certificate; empty: none
   std::string received{};

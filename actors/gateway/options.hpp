@@ -28,7 +28,7 @@ struct options {
   const char* port_name() const { return spoken == protocol::actors ? "actor port" : "client port"; }
 
   /// If set, it gets each accepted connection, and sends it back as `adopted` once it knows whether the client uses TLS.
-  std::function<void(io::descriptor, io::peer_name)> detect_tls{};
+  std::function<void(unique_fd, io::peer_name)> detect_tls{};
 
   // ---- connections
   std::size_t max_connections = 50'000;          ///< at least 1, at most 2^24 - 1

@@ -25,7 +25,7 @@ bool would_block() { return errno == EAGAIN || errno == EINTR; }
 
 }  // namespace
 
-connection::connection(io::io_thread& loop, io::descriptor socket, options how)
+connection::connection(io::io_thread& loop, unique_fd socket, options how)
     : loop_(loop), options_(std::move(how)), caller_{std::move(socket)} {}
 
 connection::~connection() {
@@ -66,7 +66,7 @@ bool connection::open() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0) return false;
   engine_.fd.reset(ends[0]);
-  return options_.attach(io::descriptor(ends[1]));
+  return options_.attach(unique_fd(ends[1]));
 }
 
 bool connection::relay() {

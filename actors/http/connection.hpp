@@ -7,9 +7,9 @@
 #include <memory>
 #include <string>
 
-#include "actors/io/descriptor.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/tls_stream.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::http {
 
@@ -19,11 +19,11 @@ class connection final : public io::fd_handler {
     std::shared_ptr<SSL_CTX> tls;  ///< null: only plain HTTP
     bool allows_plain = false;     ///< although there is `tls`
     /// Takes the engine's end of the socket pair, when the caller has begun to send. False refuses the connection.
-    std::function<bool(io::descriptor)> attach;
+    std::function<bool(unique_fd)> attach;
     std::function<void()> finished;  ///< may destroy the connection
   };
 
-  connection(io::io_thread&, io::descriptor socket, options);
+  connection(io::io_thread&, unique_fd socket, options);
   ~connection();
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
@@ -39,7 +39,7 @@ class connection final : public io::fd_handler {
 
  private:
   struct watched_socket {
-    io::descriptor fd;
+    unique_fd fd;
     std::uint32_t events = 0;  ///< 0: not watched
   };
 

@@ -18,12 +18,12 @@ namespace {
 constexpr int reply_timeout_s = 10;
 
 /// Our end of a connection of which the gateway has the other.
-io::descriptor connect_to(const gateway_inbox& gateway, const io::peer_name& who, const std::string& certificate) {
+unique_fd connect_to(const gateway_inbox& gateway, const io::peer_name& who, const std::string& certificate) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0)
     throw std::system_error(errno, std::generic_category(), "the console cannot connect to its own node");
-  io::descriptor ours(ends[0]);
-  gateway.send(gateway::adopted{io::descriptor(ends[1]), who, certificate});
+  unique_fd ours(ends[0]);
+  gateway.send(gateway::adopted{unique_fd(ends[1]), who, certificate});
   return ours;
 }
 

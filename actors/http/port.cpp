@@ -79,13 +79,13 @@ void port::accept_some() {
   }
 }
 
-void port::admit(io::descriptor socket, std::string address) {
+void port::admit(unique_fd socket, std::string address) {
   io::no_delay(socket.get());
   const auto id = ++last_id_;
   connection::options how;
   if (options_.certificates) how.tls = options_.certificates->context();
   how.allows_plain = options_.allows_plain;
-  how.attach = [this, id](io::descriptor end) { return engine_.add(id, std::move(end)); };
+  how.attach = [this, id](unique_fd end) { return engine_.add(id, std::move(end)); };
   how.finished = [this, id] { callers_.erase(id); };
   auto& added = callers_[id];
   added.address = std::move(address);

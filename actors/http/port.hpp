@@ -63,7 +63,7 @@ class port final : public io::fd_handler, public io::turn_hook {
   void before_wait() override;
 
   void accept_some();
-  void admit(io::descriptor, std::string address);
+  void admit(unique_fd, std::string address);
   std::uint64_t connection_to_displace() const;  ///< 0: all are being handled
   void set_accepting(bool);
   void on_request(std::uint64_t id, request);
@@ -73,7 +73,7 @@ class port final : public io::fd_handler, public io::turn_hook {
 
   const options options_;
   const io::listener listener_;
-  const io::descriptor clock_;
+  const unique_fd clock_;
   io::io_thread loop_;
   protocol_engine engine_;
   std::map<std::uint64_t, caller> callers_;  ///< by id, so the oldest is first

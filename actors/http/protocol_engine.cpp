@@ -173,7 +173,7 @@ protocol_engine::~protocol_engine() {
   MHD_stop_daemon(daemon_);
 }
 
-bool protocol_engine::add(std::uint64_t id, io::descriptor socket) {
+bool protocol_engine::add(std::uint64_t id, unique_fd socket) {
   sockaddr local{};
   local.sa_family = AF_UNIX;
   const int fd = socket.release();  // the library closes it, also if it fails

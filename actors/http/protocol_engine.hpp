@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "actors/http/request.hpp"
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 
 struct MHD_Daemon;
 
@@ -34,7 +34,7 @@ class protocol_engine {
   protocol_engine& operator=(const protocol_engine&) = delete;
 
   /// The engine closes the socket after the response, or when the other end has closed it. False if it has no room.
-  bool add(std::uint64_t id, io::descriptor socket);
+  bool add(std::uint64_t id, unique_fd socket);
   /// Call it exactly once for each request, and `run` afterwards.
   void respond(std::uint64_t id, response);
 

@@ -18,7 +18,7 @@
 #include <mutex>
 #include <vector>
 
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::io {
 
@@ -111,7 +111,7 @@ class io_thread final : public caf::execution_unit {
   void terminate_all();
   void wake() noexcept;
 
-  descriptor epoll_, event_;
+  unique_fd epoll_, event_;
   std::vector<watched> watched_;
   std::vector<turn_hook*> hooks_;
   std::vector<subscriber> subscribers_;

@@ -8,20 +8,20 @@
 #include <cstdint>
 #include <system_error>
 
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::io {
 
 /// Becomes readable every second, and stays so until `clear_timer`.
-inline descriptor second_timer() {
-  descriptor timer(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
+inline unique_fd second_timer() {
+  unique_fd timer(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
   const itimerspec period{{1, 0}, {1, 0}};
   if (!timer || ::timerfd_settime(timer.get(), 0, &period, nullptr) != 0)
     throw std::system_error(errno, std::generic_category(), "timerfd");
   return timer;
 }
 
-inline void clear_timer(const descriptor& timer) {
+inline void clear_timer(const unique_fd& timer) {
   std::uint64_t expirations = 0;
   [[maybe_unused]] const auto size = ::read(timer.get(), &expirations, sizeof expirations);
 }

@@ -27,8 +27,8 @@ std::uint16_t port_of(const socket_address& a) {
                                      : reinterpret_cast<const sockaddr_in6*>(a.get())->sin6_port);
 }
 
-descriptor bind_one(const sockaddr* where, socklen_t size, bool ipv4_too) {
-  descriptor fd(::socket(where->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+unique_fd bind_one(const sockaddr* where, socklen_t size, bool ipv4_too) {
+  unique_fd fd(::socket(where->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd) return {};
   const int on = 1;
   const int only_ipv6 = ipv4_too ? 0 : 1;
@@ -36,18 +36,18 @@ descriptor bind_one(const sockaddr* where, socklen_t size, bool ipv4_too) {
                     (where->sa_family != AF_INET6 ||
                      ::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &only_ipv6, sizeof only_ipv6) == 0) &&
                     ::bind(fd.get(), where, size) == 0;
-  return good ? std::move(fd) : descriptor{};
+  return good ? std::move(fd) : unique_fd{};
 }
 
 /// One socket for both families; nothing if the machine has no IPv6.
-descriptor bind_both_families(std::uint16_t port) {
+unique_fd bind_both_families(std::uint16_t port) {
   sockaddr_in6 any{};
   any.sin6_family = AF_INET6;
   any.sin6_port = htons(port);
   return bind_one(reinterpret_cast<const sockaddr*>(&any), sizeof any, true);
 }
 
-peer_name bound_to(const descriptor& fd) {
+peer_name bound_to(const unique_fd& fd) {
   sockaddr_storage where{};
   socklen_t size = sizeof where;
   if (::getsockname(fd.get(), reinterpret_cast<sockaddr*>(&where), &size) != 0) return {};
@@ -55,8 +55,8 @@ peer_name bound_to(const descriptor& fd) {
 }
 
 /// Ready when one of these is.
-descriptor watch_all(const std::vector<descriptor>& sockets) {
-  descriptor all(::epoll_create1(EPOLL_CLOEXEC));
+unique_fd watch_all(const std::vector<unique_fd>& sockets) {
+  unique_fd all(::epoll_create1(EPOLL_CLOEXEC));
   for (const auto& one : sockets) {
     epoll_event readable{};
     readable.events = EPOLLIN;
@@ -67,8 +67,8 @@ descriptor watch_all(const std::vector<descriptor>& sockets) {
 
 }  // namespace
 
-std::vector<descriptor> bind_all(const std::vector<socket_address>& addresses) {
-  std::vector<descriptor> sockets;
+std::vector<unique_fd> bind_all(const std::vector<socket_address>& addresses) {
+  std::vector<unique_fd> sockets;
   int failed = EADDRNOTAVAIL;
   for (const auto& address : addresses) {
     if (is_all_addresses(address)) {
@@ -90,10 +90,10 @@ std::vector<descriptor> bind_all(const std::vector<socket_address>& addresses) {
   return sockets;
 }
 
-descriptor listener::accept(sockaddr_storage& from) const {
-  const auto take = [&](const descriptor& socket) {
+unique_fd listener::accept(sockaddr_storage& from) const {
+  const auto take = [&](const unique_fd& socket) {
     socklen_t size = sizeof from;
-    return descriptor(::accept4(socket.get(), reinterpret_cast<sockaddr*>(&from), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    return unique_fd(::accept4(socket.get(), reinterpret_cast<sockaddr*>(&from), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
   };
   if (several.empty()) return take(fd);
   for (const auto& socket : several) {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/io/descriptor.hpp"
 #include "base/socket_address.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::io {
 
@@ -19,12 +19,12 @@ struct peer_name {
 
 /// Where connections come in. A name may have several addresses, and each has a socket of its own.
 struct listener {
-  descriptor fd;           ///< non-blocking: the socket; of several, an epoll that is ready when one of them is
-  std::uint16_t port = 0;  ///< the kernel's choice if 0 was asked for
-  std::vector<descriptor> several;  ///< empty: `fd` is the only one
+  unique_fd fd;                    ///< non-blocking: the socket; of several, an epoll that is ready when one of them is
+  std::uint16_t port = 0;          ///< the kernel's choice if 0 was asked for
+  std::vector<unique_fd> several;  ///< empty: `fd` is the only one
 
   /// A connection, non-blocking, and where it comes from; or nothing, and errno says why.
-  descriptor accept(sockaddr_storage& from) const;
+  unique_fd accept(sockaddr_storage& from) const;
   void close();
   std::vector<std::string> addresses() const;  ///< numeric, without port
 };
@@ -32,7 +32,7 @@ struct listener {
 /// Non-blocking TCP sockets with SO_REUSEADDR, bound to all of these addresses that this machine has. None, and errno says why, if it
 /// has none or the port is taken at one of them: clients might find somebody else there. "0.0.0.0" and "::" are both all addresses,
 /// IPv6 beside IPv4, where the machine knows both.
-std::vector<descriptor> bind_all(const std::vector<socket_address>& addresses);
+std::vector<unique_fd> bind_all(const std::vector<socket_address>& addresses);
 
 /// Listens on TCP with SO_REUSEADDR. `host`: an address or a name (resolved here, which may block: for the start of a
 /// node only). Throws std::runtime_error or std::system_error that name host and port.

@@ -25,7 +25,7 @@ std::string zookeeper_socket::connect(const endpoint& to, std::shared_ptr<SSL_CT
   const auto found = resolve_host(to.host, to.port);
   if (found.addresses.empty()) return found.error;
   const auto& address = found.addresses[attempts_[to.text()]++ % found.addresses.size()];
-  io::descriptor fd(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  unique_fd fd(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd) return error_text(errno);
   io::no_delay(fd.get());
   if (::connect(fd.get(), address.get(), address.size) != 0 && errno != EINPROGRESS) return error_text(errno);

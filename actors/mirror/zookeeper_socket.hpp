@@ -50,7 +50,7 @@ class zookeeper_socket final : public io::fd_handler {
   stage stage_ = stage::closed;
   std::string host_;
   std::map<std::string, std::size_t> attempts_;  ///< by server: each tries another address of its host name
-  io::descriptor fd_;
+  unique_fd fd_;
   std::uint32_t watched_ = 0;
   std::shared_ptr<SSL_CTX> tls_context_;
   std::unique_ptr<io::tls_stream> tls_;

@@ -208,7 +208,7 @@ class node_process {
         spawn<peer::peer_links>(system_, &loop_, std::move(ports.peers), std::move(links), stats_, stats_.events);
     auto of_client_port = gateway_of(config_);
     if (config_.client_port_tls)
-      of_client_port.detect_tls = [&tls](io::descriptor fd, io::peer_name from) {
+      of_client_port.detect_tls = [&tls](unique_fd fd, io::peer_name from) {
         tls.detect_tls(std::move(fd), std::move(from));
       };
     all_.gateways = gateway::spawn_gateways(system_, loops_, std::move(ports.clients), of_client_port, stats_);

@@ -29,7 +29,7 @@ class node_tls {
   void serve(caf::actor_system&, node_ports&, const gateway_inbox& of_clients, const gateway_inbox& of_actors);
 
   /// With `client-port-tls`, for each connection of the client port. Call it after `serve`.
-  void detect_tls(io::descriptor fd, io::peer_name peer) { shared_->adopt(std::move(fd), std::move(peer)); }
+  void detect_tls(unique_fd fd, io::peer_name peer) { shared_->adopt(std::move(fd), std::move(peer)); }
 
  private:
   std::unique_ptr<tls::tls_port> open(caf::actor_system&, io::listener&, const char* name,

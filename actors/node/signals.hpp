@@ -11,8 +11,8 @@
 #include <functional>
 #include <system_error>
 
-#include "actors/io/descriptor.hpp"
 #include "actors/io/io_thread.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::actors {
 
@@ -48,7 +48,7 @@ class signals final : public io::fd_handler {
 
  private:
   sigset_t mask_;
-  io::descriptor fd_;
+  unique_fd fd_;
   std::function<void(const char*)> stop_;
   std::function<void()> reload_;
 };

@@ -85,7 +85,7 @@ void write_start_record(const std::filesystem::path& data_dir, const start_flags
   }
   add("data-dir", std::filesystem::canonical(data_dir).string());
   const auto file = start_record_file(data_dir);
-  const persistence::unique_fd descriptor(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  const unique_fd descriptor(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!descriptor) persistence::fail_file(file, "create", errno);
   persistence::write_at(descriptor, file, text, 0);
 }

@@ -50,7 +50,7 @@ void peer_links::on_ready(int, std::uint32_t) {
     drop(**std::find_if(links_.begin(), links_.end(), silent), "too many connections are waiting for their handshake");
 }
 
-link& peer_links::adopt(io::descriptor fd, node_id dialed, std::string address) {
+link& peer_links::adopt(unique_fd fd, node_id dialed, std::string address) {
   const auto phase = dialed != 0 ? link::phase::connecting : link::phase::accepted;
   io::no_delay(fd.get());
   auto timeout = static_cast<unsigned>(options_.timeout_ms);
@@ -95,7 +95,7 @@ void peer_links::connect_to(peer_state& peer, const io::resolved& found) {
   const auto address = fmt::format("{}:{}", peer.target.host, peer.target.port);
   if (name.addresses.empty()) return on_failed(peer.target.id, address, found.error);
   auto& [where, size] = name.addresses[name.dials++ % name.addresses.size()];
-  io::descriptor fd(::socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  unique_fd fd(::socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd || (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&where), size) != 0 && errno != EINPROGRESS))
     return on_failed(peer.target.id, address, std::strerror(errno));
   peer.dialling = &adopt(std::move(fd), peer.target.id, address);

@@ -36,7 +36,7 @@ class link final : public io::fd_handler {
     up,
     gone,
   };
-  link(link_owner& owner, io::descriptor fd, node_id peer, phase p)
+  link(link_owner& owner, unique_fd fd, node_id peer, phase p)
       : fd(std::move(fd)), peer(peer), state(p), owner_(owner) {}
   void on_ready(int, std::uint32_t events) override { owner_.on_link_ready(*this, events); }
 
@@ -47,7 +47,7 @@ class link final : public io::fd_handler {
   /// Why the last of them failed.
   std::string why() const;
 
-  io::descriptor fd;                        ///< elsewhere while hands are shaken for TLS
+  unique_fd fd;                             ///< elsewhere while hands are shaken for TLS
   std::unique_ptr<io::tls_stream> secured;  ///< null: it is open
   node_id peer;                             ///< 0 until it has said who it is
   phase state;

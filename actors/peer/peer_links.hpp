@@ -76,7 +76,7 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   void on_ready(int, std::uint32_t) override;
   void dial(node_id, std::int64_t now_ms);
   void connect_to(peer_state&, const io::resolved&);
-  link& adopt(io::descriptor, node_id dialed, std::string address);
+  link& adopt(unique_fd, node_id dialed, std::string address);
   bool watch(link&, std::uint32_t events);  ///< false: the kernel has no room for it, and it is dropped
   void establish(link&);
   /// An expected end is routine, and is not logged as a warning. Without `why` this node has closed it on purpose.

@@ -8,7 +8,7 @@ namespace troupe::tls {
 
 class handshakes::one final : public io::fd_handler {
  public:
-  one(handshakes& owner, std::uint64_t number, io::descriptor fd) : number(number), fd(std::move(fd)), owner_(owner) {}
+  one(handshakes& owner, std::uint64_t number, unique_fd fd) : number(number), fd(std::move(fd)), owner_(owner) {}
   ~one() {
     if (is_watched_) owner_.loop_.unwatch(fd.get());
   }
@@ -33,13 +33,13 @@ class handshakes::one final : public io::fd_handler {
   }
 
   /// Nobody watches the socket any more.
-  io::descriptor release() {
+  unique_fd release() {
     if (std::exchange(is_watched_, false)) owner_.loop_.unwatch(fd.get());
     return std::move(fd);
   }
 
   const std::uint64_t number;
-  io::descriptor fd;
+  unique_fd fd;
   std::unique_ptr<io::tls_stream> stream;
 
  private:
@@ -58,9 +58,9 @@ handshakes::~handshakes() {
   all_.clear();
 }
 
-void handshakes::begin(std::uint64_t number, io::descriptor fd, io::tls_stream::side side) {
+void handshakes::begin(std::uint64_t number, unique_fd fd, io::tls_stream::side side) {
   // What is posted can be copied, a descriptor cannot.
-  loop_.post([this, number, side, held = std::make_shared<io::descriptor>(std::move(fd))] {
+  loop_.post([this, number, side, held = std::make_shared<unique_fd>(std::move(fd))] {
     auto& added = *all_.emplace(number, std::make_unique<one>(*this, number, std::move(*held))).first->second;
     added.begin(side);
   });

@@ -19,7 +19,7 @@ namespace troupe::tls {
 /// How one ended.
 struct shaken {
   std::uint64_t number = 0;  ///< of whoever began it
-  io::descriptor fd{};
+  unique_fd fd{};
   std::unique_ptr<io::tls_stream> secured{};  ///< null: `error` says why
   std::string error{};
   bool was_answered = false;  ///< the other end has sent at least one byte
@@ -34,7 +34,7 @@ class handshakes {
   handshakes& operator=(const handshakes&) = delete;
 
   /// From any thread. Nobody else watches the time.
-  void begin(std::uint64_t number, io::descriptor, io::tls_stream::side);
+  void begin(std::uint64_t number, unique_fd, io::tls_stream::side);
   void forget(std::uint64_t number);
   /// Ends the handshake with this error, unless it has ended already.
   void abort(std::uint64_t number, std::string error);

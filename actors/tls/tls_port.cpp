@@ -55,7 +55,7 @@ void tls_port::on_ready(int fd, std::uint32_t) {
   on_first_byte(fd);
 }
 
-void tls_port::adopt(io::descriptor fd, io::peer_name peer) {
+void tls_port::adopt(unique_fd fd, io::peer_name peer) {
   loop_.post([this, held = std::make_shared<silent_caller>(silent_caller{std::move(fd), {std::move(peer), 0}})] {
     if (silent_.size() >= max_silent)
       return tell_refusal(held->who.peer, "too many clients have not sent anything yet");
@@ -115,7 +115,7 @@ void tls_port::accept_some() {
   listening_ = false;
 }
 
-void tls_port::begin_handshake(io::descriptor fd, io::peer_name peer) {
+void tls_port::begin_handshake(unique_fd fd, io::peer_name peer) {
   callers_.emplace(++last_number_, caller{std::move(peer), loop_.now_ms() + handshake_ms});
   handshakes_.begin(last_number_, std::move(fd), io::tls_stream::side::accepts);
 }
@@ -139,7 +139,7 @@ void tls_port::serve(shaken& s, const io::peer_name& peer) {
   around_.take(std::move(s), peer, std::move(certificate));
 }
 
-void tls_port::hold_back(io::descriptor fd, io::peer_name peer) {
+void tls_port::hold_back(unique_fd fd, io::peer_name peer) {
   const auto same =
       std::count_if(held_.begin(), held_.end(), [&](const auto& one) { return one.second.address == peer.address; });
   if (same < most_held_of_one && held_.size() < most_held)

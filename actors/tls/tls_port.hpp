@@ -39,7 +39,7 @@ class tls_port final : public io::fd_handler {
 
   /// For a port that also serves clients without TLS, and whose listener is elsewhere. Waits for the client's first byte; a client
   /// without TLS goes to `take` as it is. From any thread.
-  void adopt(io::descriptor, io::peer_name);
+  void adopt(unique_fd, io::peer_name);
 
  private:
   struct caller {
@@ -48,7 +48,7 @@ class tls_port final : public io::fd_handler {
   };
 
   struct silent_caller {
-    io::descriptor fd;
+    unique_fd fd;
     caller who;
   };
 
@@ -56,10 +56,10 @@ class tls_port final : public io::fd_handler {
 
   void accept_some();
   void on_first_byte(int fd);
-  void begin_handshake(io::descriptor, io::peer_name);
+  void begin_handshake(unique_fd, io::peer_name);
   void on_shaken(shaken&);
   void serve(shaken&, const io::peer_name&);
-  void hold_back(io::descriptor, io::peer_name);
+  void hold_back(unique_fd, io::peer_name);
   void begin_held();
   void tell_refusal(const io::peer_name&, const std::string& why);
   void listen_again();
@@ -68,12 +68,12 @@ class tls_port final : public io::fd_handler {
 
   const surroundings around_;
   const io::listener listener_;
-  const io::descriptor clock_;                         ///< ready each second
+  const unique_fd clock_;                              ///< ready each second
   std::unordered_map<std::uint64_t, caller> callers_;  ///< whose handshake is under way
   std::unordered_map<int, silent_caller> silent_;      ///< adopted, by descriptor
   std::uint64_t last_number_ = 0;
   bad_callers bad_callers_;
-  std::deque<std::pair<io::descriptor, io::peer_name>> held_;  ///< of bad callers: until the next second
+  std::deque<std::pair<unique_fd, io::peer_name>> held_;  ///< of bad callers: until the next second
   bool listening_ = true;
   std::int64_t log_again_ms_ = 0;
   io::io_thread loop_;

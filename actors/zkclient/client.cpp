@@ -49,7 +49,7 @@ client_options with_digests(const std::string& servers, const std::vector<std::s
   return result;
 }
 
-void set_timeout(const io::descriptor& socket, int seconds) {
+void set_timeout(const unique_fd& socket, int seconds) {
   const timeval timeout{seconds, 0};
   ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
@@ -79,7 +79,7 @@ client::client(client_options options) : options_(std::move(options)) {
   throw connection_lost(problems.empty() ? "no server was specified" : problems);
 }
 
-client::client(io::descriptor socket, client_options options)
+client::client(unique_fd socket, client_options options)
     : options_(std::move(options)), socket_(std::move(socket)), server_(options_.servers) {
   ::fcntl(socket_.get(), F_SETFL, ::fcntl(socket_.get(), F_GETFL) & ~O_NONBLOCK);
   set_timeout(socket_, options_.reply_timeout_s);

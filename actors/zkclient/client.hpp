@@ -12,9 +12,9 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/io/descriptor.hpp"
 #include "actors/io/tls_stream.hpp"
 #include "actors/zkclient/sasl_login.hpp"
+#include "base/unique_fd.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"
 
@@ -77,7 +77,7 @@ class client {
   client(const std::string& servers, const std::vector<std::string>& identities, client_options::tls_files = {});
   explicit client(client_options);
   /// Uses a socket that is already connected. `options.servers` only names the server in errors.
-  client(io::descriptor socket, client_options options);
+  client(unique_fd socket, client_options options);
   ~client();  ///< ends the session, unless the connection is gone
   client(const client&) = delete;
   client& operator=(const client&) = delete;
@@ -134,7 +134,7 @@ class client {
   void take_frame();
 
   client_options options_;
-  io::descriptor socket_;
+  unique_fd socket_;
   std::unique_ptr<io::tls_stream> secured_;  ///< null: it is open
   std::string server_;
   std::string host_;

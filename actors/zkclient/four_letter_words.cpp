@@ -9,10 +9,10 @@
 #include <chrono>
 #include <system_error>
 
-#include "actors/io/descriptor.hpp"
 #include "actors/io/tls_client.hpp"
 #include "actors/io/tls_stream.hpp"
 #include "base/socket_address.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::zkclient {
 
@@ -110,8 +110,8 @@ std::string converse(int fd, const word_port& port, std::string word, steady::ti
   throw word_failure(answer.size() < max_answer_bytes ? "the request timed out" : "its answer is too long");
 }
 
-io::descriptor probe_socket(const socket_address& to) {
-  return io::descriptor(::socket(to.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+unique_fd probe_socket(const socket_address& to) {
+  return unique_fd(::socket(to.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
 }
 
 }  // namespace

@@ -64,10 +64,6 @@ void fail_file(const std::filesystem::path& file, std::string_view operation, in
                       advice(error_number, file));
 }
 
-unique_fd::~unique_fd() {
-  if (fd_ >= 0) ::close(fd_);
-}
-
 unique_fd open_file(const std::filesystem::path& file, int flags, bool missing_ok) {
   unique_fd fd(::open(file.c_str(), flags | O_CLOEXEC, 0600));
   if (!fd && !(missing_ok && errno == ENOENT)) fail_file(file, flags & O_CREAT ? "create" : "open", errno);

@@ -1,11 +1,12 @@
 #pragma once
-/// Plain files: descriptors that close themselves, whole reads and writes, and errors that name the file.
+/// Plain files: whole reads and writes, and errors that name the file.
 
 #include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/unique_fd.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::persistence {
@@ -21,23 +22,6 @@ std::string advice(int error, const std::filesystem::path& file = {});
 inline constexpr std::string_view resynchronise_advice =
     "move the data directory away and start the node again: the node then copies the data from its peers (do this on "
     "one node at a time, and never use an older copy; restore a standalone node from a backup instead)";
-
-class unique_fd {
- public:
-  unique_fd() = default;
-  explicit unique_fd(int fd) : fd_(fd) {}
-  unique_fd(unique_fd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  unique_fd& operator=(unique_fd&& other) noexcept {
-    std::swap(fd_, other.fd_);
-    return *this;
-  }
-  ~unique_fd();
-  int get() const { return fd_; }
-  explicit operator bool() const { return fd_ >= 0; }
-
- private:
-  int fd_ = -1;
-};
 
 /// open(2) with O_CLOEXEC; failures throw. `missing_ok`: a file that does not exist yields an empty descriptor.
 unique_fd open_file(const std::filesystem::path& file, int flags, bool missing_ok = false);

@@ -234,7 +234,7 @@ class actor_client {
 
  private:
   port_fixture& f_;
-  io::descriptor fd_;
+  unique_fd fd_;
   std::string got_;
   bool open_ = true;
   std::int32_t call_ = 1'000'000;

@@ -333,7 +333,7 @@ TEST_CASE("a frame begins where a word does, also behind one of which the socket
   o.pause_output = 32 << 20;  // answer while much of what stands before has not left
   port_fixture f(o);
   actor_client c(f);
-  io::descriptor next(::dup(0));  // the descriptor that accept will give the gateway's end
+  unique_fd next(::dup(0));  // the descriptor that accept will give the gateway's end
   const auto theirs = next.get();
   next.reset();
   c.hello();

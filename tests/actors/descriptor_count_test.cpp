@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 
 using namespace troupe;
 
@@ -14,7 +14,7 @@ TEST_CASE("descriptors are counted, and with many connections not one by one") {
     CAPTURE(ask_kernel);
     gateway::descriptor_count count(ask_kernel);
     const auto before = count.now(0);
-    std::vector<io::descriptor> more;
+    std::vector<unique_fd> more;
     for (int i = 0; i < 10; ++i) more.emplace_back(::open("/dev/null", O_RDONLY | O_CLOEXEC));
     CHECK(count.now(0) == before + 10);
     if (!ask_kernel) CHECK(count.now(10'000) == before + 10 + 10'000);

@@ -24,17 +24,17 @@ struct shared_gateway : turned_fixture, local_listener {
     end(gate);
     end(commit);
   }
-  static void write(const io::descriptor& fd, std::string_view bytes) {
+  static void write(const unique_fd& fd, std::string_view bytes) {
     REQUIRE(::send(fd.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(bytes.size()));
   }
-  std::string exchange(const io::descriptor& fd, std::string_view bytes) {
+  std::string exchange(const unique_fd& fd, std::string_view bytes) {
     write(fd, bytes);
     settle();
     std::string out;
     read_available(fd.get(), out);
     return out;
   }
-  io::descriptor open() {
+  unique_fd open() {
     auto fd = connect();
     exchange(fd, frame(std::string(44, '\1')));
     return fd;

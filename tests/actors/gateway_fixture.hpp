@@ -50,7 +50,7 @@ struct client {
     for (std::string part; !(part = read(4096)).empty();) out += part;
     return out;
   }
-  io::descriptor fd;
+  unique_fd fd;
   bool connected;
 };
 

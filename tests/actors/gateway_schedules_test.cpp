@@ -154,7 +154,7 @@ class schedule : testing::turned_fixture, testing::local_listener {
 
  private:
   struct client {
-    io::descriptor fd;
+    unique_fd fd;
     std::string to_write, expected, got;
     std::int32_t calls = 0;
   };
@@ -178,7 +178,7 @@ class schedule : testing::turned_fixture, testing::local_listener {
     auto c = std::make_unique<client>();
     c->fd = connect();
     // The descriptor that accept will give the gateway's end, to make its buffer as small as the kernel lets us.
-    io::descriptor next(::dup(c->fd.get()));
+    unique_fd next(::dup(c->fd.get()));
     auto theirs = next.get();
     next.reset();
     settle();
@@ -272,7 +272,7 @@ TEST_CASE("whoever meets the bound over all connections is read in its turn, how
       settle();
     }
     ~fixture() { end(book.gateway), end(commit); }
-    void ask(const io::descriptor& fd, int requests) {
+    void ask(const unique_fd& fd, int requests) {
       std::string bytes;
       for (int i = 0; i < requests; ++i) jute::writer(bytes).buffer(std::string(44, '\1'));
       REQUIRE(::send(fd.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(bytes.size()));

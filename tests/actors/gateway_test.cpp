@@ -79,12 +79,12 @@ struct turned_gateway : turned_fixture, local_listener {
     settle();
   }
   ~turned_gateway() { end(gate), end(commit); }
-  void send(const io::descriptor& fd, std::string_view bytes) {
+  void send(const unique_fd& fd, std::string_view bytes) {
     REQUIRE(::send(fd.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(bytes.size()));
     settle();
   }
   /// What has come, and what comes because it was taken.
-  std::string read(const io::descriptor& fd) {
+  std::string read(const unique_fd& fd) {
     std::string out;
     for (auto before = SIZE_MAX; before != out.size(); settle()) before = out.size(), read_available(fd.get(), out);
     return out;
@@ -374,7 +374,7 @@ TEST_CASE("a process without descriptors refuses connections at once and serves 
   spdlog::info("the test takes all descriptors away");
   rlimit before{};
   ::getrlimit(RLIMIT_NOFILE, &before);
-  std::vector<io::descriptor> probes;
+  std::vector<unique_fd> probes;
   for (int i = 0; i < 3; ++i) probes.emplace_back(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   rlimit none = before;
   none.rlim_cur = static_cast<rlim_t>(probes.back().get() + 1);

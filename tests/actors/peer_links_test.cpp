@@ -325,7 +325,7 @@ TEST_CASE("a link that breaks is dialled again soon, one that breaks again and a
   };
   auto accept = [&] {
     dialled(-1);
-    return io::descriptor(::accept4(one.fd.get(), nullptr, nullptr, SOCK_CLOEXEC));
+    return unique_fd(::accept4(one.fd.get(), nullptr, nullptr, SOCK_CLOEXEC));
   };
   auto link_breaks = [&] {
     auto& h = two.broadcasts;

@@ -48,7 +48,7 @@ namespace {
 
 /// Connects over the given family to loopback, and says where the listener sees it come from.
 std::string seen_from(const io::listener& l, int family) {
-  const io::descriptor client(::socket(family, SOCK_STREAM, 0));
+  const unique_fd client(::socket(family, SOCK_STREAM, 0));
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
   v4.sin_port = htons(l.port);

@@ -15,11 +15,11 @@
 #include <string>
 #include <thread>
 
-#include "actors/io/descriptor.hpp"
 #include "actors/io/tls_client.hpp"
 #include "actors/io/tls_stream.hpp"
 #include "actors/tls/certificates.hpp"
 #include "actors/tls/distinguished_name.hpp"
+#include "base/unique_fd.hpp"
 
 using namespace troupe;
 using io::tls_stream;
@@ -85,7 +85,7 @@ struct outcome {
 outcome connect(SSL_CTX& server, SSL_CTX& client, const tls_stream::ticket& with = {}) {
   int pair[2];
   REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair) == 0);
-  const io::descriptor outer(pair[0]), inner(pair[1]);
+  const unique_fd outer(pair[0]), inner(pair[1]);
   tls_stream dials(client, outer.get(), tls_stream::side::dials);
   tls_stream accepts(server, inner.get(), tls_stream::side::accepts);
   dials.resume(with);

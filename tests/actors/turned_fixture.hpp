@@ -46,8 +46,8 @@ struct local_listener {
       throw std::runtime_error("no local listener");
   }
   /// A client that never blocks.
-  io::descriptor connect() const {
-    io::descriptor fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  unique_fd connect() const {
+    unique_fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0)
       throw std::runtime_error("no local connection");
     return fd;

@@ -35,10 +35,10 @@
 #include <thread>
 #include <vector>
 
-#include "actors/io/descriptor.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/io/tls_client.hpp"
 #include "actors/io/tls_stream.hpp"
+#include "base/unique_fd.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"
 
@@ -91,7 +91,7 @@ struct client {
   enum class phase : std::uint8_t { connects, shakes_hands, asks, serves };
   phase state = phase::connects;
   std::uint16_t port = 0;
-  troupe::io::descriptor fd;
+  troupe::unique_fd fd;
   std::unique_ptr<tls_stream> secured;
   tls_stream::ticket ticket;
   std::string in, out;
@@ -304,7 +304,7 @@ class fleet {
 
   const settings settings_;
   const std::vector<std::string> paths_ = paths_to_read();
-  const troupe::io::descriptor epoll_{::epoll_create1(EPOLL_CLOEXEC)};
+  const troupe::unique_fd epoll_{::epoll_create1(EPOLL_CLOEXEC)};
   std::shared_ptr<SSL_CTX> tls_;
   std::vector<client> clients_;
   std::vector<node> living_;

@@ -44,13 +44,13 @@ void fuzz_one(std::string_view bytes) {
   const std::size_t piece_size = in.u8() + 1U;
   std::array<int, 2> ends{};
   FUZZ_CHECK(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0);
-  const io::descriptor caller(ends[0]);
+  const unique_fd caller(ends[0]);
   std::optional<http::response> answer;
   http::protocol_engine engine(4, max_body_bytes, [&](std::uint64_t, const http::request& asked) {
     FUZZ_CHECK(!answer);
     answer = answer_to(asked);
   });
-  FUZZ_CHECK(engine.add(1, io::descriptor(ends[1])));
+  FUZZ_CHECK(engine.add(1, unique_fd(ends[1])));
   const auto settle = [&] {
     for (int i = 0; i < 4; ++i) engine.run();
   };

@@ -94,7 +94,7 @@ IMPURE = re.compile(
     r'sys/(?!mman\.h).*|netinet/.*|unistd\.h|poll\.h|pthread\.h|ctime|time\.h|spdlog/.*)>')
 # The headers of base/ that would bring these in.
 IMPURE_BASE = {"base/cgroup.hpp", "base/child_process.hpp", "base/clock.hpp", "base/hand_over.hpp", "base/made_in_order.hpp",
-               "base/relaxed.hpp", "base/socket_address.hpp"}
+               "base/relaxed.hpp", "base/socket_address.hpp", "base/unique_fd.hpp"}
 SOURCE_SUFFIXES = {".cpp", ".hpp", ".c", ".cc", ".h", ".inc", ".ipp"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"][^>"]+[>"])')
 TABLE = "tests/structure/include_direction.py"

@@ -12,10 +12,10 @@
 #include <future>
 
 #include "actors/config/configuration_source.hpp"
-#include "actors/io/descriptor.hpp"
 #include "actors/zkclient/client.hpp"
 #include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::migration {
 
@@ -26,7 +26,7 @@ namespace {
 /// The kernel refuses a read lease while any process, in any container, has the file open for writing. Only the file's owner
 /// and root may ask.
 bool is_open_for_writing(const fs::path& file) {
-  const io::descriptor opened(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  const unique_fd opened(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!opened) return false;
   struct stat status {};
   if (::fstat(opened.get(), &status) != 0 || !S_ISREG(status.st_mode)) return false;

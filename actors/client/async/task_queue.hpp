@@ -7,7 +7,7 @@
 #include <mutex>
 #include <vector>
 
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::async::detail {
 
@@ -30,7 +30,7 @@ class task_queue {
   bool try_close();
 
  private:
-  io::descriptor event_;
+  unique_fd event_;
   std::mutex mutex_;  ///< guards what follows
   std::vector<std::function<void()>> tasks_;
   bool woken_ = false;

@@ -86,7 +86,7 @@ void transport::connect_next(std::string why) {
   while (untried_) {
     --untried_;
     auto& [where, size] = d.addresses[d.next++ % d.addresses.size()];
-    io::descriptor fd(::socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    unique_fd fd(::socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!fd || (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&where), size) != 0 && errno != EINPROGRESS)) {
       why = std::strerror(errno);
       continue;

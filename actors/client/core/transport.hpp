@@ -7,9 +7,9 @@
 
 #include "actors/client/core/machine.hpp"
 #include "actors/client/core/options.hpp"
-#include "actors/io/descriptor.hpp"
 #include "actors/io/tls_stream.hpp"
 #include "base/socket_address.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::client {
 
@@ -71,7 +71,7 @@ class transport {
   const checked_options& settings_;
   poller& loop_;
   machine& machine_;
-  io::descriptor fd_;
+  unique_fd fd_;
   std::unique_ptr<io::tls_stream> secured_;  ///< null without TLS
   bool connecting_ = false;
   bool output_waits_ = false;

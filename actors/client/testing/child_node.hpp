@@ -38,7 +38,7 @@ class child_node {
   node_port client_port_;
   node_port actor_port_;
   node_port peer_port_;
-  io::descriptor log_;
+  unique_fd log_;
   pid_t pid_ = 0;
 };
 

@@ -57,7 +57,7 @@ std::optional<bool> node_port::close_session(session_id session, const std::stri
 }
 
 std::string node_port::exchange(const std::string& request) const {
-  const io::descriptor fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const unique_fd fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const timeval timeout{10, 0};
   for (const int direction : {SO_RCVTIMEO, SO_SNDTIMEO})
     ::setsockopt(fd.get(), SOL_SOCKET, direction, &timeout, sizeof timeout);

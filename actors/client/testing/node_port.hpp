@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "actors/io/descriptor.hpp"
 #include "base/socket_address.hpp"
+#include "base/unique_fd.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::testing {
@@ -28,7 +28,7 @@ class node_port {
   /// Returns all that the node sends until it closes the connection.
   std::string exchange(const std::string& request) const;
 
-  io::descriptor reservation_;
+  unique_fd reservation_;
   socket_address address_;
 };
 

@@ -23,7 +23,7 @@ scratch_directory::scratch_directory() {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0)
     throw std::system_error(errno, std::generic_category(), "cannot create a pipe for a test ensemble");
-  const io::descriptor guards_end(ends[0]);
+  const unique_fd guards_end(ends[0]);
   pipe_to_guard_.reset(ends[1]);
   auto name = absolute(std::filesystem::temp_directory_path() / "troupe-test-XXXXXX").string();
   if (::mkdtemp(name.data()) == nullptr)

@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "actors/io/descriptor.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::testing {
 
@@ -17,7 +17,7 @@ class scratch_directory {
 
  private:
   std::filesystem::path path_;
-  io::descriptor pipe_to_guard_;
+  unique_fd pipe_to_guard_;
   pid_t guard_ = 0;
 };
 

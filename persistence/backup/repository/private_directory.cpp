@@ -19,7 +19,7 @@ namespace {
 bool is_abandoned(const fs::path& directory) {
   constexpr std::time_t day_s = 86'400;
   if (!directory.filename().string().starts_with(persistence::temporary_prefix)) return false;
-  const persistence::unique_fd fd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  const unique_fd fd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   struct stat found {};
   if (!fd || ::fstat(fd.get(), &found) != 0 || found.st_uid != ::geteuid()) return false;
   return std::time(nullptr) - found.st_mtime > day_s && ::flock(fd.get(), LOCK_EX | LOCK_NB) == 0;

@@ -21,7 +21,7 @@ class private_directory {
  private:
   std::filesystem::path parent_;
   mutable std::filesystem::path path_;
-  mutable persistence::unique_fd lock_;  ///< shows that the directory is in use
+  mutable unique_fd lock_;  ///< shows that the directory is in use
 };
 
 }  // namespace troupe::backup

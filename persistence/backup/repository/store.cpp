@@ -65,7 +65,7 @@ class pieces {
 
  private:
   fs::path name_;
-  persistence::unique_fd fd_;
+  unique_fd fd_;
   const progress& told_;
   throttle* throttle_;
   std::string piece_;

@@ -146,7 +146,7 @@ class curl_transfer : public http_transfer {
   std::array<char, CURL_ERROR_SIZE> details_{};
   std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers_{nullptr, &curl_slist_free_all};
   std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> easy_{curl_easy_init(), &curl_easy_cleanup};
-  persistence::unique_fd file_;
+  unique_fd file_;
   std::size_t downloaded_ = 0;
   std::string body_;
   std::exception_ptr thrown_;

@@ -158,7 +158,7 @@ class s3_target : public target {
     return reply;
   }
 
-  void put_in_parts(const persistence::unique_fd& file, const fs::path& made, std::size_t size, const std::string& key,
+  void put_in_parts(const unique_fd& file, const fs::path& made, std::size_t size, const std::string& key,
                     const http_headers& headers) {
     const auto id =
         ask({.method = "POST", .key = key, .query = {{"uploads", ""}}, .headers = headers}, "InitiateMultipartUpload")

@@ -468,7 +468,7 @@ TEST_SUITE("client actor") {
     // With a queue that one connection fills, the next one is left without an answer.
     auto full = io::listen_on("127.0.0.1", 0, 0);
     auto silent = io::look_up({0, "127.0.0.1", full.port}, true);
-    io::descriptor first(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    unique_fd first(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     auto& [where, size] = silent.addresses.at(0);
     REQUIRE(::connect(first.get(), reinterpret_cast<const sockaddr*>(&where), size) == 0);
     client_by_name named([&](std::size_t, const caf::actor& client) {

@@ -17,7 +17,7 @@ constexpr int patience_ms = 30'000;
 
 class scripted_connection {
  public:
-  explicit scripted_connection(io::descriptor fd) : fd_(std::move(fd)) {}
+  explicit scripted_connection(unique_fd fd) : fd_(std::move(fd)) {}
 
   /// The next thing that the client says.
   heard next() {
@@ -59,7 +59,7 @@ class scripted_connection {
     pollfd p{fd_.get(), POLLIN, 0};
     return ::poll(&p, 1, patience_ms) == 1;
   }
-  io::descriptor fd_;
+  unique_fd fd_;
   client::frame_buffer in_{64 << 20};
   std::deque<heard> heard_;
 };
@@ -73,7 +73,7 @@ class scripted_server {
   scripted_connection accept() {
     pollfd p{listener_.fd.get(), POLLIN, 0};
     REQUIRE_MESSAGE(::poll(&p, 1, patience_ms) == 1, "no client connects");
-    return scripted_connection(io::descriptor(::accept4(listener_.fd.get(), nullptr, nullptr, SOCK_CLOEXEC)));
+    return scripted_connection(unique_fd(::accept4(listener_.fd.get(), nullptr, nullptr, SOCK_CLOEXEC)));
   }
   /// Takes the next client: its Hello is in `hello`.
   scripted_connection serve(std::int64_t session = 77, std::int32_t timeout_ms = 9'000) {

@@ -13,8 +13,8 @@ namespace troupe::backup {
 
 /// A real node and its backup worker are two processes. In one process, each LMDB environment takes itself for the only user
 /// of the files, and since LMDB 0.9.31 destroys their mutexes when it closes. This lock shows it that there is another user.
-inline persistence::unique_fd share_lmdb_files(const std::filesystem::path& directory) {
-  persistence::unique_fd file(::open((directory / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC));
+inline unique_fd share_lmdb_files(const std::filesystem::path& directory) {
+  unique_fd file(::open((directory / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC));
   struct flock first_byte {};
   first_byte.l_type = F_RDLCK;
   first_byte.l_len = 1;
@@ -26,8 +26,8 @@ struct kept_node {
   persistence::scratch data, backups;
   persistence::storage node = persistence::open_storage(
       {.directory = data.path, .journal_bytes = 1 << 20, .ballast = false, .standalone = true});
-  persistence::unique_fd shared_log = share_lmdb_files(data.path / "log");
-  persistence::unique_fd shared_state = share_lmdb_files(data.path / "state");
+  unique_fd shared_log = share_lmdb_files(data.path / "log");
+  unique_fd shared_state = share_lmdb_files(data.path / "state");
   store kept{directory_of(backups.path), {}};
   std::uint32_t counter = 0;
   std::int64_t now_ms = 1'000'000'000;

@@ -11,9 +11,9 @@
 #include <system_error>
 #include <vector>
 
-#include "actors/io/descriptor.hpp"
 #include "base/bundle.hpp"
 #include "base/child_process.hpp"
+#include "base/unique_fd.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -129,7 +129,7 @@ void write_pid(const fs::path& pid_file, pid_t pid) {
 }
 
 pid_t start_node(const fs::path& config_file, const fs::path& log) {
-  const io::descriptor log_file(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+  const unique_fd log_file(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   if (!log_file) throw std::system_error(errno, std::generic_category(), "cannot write " + log.string());
   return spawn_process({.program = own_program().string(),
                         .arguments = {"troupe", "node", "--config-file=" + config_file.string()},

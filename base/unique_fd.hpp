@@ -5,18 +5,18 @@
 
 #include <utility>
 
-namespace troupe::io {
+namespace troupe {
 
-class descriptor {
+class unique_fd {
  public:
-  descriptor() = default;
-  explicit descriptor(int fd) : fd_(fd) {}
-  descriptor(descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  descriptor& operator=(descriptor&& other) noexcept {
+  unique_fd() = default;
+  explicit unique_fd(int fd) : fd_(fd) {}
+  unique_fd(unique_fd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+  unique_fd& operator=(unique_fd&& other) noexcept {
     if (this != &other) reset(std::exchange(other.fd_, -1));
     return *this;
   }
-  ~descriptor() { reset(); }
+  ~unique_fd() { reset(); }
 
   int get() const { return fd_; }
   int release() noexcept { return std::exchange(fd_, -1); }  ///< the caller closes it
@@ -30,4 +30,4 @@ class descriptor {
   int fd_ = -1;
 };
 
-}  // namespace troupe::io
+}  // namespace troupe
