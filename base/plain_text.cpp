@@ -6,6 +6,8 @@
 #include <cctype>
 #include <vector>
 
+#include "base/text.hpp"
+
 namespace troupe {
 namespace {
 
@@ -61,8 +63,7 @@ std::size_t end_of_quoted(std::string_view line, std::size_t at) {
 bool in_word(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.'; }
 
 std::string plain_word(std::string_view word) {
-  std::string small(word);
-  std::transform(small.begin(), small.end(), small.begin(), [](unsigned char c) { return std::tolower(c); });
+  const auto small = lower_case(word);
   return small == "true" || small == "false" ? small : std::string(word);
 }
 

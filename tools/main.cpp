@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 
+#include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/ensemble/cli_command.hpp"
 #include "tools/commands/manual/manual.hpp"
@@ -83,7 +84,7 @@ int parse_and_run(int argc, char** argv) {
   if (!first.empty() && first.front() != '-' && !subcommands.contains(first)) {
     std::string names;
     for (const auto* one : app.get_subcommands([](CLI::App*) { return true; }))
-      names += (names.empty() ? "" : ", ") + one->get_name();
+      troupe::append_item(names, ", ", one->get_name());
     tools::complain("unknown subcommand '" + first + "': use one of " + names + " (`troupe --help`)");
     return 2;
   }

@@ -5,6 +5,7 @@
 
 #include "actors/config/backup_config.hpp"
 #include "actors/config/value_types.hpp"
+#include "base/text.hpp"
 
 namespace troupe::keys {
 
@@ -85,8 +86,7 @@ problem backup_map::parse(const caf::config_value& value, backup_config& to) {
   for (const auto& [name, entry] : *map) {
     const auto* row = find_key(backup_keys(), name);
     if (row == nullptr) {
-      std::string known;
-      for (const auto& other : backup_keys()) known += (known.empty() ? "" : ", ") + other.name;
+      const auto known = joined(backup_keys(), ", ", [](const auto& other) { return other.name; });
       return "a map with the keys " + known + "; '" + name + "' is unknown";
     }
     if (row->name != name && map->count(row->name) != 0)
@@ -115,7 +115,7 @@ std::string backup_map::print(const backup_config& config) {
   std::string entries;
   for (const auto& row : backup_keys()) {
     const auto value = row.print(config);
-    if (!value.empty()) entries += (entries.empty() ? "" : ", ") + row.name + " = " + value;
+    if (!value.empty()) append_item(entries, ", ", row.name + " = " + value);
   }
   return "{" + entries + "}";
 }

@@ -13,6 +13,7 @@
 #include "actors/config/key.hpp"
 #include "actors/config/mirror_config.hpp"
 #include "base/plain_text.hpp"
+#include "base/text.hpp"
 #include "cluster/members/members_record.hpp"
 #include "cluster/tree/acl.hpp"
 
@@ -284,8 +285,7 @@ std::string in_file_syntax(const std::string& line) {
   const auto value = line.substr(begin);
   std::istringstream entries(value);
   std::string list;
-  for (std::string entry; std::getline(entries >> std::ws, entry, ',');)
-    list += (list.empty() ? "" : ", ") + troupe::quoted(entry);
+  for (std::string entry; std::getline(entries >> std::ws, entry, ',');) append_item(list, ", ", troupe::quoted(entry));
   const auto as_string = name + "=" + troupe::quoted(value);
   const auto* row = keys::find_key(keys::node_keys(), name);
   for (const auto& candidate : {line, as_string, name + "=[" + list + "]"}) {

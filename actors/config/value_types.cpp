@@ -3,6 +3,7 @@
 #include <caf/timespan.hpp>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 
 namespace troupe::keys {
 namespace {
@@ -77,8 +78,7 @@ problem string_list::parse(const caf::config_value& value, std::vector<std::stri
 }
 
 std::string string_list::print(const std::vector<std::string>& list) {
-  std::string result;
-  for (const auto& entry : list) result += (result.empty() ? "" : ", ") + troupe::quoted(entry);
+  const auto result = joined(list, ", ", [](const auto& entry) { return troupe::quoted(entry); });
   return "[" + result + "]";
 }
 

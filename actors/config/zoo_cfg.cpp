@@ -11,6 +11,7 @@
 #include "actors/config/zoo_cfg_translation.hpp"
 #include "actors/gateway/options.hpp"
 #include "base/java_properties.hpp"
+#include "base/text.hpp"
 
 namespace troupe::zoo {
 namespace {
@@ -115,7 +116,7 @@ std::vector<std::string> properties_in_script(const std::string& script) {
 void report_unread_flags_in(translation& to, const std::string& place, const std::string& text) {
   std::string missing;
   for (const auto& name : properties_in_script(text))
-    if (!to.flags().contains(name)) missing += (missing.empty() ? "" : ", ") + name;
+    if (!to.flags().contains(name)) append_item(missing, ", ", name);
   if (missing.empty()) return;
   to.remarks.push_back(place + " has system properties that are ignored (" + missing +
                        "): pass them with -D, or export them in SERVER_JVMFLAGS without inner quotes");

@@ -6,6 +6,7 @@
 
 #include "actors/config/credentials.hpp"
 #include "actors/config/zoo_cfg_translation.hpp"
+#include "base/text.hpp"
 
 namespace troupe::zoo {
 namespace {

@@ -5,6 +5,7 @@
 
 #include "actors/config/zoo_cfg_translation.hpp"
 #include "base/plain_text.hpp"
+#include "base/text.hpp"
 #include "cluster/members/server_line.hpp"
 
 namespace troupe::zoo {

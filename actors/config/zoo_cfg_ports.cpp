@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/config/zoo_cfg_translation.hpp"
+#include "base/text.hpp"
 
 namespace troupe::zoo {
 namespace {

@@ -12,6 +12,7 @@
 #include "actors/config/zoo_cfg_keys.hpp"
 #include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
+#include "base/text.hpp"
 
 namespace troupe::zoo {
 namespace {
@@ -37,11 +38,6 @@ std::vector<std::string> split_list(const std::string& text) {
     if (!entry.empty()) entries.push_back(entry);
   }
   return entries;
-}
-
-std::string lower_case(std::string text) {
-  for (char& letter : text) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-  return text;
 }
 
 translation::translation(std::filesystem::path zoo_cfg, const std::vector<std::string>& definitions,

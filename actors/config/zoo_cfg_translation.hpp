@@ -86,7 +86,6 @@ class translation {
 std::optional<std::int64_t> parse_number(const std::string&);
 /// The non-empty entries of "a, b, c".
 std::vector<std::string> split_list(const std::string&);
-std::string lower_case(std::string);
 
 // ---- the topics
 

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "actors/extension/change_feed.hpp"
+#include "base/text.hpp"
 
 namespace troupe {
 
@@ -35,7 +36,7 @@ const node_actor_factory* node_actor_types::find(const std::string& name) const 
 
 std::string node_actor_types::names() const {
   std::string out;
-  for (auto& [name, f] : types_) out += (out.empty() ? "" : ", ") + name;
+  for (auto& [name, f] : types_) append_item(out, ", ", name);
   return out;
 }
 

@@ -6,6 +6,7 @@
 
 #include "actors/extension/node_actor_options.hpp"
 #include "actors/extension/plugin_loader.hpp"
+#include "base/text.hpp"
 #include "cluster/extension/types/shipped.hpp"
 
 namespace troupe {
@@ -23,7 +24,7 @@ struct registration final : plugin_registry {
     to.actors.add(name, std::move(f));
     said("actors of type " + name);
   }
-  void said(const std::string& what) { brings += (brings.empty() ? "" : ", ") + what; }
+  void said(const std::string& what) { append_item(brings, ", ", what); }
 
   node_types& to;
   std::string brings;  ///< of the plug-in that is being loaded, for the log

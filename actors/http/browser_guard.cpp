@@ -7,6 +7,8 @@
 #include <cctype>
 #include <utility>
 
+#include "base/text.hpp"
+
 namespace troupe::http {
 
 namespace {
@@ -25,9 +27,7 @@ std::string host_of(std::string_view authority) {
   } else if (const auto colon = authority.rfind(':'); colon == authority.find(':')) {
     authority = authority.substr(0, colon);
   }
-  std::string host(authority);
-  std::transform(host.begin(), host.end(), host.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  auto host = lower_case(authority);
   while (host.ends_with('.')) host.pop_back();
   return host;
 }

@@ -12,6 +12,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/text.hpp"
+
 namespace troupe::http {
 namespace {
 
@@ -31,10 +33,7 @@ MHD_Result collect_value(void* data, MHD_ValueKind kind, const char* key, std::s
   auto& to = *static_cast<request*>(data);
   std::string name(key, key_size);
   std::string text = value != nullptr ? std::string(value, value_size) : std::string();
-  if (kind == MHD_HEADER_KIND) {
-    std::transform(name.begin(), name.end(), name.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  }
+  if (kind == MHD_HEADER_KIND) name = lower_case(name);
   (kind == MHD_HEADER_KIND ? to.headers : to.parameters).emplace(std::move(name), std::move(text));
   return MHD_YES;
 }

@@ -4,19 +4,16 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
+
 namespace troupe {
 namespace {
 
 /// Thousands come at once when another node dies. Who finds no room is heard a second later, at best.
 constexpr int listen_backlog = 4096;
 
-bool is_loopback(const std::string& host) { return host.starts_with("127.") || host == "::1" || host == "localhost"; }
-
 std::string text_of(const io::listener& l) {
-  std::string result;
-  for (const auto& address : l.addresses())
-    result += (result.empty() ? "" : " and ") + endpoint{address, l.port}.text();
-  return result;
+  return joined(l.addresses(), " and ", [&](const auto& address) { return endpoint{address, l.port}.text(); });
 }
 
 }  // namespace

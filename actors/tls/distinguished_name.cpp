@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 
 namespace troupe::tls {
 namespace {
@@ -87,7 +88,7 @@ std::string distinguished_name(const X509_NAME& name) {
     const bool goes_on = i > 0 && X509_NAME_ENTRY_set(X509_NAME_get_entry(&name, i - 1)) == X509_NAME_ENTRY_set(entry);
     part = text_of(*entry) + (part.empty() ? "" : "+") + part;
     if (goes_on) continue;
-    text += (text.empty() ? "" : ",") + part;
+    append_item(text, ",", part);
     part.clear();
   }
   return text;

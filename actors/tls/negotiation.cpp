@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "base/text.hpp"
+
 namespace troupe::tls {
 
 void restrict_negotiation(SSL_CTX& context, const settings& wanted) {
@@ -21,7 +23,7 @@ void restrict_negotiation(SSL_CTX& context, const settings& wanted) {
       const std::string known_as = OPENSSL_cipher_name(name.c_str());
       if (known_as == "(NONE)" || name.ends_with("_SCSV")) continue;  // Java lists these signals as suites
       auto& list = name.find("_WITH_") == std::string::npos ? for_1_3 : for_1_2;
-      list += (list.empty() ? "" : ":") + known_as;
+      append_item(list, ":", known_as);
     }
     has_1_2 = has_1_2 && !for_1_2.empty() && SSL_CTX_set_cipher_list(&context, for_1_2.c_str()) == 1;
     has_1_3 = has_1_3 && !for_1_3.empty() && SSL_CTX_set_ciphersuites(&context, for_1_3.c_str()) == 1;

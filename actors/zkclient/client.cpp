@@ -18,6 +18,7 @@
 
 #include "actors/io/tls_client.hpp"
 #include "base/socket_address.hpp"
+#include "base/text.hpp"
 #include "schema/zookeeper_records.hpp"
 
 namespace troupe::zkclient {
@@ -74,7 +75,7 @@ client::client(client_options options) : options_(std::move(options)) {
       open_session();
       return;
     } catch (const connection_lost& e) {
-      problems += (problems.empty() ? "" : "; ") + std::string(e.what());
+      append_item(problems, "; ", e.what());
     }
   throw connection_lost(problems.empty() ? "no server was specified" : problems);
 }

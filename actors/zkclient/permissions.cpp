@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/zkclient/requests.hpp"
+#include "base/text.hpp"
 #include "cluster/tree/acl.hpp"
 
 namespace troupe::zkclient {
@@ -73,7 +74,7 @@ void session_permissions::require(const std::string& path, const zk::acl_list& a
   if (denied == 0) return;
   std::string names;
   for (const auto& [bit, name] : permission_names)
-    if ((denied & bit) != 0) names += (names.empty() ? "" : " and ") + std::string(name);
+    if ((denied & bit) != 0) append_item(names, " and ", name);
   throw std::runtime_error(path + ": its ACL does not give you " + names +
                            " permission, so nothing was changed. Log in as a user who has that permission, or as a "
                            "superuser (--auth, --jaas or --tls-certificate)");

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "base/text.hpp"
 #include "cluster/members/server_line.hpp"
 
 namespace troupe::members {
@@ -150,11 +151,11 @@ std::string lines_of(const std::vector<member>& list, second_port second) {
   std::string weights;
   std::map<std::uint32_t, std::string> groups;
   for (auto& [id, m] : by_id) {
-    servers += (servers.empty() ? "" : "\n") + line_of(*m, second);
+    append_item(servers, "\n", line_of(*m, second));
     if (m->weight != 1) weights += "\nweight." + std::to_string(id) + "=" + std::to_string(m->weight);
     if (m->group == 0) continue;
     auto& ids = groups[m->group];
-    ids += (ids.empty() ? "" : ":") + std::to_string(id);
+    append_item(ids, ":", std::to_string(id));
   }
   for (auto& [number, ids] : groups) servers += "\ngroup." + std::to_string(number) + "=" + ids;
   return servers + weights;

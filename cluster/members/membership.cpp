@@ -8,6 +8,7 @@
 #include <map>
 
 #include "base/crc32c.hpp"
+#include "base/text.hpp"
 
 namespace troupe::zab {
 
@@ -108,9 +109,7 @@ membership between(const membership& before, const std::vector<member>& after) {
 }
 
 std::string ids_text(const membership& all) {
-  std::string text;
-  for (const auto& one : all.members) text += (text.empty() ? "" : ", ") + std::to_string(one.id);
-  return text;
+  return joined(all.members, ", ", [](const auto& one) { return std::to_string(one.id); });
 }
 
 std::string another_ensemble(node_id peer, std::uint64_t theirs, std::uint64_t ours) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/text.hpp"
+
 namespace troupe {
 namespace {
 
@@ -24,13 +26,6 @@ std::vector<std::string> split_at_colons(const std::string& text) {
 
 std::string without_blanks(std::string text) {
   text.erase(std::remove_if(text.begin(), text.end(), [](char c) { return c == ' ' || c == '\t'; }), text.end());
-  return text;
-}
-
-std::string lower(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
   return text;
 }
 
@@ -66,7 +61,7 @@ std::optional<server_line> parse_server_line(const std::string& text) {
   result.address = *address;
   result.election_port = election->port;
   if (parts.size() == 4) {
-    const std::string role = lower(parts[3]);
+    const std::string role = lower_case(parts[3]);
     if (role != "observer" && role != "participant") return std::nullopt;
     result.observer = role == "observer";
   }

@@ -5,6 +5,7 @@
 #include <map>
 #include <tuple>
 
+#include "base/text.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/links.hpp"
 #include "cluster/status/rules.hpp"

@@ -1,5 +1,6 @@
 /// Findings about the disk and the certificates of each node.
 
+#include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"

@@ -30,13 +30,4 @@ std::string duration_text(std::int64_t ms) {
   return hours < 48 ? std::to_string(hours) + " h" : std::to_string(hours / 24) + " days";
 }
 
-std::string joined(const std::vector<std::string>& parts, const std::string& separator) {
-  std::string text;
-  for (const auto& part : parts) {
-    if (!text.empty()) text += separator;
-    text += part;
-  }
-  return text;
-}
-
 }  // namespace troupe::status

@@ -8,6 +8,7 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 
 namespace troupe::tree {
 
@@ -53,8 +54,7 @@ std::optional<fields> parse_fields(std::string_view text) {
   for (skip(" ,\t"); at < text.size(); skip(" ,\t")) {
     const auto equals = text.find('=', at);
     if (equals == text.npos) return {};
-    std::string key;
-    for (auto c : text.substr(at, equals - at)) key += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    auto key = lower_case(text.substr(at, equals - at));
     at = equals + 1;
     std::string value;
     if (at < text.size() && text[at] == '"') {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
+
 namespace troupe::zab {
 
 namespace {
@@ -14,7 +16,7 @@ std::string text_of(const std::set<zxid_t>& zxids) {
   std::size_t named = 0;
   for (auto zxid : zxids) {
     if (named++ == most_named) return out + " and " + std::to_string(zxids.size() - most_named) + " more";
-    out += (out.empty() ? "" : ", ") + std::to_string(epoch_of(zxid)) + "." + std::to_string(counter_of(zxid));
+    append_item(out, ", ", std::to_string(epoch_of(zxid)) + "." + std::to_string(counter_of(zxid)));
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
@@ -79,7 +80,7 @@ void look_for_copy(const storage_settings& s, medium& on, storage& out) {
   out.copied = is_copy(s.directory, on);
   const auto instance = establish_instance(s.directory, out.copied, out.log->state().current_epoch != 0, on);
   out.instance = instance.id;
-  if (!instance.warning.empty()) out.warning += (out.warning.empty() ? "" : "; ") + instance.warning;
+  if (!instance.warning.empty()) append_item(out.warning, "; ", instance.warning);
   if (!out.copied) mark_original(s.directory, on);
   out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last, on);
   out.is_new = !out.lost && !out.copied && is_marked_new(s.directory, on);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::zookeeper {
@@ -52,7 +53,7 @@ std::string gap_check::likeliest_gaps() const {
   const bool has_suspect = std::ranges::any_of(jumps_, &jump::needs_proof);
   std::string text;
   for (const auto& one : jumps_)
-    if (one.needs_proof || !has_suspect) text += (text.empty() ? "" : ", or ") + one.text();
+    if (one.needs_proof || !has_suspect) append_item(text, ", or ", one.text());
   return text;
 }
 

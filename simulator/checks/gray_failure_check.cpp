@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "cluster/health/transfer_policy.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/wording.hpp"
@@ -72,7 +73,7 @@ void gray_failure_check::check_findings() {
   const auto leader = nodes_.leader();
   const auto expect = [&](node_id viewer, const std::vector<std::string>& ids) {
     if (!first_finding(viewer, ids))
-      world_.breach("status_is_true", status::node_text(viewer) + " reports none of " + status::joined(ids, ", "));
+      world_.breach("status_is_true", status::node_text(viewer) + " reports none of " + joined(ids, ", "));
   };
   const bool is_fragile = leader != 0 && nodes_.membership().voters() > 1 &&
                           !std::ranges::all_of(running, [&](node_id id) { return survives_loss_of(id); });

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "schema/zookeeper_records.hpp"
 #include "tools/shell/formats.hpp"
 #include "tools/shell/paths.hpp"
@@ -41,10 +42,9 @@ std::string what_is_there(const std::string& path, znodes& nodes) {
 std::string who_may(const std::string& path, znodes& nodes) {
   std::string text = "addauth digest USER:PASSWORD adds an identity";
   for (const auto& place : {path, parent_of(path)}) try {
-      std::string entries;
-      for (const auto& entry : nodes.acl(place).first)
-        entries += (entries.empty() ? "" : ", ") + entry.who.scheme + ":" + entry.who.name + ":" +
-                   zk::permissions_text(entry.perms);
+      const auto entries = joined(nodes.acl(place).first, ", ", [](const auto& entry) {
+        return entry.who.scheme + ":" + entry.who.name + ":" + zk::permissions_text(entry.perms);
+      });
       return "ACL of " + place + ": " + entries + ". " + text;
     } catch (const refusal& e) {  // of what is not there yet, the parent decides
       if (e.code != zk::err::no_node) return "This session may not read its ACL either. " + text;

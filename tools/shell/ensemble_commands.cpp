@@ -2,6 +2,7 @@
 
 #include <sstream>
 
+#include "base/text.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/files.hpp"
 #include "tools/shell/json_forms.hpp"
@@ -28,11 +29,6 @@ std::string connect_string(const std::string& configuration) {
   return version + " " + servers;
 }
 
-std::string lower(std::string text) {
-  for (auto& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
-
 /// The servers of a file, as -members takes them.
 std::string members_of(const std::string& file) {
   std::istringstream lines(read_file(file));
@@ -41,7 +37,7 @@ std::string members_of(const std::string& file) {
     if (line.ends_with('\r')) line.pop_back();
     const auto begin = line.find("server.");
     if (begin == std::string::npos || line.find_first_not_of(" \t\xEF\xBB\xBF") != begin) continue;
-    members += (members.empty() ? "" : ",") + line.substr(begin);
+    append_item(members, ",", line.substr(begin));
   }
   if (members.empty())
     throw command_error(file + " names no servers", "Write one line for each server: server.1=HOST:2888:3888;2181");
@@ -74,8 +70,8 @@ void reconfig(shell& in, const arguments& given) {
       throw command_error("-v must be followed by a long (configuration version)");
   }
   const auto members = given.has("file") ? members_of(given.value("file")) : given.value("members");
-  const auto now =
-      in.nodes().reconfigure(lower(given.value("add")), lower(given.value("remove")), lower(members), version);
+  const auto now = in.nodes().reconfigure(lower_case(given.value("add")), lower_case(given.value("remove")),
+                                          lower_case(members), version);
   if (in.json()) return in.say_json({{"configuration", now.data}, {"stat", to_json(now.stat)}});
   in.say("Committed new configuration:\n" + now.data);
   if (given.has("s")) in.say(stat_text(now.stat));

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "base/text.hpp"
 #include "tools/shell/paths.hpp"
 
 namespace troupe::tools::cli {
@@ -85,7 +86,7 @@ std::string with_ports(const std::string& servers) {
     at = end + 1;
     if (server.empty()) continue;
     const auto name_end = server.find(']') == std::string::npos ? 0 : server.find(']');
-    result += (result.empty() ? "" : ",") + server + (server.find(':', name_end) == std::string::npos ? ":2181" : "");
+    append_item(result, ",", server + (server.find(':', name_end) == std::string::npos ? ":2181" : ""));
   }
   return result;
 }

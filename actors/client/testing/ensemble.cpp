@@ -6,6 +6,7 @@
 
 #include "actors/client/testing/child_node.hpp"
 #include "actors/client/testing/scratch_directory.hpp"
+#include "base/text.hpp"
 
 namespace troupe::testing {
 
@@ -28,13 +29,6 @@ std::filesystem::path find_executable(const std::filesystem::path& given) {
       "ensemble_options::executable");
 }
 
-template <class List, class Text>
-std::string comma_separated(const List& list, Text text_of) {
-  std::string out;
-  for (const auto& one : list) out += (out.empty() ? "" : ",") + text_of(one);
-  return out;
-}
-
 std::string quoted_path(const std::filesystem::path& file) {
   std::ostringstream out;
   out << std::filesystem::absolute(file);
@@ -50,8 +44,8 @@ ensemble::ensemble(const ensemble_options& options) : timeout_(options.timeout) 
   directory_ = std::make_unique<scratch_directory>();
   for (int id = 1; id <= options.nodes; ++id)
     nodes_.push_back(std::make_unique<child_node>(id, directory_->path(), executable, options.settings));
-  const auto members = comma_separated(nodes_, [](const auto& node) { return node->member_entry(); });
-  const auto plugins = comma_separated(options.plugins, quoted_path);
+  const auto members = joined(nodes_, ",", [](const auto& node) { return node->member_entry(); });
+  const auto plugins = joined(options.plugins, ",", quoted_path);
   for (const auto& node : nodes_) {
     node->write_configuration(members, plugins);
     node->start();
@@ -62,13 +56,13 @@ ensemble::ensemble(const ensemble_options& options) : timeout_(options.timeout) 
 ensemble::~ensemble() = default;
 
 std::string ensemble::connect_string() const {
-  return comma_separated(nodes_, [](const auto& node) { return node->actor_port().address(); });
+  return joined(nodes_, ",", [](const auto& node) { return node->actor_port().address(); });
 }
 
 std::string ensemble::connect_string(int node) const { return node_at(node).actor_port().address(); }
 
 std::string ensemble::zookeeper_connect_string() const {
-  return comma_separated(nodes_, [](const auto& node) { return node->client_port().address(); });
+  return joined(nodes_, ",", [](const auto& node) { return node->client_port().address(); });
 }
 
 std::string ensemble::server_log(int node) const { return node_at(node).log(); }

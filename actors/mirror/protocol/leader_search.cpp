@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.hpp"
+
 namespace troupe::mirror {
 
 namespace {
@@ -32,7 +34,7 @@ void leader_search::on_failure(std::string error, bool was_leader, std::int64_t 
 std::string leader_search::errors() const {
   std::string text;
   for (std::size_t i = 0; i < servers_.size(); ++i)
-    if (!errors_[i].empty()) text += (text.empty() ? "" : "; ") + servers_[i] + ": " + errors_[i];
+    if (!errors_[i].empty()) append_item(text, "; ", servers_[i] + ": " + errors_[i]);
   return text;
 }
 

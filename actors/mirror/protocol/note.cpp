@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::mirror {
@@ -47,8 +48,7 @@ void read_source(const std::filesystem::path& name, persistence::medium& on, not
 void require_same_source(const std::filesystem::path& directory, const note& found,
                          const std::vector<std::string>& servers) {
   if (found.source.empty() || std::ranges::find_first_of(found.source, servers) != found.source.end()) return;
-  std::string source;
-  for (const auto& address : found.source) source += (source.empty() ? "" : ",") + address;
+  const auto source = joined(found.source, ",");
   const auto* remedy = found.has_cut_over_begun() ? "stop all nodes and empty their data directories"
                                                   : "create the file `recopy` in the data directory";
   throw persistence::storage_error(directory.string() + ": holds the data of the ZooKeeper at " + source +

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 
 namespace troupe::migration {
 
@@ -14,13 +15,6 @@ namespace {
 constexpr std::int32_t default_request_bytes = 0xfffff;  ///< of jute.maxbuffer and of max-request-size
 constexpr std::int64_t default_id_base = 1000;           ///< of mirror-id-base
 constexpr std::size_t sha1_in_base64 = 28;
-
-template <class Items, class Text>
-std::string joined(const Items& items, const char* separator, const Text& text_of) {
-  std::string out;
-  for (const auto& item : items) out += (out.empty() ? "" : separator) + text_of(item);
-  return out;
-}
 
 /// In earlier releases an observer counts when a leader looks for its quorum.
 bool can_be_mirrored(const std::string& version) {

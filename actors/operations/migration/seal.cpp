@@ -5,6 +5,7 @@
 
 #include "actors/operations/migration/cut_over.hpp"
 #include "actors/zkclient/client.hpp"
+#include "base/text.hpp"
 #include "schema/endpoint.hpp"
 
 namespace troupe::migration {
@@ -23,10 +24,6 @@ constexpr auto seal_in_doubt =
     "ZooKeeper servers so that they stay stopped, and run `troupe migrate cutover --guided --zookeeper-data=DIR ...` "
     "with the files of a majority of them.";
 
-bool is_loopback_name(const std::string& host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
-
 bool is_of_earlier_release(const node_answer& node) { return node.status && node.status->is_earlier_release; }
 
 std::int64_t seal_id_of(const mirror::voter& voter, const ensemble_view& view) {
@@ -42,7 +39,7 @@ std::string sealing_list(const ensemble_view& view, std::uint16_t unused_port) {
   for (const auto& voter : voters) {
     const auto clients = parse_endpoint(view.find(voter.id)->address);
     if (!clients) throw refused(view.find(voter.id)->address + " is not HOST:PORT");
-    on_loopback += is_loopback_name(clients->host) ? 1 : 0;
+    on_loopback += is_loopback(clients->host) ? 1 : 0;
     const endpoint quorum{clients->host, unused_port++};
     list.append(list.empty() ? "server." : ",server.").append(std::to_string(seal_id_of(voter, view)));
     list.append("=").append(quorum.text()).append(":").append(std::to_string(unused_port++));

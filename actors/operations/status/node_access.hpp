@@ -32,8 +32,5 @@ class node_access {
 };
 
 inline bool is_wildcard(const endpoint& address) { return address.host == "0.0.0.0" || address.host == "::"; }
-inline bool is_loopback(const std::string& host) {
-  return host.starts_with("127.") || host == "::1" || host == "localhost";
-}
 
 }  // namespace troupe::operations

@@ -5,6 +5,7 @@
 
 #include "actors/operations/status/node_words.hpp"
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/fresh_reports.hpp"
 #include "cluster/status/wording.hpp"
@@ -269,7 +270,7 @@ std::string no_answer_text(const std::vector<endpoint>& addresses, node_access& 
     const auto problem = access.problem_of(address);
     parts.push_back(address.text() + (problem.empty() ? "" : " (" + problem + ")"));
   }
-  return "no node answers at " + status::joined(parts, ", ") +
+  return "no node answers at " + joined(parts, ", ") +
          ". Name the client port of a running node with --server; a port with TLS needs --tls-ca=FILE, and perhaps "
          "--tls-certificate=FILE";
 }

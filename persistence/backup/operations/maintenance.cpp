@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/base_names.hpp"
@@ -46,7 +47,7 @@ void require_intact_survivor(const store& repository, const contents& all, const
     try {
       return repository.open(*base).check_sum(*base, no_progress);
     } catch (const damaged_file&) {
-      problem += (problem.empty() ? "" : ", ") + base->name;
+      append_item(problem, ", ", base->name);
     } catch (const unreadable_file& e) {
       if (e.kind() == problem_kind::key_mismatch) return;  // Pruning needs no key.
       throw;

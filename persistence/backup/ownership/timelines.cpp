@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 
@@ -28,8 +29,7 @@ manifest base_on_timeline(const contents& all, const std::string& timeline, cons
   auto own = all;
   std::erase_if(own.bases, [&](const manifest& base) { return timeline_name_of(base) != timeline; });
   if (own.bases.empty()) {
-    std::string known;
-    for (const auto& one : timelines_of(all)) known += (known.empty() ? "" : ", ") + one.name;
+    const auto known = joined(timelines_of(all), ", ", [](const auto& one) { return one.name; });
     throw invalid_request("the repository has no timeline '" + timeline + "'; it has " +
                           (known.empty() ? "none" : known));
   }

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "base/secret_file.hpp"
+#include "base/text.hpp"
 #include "persistence/backup/s3/s3_reply.hpp"
 
 namespace troupe::backup {
@@ -31,8 +32,7 @@ s3_credentials read_credentials_file(const std::filesystem::path& file, const st
     if (line.starts_with('[')) in_profile = line == "[" + profile + "]";
     const auto equals = line.find('=');
     if (!in_profile || equals == std::string::npos) continue;
-    auto key = secret_text(line.substr(0, equals));
-    std::ranges::transform(key, key.begin(), [](unsigned char letter) { return std::tolower(letter); });
+    const auto key = lower_case(secret_text(line.substr(0, equals)));
     const auto value = secret_text(line.substr(equals + 1));
     if (key == "aws_access_key_id") out.access_key = value;
     if (key == "aws_secret_access_key") out.secret_key = value;

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "base/clock.hpp"
+#include "base/text.hpp"
 #include "persistence/backup/repository/sha256.hpp"
 
 namespace troupe::backup {
@@ -46,7 +47,7 @@ std::string sha256_hex_of(std::string_view bytes) {
 std::string with_single_blanks(const std::string& value) {
   std::istringstream words(value);
   std::string out;
-  for (std::string word; words >> word;) out += (out.empty() ? "" : " ") + word;
+  for (std::string word; words >> word;) append_item(out, " ", word);
   return out;
 }
 
@@ -76,7 +77,7 @@ struct signed_url {
 
 std::string s3_query_text(const s3_query& query) {
   std::string text;
-  for (const auto& [name, value] : query) text += (text.empty() ? "" : "&") + name + "=" + s3_url_encoded(value, false);
+  for (const auto& [name, value] : query) append_item(text, "&", name + "=" + s3_url_encoded(value, false));
   return text;
 }
 
@@ -98,7 +99,7 @@ void sign_s3_request(http_request& request, const s3_credentials& keys, const st
   std::string names;
   for (const auto& [name, value] : request.headers) {
     canonical += name + ":" + with_single_blanks(value) + "\n";
-    names += (names.empty() ? "" : ";") + name;
+    append_item(names, ";", name);
   }
   canonical += "\n" + names + "\n" + payload;
 
@@ -106,7 +107,7 @@ void sign_s3_request(http_request& request, const s3_credentials& keys, const st
   std::string scope;
   for (const auto& step : std::array<std::string, 4>{time.substr(0, 8), region, "s3", "aws4_request"}) {
     key = hmac_sha256(key, step);
-    scope += (scope.empty() ? "" : "/") + step;
+    append_item(scope, "/", step);
   }
   const auto signature = hmac_sha256(key, "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + sha256_hex_of(canonical));
   request.headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + keys.access_key + "/" + scope +

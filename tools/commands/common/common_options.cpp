@@ -21,24 +21,6 @@ CLI::Option* add_path_option(CLI::App& command, std::string& to, const std::stri
   return command.add_option("--path", to, says)->type_name("PATH")->check(what_is_wrong);
 }
 
-void add_server_options(CLI::App& command, server_options& to) {
-  command.add_option("--server", to.servers, "client addresses of a running ensemble")->type_name("HOST:PORT,...");
-  command
-      .add_option("--auth", to.identities,
-                  "credentials for the digest scheme; repeatable (environment variable: TROUPE_AUTH)")
-      ->type_name("USER:PASSWORD")
-      ->envname("TROUPE_AUTH")
-      ->allow_extra_args(false);
-  command.add_option("--jaas", to.jaas, "logs in with SASL, using the Client section of this JAAS file")
-      ->type_name("FILE");
-  command.add_option("--tls-ca,--tls-authorities", to.tls.authorities, "uses TLS, and trusts these CA certificates")
-      ->type_name("FILE")
-      ->envname("TROUPE_TLS_CA");
-  command.add_option("--tls-certificate", to.tls.certificate, "the client certificate, with its key")
-      ->type_name("FILE")
-      ->envname("TROUPE_TLS_CERTIFICATE");
-}
-
 client_options connection_options(const server_options& server) {
   client_options result;
   result.servers = server.servers;

@@ -32,7 +32,6 @@ struct server_options {
   client_options::tls_files tls;
   std::filesystem::path jaas;
 };
-void add_server_options(CLI::App&, server_options&);
 client_options connection_options(const server_options&);
 
 /// "0x100000001", as everything here prints them. Throws usage_error.

@@ -7,6 +7,7 @@
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/node/start_record.hpp"
+#include "base/text.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
@@ -165,7 +166,7 @@ status::deployment find_local_node(const ensemble_options& options) {
   const auto surveyed = survey_ensemble(options);
   // Paths and process ids repeat between containers, so only the address shows that a node is on this machine.
   const auto* report = surveyed.now.view.report_of(surveyed.now.view.self);
-  if (report != nullptr && operations::is_loopback(surveyed.answered_at.host)) {
+  if (report != nullptr && is_loopback(surveyed.answered_at.host)) {
     const auto owner = read_pid(std::filesystem::path(report->deployed.data_dir) / "lock");
     if (owner != 0 && owner == static_cast<pid_t>(report->deployed.pid)) return report->deployed;
   }

@@ -9,6 +9,7 @@
 
 #include "actors/kerberos/environment.hpp"
 #include "actors/node/start_record.hpp"
+#include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
@@ -86,8 +87,7 @@ zoo_cfg_result load_node_source(const node_source& source, node_actor_config& ca
 node_config config_of(const node_source& source) {
   node_actor_config caf;
   auto loaded = load_node_source(source, caf).loaded;
-  std::string problems;
-  for (const auto& error : loaded.errors) problems += (problems.empty() ? "" : "\n") + error;
+  const auto problems = joined(loaded.errors, "\n");
   if (!problems.empty()) throw usage_error(problems);
   kerberos::use_configuration(loaded.config.kerberos_config);
   return std::move(loaded.config);

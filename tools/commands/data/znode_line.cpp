@@ -5,6 +5,7 @@
 
 #include "base/base64.hpp"
 #include "base/printable.hpp"
+#include "base/text.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/zookeeper_records.hpp"
@@ -78,10 +79,9 @@ znode_line parse_znode(std::string_view text) {
 }
 
 std::string acl_text(const zk::acl_list& list) {
-  std::string out;
-  for (const auto& entry : list)
-    out += (out.empty() ? "" : ",") + entry.who.scheme + ":" + printable(entry.who.name) + ":" +
-           zk::permissions_text(entry.perms);
+  const auto out = joined(list, ",", [](const auto& entry) {
+    return entry.who.scheme + ":" + printable(entry.who.name) + ":" + zk::permissions_text(entry.perms);
+  });
   return out.empty() ? "world:anyone:cdrwa" : out;
 }
 

@@ -9,6 +9,7 @@
 #include "actors/config/configuration_value.hpp"
 #include "actors/zkclient/requests.hpp"
 #include "base/printable.hpp"
+#include "base/text.hpp"
 #include "cluster/commit/tenants/tenant_limit.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
@@ -74,7 +75,7 @@ void change_limits(const ensemble_options& where, const std::function<void(commi
 
 std::string limit_line(const commit::tenant_limit& limit) {
   std::string values;
-  const auto add = [&](const std::string& value) { values += (values.empty() ? "" : ", ") + value; };
+  const auto add = [&](const std::string& value) { append_item(values, ", ", value); };
   if (limit.requests != 0) add(std::to_string(limit.requests) + " requests/s");
   if (limit.bytes != 0) add(size_text(limit.bytes) + "/s");
   if (limit.watches != 0) add(std::to_string(limit.watches) + " watches");

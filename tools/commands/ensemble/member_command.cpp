@@ -12,6 +12,7 @@
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/zkclient/requests.hpp"
+#include "base/text.hpp"
 #include "cluster/commit/connection.hpp"
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
@@ -231,7 +232,7 @@ class same_ensemble_check {
     for (const auto& [ensemble, nodes] : found)
       parts.push_back(status::nodes_text(std::vector<node_id>(nodes.begin(), nodes.end())) + " reported the id " +
                       ensemble);
-    throw usage_error("the servers belong to different ensembles: " + status::joined(parts, "; ") +
+    throw usage_error("the servers belong to different ensembles: " + joined(parts, "; ") +
                       ". Stop the nodes of the unwanted ensemble, empty their data directories, and retry. A node that "
                       "is named twice has changed its ensemble: first save the folder `damaged` of its data directory, "
                       "which has its earlier data");

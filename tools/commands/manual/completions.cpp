@@ -2,6 +2,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/text.hpp"
 #include "tools/commands/manual/manual.hpp"
 
 namespace troupe::tools {
@@ -102,8 +103,7 @@ std::string bash_completion(const CLI::App& app) {
          "  fi\n"
          "  case $prev in\n";
   for (const auto& [type, options] : by_type) {
-    std::string pattern;
-    for (const auto& option : options) pattern += (pattern.empty() ? "" : "|") + option;
+    const auto pattern = joined(options, "|");
     const char* action = type == "FILE" ? "_filedir; return" : type == "DIR" ? "_filedir -d; return" : "return";
     out << "    " << pattern << ") " << action << " ;;\n";
   }

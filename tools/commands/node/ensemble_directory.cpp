@@ -12,6 +12,7 @@
 #include "actors/config/configuration_reader.hpp"
 #include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
+#include "base/text.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/known_members.hpp"
 
@@ -97,12 +98,6 @@ std::string node_conf(const ensemble_plan& plan, int id) {
   return text;
 }
 
-std::string lines(const std::vector<std::string>& errors) {
-  std::string result;
-  for (const auto& e : errors) result += (result.empty() ? "" : "\n") + e;
-  return result;
-}
-
 /// What is wrong with a file that is not written yet can only be one of the settings: "FILE:LINE: " would lead nowhere.
 std::string without_place(const std::string& error, const std::string& file) {
   if (!error.starts_with(file)) return error;
@@ -130,7 +125,7 @@ ensemble plan_ensemble(const fs::path& directory, const ensemble_plan& plan) {
     const auto file = (at / "node.conf").string();
     auto read = parse_configuration(node_conf(plan, id), file, at, caf);
     for (auto& error : read.errors) error = without_place(error, file);
-    if (!read.errors.empty()) throw usage_error(lines(read.errors));
+    if (!read.errors.empty()) throw usage_error(joined(read.errors, "\n"));
     if (!sets(plan, "peer-secret")) read.config.link_secret.clear();  // is made with the ensemble
     result.push_back({at, std::move(read.config)});
   }
@@ -168,7 +163,7 @@ ensemble read_ensemble(const fs::path& directory) {
     node_actor_config caf;
     const auto at = node_directory(directory, id);
     auto read = load_configuration(at / "node.conf", caf);
-    if (!read.errors.empty()) throw usage_error(lines(read.errors));
+    if (!read.errors.empty()) throw usage_error(joined(read.errors, "\n"));
     result.push_back({at, with_known_addresses(read.config)});
   }
   const std::size_t expected = std::max<std::size_t>(1, result.front().config.members.size());
@@ -183,11 +178,9 @@ ensemble read_ensemble(const fs::path& directory) {
 }
 
 std::string connect_string(const ensemble& nodes) {
-  std::string result;
-  for (const auto& n : nodes) {
-    result += (result.empty() ? "" : ",") + endpoint{n.config.client_address, n.config.client_port}.text();
-  }
-  return result;
+  return joined(nodes, ",", [](const auto& n) {
+    return endpoint{n.config.client_address, n.config.client_port}.text();
+  });
 }
 
 held_lock::held_lock(const fs::path& file, int open_flags) : fd_(::open(file.c_str(), open_flags | O_CLOEXEC, 0644)) {

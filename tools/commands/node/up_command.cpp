@@ -16,6 +16,7 @@
 #include <thread>
 
 #include "actors/operations/status/node_words.hpp"
+#include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
@@ -66,7 +67,7 @@ void check_agreement(const up_options& options, const ensemble& nodes) {
 std::string obstacles_of(const ensemble& nodes, std::int64_t patience_ms) {
   std::string result;
   for (const auto& n : nodes) {
-    for (const auto& e : preflight(n.config, patience_ms)) result += (result.empty() ? "" : "\n") + n.name() + ": " + e;
+    for (const auto& e : preflight(n.config, patience_ms)) append_item(result, "\n", n.name() + ": " + e);
   }
   return result;
 }
@@ -137,10 +138,9 @@ void print_other_ports(std::ostream& out, const ensemble& nodes) {
   for (const auto& n : nodes) {
     const auto& c = n.config;
     if (c.http_port != 0)
-      pages += (pages.empty() ? "" : " ") +
-               ((c.http_tls ? "https://" : "http://") + endpoint{c.http_address, c.http_port}.text());
-    if (c.actor_port != 0) actors += (actors.empty() ? "" : ",") + endpoint{c.actor_address, c.actor_port}.text();
-    if (c.peer_address) peers += (peers.empty() ? "" : ",") + c.peer_address->text();
+      append_item(pages, " ", (c.http_tls ? "https://" : "http://") + endpoint{c.http_address, c.http_port}.text());
+    if (c.actor_port != 0) append_item(actors, ",", endpoint{c.actor_address, c.actor_port}.text());
+    if (c.peer_address) append_item(peers, ",", c.peer_address->text());
   }
   if (!peers.empty()) out << "peers:  " << peers << "\n";
   if (!actors.empty()) out << "actors: " << actors << "\n";
