@@ -3,12 +3,12 @@
 
 # shellcheck disable=SC2034  # the scripts that source this file use them
 {
-  build_packages=(g++ cmake ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
+  build_packages=(g++ ccache cmake ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
     libmicrohttpd-dev libcurl4-openssl-dev libexpat1-dev libkrb5-dev libpcre2-dev libisal-dev libjs-chart.js libjs-codemirror node-diff
     libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev)
   check_packages=(clang mold python3)
-  sanitizer_packages=(ccache clang libclang-rt-dev mold)
-  test_packages=(ccache dpkg-dev git spin python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper
+  sanitizer_packages=(clang libclang-rt-dev mold)
+  test_packages=(dpkg-dev git spin python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper
     python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
     default-jdk-headless libcurator-recipes-java chromium chromium-driver)
   cores=$(nproc)

@@ -1,11 +1,6 @@
 # Where ccache is installed, nothing is compiled twice, in another clone neither: no path of the clone may enter its keys.
 find_program(CCACHE ccache)
-set(found OFF)
-if(CCACHE)
-  set(found ON)
-endif()
-# Decided once for a build directory, because a new launcher would compile everything again.
-option(TROUPE_CCACHE "Compile through ccache" ${found})
+option(TROUPE_CCACHE "Compile through ccache, if it is installed" ON)
 if(TROUPE_CCACHE AND CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
   if(PROJECT_IS_TOP_LEVEL)
