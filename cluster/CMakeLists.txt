@@ -8,7 +8,7 @@ troupe_add_folder(troupe_tree STATIC cluster/tree PIC)  # programs get it: cmake
 target_link_libraries(troupe_tree PUBLIC troupe_schema OpenSSL::Crypto)
 
 # The name troupe_backup belongs to persistence/backup.
-troupe_add_folder(troupe_backup_state STATIC cluster/backup HEADERS pure)
+troupe_add_folder(troupe_backup_state STATIC cluster/backup HEADERS pure COLD)
 target_link_libraries(troupe_backup_state PUBLIC troupe_schema)
 
 troupe_pure_library(session)

@@ -24,7 +24,7 @@ function(troupe_executable name library)
   target_link_libraries(${name} PRIVATE ${library} troupe_warnings $<TARGET_NAME_IF_EXISTS:PkgConfig::jemalloc>)
   # Of a template that several objects instantiate, the linker keeps the first copy. Hot code comes first, so that it does not call the
   # less optimized copies of cold code.
-  foreach(target troupe_commit troupe_tree troupe_zab troupe_watch troupe_session troupe_extension ${hot_targets} troupe_io troupe_backup
+  foreach(target troupe_commit troupe_tree troupe_zab troupe_watch troupe_session troupe_extension ${hot_targets} troupe_io
           troupe_sockets troupe_zookeeper ${ARGN})
     target_sources(${name} PRIVATE $<TARGET_OBJECTS:${target}>)
   endforeach()

@@ -1,5 +1,5 @@
 # Fuzzers of every decoder (README.md). With TROUPE_FUZZ, which needs clang, each is a libFuzzer program; without it they
-# are parts of test_fuzz, which replays the corpus as unit tests.
+# are parts of test_fuzz, which replays the corpus as unit tests of a build with sanitizers.
 
 # troupe_fuzzer(DECODER LONGEST_INPUT LIBRARIES...). This is the one list of decoders: `run` reads these lines too. The longest
 # input, in bytes, has room for every seed and is short enough that runs stay fast (long runs take longer ones: `run`); slow ones
@@ -21,8 +21,10 @@ function(troupe_fuzzer name max_len)
   else()
     target_sources(test_fuzz PRIVATE ${name}.cpp)
     target_link_libraries(test_fuzz PRIVATE ${ARGN})
-    add_test(NAME fuzz/${name} COMMAND test_fuzz ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
-    set_tests_properties(fuzz/${name} PROPERTIES LABELS unit)
+    if(TROUPE_SANITIZE)
+      add_test(NAME fuzz/${name} COMMAND test_fuzz ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+      set_tests_properties(fuzz/${name} PROPERTIES LABELS unit)
+    endif()
   endif()
 endfunction()
 
@@ -32,12 +34,14 @@ if(TROUPE_FUZZ)
   endif()
   add_custom_target(fuzzers)
 else()
-  add_executable(test_fuzz replay.cpp)
+  add_executable(test_fuzz EXCLUDE_FROM_ALL replay.cpp)  # without sanitizers, only clang-tidy uses its commands
   set_target_properties(test_fuzz PROPERTIES UNITY_BUILD OFF)  # each fuzzer has its own fuzz_one
   target_compile_definitions(test_fuzz PRIVATE TROUPE_FUZZ_REPLAY)
   troupe_compile(test_fuzz HEADERS node COLD)
   target_compile_options(test_fuzz PRIVATE ${troupe_skip_library_headers} $<$<BOOL:${troupe_skip_library_headers}>:-O0>)
-  add_dependencies(unit_tests test_fuzz)
+  if(TROUPE_SANITIZE)
+    add_dependencies(unit_tests test_fuzz)
+  endif()
 endif()
 
 troupe_fuzzer(actor_requests 215 troupe_commit troupe_watch)
