@@ -5,12 +5,13 @@
 {
   build_packages=(g++ ccache cmake ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
     libmicrohttpd-dev libcurl4-openssl-dev libexpat1-dev libkrb5-dev libpcre2-dev libisal-dev libjs-chart.js libjs-codemirror node-diff
-    libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev)
+    libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev procps)
   check_packages=(clang mold python3)
   sanitizer_packages=(clang libclang-rt-dev mold)
-  test_packages=(dpkg-dev git spin python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper
-    python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
-    default-jdk-headless libcurator-recipes-java chromium chromium-driver)
+  short_test_packages=(git python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper default-jdk-headless
+    libcurator-recipes-java)
+  test_packages=("${short_test_packages[@]}" dpkg-dev spin python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
+    chromium chromium-driver)
   cores=$(nproc)
 }
 
@@ -114,6 +115,10 @@ files() {
 step_name=
 step_began=0
 step_times=
+steps_ended=false
+
+# The last command of a script. After a signal, the exit code that the trap sees is that of the last finished command, often 0.
+end_steps() { steps_ended=true; }
 
 step() {
   end_step ""
@@ -131,13 +136,26 @@ end_step() {
   step_name=
 }
 
+# The descendants of a process in our process group. The guard of a test has its own group, and must live to end the test's nodes.
+descendants_of() {
+  local child
+  for child in $(pgrep --parent "$1" --pgroup 0); do
+    [ "$child" != "$BASHPID" ] || continue
+    echo "$child"
+    descendants_of "$child"
+  done
+}
+
 print_steps() {
-  local verdict=passed
-  if [ "$1" = 0 ]; then
+  local verdict=passed descendants
+  if [ "$1" = 0 ] && "$steps_ended"; then
     end_step ""
   else
-    end_step ": FAILED"
     verdict=FAILED
+    [ "$1" != 0 ] || verdict=INTERRUPTED
+    end_step ": $verdict"
+    mapfile -t descendants < <(descendants_of $$)
+    kill "${descendants[@]}" 2> /dev/null || true
   fi
   printf '\n%s%s  in all: %s\n' "$step_times" "$(minutes_and_seconds $SECONDS)" "$verdict"
 }

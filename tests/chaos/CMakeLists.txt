@@ -43,7 +43,7 @@ if(TARGET troupe AND TARGET troupe_history AND TARGET troupe_persistence AND TAR
       set_tests_properties(chaos/${mix} PROPERTIES LABELS chaos TIMEOUT 900 COST 30
         ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;CHAOS_BUILD=${CMAKE_BINARY_DIR}")
       troupe_test_needs(chaos/${mix} ${programs})
-      if(NOT mix MATCHES "^(everything|lost-data|snapshots)$")  # ./dev test runs these, ./dev soak all
+      if(NOT mix MATCHES "^(everything|lost-data|snapshots)$")  # ./dev test --all runs these, ./dev soak all
         set_property(TEST chaos/${mix} APPEND PROPERTY LABELS soak)
       endif()
     endforeach()

@@ -24,11 +24,12 @@ set_tests_properties(sim PROPERTIES LABELS simulation)
 
 # Campaigns use all cores, and run alone: beside them, nodes of other tests stand still for seconds.
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-add_test(NAME sim/seeds COMMAND troupe-simulate --seeds 1..1000 --jobs ${cores})
-set_tests_properties(sim/seeds PROPERTIES LABELS simulation)
+add_test(NAME sim/first_seeds COMMAND troupe-simulate --seeds 1..200 --jobs ${cores})
+add_test(NAME sim/seeds COMMAND troupe-simulate --seeds 201..1000 --jobs ${cores})
+set_tests_properties(sim/first_seeds sim/seeds PROPERTIES LABELS simulation)
 add_test(NAME sim/more_seeds COMMAND troupe-simulate --seeds 1001..6000 --jobs ${cores})
 set_tests_properties(sim/more_seeds PROPERTIES LABELS "simulation;soak")
-set_tests_properties(sim/seeds sim/more_seeds PROPERTIES RUN_SERIAL ON TIMEOUT 1800)
+set_tests_properties(sim/first_seeds sim/seeds sim/more_seeds PROPERTIES RUN_SERIAL ON TIMEOUT 1800)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS failed_seeds.txt)
 file(STRINGS failed_seeds.txt lines REGEX "^[0-9]")

@@ -1,0 +1,32 @@
+"""The last line of ./dev and .ci/run says `passed` only if every step has run and passed."""
+
+import pathlib
+import signal
+import subprocess
+import unittest
+
+
+def start(commands):
+    return subprocess.Popen(["bash", "-c", f"set -eu; . .ci/steps.sh; step one > /dev/null; {commands}; end_steps"],
+                            cwd=pathlib.Path(__file__).parents[2], stdout=subprocess.PIPE, text=True)
+
+
+class StepReport(unittest.TestCase):
+    def test_the_verdict_follows_the_steps(self):
+        for command, verdict, code in ("true", "passed", 0), ("false", "FAILED", 1):
+            script = start(command)
+            self.assertIn("in all: " + verdict, script.communicate()[0])
+            self.assertEqual(script.returncode, code)
+
+    def test_sigterm_is_reported_and_ends_the_processes_of_the_step(self):
+        script = start("sh -c 'sleep 120 & echo started; wait'")
+        self.assertEqual(script.stdout.readline(), "started\n")
+        script.terminate()
+        report = script.communicate(timeout=60)[0]  # A surviving process would keep the pipe open.
+        self.assertIn("one: INTERRUPTED", report)
+        self.assertIn("in all: INTERRUPTED", report)
+        self.assertEqual(script.returncode, -signal.SIGTERM)
+
+
+if __name__ == "__main__":
+    unittest.main()
