@@ -95,7 +95,7 @@ void manual_backup::find_commit_point() {
     env_.sleep_ms(commit_point_pause_ms);
     plan_.committed = recorded_commit_point(node);
   }
-  if (plan_.committed == 0 && plan_.logged != 0)
+  if (plan_.committed == 0)
     throw storage_error(
         node.data.string() +
         ": no transaction is known to be committed; back up a node that serves, or see `troupe recover`");

@@ -59,6 +59,12 @@ TEST_CASE_FIXTURE(operated_node, "a backup by hand of one of several voters ends
   CHECK(operation.execute().last == committed);
 }
 
+TEST_CASE_FIXTURE(operated_node, "a backup by hand of a voter that has received nothing yet advises another node") {
+  persistence::establish(*persistence::open_storage({.directory = fresh.path, .ballast = false}).log, 1);
+  persistence::establish_origin(fresh.path, false, 0);
+  CHECK_THROWS_WITH(manual_backup(env, {fresh.path}).execute(), Contains("back up a node that serves"));
+}
+
 TEST_CASE_FIXTURE(operated_node, "a backup by hand replaces a corrupted backup of the same transaction") {
   cut_off(kept.take(data.path, last(), now_ms).name + ".backup");
   const auto again = manual_backup(env, {data.path}).execute();
