@@ -31,7 +31,10 @@ void write_repository_id(store& to, std::uint64_t id) {
 }
 
 void require_repository_id(const store& from, std::uint64_t id) {
-  if (fetch_repository_id(from) == id) return;
+  const auto found = fetch_repository_id(from);
+  if (found == id) return;
+  if (found)
+    throw repository_changed("the repository now has the id " + repository_id_text(*found) + "; checking whose it is");
   throw backup_error(problem_kind::repository_missing, "the repository no longer has the id " + repository_id_text(id) +
                                                            "; check that the right file system is mounted");
 }

@@ -14,7 +14,7 @@ inline constexpr auto repository_id_name = "repository.id";
 /// Nothing if the object is absent or corrupted. Throws persistence::storage_error if the repository cannot be read.
 std::optional<std::uint64_t> read_repository_id(const store&);
 void write_repository_id(store&, std::uint64_t id);
-/// Throws persistence::storage_error unless the repository has this id. Needs no listing.
+/// Throws repository_changed if the repository has another id, and persistence::storage_error if it has none. Needs no listing.
 void require_repository_id(const store&, std::uint64_t id);
 /// An empty directory in the place of the known repository is a mount point without its mount, or a repository that was deleted.
 /// Throws persistence::storage_error if neither an id was `found` nor the base backup of the `known` repository is listed.

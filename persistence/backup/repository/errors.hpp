@@ -32,6 +32,13 @@ class unreadable_file : public backup_error {
       : backup_error(kind, text) {}
 };
 
+/// The location holds a repository with another id. Two workers that start on an empty repository cause that too, so only a new
+/// admission can tell whether something is wrong.
+class repository_changed : public backup_error {
+ public:
+  explicit repository_changed(const std::string& text) : backup_error(problem_kind::repository_missing, text) {}
+};
+
 /// Not a std::runtime_error, which the readers of a file would take for corruption.
 class memory_shortage : public std::exception {
  public:

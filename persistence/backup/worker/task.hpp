@@ -47,6 +47,9 @@ class task {
   bool run_step(task_host& host) {
     try {
       return step(host);
+    } catch (const repository_changed& e) {
+      needs_admission_ = true;
+      log(severity::info, e.what());
     } catch (const backup_error& e) {
       failure_ = {e.kind(), e.what()};
     } catch (const std::exception& e) {
@@ -57,6 +60,8 @@ class task {
 
   virtual workload next_workload() const { return workload::urgent; }
   const std::optional<task_failure>& failure() const { return failure_; }
+  /// The task has ended without a result or a failure, because the repository has another id.
+  bool needs_admission() const { return needs_admission_; }
   const std::vector<notice>& notices() const { return notices_; }
 
  protected:
@@ -73,6 +78,7 @@ class task {
   virtual bool step(task_host&) = 0;
 
   std::optional<task_failure> failure_;
+  bool needs_admission_ = false;
   std::vector<notice> notices_;
 };
 

@@ -195,6 +195,10 @@ void worker::finish(lane which, std::int64_t now_ms) {
   if (which == lane::background && !ended.failure()) at(which).failures = 0;
   std::visit([this](const auto& one) { on_ended(one); }, *at(which).running);
   if (which != lane::lease && ended.failure()) fail(which, *ended.failure());
+  if (ended.needs_admission()) {
+    admitted_ = false;
+    at(which).retry_ms = now_ms + std::min(pause_after(1), settings_.longest_retry_ms);
+  }
   at(which).running.reset();
 }
 
@@ -238,7 +242,7 @@ void worker::on_ended(const listing_check& check) {
 }
 
 void worker::on_ended(const log_archiving& archiving) {
-  if (archiving.failure()) return;
+  if (archiving.failure() || archiving.needs_admission()) return;
   const auto& result = archiving.outcome();
   if (result.trimmed)
     log(severity::warning, "gap in the log archive: transactions after " + persistence::zxid_text(now().kept) +

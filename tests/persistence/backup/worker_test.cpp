@@ -374,6 +374,24 @@ TEST_CASE_FIXTURE(kept_node, "an empty directory in the place of the known repos
   }
 }
 
+TEST_CASE_FIXTURE(kept_node,
+                  "a worker goes on without a failure when a second worker has given the repository another id") {
+  kept.take(data.path, last(), now_ms);
+  record_proof();
+  settings.renews_lease = true;
+  driven_worker first(kept, data.path, settings, around);
+  first.work(last());
+  write_repository_id(kept, 7);
+  create();
+  now_ms += lease_renewal_interval_ms(settings.when.log_every_ms);
+  first.work(last());
+  CHECK(kept.list().log.empty());  // Nothing is written before the new admission.
+  first.work(last());
+  CHECK(first.state().repository_id == 7);
+  CHECK(first.state().archived == last());
+  CHECK(first.state().failures == 0);
+}
+
 TEST_CASE_FIXTURE(kept_node, "a restore test that runs out of memory is given up, and only checks the files") {
   const auto base = kept.take(data.path, last(), now_ms);
   around.pause = [](workload load) {
