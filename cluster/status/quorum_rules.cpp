@@ -1,6 +1,7 @@
 /// Findings about the quorum: why there is no leader, which nodes are missing or behind, and what the next failure would cost.
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 
 #include "base/text.hpp"
@@ -242,12 +243,38 @@ finding reason_for_no_leader(const ensemble_view& view, const electorate& voters
   return election_in_progress(view, voters);
 }
 
+/// The voters that a voter without intact data waits for: those that are down, or else those that run without contact to the leader.
+std::vector<node_id> awaited_by(node_id id, const ensemble_view& view, const electorate& voters) {
+  if (!voters.forgetful.contains(id)) return {};
+  if (!voters.missing.empty() || !view.is_serving()) return voters.missing;
+  const auto is_apart = [&](node_id other) {
+    if (other == id || view.sync_of(other) != sync_state::unknown) return false;
+    if (state_of_link(view, other, view.leader()) == link_state::down) return true;
+    const auto role = view.role_of(other);
+    return !voters.forgetful.contains(other) && (role == node_role::looking || role == node_role::read_only);
+  };
+  std::vector<node_id> apart;
+  std::ranges::copy_if(voters.present, std::back_inserter(apart), is_apart);
+  return apart;
+}
+
+remedy reconnect_to_leader(const ensemble_view& view, node_id id) {
+  return {"Check the disk of " + node_text(id) + ", its connection to the leader and its recent events.",
+          node_commands(view, id).for_http_port("why"),
+          {action::check_disk_and_connection, {id}, {{id, view.leader()}}}};
+}
+
 void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters, std::vector<finding>& out) {
-  if (voters.missing.empty() || voters.is_new) return;
+  if (voters.is_new) return;
   for (const auto& [id, data] : voters.forgetful) {
+    const auto awaited = awaited_by(id, view, voters);
+    if (awaited.empty()) continue;
     finding found{"voter-waiting", severity::warning, id,
-                  data_text(id, data) + ", so it waits for every other voter; missing: " + nodes_text(voters.missing)};
-    add_start_remedies(view, voters.missing, found.remedies);
+                  data_text(id, data) + ", so it waits for every other voter; missing: " + nodes_text(awaited)};
+    if (voters.missing.empty())
+      found.remedies.push_back(reconnect_to_leader(view, awaited.front()));
+    else
+      add_start_remedies(view, awaited, found.remedies);
     if (data == voter_data::copied) found.remedies.push_back(confirm_copy(view, id));
     out.push_back(std::move(found));
   }
@@ -404,7 +431,7 @@ void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {
   for (const auto& member : view.members.members) {
     if (view.is_down(member.id)) {
       out.push_back(node_down(view, member.id));
-    } else if (view.is_serving() && (voters.missing.empty() || !voters.forgetful.contains(member.id))) {
+    } else if (view.is_serving() && awaited_by(member.id, view, voters).empty()) {
       if (auto found = node_behind(view, member.id)) out.push_back(std::move(*found));
     }
   }

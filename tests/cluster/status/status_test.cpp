@@ -425,6 +425,15 @@ TEST_CASE("a learner that is behind is reported by how far it is") {
     s.report(2).role = node_role::looking;
     CHECK(s.ids() == names{"node-not-serving"});
   }
+  SUBCASE("wiped while another voter runs without contact to the leader") {
+    s.report(2).role = node_role::looking;
+    s.report(2).data = voter_data::blank;
+    s.report(4).role = node_role::looking;
+    REQUIRE(s.ids() == names{"node-not-serving", "voter-waiting", "no-fault-tolerance"});
+    const auto waiting = diagnose(s.view).at(1);
+    CHECK(waiting.summary == "node 2 has no data, so it waits for every other voter; missing: node 4");
+    CHECK(waiting.remedies.at(0).step == remedy_step{action::check_disk_and_connection, {4}, {{4, 5}}});
+  }
   SUBCASE("wiped while another voter is down") {
     s.report(2).role = node_role::looking;
     s.report(2).data = voter_data::blank;
