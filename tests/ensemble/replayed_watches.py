@@ -1,69 +1,16 @@
 """What a persistent watch gets from the transaction log when its client comes back: every event that it may see."""
 
-import collections
-import select
-import socket
 import struct
-import threading
 import time
 
 import harness
 from kazoo.security import make_acl
 from raw_client import CREATED, DELETED, PING, PING_XID, SET_WATCHES_XID, SYNC, RawClient, string, strings
+from slow_proxy import SlowProxy
 
 SET_WATCHES2, ADD_WATCH = 105, 106
 RECURSIVE = 1
 UNREADABLE = [make_acl("world", "anyone", write=True, create=True, delete=True, admin=True)]
-
-
-class SlowLink:
-    """A relay to a peer port. After slow_down(), data for that port arrives ever later, but never stops."""
-
-    STRETCH = 5
-
-    def __init__(self, port, target_port):
-        self.target_port = target_port
-        self.slow_since = None
-        self.listener = socket.create_server(("127.0.0.1", port))
-        threading.Thread(target=self._accept, daemon=True).start()
-
-    def slow_down(self):
-        self.slow_since = time.monotonic()
-
-    def close(self):
-        self.listener.shutdown(socket.SHUT_RDWR)
-        self.listener.close()
-
-    def _accept(self):
-        while True:
-            try:
-                caller, _ = self.listener.accept()
-            except OSError:
-                return
-            threading.Thread(target=self._relay, args=(caller,), daemon=True).start()
-
-    def _due(self):
-        now = time.monotonic()
-        return now if self.slow_since is None else self.slow_since + (now - self.slow_since) * self.STRETCH
-
-    def _relay(self, caller):
-        delayed = collections.deque()
-        try:
-            with caller, socket.create_connection(("127.0.0.1", self.target_port)) as target:
-                while True:
-                    wait_s = max(delayed[0][0] - time.monotonic(), 0) if delayed else None
-                    for source in select.select([caller, target], [], [], wait_s)[0]:
-                        data = source.recv(65536)
-                        if not data:
-                            return
-                        if source is caller:
-                            delayed.append((self._due(), data))
-                        else:
-                            caller.sendall(data)
-                    while delayed and delayed[0][0] <= time.monotonic():
-                        target.sendall(delayed.popleft()[1])
-        except OSError:
-            return  # a node is down; its peer calls again
 
 
 def come_back(client, since, path):
@@ -86,7 +33,7 @@ class LaggingFollower(harness.EnsembleTest):
         hidden_port = harness.free_ports(1, distances=(0,))
         ensemble.kill(1)
         ensemble.wait_for_leader()
-        link = SlowLink(ensemble.base_port + 500, hidden_port)
+        link = SlowProxy(("127.0.0.1", hidden_port), port=ensemble.base_port + 500)
         self.addCleanup(link.close)
         ensemble.configure(1, {"peer-address": '"127.0.0.1:%d"' % hidden_port})
         ensemble.restart(1)
@@ -103,7 +50,8 @@ class LaggingFollower(harness.EnsembleTest):
             first.request(SYNC, string(home))
             # Like ZooKeeper's Java client, it takes its zxid from replies, but not from events or pings.
             _, _, since = first.reply(first.send_request(ADD_WATCH, string(home) + struct.pack(">i", RECURSIVE)))
-            link.slow_down()
+            slow_since = time.monotonic()
+            link.delay_s = lambda: 4 * (time.monotonic() - slow_since)  # Data arrives ever later, but never stops.
 
             def write_and_measure_lag():
                 created[writer.create(home + "/n-", sequence=True)] = time.monotonic()

@@ -2,17 +2,14 @@
 
 import pathlib
 import shutil
-import sys
 
 from kazoo.security import make_acl
 
 import clients
 import harness
 from migration_case import MigrationCase
+from slow_proxy import SlowProxy
 from zookeeper_ensemble import SUPERUSER
-
-sys.path.append(str(harness.SOURCE / "tests/ensemble"))
-from slow_proxy import SlowProxy  # noqa: E402
 
 JAAS = """
 QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_learner="right"; };

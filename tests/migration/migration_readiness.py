@@ -3,17 +3,14 @@
 import select
 import shutil
 import subprocess
-import sys
 
 from kazoo.security import make_acl
 
 import clients
 import harness
 from migration_case import MigrationCase
+from slow_proxy import SlowProxy
 from zookeeper_ensemble import JAVA, SUPERUSER
-
-sys.path.append(str(harness.SOURCE / "tests/ensemble"))
-from slow_proxy import SlowProxy  # noqa: E402
 
 
 class Readiness(MigrationCase):
