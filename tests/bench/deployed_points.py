@@ -50,9 +50,9 @@ class Deployment:
         ensemble.wait_for_all()
 
     def set_latency(self, round_trip_us, sync_us):
-        """As in latency/injected_latency.hpp. Troupe counts its peer ports from 0, and ZooKeeper from 1."""
+        """As in latency/injected_latency.hpp."""
         first_port = self.ensemble.address(1)[1] + PEER_PORT_DISTANCE
-        os.pwrite(self._file.fileno(), struct.pack("4i", round_trip_us, sync_us, first_port, len(self.ensemble.nodes) + 1), 0)
+        os.pwrite(self._file.fileno(), struct.pack("4i", round_trip_us, sync_us, first_port, len(self.ensemble.nodes)), 0)
 
     def load(self, name, how, spinners):
         ensemble = self.ensemble

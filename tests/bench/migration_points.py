@@ -8,7 +8,7 @@ import servers
 sys.path.append(str(servers.SOURCE / "tests/migration"))
 from mirror_nodes import MirrorNodes  # noqa: E402
 
-# The benchmark's ZooKeeper has no superuser, so it checks no ACL for the seal.
+# ZooKeeper checks no ACL for the seal.
 ZOO_CFG = "reconfigEnabled=true\nskipACL=yes\n"
 WRITING_S = 15
 

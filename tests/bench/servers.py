@@ -18,11 +18,10 @@ sys.path.insert(0, str(SOURCE / "tests/ensemble"))
 os.environ.setdefault("TROUPE", str(SOURCE / "build/troupe"))  # which harness.py looks for
 
 import harness  # noqa: E402
-import zookeeper_server  # noqa: E402
+import zoo_servers  # noqa: E402
 
 PROGRAMS = pathlib.Path(os.environ.get("BENCH_PROGRAMS", SOURCE / "build/release/tests/bench"))
-JARS = ("zookeeper", "slf4j-simple", "netty-codec", "netty-resolver", "netty-transport-native-unix-common")
-HEAP = "-Xmx4g"  # with ZooKeeper's own default, 1 GB, a million znodes are mostly garbage collection
+HEAP_MIB = 4096  # with ZooKeeper's own default, 1 GB, a million znodes are mostly garbage collection
 
 
 class Failure(Exception):
@@ -91,54 +90,22 @@ class OtherTroupe(Troupe):
         return done.stdout
 
 
-class ZooKeeper(Servers, harness.External):
+class ZooKeeper(Servers, zoo_servers.ZooKeeper):
     name = "ZooKeeper"
+    java = ["java", "-Djava.net.preferIPv4Stack=true"]  # with the optimizing compiler and the default collector
 
     def __init__(self, size, more_lines=""):
-        if not zookeeper_server.installed:
+        if not zoo_servers.installed:
             raise Failure("ZooKeeper is not installed: Debian's packages zookeeper and default-jre-headless")
-        self.directory = tempfile.mkdtemp(prefix="zookeeper-")
-        self._guard = harness.start_guard(self.directory)
-        self._children = {}
-        base = harness.free_ports(size)
-        super().__init__(",".join("127.0.0.1:%d" % (base + i) for i in range(size)))
-        self.quorum_ports = ",".join("127.0.0.1:%d" % (base + 500 + i) for i in self.nodes)
-        peers = "".join("server.%d=127.0.0.1:%d:%d\n" % (i, base + 500 + i, base + 1000 + i) for i in self.nodes)
+        super().__init__("maxClientCnxns=0\n" + more_lines, size=size, memory_mib=HEAP_MIB)
         try:
-            for i in self.nodes:
-                self._configure(i, more_lines + (peers if size > 1 else ""))
-            self.start_all()
-            harness.wait_until(lambda: all(map(harness.mode_of, self.addresses)), "every ZooKeeper serves")
+            self.up()
         except BaseException:
             self.close()
             raise
 
-    def _configure(self, i, peers):
-        folder = pathlib.Path(self.directory, "node-%d" % i)
-        (folder / "data").mkdir(parents=True)
-        (folder / "data/myid").write_text("%d\n" % i)
-        (folder / "zoo.cfg").write_text(
-            "tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=%s/data\nclientPort=%d\nclientPortAddress=127.0.0.1\n"
-            "maxClientCnxns=0\nadmin.enableServer=false\n4lw.commands.whitelist=*\n%s" % (folder, self.address(i)[1], peers))
-
-    def pid(self, i):
-        return self._children[i].pid
-
     def start_node(self, i):
-        folder = os.path.join(self.directory, "node-%d" % i)
-        jars = ":".join("%s/%s.jar" % (zookeeper_server.JARS, name) for name in JARS)
-        with open(folder + "/log", "ab") as log:
-            self._children[i] = subprocess.Popen(
-                ["java", HEAP, "-Djava.net.preferIPv4Stack=true", "-cp", jars,
-                 "org.apache.zookeeper.server.quorum.QuorumPeerMain", folder + "/zoo.cfg"],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def close(self, failed=False):
-        harness.end_processes_of(self.directory)
-        for child in self._children.values():
-            child.wait()
-        os.close(self._guard)
-        shutil.rmtree(self.directory, ignore_errors=True)
+        self.start(i)
 
 
 class Machine:

@@ -3,15 +3,21 @@
 
 import argparse
 import concurrent.futures
+import contextlib
 import random
+import re
 import sys
 
-import servers
+import harness
+import zoo_servers
 from meant import reason_for, reason_to_end
 from player import Side
 from sequences import home_of, sequence
 
 STEPS = 40
+ZOO_CFG = "extendedTypesEnabled=true\nenforceQuota=true\nmaxClientCnxns=0\nforceSync=no"
+# Each server deletes emptied containers by its own clock, which must not strike within a sequence.
+CONTAINER_CHECK_MS = 24 * 3600 * 1000
 
 
 class Referee:
@@ -88,21 +94,19 @@ def main():
     parser.add_argument("--seed", type=int, default=1, help="of the first sequence; the next ones count on")
     parser.add_argument("--nodes", type=int, default=3, help="of Troupe")
     asked = parser.parse_args()
-    if not servers.can_start_zookeeper():
+    if not zoo_servers.installed:
         print("SKIPPED: needs java and Debian's package zookeeper")
         sys.exit(77)
-    zookeeper = servers.ZooKeeper()
-    try:
-        if servers.release_of(zookeeper) != "3.8":
+    flags = ["-Dznode.container.checkIntervalMs=%d" % CONTAINER_CHECK_MS]
+    with (contextlib.closing(zoo_servers.ZooKeeper(ZOO_CFG, flags, size=1)) as zookeeper,
+          contextlib.closing(zoo_servers.Troupe(ZOO_CFG, [*flags, "--new"], asked.nodes)) as troupe):
+        zookeeper.up()
+        release = re.search(r"version: (\d+\.\d+)", harness.four_letter_word(zookeeper.address(1), "srvr"))[1]
+        if release != "3.8":
             print("SKIPPED: the referee must be ZooKeeper 3.8")
             sys.exit(77)
-        troupe = servers.start_troupe(asked.nodes)
-        try:
-            wrong = judge(Referee(zookeeper.addresses, troupe.addresses), asked.sequences, asked.seed)
-        finally:
-            troupe.close()
-    finally:
-        zookeeper.close()
+        troupe.up()
+        wrong = judge(Referee(zookeeper.addresses, troupe.addresses), asked.sequences, asked.seed)
     sys.exit(1 if wrong else 0)
 
 

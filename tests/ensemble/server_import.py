@@ -6,8 +6,8 @@ import unittest
 from kazoo.client import KazooClient
 
 import harness
-import zookeeper_server
-from zookeeper_data import everything, fill
+import zoo_servers
+from zookeeper_data import everything, fill, standalone_zookeeper
 
 
 class StartedFrom(harness.Ensemble):
@@ -54,12 +54,12 @@ class ServerImport(harness.CommandTest):
         for prefix in "/s-", "/counter/s-", "/together/s-":
             self.assertEqual(self.client(copy).create(prefix, sequence=True), client.create(prefix, sequence=True))
 
-    @unittest.skipUnless(zookeeper_server.installed, "needs java and Debian's package zookeeper")
+    @unittest.skipUnless(zoo_servers.installed, "needs java and Debian's package zookeeper")
     def test_zookeeper(self):
-        source = zookeeper_server.ZooKeeper()
+        source = standalone_zookeeper()
         self.addCleanup(source.close)
-        source.start()
-        self.check_copy_of(source, source.address)
+        source.up()
+        self.check_copy_of(source, source.address(1))
 
     def test_a_server_that_announces_keepers_api(self):
         source = harness.Ensemble(1, {"clickhouse-keeper": "true"})

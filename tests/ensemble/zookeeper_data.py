@@ -5,11 +5,15 @@ import unittest
 
 import harness
 import raw_client
-import zookeeper_server
-from zookeeper_server import ZooKeeper
+import zoo_servers
 
 CREATE_CONTAINER, CREATE_TTL = 19, 21
 SESSION_MS = 100000
+
+
+def standalone_zookeeper(lines=""):
+    return zoo_servers.ZooKeeper("maxSessionTimeout=120000\nextendedTypesEnabled=true\nforceSync=no\n" + lines,
+                                 ["-Dznode.container.checkIntervalMs=500"], size=1)
 
 
 class Imported(harness.Ensemble):
@@ -90,7 +94,7 @@ class Session:
     """A session that outlives its servers."""
 
     def __init__(self, server):
-        self.client = raw_client.RawClient(server.address)
+        self.client = raw_client.RawClient(server.address(1))
         self.id, self.password = self.client.connect(timeout_ms=SESSION_MS)[1:3]
 
     def close(self):
@@ -107,7 +111,7 @@ class Session:
         return self.client.connect(session=self.id, password=self.password, timeout_ms=SESSION_MS)
 
 
-@unittest.skipUnless(zookeeper_server.installed, "needs java and Debian's package zookeeper")
+@unittest.skipUnless(zoo_servers.installed, "needs java and Debian's package zookeeper")
 class ZooKeeperData(unittest.TestCase):
     def assert_same(self, before, after):
         self.assertEqual(sorted(before), sorted(after))
@@ -116,19 +120,20 @@ class ZooKeeperData(unittest.TestCase):
                 self.assertEqual(before[path], after[path], path)
 
     def test_data_and_living_sessions_move_to_troupe_after_a_kill_and_back_again(self):
-        server = ZooKeeper(snap_count=400).start()
+        server = standalone_zookeeper("snapCount=400")
         self.addCleanup(server.close)
+        server.up()
         fill(server)
         session = Session(server)
         self.addCleanup(session.close)
         session.client.request(raw_client.CREATE, raw_client.create_body("/alive", b"e", 1))
         session.client.request(CREATE_CONTAINER, raw_client.create_body("/container", b"", 4))
         session.client.request(CREATE_TTL, raw_client.create_body("/ttl", b"", 5) + struct.pack(">q", 10**9))
-        self.assertGreater(len(server.snapshots()), 2, "snapshots were to be taken while znodes were written")
-        before = everything(server.address)
-        server.end()
+        self.assertGreater(len(list(server.data(1).glob("version-2/snapshot.*"))), 2, "snapshots were to be taken while znodes were written")
+        before = everything(server.address(1))
+        server.kill()
 
-        troupe = Imported(server.data)
+        troupe = Imported(str(server.data(1)))
         self.addCleanup(troupe.close)
         self.assertIn("1 container and 1 znode with a TTL", troupe.said)
         troupe.wait_for_all()
@@ -143,13 +148,13 @@ class ZooKeeperData(unittest.TestCase):
         self.assertIn('{"path":"/container","data":"","container":true}', lines)
         self.assertIn('{"path":"/ttl","data":"","ttl":1000000000}', lines)
 
-        back = ZooKeeper()
+        back = standalone_zookeeper()
         self.addCleanup(back.close)
-        said = troupe.tool("export", "--data=" + troupe.path(1, "data"), "--zookeeper=" + back.data)
+        said = troupe.tool("export", "--data=" + troupe.path(1, "data"), "--zookeeper=%s" % back.data(1))
         self.assertIn("1 znode with a TTL: put extendedTypesEnabled=true", said)
-        back.start()
-        self.assert_same(now, everything(back.address))
-        self.assertEqual(session.resume(back.address)[1], session.id)
+        back.up()
+        self.assert_same(now, everything(back.address(1)))
+        self.assertEqual(session.resume(back.address(1))[1], session.id)
         session.client.request(raw_client.DELETE, raw_client.string("/written-by-troupe") + struct.pack(">i", -1))
         session.client.request(raw_client.CREATE, raw_client.create_body("/container/child"))
         session.client.request(raw_client.DELETE, raw_client.string("/container/child") + struct.pack(">i", -1))

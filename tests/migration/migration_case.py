@@ -9,13 +9,19 @@ import unittest
 import clients
 import harness
 import history
-import zookeeper_ensemble
+import zoo_servers
 from mirror_nodes import MirrorNodes
 from recorder import Recorder
-from zookeeper_ensemble import ZooKeeperEnsemble
+
+ZOO_CFG = "initLimit=20\npreAllocSize=256\nmaxSessionTimeout=120000\n4lw.commands.whitelist=srvr,cons,conf,mntr\n"
 
 
-@unittest.skipUnless(zookeeper_ensemble.installed and clients.installed,
+class ZooKeeperEnsemble(zoo_servers.ZooKeeper):
+    def __init__(self, lines="", flags=(), size=3):
+        super().__init__(ZOO_CFG + lines, flags, size, memory_mib=128)
+
+
+@unittest.skipUnless(zoo_servers.installed and clients.installed,
                      "needs Debian's packages zookeeper, default-jdk-headless and libcurator-recipes-java")
 class MigrationCase(harness.CommandTest):
     passed = False
@@ -24,10 +30,9 @@ class MigrationCase(harness.CommandTest):
         """Also configures the Troupe nodes."""
         self.zookeeper = ZooKeeperEnsemble(lines, flags, size)
         self.addCleanup(lambda: self.zookeeper.close(failed=not self.passed))
-        self.zookeeper.start()
         self.troupe = MirrorNodes(self.zookeeper.quorum_ports, settings)
         self.addCleanup(lambda: self.troupe.close(failed=not self.passed))
-        self.zookeeper.wait_for_all()
+        self.zookeeper.up()
 
     def make_certificates(self):
         """One for all servers and nodes, which is its own CA."""

@@ -9,7 +9,7 @@ import clients
 import harness
 from migration_case import MigrationCase
 from slow_proxy import SlowProxy
-from zookeeper_ensemble import SUPERUSER
+from zoo_servers import SUPERUSER
 
 JAAS = """
 QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_learner="right"; };

@@ -10,7 +10,7 @@ import clients
 import harness
 from migration_case import MigrationCase
 from slow_proxy import SlowProxy
-from zookeeper_ensemble import JAVA, SUPERUSER
+from zoo_servers import JAVA, SUPERUSER
 
 
 class Readiness(MigrationCase):

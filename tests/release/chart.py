@@ -16,6 +16,7 @@ from kazoo.handlers.threading import SequentialThreadingHandler
 import artifacts
 import harness
 import runbook
+import zoo_servers
 from artifacts import VERSION, run
 from control_plane import ControlPlane
 from image import LoadedImage
@@ -236,20 +237,11 @@ class Chart(unittest.TestCase):
         self.wait(lambda: list(repository.glob("new/*.backup")), "the restored release takes backups")
 
     def test_a_release_mirrors_zookeeper_and_takes_over(self):
-        for n in 1, 2:
-            data = artifacts.scratch()
-            (data / "myid").write_text(str(n))
-            (data / "zoo.cfg").write_text(f"dataDir={data}\ntickTime=2000\ninitLimit=10\nsyncLimit=5\nreconfigEnabled=true\nskipACL=yes\n"
-                                          "admin.enableServer=false\n4lw.commands.whitelist=*\n"
-                                          + "".join(f"server.{i}={GATEWAY}:288{i}:388{i};218{i}\n" for i in (1, 2)))
-            server = subprocess.Popen(["java", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/zookeeper.jar",
-                                       "org.apache.zookeeper.server.quorum.QuorumPeerMain", data / "zoo.cfg"])
-            self.addCleanup(server.wait)
-            self.addCleanup(server.kill)
-        zookeeper = harness.External(f"{GATEWAY}:2181,{GATEWAY}:2182")
-        zookeeper.wait_for_all()
+        zookeeper = zoo_servers.ZooKeeper("reconfigEnabled=true\nskipACL=yes", size=2, ip=str(GATEWAY))
+        self.addCleanup(zookeeper.close)
+        zookeeper.up()
         run(harness.EXECUTABLE, "cli", "-server", zookeeper.connect, "create /a migrated")
-        self.helm("copy", mirror={"servers": [f"{GATEWAY}:2881", f"{GATEWAY}:2882"]})
+        self.helm("copy", mirror={"servers": zookeeper.quorum_ports.split(",")})
         self.settle("copy", 3)
         client = self.client("copy")
         with self.writes(client):

@@ -1,0 +1,1 @@
+../ensemble/raw_client.py

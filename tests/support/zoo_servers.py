@@ -1,0 +1,177 @@
+"""Servers that start from a zoo.cfg: Apache ZooKeeper, or Troupe in its place.
+
+ZooKeeper is Debian's, unless ZOOKEEPER_JARS names a folder with the jars of another release, from 3.5 on.
+"""
+
+import base64
+import hashlib
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+from collections.abc import Callable, Iterable
+from typing import Any
+
+import harness
+
+JARS = [f"/usr/share/java/{name}.jar"
+        for name in ("slf4j-simple", "zookeeper", "netty-codec", "netty-resolver", "netty-transport-native-unix-common")]
+# The cheapest start that a JVM allows.
+JAVA = ["java", "-XX:TieredStopAtLevel=1", "-Xshare:auto", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx128m",
+        "-Djava.net.preferIPv4Stack=true"]
+SUPERUSER = "super:secret"
+SUPER_DIGEST = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).digest()).decode()
+COMMON_LINES = ("tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=false\n4lw.commands.whitelist=*\n"
+                f"DigestAuthenticationProvider.superDigest={SUPER_DIGEST}\n")
+QUORUM, ELECTION = 500, 1000  # distances from the client port
+installed = bool(shutil.which("java")) and all(map(os.path.exists, JARS))
+
+
+class ZooServers(harness.Servers):
+    """Configured, but not started. `lines` override COMMON_LINES, and `flags` are added to each command line.
+
+    In `ip`, {} stands for the node's id. A method that takes `*nodes` acts on all of `self.nodes` if it gets none."""
+
+    def __init__(self, lines: str = "", flags: Iterable[str] = (), size: int = 3, memory_mib: int | None = None,
+                 ip: str = "127.0.0.1", base_port: int | None = None) -> None:
+        self.lines, self.flags, self.memory_mib, self.ip = lines, list(flags), memory_mib, ip
+        self.nodes = list(range(1, size + 1))
+        self.moved: dict[int, str] = {}  # nodes at another IP address than `ip` gives them
+        self.base_port = base_port or harness.free_ports(size)
+        self.directory = tempfile.mkdtemp(prefix="zoo-")
+        self._guard = harness.start_guard(self.directory)
+        self._processes: dict[int, subprocess.Popen] = {}
+        self.reset_configuration()
+
+    def command(self, zoo_cfg: pathlib.Path) -> list[str]:
+        raise NotImplementedError
+
+    # ---- addresses
+
+    def address(self, node: int, distance: int = 0) -> tuple[str, int]:
+        return self.moved.get(node, self.ip.format(node)), self.base_port + node - 1 + distance
+
+    @property
+    def addresses(self) -> list[tuple[str, int]]:
+        return list(map(self.address, self.nodes))
+
+    @property
+    def connect(self) -> str:
+        return ",".join(map(self.host, self.nodes))
+
+    @property
+    def quorum_ports(self) -> str:
+        return ",".join("%s:%d" % self.address(node, QUORUM) for node in self.nodes)
+
+    def server_line(self, node: int) -> str:
+        ip, port = self.address(node)
+        return f"server.{node}={ip}:{port + QUORUM}:{port + ELECTION};{ip}:{port}"
+
+    # ---- files
+
+    def path(self, node: int, *names: str) -> pathlib.Path:
+        return pathlib.Path(self.directory, f"node-{node}", *names)
+
+    def data(self, node: int) -> pathlib.Path:
+        return self.path(node, "data")
+
+    def log(self, node: int) -> str:
+        return self.path(node, "log").read_text(errors="replace")
+
+    def reset_configuration(self, *nodes: int) -> None:
+        """Writes myid, and a zoo.cfg that lists `self.nodes`. As in a new container, nothing that a reconfig wrote is left."""
+        members = "".join(self.server_line(node) + "\n" for node in self.nodes)
+        for node in nodes or self.nodes:
+            self.data(node).mkdir(parents=True, exist_ok=True)
+            (self.data(node) / "myid").write_text(f"{node}\n")
+            for file in self.path(node).glob("zoo.cfg.*"):
+                file.unlink()
+            self.path(node, "zoo.cfg").write_text(f"dataDir={self.data(node)}\n{COMMON_LINES}{self.lines}\n{members}")
+
+    # ---- processes
+
+    def pid(self, node: int) -> int:
+        return self._processes[node].pid
+
+    def runs(self, node: int) -> bool:
+        return node in self._processes and self._processes[node].poll() is None
+
+    def start(self, *nodes: int) -> None:
+        """Does not wait."""
+        for node in nodes or self.nodes:
+            with open(self.path(node, "log"), "ab") as log:
+                self._processes[node] = subprocess.Popen(self.command(self.path(node, "zoo.cfg")), stdin=subprocess.DEVNULL,
+                                                         stdout=log, stderr=log)
+
+    def signal(self, number: int, *nodes: int) -> None:
+        for node in filter(self.runs, nodes or self.nodes):
+            self._processes[node].send_signal(number)
+
+    def kill(self, *nodes: int) -> None:
+        self.stop(*nodes, number=signal.SIGKILL)
+
+    def stop(self, *nodes: int, number: int | None = None) -> None:
+        """Signals the nodes at the same moment, by default with SIGTERM, and waits until they have exited."""
+        self.signal(number or signal.SIGTERM, *nodes)
+        harness.wait_until(lambda: not any(map(self.runs, nodes or self.nodes)), "the nodes have exited")
+
+    def up(self, *nodes: int) -> None:
+        """Starts the nodes, and waits until they and the running ones of `self.nodes` are in sync."""
+        self.start(*nodes)
+        expected = sorted({*(nodes or self.nodes), *filter(self.runs, self.nodes)})
+        self.wait_for(lambda: self._are_in_sync(expected), f"nodes {expected} are in sync")
+
+    def rolling_restart(self, *nodes: int) -> None:
+        for node in nodes or self.nodes:
+            self.stop(node)
+            self.up(node)
+
+    def _are_in_sync(self, nodes: list[int]) -> bool:
+        """Troupe's nodes must also have reached their feature level; ZooKeeper has no such metrics."""
+        reports = []
+        for node in nodes:
+            assert self.runs(node), f"node {node} has exited:\n{self.log(node)[-2000:]}"
+            lines = harness.four_letter_word(self.address(node), "mntr").splitlines()
+            reports.append(dict(line.split("\t", 1) for line in lines if "\t" in line))
+        roles = [self.mode(node) for node in nodes]
+        synced = sum(int(report.get("zk_synced_" + kind, 0)) for report, role in zip(reports, roles) if role == "leader"
+                     for kind in ("followers", "observers"))
+        return (all(roles) and roles.count("leader") + roles.count("standalone") == 1 and synced >= len(nodes) - 1
+                and all(report and report.get("zk_ensemble_level") == report.get("zk_known_level") for report in reports))
+
+    def wait_for(self, condition: Callable[[], Any], what: str) -> Any:
+        return harness.wait_until(condition, f"{type(self).__name__}: {what}", 3 * harness.PATIENCE_S, pause_s=0.2)
+
+    def close(self, failed: bool = False) -> None:
+        self.kill(*self._processes)
+        harness.end_processes_of(self.directory)
+        for node in self._processes if failed else ():
+            lines = [line[:250] for line in self.log(node).splitlines() if not line.startswith("\t")]
+            print(f"---- log of {type(self).__name__} at {self.host(node)}", *lines[-20:], sep="\n", flush=True)
+        os.close(self._guard)
+        shutil.rmtree(self.directory, ignore_errors=True)
+
+
+class ZooKeeper(ZooServers):
+    java = JAVA
+
+    def command(self, zoo_cfg: pathlib.Path) -> list[str]:
+        other = []
+        if folder := os.environ.get("ZOOKEEPER_JARS"):
+            # Jute comes first: the manifests of Debian's jars would bring in the installed release.
+            other = sorted(pathlib.Path(folder).glob("*.jar"), key=lambda jar: ("jute" not in jar.name, jar.name))
+            assert other, f"ZOOKEEPER_JARS: {folder} has no jars"
+        return [*self.java, f"-Xmx{self.memory_mib or 256}m", "-Dorg.slf4j.simpleLogger.showDateTime=true",
+                "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS", *self.flags,
+                "-cp", ":".join(map(str, [JARS[0], *other, *JARS[1:]])),
+                "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(zoo_cfg)]
+
+
+class Troupe(ZooServers):
+    executable = harness.EXECUTABLE
+
+    def command(self, zoo_cfg: pathlib.Path) -> list[str]:
+        memory = [f"--set=memory={self.memory_mib}MiB"] if self.memory_mib else []
+        return [self.executable, "node", f"--zoo-cfg={zoo_cfg}", "--set=ballast=false", *memory, *self.flags]
