@@ -18,7 +18,7 @@ from kazoo.exceptions import ConnectionLoss, NodeExistsError, NoNodeError
 from kazoo.retry import KazooRetry
 
 import harness
-from zookeeper_ensemble import JAVA
+from zoo_servers import JAVA
 
 JARS = ["/usr/share/java/%s.jar" % name
         for name in ("curator-recipes", "curator-framework", "curator-client", "zookeeper", "guava", "slf4j-nop")]

@@ -5,9 +5,8 @@ import shutil
 
 import clients
 import harness
-from migration_case import MigrationCase
+from migration_case import MigrationCase, ZooKeeperEnsemble
 from mirror_nodes import MirrorNodes
-from zookeeper_ensemble import ZooKeeperEnsemble
 
 
 def files_of(zookeeper):

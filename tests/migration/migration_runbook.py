@@ -10,7 +10,7 @@ import sys
 
 import harness
 from migration_case import MigrationCase
-from zookeeper_ensemble import SUPERUSER
+from zoo_servers import SUPERUSER
 
 sys.path.insert(0, str(harness.SOURCE / "tests/examples"))
 from transcripts import blocks_of, pattern_of  # noqa: E402

@@ -6,7 +6,7 @@ import subprocess
 import threading
 
 import harness
-from zookeeper_ensemble import SUPER_DIGEST, SUPERUSER
+from zoo_servers import SUPER_DIGEST, SUPERUSER
 
 
 class MirrorNodes(harness.Ensemble):
