@@ -1,17 +1,22 @@
-"""Differences that are meant: what Troupe answers otherwise than Debian's ZooKeeper 3.8, each with its reason.
+"""Differences that are meant: what Troupe answers otherwise than Debian's ZooKeeper 3.8 or 3.9, each with its reason.
 
 A rule looks at one thing that a client was told (an event, or a reply: its xid fits, error, (value, bytes left over)) by
 both. Those of RULES must leave the same tree on both sides: the sequence goes on behind them. It ends at one of LAST_RULES.
 """
 
+import contextlib
 import struct
 
+from replies import Malformed, Reader
+
 CREATE, EXISTS, CHECK, CREATE2, MULTI = 1, 3, 13, 15, 14
+DELETE, SET_DATA, CREATE_TTL = 2, 5, 21
 CHECK_WATCHES, REMOVE_WATCHES, DELETE_CONTAINER = 17, 18, 20
 NO_AUTH, NO_WATCHER, BAD_ARGUMENTS = -102, -121, -5
 MARSHALLING_ERROR, NO_NODE, BAD_VERSION, NOT_EMPTY, INVALID_PATH = -5, -101, -103, -111, -8
 UNIMPLEMENTED, WRONG_MODE, QUOTA_EXCEEDED = -6, -8, -125
 PERSISTENT, PERSISTENT_RECURSIVE = 4, 5  # kinds of watches, which both requests end with
+CREATE_MODES = range(7)
 
 
 def create2_in_multi(step, theirs, ours):
@@ -53,6 +58,13 @@ def container_that_stays(step, theirs, ours):
     return ours[1] in (NO_NODE, NO_AUTH, BAD_VERSION, NOT_EMPTY, MARSHALLING_ERROR)
 
 
+def order_of_container_checks(step, theirs, ours):
+    """In deleteContainer ZooKeeper 3.9 begins with existence and children; we first check the znode's kind and the parent's ACL."""
+    if step[0] != "request" or step[2] != DELETE_CONTAINER:
+        return False
+    return (theirs[1], ours[1]) in ((NOT_EMPTY, BAD_VERSION), (NO_NODE, NO_AUTH))
+
+
 def missed_events(step, theirs, ours):
     """A client that comes back is told what its persistent watches missed; ZooKeeper tells nothing."""
     if step[0] != "reconnect":
@@ -69,6 +81,31 @@ def errors_in_multi(step, told):
         return []
     results = told[-1][2][0]
     return [header[2] for header in results[:-1:2]] if isinstance(results, list) else []
+
+
+def create_modes_in(multi):
+    """Of each part that creates a znode, as far as the request is complete."""
+    reader = Reader(multi)
+    with contextlib.suppress(Malformed):
+        while (op := reader.int()) != -1:
+            reader.take(5)  # the rest of the part's header
+            reader.buffer()  # path
+            if op not in (DELETE, CHECK):
+                reader.buffer()  # data
+            if op in (DELETE, CHECK, SET_DATA):
+                reader.int()  # version
+                continue
+            reader.list(lambda: (reader.int(), reader.buffer(), reader.buffer()))  # ACL
+            yield reader.int()
+            if op == CREATE_TTL:
+                reader.take(8)
+
+
+def unknown_mode_in_multi(step, theirs, ours):
+    """Since 3.8.2 ZooKeeper cannot decode a multi with an unknown create mode (ZOOKEEPER-4026); we report the part that fails."""
+    if theirs != (True, MARSHALLING_ERROR, (None, b"")) or not any(errors_in_multi(step, [ours])):
+        return False
+    return any(mode not in CREATE_MODES for mode in create_modes_in(step[3]))
 
 
 def check_alone(step, theirs, ours):
@@ -93,8 +130,16 @@ def container_that_goes(step, theirs, ours):
     return theirs[-1][:2] == (True, INVALID_PATH) and ours[-1][:2] == (True, 0)
 
 
-RULES = (create2_in_multi, exists_without_right, persistent_watches_alone, watches_of_others, container_that_stays)
-LAST_RULES = (check_alone, quota_in_multi, time_to_live_of_another_mode, container_that_goes)
+def znode_that_is_not_a_container(step, theirs, ours):
+    """Since 3.9 a client's deleteContainer also deletes an empty persistent znode (ZOOKEEPER-4575); we answer BADVERSION."""
+    if step[0] != "request" or step[2] != DELETE_CONTAINER:
+        return False
+    return theirs[-1][:2] == (True, 0) and ours[-1][:2] == (True, BAD_VERSION)
+
+
+RULES = (create2_in_multi, exists_without_right, persistent_watches_alone, watches_of_others, container_that_stays,
+         order_of_container_checks, unknown_mode_in_multi)
+LAST_RULES = (check_alone, quota_in_multi, time_to_live_of_another_mode, container_that_goes, znode_that_is_not_a_container)
 
 
 def reason_to_end(step, theirs, ours):

@@ -5,7 +5,6 @@ import argparse
 import concurrent.futures
 import contextlib
 import random
-import re
 import sys
 
 import harness
@@ -101,10 +100,7 @@ def main():
     with (contextlib.closing(zoo_servers.ZooKeeper(ZOO_CFG, flags, size=1)) as zookeeper,
           contextlib.closing(zoo_servers.Troupe(ZOO_CFG, [*flags, "--new"], asked.nodes)) as troupe):
         zookeeper.up()
-        release = re.search(r"version: (\d+\.\d+)", harness.four_letter_word(zookeeper.address(1), "srvr"))[1]
-        if release != "3.8":
-            print("SKIPPED: the referee must be ZooKeeper 3.8")
-            sys.exit(77)
+        print(harness.four_letter_word(zookeeper.address(1), "srvr").splitlines()[0])
         troupe.up()
         wrong = judge(Referee(zookeeper.addresses, troupe.addresses), asked.sequences, asked.seed)
     sys.exit(1 if wrong else 0)

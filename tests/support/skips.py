@@ -17,7 +17,6 @@ EXPECTED = {
     "run by test_all_addresses_are_those_of_ipv6_too",
     "systemd is not installed",
     "the file system records no creation times",
-    "the referee must be ZooKeeper 3.8",
     "this file system does not know when files were made",
     "this kernel has no nftables",
     "this machine has no IPv6",
