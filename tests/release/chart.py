@@ -1,16 +1,14 @@
-"""The packaged chart and the image, with Helm and a real control plane. kubelet.py runs the pods."""
+"""The packaged chart, the plain manifest and the image, with Helm and a real control plane. kubelet.py runs the pods."""
 
-import contextlib
 import json
 import logging
 import re
+import secrets
 import shutil
 import subprocess
-import threading
-import unittest
 
+import yaml
 from kazoo.client import KazooClient
-from kazoo.exceptions import ConnectionLoss
 from kazoo.handlers.threading import SequentialThreadingHandler
 
 import artifacts
@@ -21,6 +19,7 @@ from artifacts import VERSION, run
 from control_plane import ControlPlane
 from image import LoadedImage
 from kubelet import GATEWAY, Kubelet
+from under_writes import UnderWrites
 
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)
 
@@ -39,7 +38,7 @@ class ShortConnects(SequentialThreadingHandler):
         return super().create_connection(*arguments, **{**options, "timeout": 3})
 
 
-class Chart(unittest.TestCase):
+class Chart(UnderWrites):
     @classmethod
     def setUpClass(cls):
         cls.api = ControlPlane()
@@ -75,46 +74,27 @@ class Chart(unittest.TestCase):
         return run(*self.kubelet.pods[pod].inside(), "troupe", *arguments)
 
     def settle(self, release, size):
+        self.settle_set(f"{release}-troupe", size)
+
+    def settle_set(self, name, size):
         def rolled_out():
-            found = self.api.call("GET", f"statefulsets/{release}-troupe", group="apis/apps/v1")
+            found = self.api.call("GET", f"statefulsets/{name}", group="apis/apps/v1")
             counts = {found["status"].get(key) for key in ("replicas", "readyReplicas", "updatedReplicas")}
             return found["status"].get("observedGeneration") == found["metadata"]["generation"] and counts == {size}
-        self.wait(rolled_out, f"{release} has {size} current and ready pods")
-        status = [*self.kubelet.pods[f"{release}-troupe-0"].inside(), "troupe", "status"]
+        self.wait(rolled_out, f"{name} has {size} current and ready pods")
+        status = [*self.kubelet.pods[f"{name}-0"].inside(), "troupe", "status"]
         verdict = f"{size} of {size} voters in sync"
         self.wait(lambda: verdict in subprocess.run(status, stdout=subprocess.PIPE, text=True).stdout, verdict)
 
     def client(self, release, port=2181, **options):
-        client = KazooClient(",".join(f"{release}-troupe-{n}.{domain(release)}:{port}" for n in range(3)), timeout=40,
-                             handler=ShortConnects(), connection_retry={"max_tries": -1, "max_delay": 0.5}, **options)
+        return self.connect([f"{release}-troupe-{n}.{domain(release)}:{port}" for n in range(3)], **options)
+
+    def connect(self, hosts, **options):
+        client = KazooClient(",".join(hosts), timeout=40, handler=ShortConnects(),
+                             connection_retry={"max_tries": -1, "max_delay": 0.5}, **options)
         client.start(60)
         self.addCleanup(harness.close_client, client)
         return client
-
-    @contextlib.contextmanager
-    def writes(self, client):
-        """The session and every acknowledged write survive the block."""
-        session = client.client_id
-        acknowledged = []
-        done = threading.Event()
-
-        def write():
-            while not done.wait(0.05):
-                with contextlib.suppress(ConnectionLoss):
-                    acknowledged.append(client.create("/w", sequence=True)[1:])
-        writer = threading.Thread(target=write, daemon=True)
-        writer.start()
-        try:
-            yield
-            count = len(acknowledged)
-            self.wait(lambda: len(acknowledged) > count or not writer.is_alive(), "writes go on")
-            self.assertTrue(writer.is_alive(), "a write has failed")
-        finally:
-            done.set()
-        writer.join()
-        self.assertEqual(client.client_id, session)
-        self.assertEqual(len(set(acknowledged)), len(acknowledged))
-        self.assertEqual(set(acknowledged) - set(client.get_children("/")), set())
 
     def replace(self, name, lose_volume):
         """Returns the log of the new pod."""
@@ -249,6 +229,48 @@ class Chart(unittest.TestCase):
             self.helm("copy", mirror={"servers": []})
             self.settle("copy", 3)
         self.assertEqual(client.get("/a")[0], b"migrated")
+
+    def apply(self, manifest):
+        for one in yaml.safe_load_all(manifest):
+            group = ("apis/" if "/" in one["apiVersion"] else "api/") + one["apiVersion"]
+            kind, name, strict = one["kind"].lower() + "s", one["metadata"]["name"], "?fieldValidation=Strict"
+            if not self.api.call("PATCH", f"{kind}/{name}{strict}", one, group):
+                self.assertTrue(self.api.call("POST", kind + strict, one, group))
+                self.addCleanup(self.api.call, "DELETE", f"{kind}/{name}", group=group)
+
+    def delete_by_force(self, name):
+        """The preStop hooks of the last quorum would hold their pods for the whole grace period."""
+        pods = self.nodes()
+        self.api.call("DELETE", f"statefulsets/{name}", group="apis/apps/v1")
+        self.wait(lambda: all(pod.deleted.is_set() for pod in pods), "the pods are deleted")
+        for pod in pods:
+            pod.process.kill()
+
+    def test_the_plain_manifest_is_rolled_and_grown_under_writes(self):
+        manifest = (harness.SOURCE / "packaging/kubernetes/troupe.yaml").read_text()
+        self.api.call("POST", "secrets", {"metadata": {"name": "troupe-links"}, "stringData": {"link-secret": secrets.token_hex(32)}})
+        self.api.warnings.clear()
+        self.apply(manifest)
+        self.assertEqual(self.api.warnings, [])
+        self.addCleanup(self.delete_by_force, "troupe")
+        self.settle_set("troupe", 3)
+        service = self.api.call("GET", "services/troupe")["spec"]
+        selected = self.api.call("GET", "pods?labelSelector=" + ",".join(map("=".join, service["selector"].items())))["items"]
+        hosts = [f"{pod['metadata']['name']}.troupe-peers:{service['ports'][0]['targetPort']}" for pod in selected]
+        self.assertEqual(len(hosts), 3)
+        with self.writes(self.connect(hosts)):
+            old = set(self.nodes())
+            restart = {"spec": {"template": {"metadata": {"annotations": {"restarted": "once"}}}}}
+            self.api.call("PATCH", "statefulsets/troupe", restart, "apis/apps/v1")
+            self.settle_set("troupe", 3)
+            self.assertEqual(old & set(self.nodes()), set())
+
+            added = {n + 1: f"troupe-{n}.troupe-peers:2681" for n in (3, 4)}
+            members = "".join(f'      {{id = {node}, address = "{address}"}},\n' for node, address in added.items())
+            self.apply(manifest.replace("    ]\n", members + "    ]\n").replace("replicas: 3", "replicas: 5"))
+            for node, address in added.items():
+                self.troupe("troupe-0", "member", "add", node, address, "--config-file=/etc/troupe/node.conf")
+            self.settle_set("troupe", 5)
 
 
 if __name__ == "__main__":

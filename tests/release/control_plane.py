@@ -19,6 +19,7 @@ class ControlPlane:
         self.directory = scratch()
         self.token = secrets.token_hex()
         self.processes = []
+        self.warnings = []
         run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=api",
             "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key.pem", "-out", "api.pem", cwd=self.directory)
         self.tls = ssl.create_default_context(cafile=self.directory / "api.pem")
@@ -57,6 +58,7 @@ class ControlPlane:
             "Content-Type": "application/merge-patch+json" if method == "PATCH" else "application/json"}, method=method)
         try:
             with urllib.request.urlopen(request, context=self.tls, timeout=60) as reply:
+                self.warnings += reply.headers.get_all("Warning", [])
                 return json.load(reply)
         except urllib.error.HTTPError as error:
             if error.code not in (404, 409):

@@ -8,6 +8,7 @@ import base64
 import ipaddress
 import os
 import pathlib
+import socket
 import subprocess
 import threading
 import time
@@ -95,8 +96,15 @@ class Pod:
     def _passes(self, probe):
         if probe is None:
             return True
-        port, = (port["containerPort"] for port in self.container["ports"] if port["name"] == probe["httpGet"]["port"])
+        if "exec" in probe:
+            command = ["timeout", str(probe["timeoutSeconds"]), *self.inside(), *probe["exec"]["command"]]
+            return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True).returncode == 0
+        name = (probe.get("httpGet") or probe["tcpSocket"])["port"]
+        port, = (port["containerPort"] for port in self.container["ports"] if port["name"] == name)
         try:
+            if "tcpSocket" in probe:
+                socket.create_connection((self.address, port), probe["timeoutSeconds"]).close()
+                return True
             with urllib.request.urlopen(f"http://{self.address}:{port}{probe['httpGet']['path']}", timeout=probe["timeoutSeconds"]):
                 return True
         except OSError:
@@ -182,7 +190,7 @@ class Kubelet:
     def _publish_names(self):
         services = {service["metadata"]["name"] for service in self.api.call("GET", "services")["items"]
                     if service["spec"]["clusterIP"] == "None" and service["spec"].get("publishNotReadyAddresses")}
-        lines = [f"{pod.address} {pod.name}.{pod.spec['subdomain']}.default.svc.cluster.local\n"
+        lines = [f"{pod.address} {pod.name}.{pod.spec['subdomain']}.default.svc.cluster.local {pod.name}.{pod.spec['subdomain']}\n"
                  for pod in self.pods.values() if pod.spec.get("subdomain") in services]
         # The file is mounted, so it is overwritten in place and never truncated.
         with open(self.hosts, "r+") as file:

@@ -33,10 +33,13 @@ class ServicePackage:
     def inside(self, *command):
         return run("chroot", self.root, *command, env={**os.environ, "TMPDIR": "/tmp", "DEBIAN_FRONTEND": "noninteractive"})
 
-    def start(self, port):
+    def spawn(self, *variables):
         unit = dict(re.findall(r"(?m)^(\w+)=(.*)$", (self.root / "usr/lib/systemd/system/troupe.service").read_text()))
-        node = subprocess.Popen([*artifacts.chroot(self.root, f"{unit['User']}:{unit['Group']}"), "/usr/bin/env", unit["Environment"],
-                                 "sh", "-c", "exec " + unit["ExecStart"]], env={"PATH": "/usr/bin"})
+        return subprocess.Popen([*artifacts.chroot(self.root, f"{unit['User']}:{unit['Group']}"), "/usr/bin/env", unit["Environment"],
+                                 *variables, "sh", "-c", "exec " + unit["ExecStart"]], env={"PATH": "/usr/bin"})
+
+    def start(self, port):
+        node = self.spawn()
         harness.wait_until(lambda: harness.mode_of(("127.0.0.1", port)), "the node serves")
         return node
 
