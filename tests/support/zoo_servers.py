@@ -7,6 +7,7 @@ import base64
 import hashlib
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -26,6 +27,7 @@ SUPER_DIGEST = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).dige
 COMMON_LINES = ("tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=false\n4lw.commands.whitelist=*\n"
                 f"DigestAuthenticationProvider.superDigest={SUPER_DIGEST}\n")
 QUORUM, ELECTION = 500, 1000  # distances from the client port
+LOG_NOISE = re.compile(r"^\t|Processing \w+ command")  # stack traces, and our own polling
 installed = bool(shutil.which("java")) and all(map(os.path.exists, JARS))
 
 
@@ -148,7 +150,7 @@ class ZooServers(harness.Servers):
         self.kill(*self._processes)
         harness.end_processes_of(self.directory)
         for node in self._processes if failed else ():
-            lines = [line[:250] for line in self.log(node).splitlines() if not line.startswith("\t")]
+            lines = [line[:250] for line in self.log(node).splitlines() if not LOG_NOISE.search(line)]
             print(f"---- log of {type(self).__name__} at {self.host(node)}", *lines[-20:], sep="\n", flush=True)
         os.close(self._guard)
         shutil.rmtree(self.directory, ignore_errors=True)
