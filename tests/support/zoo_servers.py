@@ -126,7 +126,9 @@ class ZooServers(harness.Servers):
         self.wait_for(lambda: self._are_in_sync(expected), f"nodes {expected} are in sync")
 
     def rolling_restart(self, *nodes: int) -> None:
-        for node in nodes or self.nodes:
+        """The leader comes last: a ZooKeeper server with an old file cannot follow a leader that only the new files list."""
+        leader = self.leader()
+        for node in sorted(nodes or self.nodes, key=lambda node: node == leader):
             self.stop(node)
             self.up(node)
 
