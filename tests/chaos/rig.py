@@ -187,10 +187,14 @@ class Rig(harness.Nodes):
         else:
             raise Breach("node %d ended by itself, code %d: %s" % (node, process.returncode, self.last_words(node)))
 
+    def _log_text(self, node):
+        with open(self.path(node, "log"), errors="replace") as log:
+            return log.read()
+
     def last_words(self, node, lines=3, between=" | "):
         if not self.runs(node):
             self.logs[node].wait()
-        text = self.log(node).rpartition("---- start at ")[2]
+        text = self._log_text(node).rpartition("---- start at ")[2]
         return between.join(text.strip().splitlines()[-lines:])
 
     def count_in_logs(self, kind, text):
@@ -198,7 +202,7 @@ class Rig(harness.Nodes):
         times = 0
         for n in self.nodes:
             self.logs[n].wait()
-            times += sum(text in line for line in self.log(n).splitlines())
+            times += sum(text in line for line in self._log_text(n).splitlines())
         if times:
             self.count(kind, times)
 

@@ -41,8 +41,8 @@ class Access(harness.EnsembleTest):
         return self.client(sasl_options={"mechanism": "DIGEST-MD5", "username": user, "password": password})
 
     def local_sessions(self, node):
-        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
-        return int(dict(line.split("\t") for line in lines)["zk_local_sessions"])
+        """Reads once on purpose: the node must count a session before it replies."""
+        return harness.parse_metrics(harness.four_letter_word(self.ensemble.address(node), "mntr"))["local_sessions"]
 
     def test_users_of_sasl_own_what_an_acl_gives_them(self):
         ann = self.login("ann", "her password")

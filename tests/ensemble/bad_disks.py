@@ -41,10 +41,6 @@ class Disks(unittest.TestCase):
         with open(self.ensemble.path(node, "log"), "ab") as log:
             threading.Thread(target=self.ensemble.spawn(node, log, environment=environment).wait, daemon=True).start()
 
-    def metric(self, node, name):
-        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
-        return next((int(line.split("\t")[1]) for line in lines if line.startswith("zk_%s\t" % name)), None)
-
     def create(self, client, data=b""):
         """The zxid of a new znode."""
         return client.create_async("/n-", data, sequence=True, include_data=True).get(timeout=PATIENCE_S)[1].czxid
@@ -59,22 +55,19 @@ class Disks(unittest.TestCase):
         return wait_until(lambda: next((n for n in self.followers if self.ensemble.mode(n) == "leader"), 0),
                           "another node leads")
 
-    def times_logged(self, text):
-        return sum(self.ensemble.log(node).count(text) for node in self.ensemble.nodes)
-
     def test_writes_do_not_wait_for_the_leaders_disk_and_survive_its_crash(self):
         self.start({"sync-timeout": "600s", "snapshot-distance": "5"})
         clients = [self.client(node, timeout=40) for node in (self.leader, self.followers[0])]
         before = self.create(clients[0])
-        wait_until(lambda: self.metric(self.leader, "log_records") == self.metric(self.followers[0], "log_records"),
+        wait_until(lambda: len({self.ensemble.fresh_metrics(node)["log_records"] for node in (self.leader, self.followers[0])}) == 1,
                    "the leader has written its log")
         self.hold_syncs(self.leader, clients[0])
 
         zxids = [self.create(clients[i % 2]) for i in range(WRITES)]
         self.assertEqual(self.disks[self.leader].fired, 1, "the leader's first sync has not returned")
         self.assertEqual(zxids[-1], before + 1 + WRITES, "the same leader has committed all")
-        wait_until(lambda: self.metric(self.followers[0], "checkpoint_zxid") > zxids[0], "a follower writes a checkpoint")
-        self.assertLessEqual(self.metric(self.leader, "checkpoint_zxid"), before, "no checkpoint is ahead of the log")
+        self.ensemble.wait_for_metric(self.followers[0], "checkpoint_zxid", above=zxids[0])
+        self.assertLessEqual(self.ensemble.fresh_metrics(self.leader)["checkpoint_zxid"], before, "no checkpoint is ahead of the log")
 
         self.ensemble.kill(self.leader)
         self.disks[self.leader].disarm()
@@ -99,7 +92,7 @@ class Disks(unittest.TestCase):
         self.hold_syncs(slow, client)
         for _ in range(40):
             client.set("/held", bytes(1_000_000))
-        wait_until(lambda: self.times_logged("MiB behind the ensemble"), "the follower leaves")
+        self.ensemble.server_log().wait_for("MiB behind the ensemble")
         self.create(client)
         self.disks[slow].disarm()
         self.assertEqual(self.ensemble.wait_for_all(), self.leader)
@@ -112,9 +105,9 @@ class Disks(unittest.TestCase):
         wait_until(lambda: self.create(client) >> 32 > epoch, "another epoch")
         successor = self.wait_for_other_leader()
         wait_until(lambda: self.create(client) and self.ensemble.mode(self.leader) == "follower", "the slow node follows")
-        self.assertEqual(self.metric(self.leader, "disk_speed_state"), 2)
+        self.ensemble.wait_for_metric(self.leader, "disk_speed_state", equal=2)
         self.assertEqual(self.ensemble.leader(), successor)
-        self.assertEqual(wait_until(lambda: self.times_logged("warning transferring leadership"), "it is logged"), 1)
+        self.ensemble.server_log().assert_count("warning transferring leadership", 1)
 
     def test_a_leader_whose_disk_is_nearly_full_refuses_nothing_and_transfers_leadership(self):
         self.start({})
@@ -123,8 +116,8 @@ class Disks(unittest.TestCase):
         epoch = self.create(client) >> 32
         wait_until(lambda: self.create(client) >> 32 > epoch, "another epoch")  # a refusal would raise
         self.assertEqual(self.ensemble.wait_for_all(), self.wait_for_other_leader())
-        self.assertEqual(self.metric(self.leader, "disk_space_state"), 2)
-        self.assertEqual(wait_until(lambda: self.times_logged("warning transferring leadership"), "it is logged"), 1)
+        self.ensemble.wait_for_metric(self.leader, "disk_space_state", equal=2)
+        self.ensemble.server_log().assert_count("warning transferring leadership", 1)
 
     def test_writes_are_refused_while_the_voters_with_space_are_no_quorum(self):
         self.start({})
@@ -139,7 +132,7 @@ class Disks(unittest.TestCase):
         for node in self.followers:
             self.disks[node].arm(disk.LOW_SPACE, 0)
         wait_until(is_refused, "writes are refused")
-        self.assertEqual(wait_until(lambda: self.times_logged("nearly full disks of nodes %d %d;" % tuple(self.followers)), "it is logged"), 1)
+        self.ensemble.server_log().assert_count("nearly full disks of nodes %d %d;" % tuple(self.followers), 1)
         said = self.ensemble.tool("limit", "set", "/n", "--requests=1", "--dir=" + self.ensemble.directory, check=False)
         self.assertIn("the disks of a quorum are nearly full", said)
         self.disks[self.followers[0]].disarm()
@@ -157,7 +150,7 @@ class Disks(unittest.TestCase):
                 self.ensemble = harness.Ensemble(size, {"ballast": "false"})
                 self.addCleanup(self.ensemble.close)
                 self.stop_and_make_nearly_full(nearly_full)
-                self.ensemble.up()
+                self.ensemble.tool("up", "--dir=" + self.ensemble.directory)  # Waiting any longer would give the nodes time to measure.
                 self.assertRaises(SystemZookeeperError, self.create, self.client())
 
     def test_a_new_leader_accepts_writes_while_it_expects_the_voter_that_completes_a_quorum_with_space(self):
@@ -166,7 +159,7 @@ class Disks(unittest.TestCase):
         for node in (1, 2):
             self.start_node(node)
         self.ensemble.wait_for_all([1, 2])
-        wait_until(lambda: self.metric(1, "disk_space_state") == 2, "node 1 has measured its disk")
+        self.ensemble.wait_for_metric(1, "disk_space_state", equal=2)
         client = self.client(2, timeout=40)
         for _ in range(WRITES):
             self.create(client)
@@ -176,7 +169,7 @@ class Disks(unittest.TestCase):
         self.stop_and_make_nearly_full([1])
         for node in (1, 2):
             self.start_node(node)
-        wait_until(lambda: self.times_logged("nearly full disks of nodes 1;"), "the leader stops waiting")
+        self.ensemble.server_log().wait_for("nearly full disks of nodes 1;")
         self.assertRaises(SystemZookeeperError, self.create, self.client(2, timeout=40))
 
 

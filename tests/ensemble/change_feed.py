@@ -101,12 +101,7 @@ class ChangeFeed(harness.EnsembleTest):
         self.ensemble.wait_for_all()
         client = self.client(node)
         home = self.place(client)
-
-        def log():
-            with open(self.ensemble.path(node, "log"), errors="replace") as f:
-                return f.read()
-        wait_until(lambda: len(re.findall("actor 'audit' ended: .*audit.jsonl: Is a directory", log())) >= 3,
-                   "it is tried again")
+        self.ensemble.server_log(node).wait_for(re.compile("actor 'audit' ended: .*audit.jsonl: Is a directory"), times=3)
         self.assertEqual(self.ensemble.mode(node), "follower")
         os.rmdir(name)
         os.rename(name + ".kept", name)
@@ -117,11 +112,8 @@ class ChangeFeed(harness.EnsembleTest):
     def test_a_node_with_actors_ends_when_it_is_told_to(self):
         self.ensemble.wait_for_all()
         self.ensemble.down()
-        for node in self.ensemble.nodes:
-            with open(self.ensemble.path(node, "log"), errors="replace") as f:
-                self.assertNotIn("exiting without waiting", f.read())
+        self.ensemble.server_log().assert_lacks("exiting without waiting")
         self.ensemble.up()
-        self.ensemble.wait_for_all()
 
     def test_an_unknown_type_of_actor_stops_the_start_in_one_line(self):
         node = self.ensemble.followers()[0]

@@ -56,20 +56,20 @@ class ClickHouse(harness.EnsembleTest):
     def run_queries(self, options):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chdb-")))
         (directory / "config.xml").write_text(CONFIGURATION % (self.address[1], "".join("<%s>1</%s>" % (one, one) for one in options)))
-        before = self.table_of("mntr")
-        logged = len(self.ensemble.log(self.node))
+        before = self.ensemble.fresh_metrics(self.node)
+        log = self.ensemble.server_log(self.node).from_now()
         done = subprocess.run(["node", str(harness.SOURCE / "tests/ensemble/clickhouse.js"), CHDB, str(directory / "data"),
                                str(directory / "config.xml"), *(query for query, _ in QUERIES)],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=2 * harness.PATIENCE_S)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(json.loads(done.stdout), [result for _, result in QUERIES])
-        grown = {name[len("zk_op_count_"):]: int(value) - int(before[name])
-                 for name, value in self.table_of("mntr").items() if name.startswith("zk_op_count_")}
+        grown = {name.removeprefix("op_count_"): value - before[name]
+                 for name, value in self.ensemble.fresh_metrics(self.node).items() if name.startswith("op_count_")}
         self.assertEqual(grown["create_session"], 1, "the client never lost its session")
         for operation in ("multi_read", "remove_recursive"):
             self.assertGreater(grown[operation], 0, operation)
         # Only the audit log shows the parts of a multi.
-        harness.wait_until(lambda: "operation=createIfNotExists" in self.ensemble.log(self.node)[logged:], "the client used 502")
+        log.wait_for("operation=createIfNotExists")
         self.assertIsNone(self.client(self.node).exists("/a/b/r"))
 
     @unittest.skipUnless(HAS_CHDB, "node, or npm's package chdb in CHDB, is not here")
@@ -110,7 +110,7 @@ class ClickHouse(harness.EnsembleTest):
         self.address = self.ensemble.address(self.ensemble.leader())
         self.assertNotRegex(harness.four_letter_word(self.address, "mntr"), r"\t\d+\.\d+\n")
         self.assertRegex(harness.four_letter_word(self.address, "srvr"), r"max: \d+/\d+/\d+\n")
-        harness.wait_until(lambda: self.table_of("mntr")["zk_followers"] == "1", "the follower is counted")
+        self.ensemble.wait_for_metric(self.ensemble.leader(), "followers", equal=1)
 
     def test_keepers_words(self):
         client = self.client()

@@ -6,6 +6,7 @@ import re
 import console
 import harness
 from slow_proxy import put_proxy_between
+from waiting import wait_for_equal
 
 # The state, whether there is a round trip, and whether there is a problem.
 UP = ("up", True, False)
@@ -26,20 +27,14 @@ class ConnectionMatrix(console.ConsoleTest):
     def matrix_in_console(self):
         return [[re.sub(r"^[\d.,]+\s[µm]?s$", "time", cell) for cell in row] for row in self.rows("#peer-connections")]
 
-    def wait_until_equal(self, read, expected):
-        try:
-            harness.wait_until(lambda: read() == expected, "the matrix is %s" % expected, pause_s=0.3)
-        except AssertionError as error:
-            self.fail("%s\nIt is %s" % (error, read()))
-
     def see_between_1_and_2(self, in_status, in_console):
         """All other connections are up."""
-        self.wait_until_equal(self.matrix_in_status, {(1, 2): in_status, (1, 3): UP,
-                                                      (2, 1): in_status, (2, 3): UP,
-                                                      (3, 1): UP, (3, 2): UP})
-        self.wait_until_equal(self.matrix_in_console, [["From node 1", "–", in_console, "time"],
-                                                       ["From node 2", in_console, "–", "time"],
-                                                       ["From node 3", "time", "time", "–"]])
+        wait_for_equal(self.matrix_in_status, {(1, 2): in_status, (1, 3): UP,
+                                               (2, 1): in_status, (2, 3): UP,
+                                               (3, 1): UP, (3, 2): UP})
+        wait_for_equal(self.matrix_in_console, [["From node 1", "–", in_console, "time"],
+                                                ["From node 2", in_console, "–", "time"],
+                                                ["From node 3", "time", "time", "–"]])
 
     def test_a_connection_is_shown_as_down_until_it_is_repaired_and_the_others_have_round_trips(self):
         self.ensemble.down()

@@ -1,7 +1,5 @@
 """The metrics of ZooKeeper's Grafana dashboard (10465) count what has happened."""
 
-import urllib.request
-
 import harness
 import raw_client
 
@@ -10,17 +8,15 @@ import raw_client
 class Dashboard(harness.EnsembleTest):
     processes = True
 
-    def metrics(self, node):
-        with urllib.request.urlopen("http://127.0.0.1:%s/metrics" % self.ensemble.setting(node, "http-port")) as answer:
-            lines = answer.read().decode().splitlines()
-        return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if not line.startswith("#"))}
+    def fresh_page(self, node):
+        return self.ensemble.fresh_metrics(node, self.ensemble.http_metrics(node))
 
     def wait_for_growth(self, node, before, expected):
-        def growth():
-            now = self.metrics(node)
+        def growth(now):
             return {name: now.get(name, 0) - before.get(name, 0) for name in expected}
-        harness.wait_until(lambda: all(more >= expected[name] for name, more in growth().items()), "the metrics grow by %s" % expected)
-        self.assertEqual(growth(), expected)
+        self.ensemble.http_metrics(node).wait_until(lambda now: all(more >= expected[name] for name, more in growth(now).items()),
+                                                    "the metrics grow by %s" % expected, show=growth)
+        self.assertEqual(growth(self.fresh_page(node)), expected)
 
     def test_a_write_is_counted_at_each_stage(self):
         e = self.ensemble
@@ -32,7 +28,7 @@ class Dashboard(harness.EnsembleTest):
         self.addCleanup(e.restart, other)
         client = self.client(follower)
         client.sync("/")
-        before = {node: self.metrics(node) for node in (leader, follower)}
+        before = {node: self.fresh_page(node) for node in (leader, follower)}
         client.exists("/app", watch=lambda event: None)
         client.create("/app", b"123")
         client.get("/app", watch=lambda event: None)
@@ -58,7 +54,7 @@ class Dashboard(harness.EnsembleTest):
         leader = e.leader()
         with raw_client.RawClient(e.address(leader)) as first:
             _, session, password = first.connect(timeout_ms=40000)
-        before = {node: self.metrics(node) for node in (leader, follower)}
+        before = {node: self.fresh_page(node) for node in (leader, follower)}
         with raw_client.RawClient(e.address(follower)) as client:
             client.connect(session=session, password=password)
         self.wait_for_growth(leader, before[leader], {"revalidate_count": 1})
@@ -68,7 +64,7 @@ class Dashboard(harness.EnsembleTest):
         e = self.ensemble
         follower = e.followers()[0]
         leader = e.leader()
-        before = self.metrics(leader)
+        before = self.fresh_page(leader)
         e.kill(follower)
         e.restart(follower)
         e.wait_for_all()
@@ -77,10 +73,10 @@ class Dashboard(harness.EnsembleTest):
 
     def test_flushes_of_the_transaction_log_are_timed(self):
         self.place(self.client(1))
-        harness.wait_until(lambda: self.metrics(1)["sync_processor_queue_flush_time_ms_count"] > 0, "a flush is counted")
+        self.ensemble.http_metrics(1).wait_for("sync_processor_queue_flush_time_ms_count", above=0)
 
     def test_the_process_is_described(self):
-        now = self.metrics(1)
+        now = self.fresh_page(1)
         for name in ("cpu_seconds_total", "start_time_seconds", "open_fds", "max_fds", "virtual_memory_bytes", "resident_memory_bytes"):
             self.assertGreater(now["process_" + name], 0, name)
         self.assertEqual([name for name in now if name.startswith("jvm")], [])

@@ -33,10 +33,6 @@ class Flooded(harness.EnsembleTest):
             client.receive()
         return client
 
-    def outstanding(self, node):
-        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
-        return next((int(line.split("\t")[1]) for line in lines if line.startswith("zk_outstanding_requests\t")), 0)
-
     def pause(self, nodes):
         for node in nodes:
             self.ensemble.pause(node)
@@ -48,7 +44,6 @@ class GreedyReaders(Flooded):
     settings = {**LONG_TIMEOUTS, "memory": '"256MiB"'}
 
     def test_four_greedy_readers_do_not_disconnect_those_who_read_three_bytes(self):
-        self.ensemble.wait_for(lambda: self.ensemble.mode(1), "the node serves")
         polite = [self.connect(1) for _ in range(3)]
         polite[0].request(CREATE, create_body("/large", bytes(1_000_000)))
         polite[0].request(CREATE, create_body("/small", b"abc"))
@@ -77,9 +72,9 @@ class WriteFlood(Flooded):
         self.pause(followers)  # nothing commits while the writes arrive
         for client in flooders:
             client.send(frames(in_flight, SET_DATA, set_body("/flood", bytes(10_000))))
-        self.ensemble.wait_for(lambda: self.outstanding(leader) == 16 * in_flight, "the flood is read")
+        self.ensemble.wait_for_metric(leader, "outstanding_requests", equal=16 * in_flight)
         xid = polite.send_request(SET_DATA, set_body("/flood", b"x"))
-        self.ensemble.wait_for(lambda: self.outstanding(leader) > 16 * in_flight, "the write is read")
+        self.ensemble.wait_for_metric(leader, "outstanding_requests", above=16 * in_flight)
         for node in followers:
             self.ensemble.resume(node)
         error, _, zxid = polite.reply(xid)
@@ -100,9 +95,9 @@ class FullPort(Flooded):
         flooder, polite = self.connect_flooder(leader), self.connect(leader)
         self.pause(followers)
         flooder.send(frames(500, SET_DATA, set_body("/", b"x")))
-        self.ensemble.wait_for(lambda: self.outstanding(leader) >= 150, "the port is full")
+        self.ensemble.wait_for_metric(leader, "outstanding_requests", at_least=150)
         self.assertEqual(polite.request(EXISTS, path_and_watch("/"))[0], 0)
-        self.assertLessEqual(self.outstanding(leader), 160)
+        self.assertLessEqual(self.ensemble.fresh_metrics(leader)["outstanding_requests"], 160)
         for node in followers:
             self.ensemble.resume(node)
         self.assertEqual({flooder.receive()[2] for _ in range(500)}, {0})

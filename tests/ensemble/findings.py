@@ -21,6 +21,8 @@ import urllib.request
 import harness
 from harness import PATIENCE_S, wait_until
 from slow_proxy import put_proxy_between
+from status_reads import wait_for_finding, wait_for_status
+from waiting import wait_for_equal, wait_for_value
 
 sys.path.append(str(harness.SOURCE / "tests/chaos"))
 import disk  # noqa: E402
@@ -62,7 +64,7 @@ class FindingTest(unittest.TestCase):
             self.fail("%s\n%s" % (error, harness.run("status", self.place)[1]))
 
     def wait_for_finding(self, name, text=""):
-        return self.wait_for(lambda: self.find(name, text), "the finding %s (%s)" % (name, text))
+        return wait_for_finding(self.place, name, text)
 
     def wait_until_gone(self, name):
         self.wait_for(lambda: not self.find(name), "the finding %s is gone" % name)
@@ -111,17 +113,17 @@ class FindingTest(unittest.TestCase):
 class Quorum(FindingTest):
     def test_a_node_that_is_down_leaves_no_fault_tolerance(self):
         e = self.start()
-        self.assertEqual([self.safe_to_stop(node) for node in e.nodes], [0, 0, 0])
-        self.assertEqual(harness.run("status", self.place, "--strict")[0], 0)
+        wait_for_equal(lambda: [self.safe_to_stop(node) for node in e.nodes], [0, 0, 0])
+        wait_for_equal(lambda: harness.run("status", self.place, "--strict")[0], 0)
         down, other = e.followers()
         e.kill(down)
         self.assertEqual([self.safe_to_stop(node) for node in (down, other, e.leader())], [0, 1, 1])
         self.assertEqual([harness.run("status", self.place, *more)[0] for more in ([], ["--strict"])], [0, 1])
         self.assertEqual(self.wait_for_finding("node-down")["node"], down)
 
-        self.wait_for(lambda: "finding [node-down]" in e.log(other), "the server log has the finding")
-        self.assertLessEqual(e.log(other).split("follows node")[-1].count("Connection refused\n"), 1, "one line for all attempts")
-        self.assertNotIn("asked to", e.log(other))
+        logged = e.server_log(other).wait_for("finding [node-down]")
+        self.assertLessEqual(logged.split("follows node")[-1].count("Connection refused\n"), 1, "one line for all attempts")
+        self.assertNotIn("is down: \n", logged, "a connection that the node drops by itself has no reason, and is not logged")
         self.assertIn("warning [node-down]", self.get(other, "/readyz?verbose")[1])
         self.assertEqual(self.get(other, "/readyz"), (200, "ok\n"))
 
@@ -148,8 +150,8 @@ class Quorum(FindingTest):
         self.assertEqual(code, 503)
         self.assertIn(reason, text)
         self.assertIn("critical [no-quorum]", e.tool("why", self.place, check=False))
-        self.wait_for(lambda: re.search(r"error finding \[no-quorum\].*%s.*troupe up" % reason, e.log(1)), "the server log has it")
-        self.assertNotIn("troupe recover", e.log(1))
+        e.server_log(1).wait_for(re.compile(r"error finding \[no-quorum\].*%s.*troupe up" % reason))
+        e.server_log(1).assert_lacks("troupe recover")
         self.assertEqual(self.find("no-quorum")["since_ms"], finding["since_ms"])
         self.run_remedy(finding)
         self.wait_until_gone("no-quorum")
@@ -183,7 +185,7 @@ class Quorum(FindingTest):
         e.restart(2)
         self.run_remedy(self.wait_for_finding("voter-waiting", "missing: node 3"))
         self.wait_until_healthy()
-        self.assertIsNone(self.find("voter-waiting"))
+        self.wait_until_gone("voter-waiting")
         self.assertTrue(self.client(2).exists("/kept"))
 
     def test_after_the_loss_of_a_majority_the_last_remedy_recovers(self):
@@ -273,7 +275,7 @@ class Quorum(FindingTest):
             writer.set("/", b"x" * 10_000)
         finding = self.wait_for_finding("node-lagging", "node 1 is lagging by")
         self.assertEqual(self.safe_to_stop(leader), 1)
-        self.assertGreater(self.status()["nodes"][0]["lag"], 0)
+        wait_for_status(self.place, lambda now: (now["nodes"][0]["lag"] or 0) > 0, "node 1 has a lag")
         self.assertIn("node 1 ", self.run_remedy(finding))
         for proxy in proxies:
             proxy.bytes_per_s = None
@@ -313,15 +315,17 @@ class Quorum(FindingTest):
             e.restart(node)
         self.wait_for_finding("peer-connection-down", "between nodes 1 and 2")
         self.wait_until_healthy()
-        code, out, _ = harness.run("status", "--strict", self.place)
+        row = re.compile(r"\nfrom 1 +- +down +[\d.]+ ms\n")
+        code, out, _ = wait_for_value(lambda: harness.run("status", "--strict", self.place), lambda result: row.search(result[1]),
+                                      "node 1 has measured its round trip to node 3", pause_s=0.3)
         self.assertEqual(code, 1)
-        self.assertRegex(out, r"\nfrom 1 +- +down +[\d.]+ ms\n")
         self.assertRegex(out, r"\ndegraded: node 3 leads, 3 of 3 voters in sync; .*\n$")
-        self.assertEqual([self.safe_to_stop(node) for node in (3, 1)], [1, 0])
+        self.assertEqual(self.safe_to_stop(3), 1)
+        wait_for_equal(lambda: self.safe_to_stop(1), 0)
         for proxy, target in zip(proxies, targets):
             proxy.target = target
         self.wait_until_gone("peer-connection-down")
-        self.assertEqual(self.safe_to_stop(3), 0)
+        wait_for_equal(lambda: self.safe_to_stop(3), 0)
 
     def test_a_node_that_hangs_is_restarted(self):
         e = self.start()
@@ -406,8 +410,8 @@ class Configuration(FindingTest):
             file.write_text(re.sub(r"(?s)members = \[.*?\]", setting, file.read_text()))
             self.run_remedy(finding)
         self.wait_until_gone("members-differ")
-        harness.wait_until(lambda: "reload complete" in e.log(1), "the reload is logged")
-        self.assertNotIn("needs a restart", e.log(1))
+        e.server_log(1).wait_for("reload complete")
+        e.server_log(1).assert_lacks("needs a restart")
 
     def test_weights_that_make_one_voter_indispensable_are_removed(self):
         e = self.start()

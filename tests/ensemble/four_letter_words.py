@@ -80,22 +80,19 @@ class FourLetterWords(harness.EnsembleTest):
             self.assertGreaterEqual(float(values["zk_znode_count"]), 4)
             if values["zk_server_state"] == "leader":
                 leaders += 1
-                self.assertEqual(int(float(values["zk_synced_followers"])), len(self.ensemble.addresses) - 1)
+                self.ensemble.wait_for_metric(node, "synced_followers", equal=len(self.ensemble.addresses) - 1)
         self.assertEqual(leaders, 1)
 
     def test_mntr_counts_watches_and_ephemerals(self):
         client = self.client(1)
         home = self.place(client)
-
-        def values():
-            return dict(l.split("\t", 1) for l in self.ask("mntr").splitlines() if l)
-        before = values()
+        before = self.ensemble.fresh_metrics(1)
         for i in range(5):
             client.create(home + "/%d" % i, ephemeral=True)
             client.exists(home + "/none-%d" % i, watch=print)
-        after = values()
-        for key, more in (("zk_watch_count", 5), ("zk_ephemerals_count", 5), ("zk_znode_count", 5)):
-            self.assertEqual(int(float(after[key])) - int(float(before[key])), more, key)
+        after = harness.parse_metrics(self.ask("mntr"))  # Read once: as ZooKeeper does, the node counts before it replies.
+        for name in ("watch_count", "ephemerals_count", "znode_count"):
+            self.assertEqual(after[name] - before[name], 5, name)
 
     def test_watches_sessions_and_ephemerals_are_listed(self):
         for node in self.ensemble.nodes:
@@ -157,13 +154,9 @@ class FourLetterWordsWithAnObserver(harness.EnsembleTest):
             shutil.rmtree(self.ensemble.data(node))  # A file decides the members only at the bootstrap.
         for node in self.ensemble.nodes:
             self.ensemble.restart(node)
-        leader = self.ensemble.address(self.ensemble.wait_for_all())
-
-        def counts():
-            text = harness.four_letter_word(leader, "mntr")
-            return [re.search(r"^zk_%s\t(\d+)" % key, text, re.M).group(1)
-                    for key in ("synced_followers", "synced_observers", "pending_syncs")]
-        harness.wait_until(lambda: counts() == ["1", "1", "0"], "one follower, one observer, nobody on the way")
+        self.ensemble.metrics(self.ensemble.wait_for_all()).wait_until(
+            lambda now: (now["synced_followers"], now["synced_observers"], now["pending_syncs"]) == (1, 1, 0),
+            "one follower, one observer, nobody on the way")
 
 
 if __name__ == "__main__":

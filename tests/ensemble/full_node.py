@@ -32,7 +32,7 @@ class FullNodes(MeasuredTest):
         if not self.disks:
             self.prepare()
         super().setUp()
-        wait_until(self.grows_to_limit, "the tree is at its limit", pause_s=0.01)
+        self.ensemble.wait_for_metric(self.leader, "memory_tree_bytes", above=LIMIT * 0.76, meanwhile=self.grow_until_refused)
         self.addCleanup(self.check_peaks, {node: self.sample_resident(node) for node in set(self.ensemble.nodes) - self.enlarged})
 
     def prepare(self):
@@ -46,11 +46,10 @@ class FullNodes(MeasuredTest):
         self.write_all(raw.CREATE, [raw.create_body("/large", bytes(1_000_000))])
         self.write_all(raw.CREATE, [raw.create_body("/app/queue/%0400d" % i) for i in range(CHILDREN)], 1000)
 
-    def grows_to_limit(self):
+    def grow_until_refused(self):
         """A refusal alone may be due to a checkpoint in progress."""
         while self.writer.request(raw.CREATE, raw.create_body("/fill", bytes(130_000), SEQUENTIAL))[0] == 0:
             pass
-        return self.metric(self.leader, "memory_tree_bytes") > LIMIT * 0.76
 
     def check_peaks(self, samples):
         peaks = {node: max(taken) // MIB for node, taken in samples.items()}
@@ -118,13 +117,13 @@ class FullNodes(MeasuredTest):
     def test_08_large_writes_that_cannot_commit_keep_no_reader_waiting(self):
         writers = [self.connect(self.leader) for _ in range(3)]
         reader = self.connect(self.leader)
-        received = self.metric(self.leader, "bytes_received_count")
+        received = self.ensemble.fresh_metrics(self.leader)["bytes_received_count"]
         with ThreadPoolExecutor(len(writers)) as pool, contextlib.ExitStack() as stalled:
             for node in self.ensemble.followers():
                 self.ensemble.pause(node)
                 stalled.callback(self.ensemble.resume, node)
             writes = [pool.submit(self.pipeline, client, [LARGE_UPDATE]) for client in writers]
-            wait_until(lambda: self.metric(self.leader, "bytes_received_count") > received + 2_000_000, "two writes have arrived")
+            self.ensemble.wait_for_metric(self.leader, "bytes_received_count", above=received + 2_000_000)
             self.assertEqual(self.pipeline(reader, [READ]), {0})
         self.assertEqual([write.result() for write in writes], [{0}] * len(writers))
 

@@ -93,7 +93,7 @@ class WithTls(ChangingTest):
         self.create(1, "/before")
         e.add(2)
         self.check_one_tree((1, 2), "/before")
-        harness.wait_for_log(lambda: e.log(1), re.compile(r"connection with node 2 .* is up, with TLS"))
+        e.server_log(1).wait_for(re.compile(r"connection with node 2 .* is up, with TLS"))
 
 
 if __name__ == "__main__":

@@ -40,10 +40,6 @@ class Healing(harness.EnsembleTest):
         self.home = self.place(self.writer)
         self.values = {}
 
-    def log_of(self, node):
-        with open(self.ensemble.path(node, "log"), errors="replace") as f:
-            return f.read()
-
     def database(self, node):
         return os.path.join(self.ensemble.path(node, "data"), "log", "data.mdb")
 
@@ -81,7 +77,7 @@ class Healing(harness.EnsembleTest):
         self.ensemble.restart(node)
         self.ensemble.wait_for_all()
         self.check_values(node)
-        harness.wait_for_log(lambda: self.log_of(node), "has set its log and checkpoint aside")
+        self.ensemble.server_log(node).wait_for("has set its log and checkpoint aside")
         self.assertTrue(os.path.isfile(os.path.join(self.ensemble.path(node, "data"), "damaged", "log", "data.mdb")))
 
     def test_a_node_with_the_log_of_another_takes_everything_anew(self):
@@ -98,7 +94,7 @@ class Healing(harness.EnsembleTest):
         self.ensemble.wait_for_all()
         self.check_values(node)
         self.assertIn("log: belongs to node %d" % other, checked.stdout)
-        harness.wait_for_log(lambda: self.log_of(node), re.compile("log: belongs to node %d .* has set its log and checkpoint aside" % other))
+        self.ensemble.server_log(node).wait_for(re.compile("log: belongs to node %d .* has set its log and checkpoint aside" % other))
 
     def leave_older_copy_with_one_that_lags(self, before_start):
         """A write is on the leader and on one follower, which is then started on a copy from before it, without the leader."""
@@ -121,11 +117,10 @@ class Healing(harness.EnsembleTest):
         shutil.rmtree(data)
         os.rename(data + ".copy", data)
         before_start(data, self.ensemble.path(lagging, "data"))
-        logged = len(self.log_of(lagging))
+        log = self.ensemble.server_log(lagging).from_now()
         for one in (node, lagging):
             self.ensemble.restart(one)
-        waits = re.compile(r"waiting for every voter.*\(node %d: (copied|older) data\)" % node)
-        wait_until(lambda: waits.search(self.log_of(lagging)[logged:]), "the two wait for the third")
+        log.wait_for(re.compile(r"waiting for every voter.*\(node %d: (copied|older) data\)" % node))
         self.ensemble.restart(leader)
         self.ensemble.wait_for_all()
         self.check_values(node)
@@ -161,11 +156,11 @@ class Healing(harness.EnsembleTest):
             self.assertIn("These files are a copy", self.ensemble.tool("check", "--data=" + data))
 
         node, _ = self.leave_older_copy_with_one_that_lags(nobody_has_heard)
-        harness.wait_for_log(lambda: self.log_of(node), "these files are a copy")
+        self.ensemble.server_log(node).wait_for("these files are a copy")
 
     def test_an_older_snapshot_of_the_disk_costs_no_acknowledged_write(self):
         node, other = self.leave_older_copy_with_one_that_lags(lambda data, _: os.remove(os.path.join(data, "log", "original")))
-        harness.wait_for_log(lambda: self.log_of(other), "node %d runs on older data" % node)
+        self.ensemble.server_log(other).wait_for("node %d runs on older data" % node)
 
     def test_a_node_that_its_database_has_killed_heals_at_its_next_start(self):
         self.write("before")
@@ -188,7 +183,7 @@ class Healing(harness.EnsembleTest):
         node = self.ensemble.followers()[0]
         pid = self.ensemble.pid(node)
         self.assertGreater(flip(self.database(node), self.values["hit"]), 0)
-        wait_until(lambda: "the transaction log is repaired" in self.log_of(node), "node %d has mended its log" % node)
+        self.ensemble.server_log(node).wait_for("the transaction log is repaired")
         self.ensemble.wait_for_all()
         self.assertEqual(self.ensemble.pid(node), pid)
         self.check_values(node)
@@ -197,14 +192,14 @@ class Healing(harness.EnsembleTest):
         for node in self.ensemble.nodes:
             self.write("for-%d" % node)
         self.kill_all_after_commit()
-        logged = {node: len(self.log_of(node)) for node in self.ensemble.nodes}
+        logs = {node: self.ensemble.server_log(node).from_now() for node in self.ensemble.nodes}
         for node in self.ensemble.nodes:
             self.assertGreater(flip(self.database(node), self.values["for-%d" % node]), 0)
         for node in self.ensemble.nodes:
             self.ensemble.restart(node)
         self.ensemble.wait_for_all()
         for node in self.ensemble.nodes:
-            wait_until(lambda n=node: "the transaction log is repaired" in self.log_of(n)[logged[n]:], "node %d has mended its log" % node)
+            logs[node].wait_for("the transaction log is repaired")
             self.check_values(node)
 
     def test_what_is_left_of_two_damaged_nodes_begins_a_new_ensemble(self):

@@ -58,19 +58,12 @@ class HttpPort(harness.EnsembleTest):
 
     # ---- numbers and probes
 
-    def numbers(self, node=1):
-        """By name; of several with labels, one."""
-        lines = self.ask("/metrics", node)[1].splitlines()
-        return {re.match(r"\w+", line).group(): line.rsplit(" ", 1)[1] for line in lines if not line.startswith("#")}
-
     def test_metrics_say_what_mntr_says(self):
         leader = self.ensemble.wait_for_all()
-        numbers = self.numbers(leader)
-        mntr = dict(line.split("\t") for line in
-                    harness.four_letter_word(self.ensemble.address(leader), "mntr").splitlines())
+        page, mntr = self.ensemble.http_metrics(leader), self.ensemble.fresh_metrics(leader)
         for name in ("znode_count", "quorum_size", "synced_followers", "max_file_descriptor_count"):
-            self.assertEqual(numbers[name], mntr["zk_" + name])
-        self.assertEqual(numbers["troupe_leading"], "1")
+            page.wait_for(name, equal=mntr[name])
+        page.wait_for("troupe_leading", equal=1)
 
     def test_prometheus_accepts_the_metrics(self):
         promtool = shutil.which(os.environ.get("PROMTOOL", "promtool"))
@@ -96,7 +89,8 @@ class HttpPort(harness.EnsembleTest):
 
     def test_dashboard_and_alerts_name_what_exists(self):
         leader = self.ensemble.wait_for_all()
-        known = set(self.numbers(leader)) | set(self.numbers(self.ensemble.followers()[0]))
+        known = {name.partition("{")[0] for node in (leader, self.ensemble.followers()[0])
+                 for name in self.ensemble.fresh_metrics(node, self.ensemble.http_metrics(node))}
         known |= {"troupe_mirror_" + name for name in ("active", "in_sync", "in_doubt", "digest_differs", "zookeeper_is_back")}  # of nodes with the key `mirror`
         known.add("troupe_request_type_timeouts_total")  # of nodes that have request types: these do
         known |= {"troupe_certificate_days_left", "troupe_handshakes_refused_total"}  # of nodes that speak TLS: tools/secure_port.py
@@ -405,7 +399,7 @@ class HttpPort(harness.EnsembleTest):
         client = self.client(1)
         home = self.place(client)
         client.set(home, bytes(1_000_000))
-        expired = int(self.numbers(leader)["stale_sessions_expired"])
+        expired = self.ensemble.fresh_metrics(leader)["stale_sessions_expired"]
         with raw_client.RawClient(self.ensemble.address(1)) as slow:
             session = "0x%x" % slow.connect(timeout_ms=3000)[1]
             get_data = 4
@@ -414,7 +408,7 @@ class HttpPort(harness.EnsembleTest):
             told = r"node 1: session %s lost its connection .*its client had not read \d+ KiB of replies" % session
             harness.wait_until(lambda: re.search(told, self.why()), "`troupe why` names the session", pause_s=0.2)
         self.assertIn("node %d: session %s expired" % (leader, session), self.why())
-        self.assertGreater(int(self.numbers(leader)["stale_sessions_expired"]), expired)
+        self.ensemble.http_metrics(leader).wait_for("stale_sessions_expired", above=expired)
 
     def test_why_tells_of_a_node_that_died(self):
         follower = self.ensemble.followers()[0]

@@ -24,14 +24,10 @@ class JavaLimits(unittest.TestCase):
     def start(self, size, settings=None):
         self.ensemble = harness.Ensemble(size, {"ballast": "false", "four-letter-words": '["*"]', **(settings or {})})
         self.addCleanup(self.ensemble.close)
-        return self.ensemble.wait_for_all() if size > 1 else 1
+        return self.ensemble.wait_for_all()
 
     def limit(self, *words):
         self.ensemble.tool("limit", *words, "--dir=" + self.ensemble.directory)
-
-    def metric(self, node, name):
-        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
-        return int(dict(line.split("\t") for line in lines)["zk_" + name])
 
     def play(self, scenario, nodes, **actions):
         """The scenario's clients are the tenant digest:SCENARIO."""
@@ -53,9 +49,8 @@ class JavaLimits(unittest.TestCase):
         self.limit("set", "digest:pipeline", "--bytes=1MiB")
 
         def resume():
-            self.ensemble.wait_for(
-                lambda: self.metric(leader, "throttled_connections") or self.metric(leader, "outstanding_requests") > 250,
-                "the reads wait behind the write")
+            self.ensemble.metrics(leader).wait_until(lambda now: now["throttled_connections"] or now["outstanding_requests"] > 250,
+                                                     "the reads wait behind the write")
             self.ensemble.resume(follower)
 
         self.play("pipeline", [leader], pause=lambda: self.ensemble.pause(follower), resume=resume)
@@ -77,8 +72,8 @@ class JavaLimits(unittest.TestCase):
 
     def test_a_tree_cache_watches_140000_znodes(self):
         self.start(1)
-        self.play("treeCache", [1], count=lambda: self.assertGreater(self.metric(1, "watch_count"), 280_000))
-        self.ensemble.wait_for(lambda: self.metric(1, "watch_count") == 0, "the watches of the closed connection are removed")
+        self.play("treeCache", [1], count=lambda: self.ensemble.wait_for_metric(1, "watch_count", above=280_000))
+        self.ensemble.wait_for_metric(1, "watch_count", equal=0)
 
 
 if __name__ == "__main__":

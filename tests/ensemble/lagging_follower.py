@@ -34,10 +34,6 @@ class ProxiedFollowerTest(harness.EnsembleTest):
         for proxy in self.proxies:
             proxy.bytes_per_s = bytes_per_s
 
-    def metric(self, name):
-        text = harness.four_letter_word(self.ensemble.address(self.leader), "mntr")
-        return int(re.search(r"^zk_%s\t(\d+)" % name, text, re.M).group(1))
-
     def state_in_console(self):
         url = "http://127.0.0.1:%s/console/api/overview" % self.ensemble.setting(self.leader, "http-port")
         with urllib.request.urlopen(url, timeout=harness.PATIENCE_S) as answer:
@@ -51,10 +47,6 @@ class ProxiedFollowerTest(harness.EnsembleTest):
         except urllib.error.HTTPError:
             return False
 
-    def times_logged(self, text):
-        with open(self.ensemble.path(self.leader, "log"), encoding="utf-8") as file:
-            return file.read().count(text)
-
 
 class LaggingFollower(ProxiedFollowerTest):
     def test_a_follower_on_a_slow_connection_is_reported_as_lagging_until_it_catches_up(self):
@@ -65,21 +57,20 @@ class LaggingFollower(ProxiedFollowerTest):
         for _ in range(300):  # 100 seconds of that bandwidth
             writer.set(path, b"x" * 10_000)
 
-        wait_until(lambda: self.metric("synced_followers") == 1, "the slow node does not count as in sync")
+        metrics, log = self.ensemble.metrics(self.leader), self.ensemble.server_log(self.leader)
+        metrics.wait_for("synced_followers", equal=1)
         wait_until(lambda: not reader.connected and not self.is_ready(), "the slow node releases its clients")
-        wait_until(lambda: self.metric("lagging_learners") == 1, "the slow node is catching up")
-        self.assertEqual(self.metric("learners"), 2)
+        metrics.wait_until(lambda now: (now["lagging_learners"], now["learners"]) == (1, 2), "the slow node is catching up")
         wait_until(lambda: self.state_in_console() == "lagging", "the console shows the lag")
         self.ensemble.tool("transfer-leader", "--node=%d" % SLOW, "--dir=" + self.ensemble.directory, check=False)
-        self.assertEqual(wait_until(lambda: self.times_logged("refused a membership change or leadership transfer: node %d " % SLOW), "it is logged"), 1)
+        log.assert_count("refused a membership change or leadership transfer: node %d " % SLOW, 1)
         self.assertEqual(self.ensemble.leader(), self.leader)
 
         self.limit_bandwidth(None)
-        wait_until(lambda: self.metric("synced_followers") == 2, "the slow node is in sync")
-        self.assertEqual(self.metric("lagging_learners"), 0)
+        metrics.wait_until(lambda now: (now["synced_followers"], now["lagging_learners"]) == (2, 0), "the slow node is in sync")
         wait_until(self.is_ready, "the slow node serves again")
-        wait_until(lambda: self.times_logged("node %d is in sync again" % SLOW) == 1, "the recovery is logged")
-        self.assertEqual(wait_until(lambda: self.times_logged("node %d is lagging:" % SLOW), "it is logged"), 1)
+        log.assert_count("node %d is in sync again" % SLOW, 1)
+        log.assert_count("node %d is lagging:" % SLOW, 1)
 
 
 class SnapshotTest(ProxiedFollowerTest):
@@ -94,12 +85,11 @@ class SnapshotTest(ProxiedFollowerTest):
         for i in range(znodes):
             writer.create("%s/n%d" % (top, i), bytes([i]) * 90_000)
 
-        def is_trimmed():
+        def write():
             for _ in range(100):
                 writer.set(top, bytes(30_000))
-            return self.metric("log_base") > missed
 
-        wait_until(is_trimmed, "the leader has trimmed its log")
+        self.ensemble.wait_for_metric(self.leader, "log_base", above=missed, meanwhile=write)
         return top
 
     def serves(self):
@@ -119,7 +109,7 @@ class InterruptedSnapshot(SnapshotTest):
             proxy.alter = lambda piece: piece if next(pieces) % 3000 else b""  # An empty piece ends the connection.
         self.ensemble.restart(SLOW)
         wait_until(self.serves, "the node has the snapshot")
-        harness.wait_for_log(lambda: self.ensemble.log(SLOW), re.compile("resuming at chunk [5-9]"))
+        self.ensemble.server_log(SLOW).wait_for(re.compile("resuming at chunk [5-9]"))
         for proxy in self.proxies:
             proxy.alter = lambda piece: piece
         self.assert_serves_copy_of(top)
@@ -152,7 +142,7 @@ class StalledSnapshot(SnapshotTest):
             proxy.before_sending = network.carry
         self.ensemble.restart(SLOW)
         for progress in ("peer-timeout", "resuming at chunk [12]", "resuming at chunk [3-9]"):
-            harness.wait_for_log(lambda: self.ensemble.log(SLOW), re.compile(progress))
+            self.ensemble.server_log(SLOW).wait_for(re.compile(progress))
         wait_until(self.serves, "the node has the snapshot")
         for proxy in self.proxies:
             proxy.before_sending = lambda piece: None

@@ -46,12 +46,11 @@ class LargeRequests(MeasuredTest):
         self.assertLess(max(peaks.values()), LIMIT // MIB, peaks)
 
     def fill(self, tree_bytes):
-        def has_grown():
+        def grow():
             while self.writer.request(raw.CREATE, raw.create_body("/fill", bytes(130_000), SEQUENTIAL))[0] == 0:
                 pass
-            return self.metric(self.leader, "memory_tree_bytes") > tree_bytes
 
-        wait_until(has_grown, "the tree is at its limit", pause_s=0.01)
+        self.ensemble.wait_for_metric(self.leader, "memory_tree_bytes", above=tree_bytes, meanwhile=grow)
 
     def results(self, node, requests):
         return results_of(self.ensemble.address(node), requests)
@@ -72,7 +71,7 @@ class LargeRequests(MeasuredTest):
 
     def test_3_a_request_that_does_not_fit_is_refused_with_the_reason(self):
         self.assertEqual(self.results(self.leader, [update(50_000_000)]), {"closed"})
-        wait_until(lambda: "too little free memory; raise `memory`" in self.ensemble.log(self.leader), "the node logs the reason")
+        self.ensemble.server_log(self.leader).wait_for("too little free memory; raise `memory`")
         self.wait_for_refusal_in_status(self.leader)
 
     def test_4_a_multi_of_many_small_operations_is_refused(self):
@@ -80,9 +79,9 @@ class LargeRequests(MeasuredTest):
             operation = struct.pack(">i?i", raw.SET_DATA, False, -1) + raw.string("/") + raw.string(b"") + ANY_VERSION
             return self.writer.request(raw.MULTI, operation * count + struct.pack(">i?i", -1, True, -1))[0]
 
-        before = self.metric(self.leader, "requests_refused_total")
+        before = self.ensemble.fresh_metrics(self.leader)["requests_refused_total"]
         self.assertEqual([error_for(300_000), error_for(8_000)], [SYSTEM_ERROR, 0])
-        self.assertEqual(self.metric(self.leader, "requests_refused_total"), before + 1)
+        self.ensemble.wait_for_metric(self.leader, "requests_refused_total", equal=before + 1)
 
     def test_5_full_nodes_refuse_large_writes_and_keep_large_values_readable(self):
         self.fill(LIMIT * 0.38)
@@ -97,9 +96,9 @@ class LargeRequests(MeasuredTest):
             console.request(method, "/console/api/%s?path=/value&version=-1" % call, headers=headers)
             return console.getresponse().status
 
-        before = self.metric(1, "requests_refused_total")
+        before = self.ensemble.fresh_metrics(1)["requests_refused_total"]
         self.assertEqual([status_of("POST", "set", {"Content-Length": str(LARGE)}), status_of("GET", "export", {})], [413, 413])
-        wait_until(lambda: self.metric(1, "requests_refused_total") == before + 1, "the refusal is counted")
+        self.ensemble.wait_for_metric(1, "requests_refused_total", equal=before + 1)
 
     def test_7_a_node_with_more_memory_accepts_no_more_right_after_its_start(self):
         self.doCleanups()  # This stops sampling the process that is about to be killed.

@@ -15,7 +15,7 @@ class PreferredLeader(harness.EnsembleTest):
         self.ensemble.kill(preferred)
         self.ensemble.configure(preferred, {"leader-priority": 1})
         self.ensemble.restart(preferred)
-        harness.wait_for_log(lambda: self.ensemble.log(leader), "node %d has a higher leader-priority" % preferred)
+        self.ensemble.server_log(leader).wait_for("node %d has a higher leader-priority" % preferred)
         harness.wait_until(lambda: self.ensemble.leader() == preferred, "the preferred node leads")
         client.retry(client.set, path, b"after the transfer")
 

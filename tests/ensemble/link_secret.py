@@ -11,10 +11,6 @@ from workload import Workload, check_trees_are_equal
 class LinkSecret(harness.EnsembleTest):
     processes = True
 
-    def log_of(self, node):
-        with open(self.ensemble.path(node, "log"), errors="replace") as log:
-            return log.read()
-
     def test_an_open_ensemble_is_closed_node_by_node_under_writes(self):
         self.ensemble.down()
         for node in self.ensemble.nodes:  # as the release before wrote it
@@ -43,8 +39,7 @@ class LinkSecret(harness.EnsembleTest):
         self.ensemble.configure(stranger, {"peer-secret": '"../another"'})
         self.ensemble.kill(stranger)
         self.ensemble.restart(stranger)
-        harness.wait_until(lambda: any(" has a different secret than this node (peer-secret)" in self.log_of(n) for n in self.ensemble.nodes),
-                           "a node says what is wrong")
+        self.ensemble.server_log().wait_for(" has a different secret than this node (peer-secret)")
         self.assertEqual(self.ensemble.mode(stranger), "")
         client.sync("/")
 

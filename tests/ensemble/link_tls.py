@@ -16,12 +16,8 @@ class LinkTls(harness.EnsembleTest):
         self.ensemble.kill(node)
         self.ensemble.restart(node)
 
-    def log_of(self, node):
-        with open(self.ensemble.path(node, "log"), errors="replace") as log:
-            return log.read()
-
     def wait_for_refusal(self, why):
-        harness.wait_until(lambda: any(why in self.log_of(n) for n in self.ensemble.nodes), "a node says: " + why)
+        self.ensemble.server_log().wait_for(why)
 
     def test_an_open_ensemble_is_secured_node_by_node_under_writes(self):
         self.certificates("certs", "127.0.0.1", "app")
@@ -37,8 +33,8 @@ class LinkTls(harness.EnsembleTest):
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)
-        last_links = [line for line in self.log_of(3).splitlines() if line.endswith((" is up", " is up, with TLS"))][-2:]
-        self.assertTrue(all(line.endswith("with TLS") for line in last_links), last_links)
+        last_links = [line for line in self.ensemble.server_log(3).flushed().splitlines() if line.endswith((" is up", " is up, with TLS"))][-2:]
+        self.assertEqual([line.endswith("with TLS") for line in last_links], [True, True], last_links)
 
         stranger = self.ensemble.followers()[0]
         for settings, why in (

@@ -30,10 +30,6 @@ class MemoryLimit(harness.EnsembleTest):
         self.ensemble.restart(self.small)
         self.leader = self.ensemble.wait_for_all()
 
-    def metric(self, name):
-        text = harness.four_letter_word(self.ensemble.address(self.small), "mntr")
-        return int(re.search(r"^zk_%s\t(\d+)" % name, text, re.M).group(1))
-
     def assert_within_limit(self):
         """Pages of files do not count: the kernel takes them back before it kills a container."""
         with open("/proc/%d/status" % self.ensemble.pid(self.small)) as status:
@@ -55,8 +51,8 @@ class MemoryLimit(harness.EnsembleTest):
         answers = (watch(greedy, "%d%s" % (i, padding)) for i in range(LIMIT // len(padding) - 20))
         self.assertEqual(next((answer for answer in answers if answer[0] != NO_NODE), None), (SYSTEM_ERROR, b""))
         self.assert_within_limit()
-        self.assertGreater(self.metric("memory_watches_bytes"), LIMIT // 4)
-        wait_until(lambda: "refused 1 watches" in self.ensemble.log(self.small), "the refusal is logged")
+        self.ensemble.wait_for_metric(self.small, "memory_watches_bytes", above=LIMIT // 4)
+        self.ensemble.server_log(self.small).wait_for("refused 1 watches")
 
         self.assertEqual(greedy.request(raw.GET_DATA, raw.path_and_watch("/"))[0], 0)
         self.assertEqual(watch(polite, "lock")[0], NO_NODE)
@@ -66,7 +62,7 @@ class MemoryLimit(harness.EnsembleTest):
         self.assertEqual(polite.next_event(), (raw.CREATED, "/lock"))
         self.assertEqual(greedy.next_event(), (raw.CREATED, "/0" + padding))
         greedy.socket.close()
-        wait_until(lambda: self.metric("memory_watches_bytes") == 0, "the memory of the watches is free")
+        self.ensemble.wait_for_metric(self.small, "memory_watches_bytes", equal=0)
 
     def test_2_the_ensemble_refuses_znodes_for_which_one_voter_has_no_room(self):
         client = self.client(self.leader, timeout=40)
@@ -79,13 +75,13 @@ class MemoryLimit(harness.EnsembleTest):
             with self.assertRaises(SystemZookeeperError):
                 while len(paths) * len(value) < LIMIT:
                     paths.append(client.create("/n-", value, sequence=True))
-            return len(paths) == before and self.metric("memory_state") == 2
+            return len(paths) == before and self.ensemble.fresh_metrics(self.small)["memory_state"] == 2
 
         wait_until(is_full, "the metric shows the limit")
         self.assertGreater(len(paths) * len(value), LIMIT // 4)
         self.assert_within_limit()
-        harness.wait_for_log(lambda: self.ensemble.log(self.small), "memory is full")
-        harness.wait_for_log(lambda: self.ensemble.log(self.leader), "node %d has room for" % self.small)
+        self.ensemble.server_log(self.small).wait_for("memory is full")
+        self.ensemble.server_log(self.leader).wait_for("node %d has room for" % self.small)
 
         with self.assertRaises(SystemZookeeperError):
             while True:
@@ -100,7 +96,7 @@ class MemoryLimit(harness.EnsembleTest):
             removal.delete(path)
         self.assertEqual(set(removal.commit()), {True})
         client.create("/again", value)
-        wait_until(lambda: self.metric("memory_state") == 0, "the warning ends")
+        self.ensemble.wait_for_metric(self.small, "memory_state", equal=0)
 
 
 def multi_body(op, bodies):

@@ -116,8 +116,7 @@ class MovingPorts(ChangingTest):
         holders = [self.occupy(peers), self.occupy(clients)]
         e.member("address", "1", "127.0.0.1:%d" % peers, "--clients=127.0.0.1:%d" % clients)
         for what, old, new in (("peer", e.peer_port(1), peers), ("client", e.address(1)[1], clients)):
-            error = " error cannot move the %s port from 127.0.0.1:%d to 127.0.0.1:%d" % (what, old, new)
-            harness.wait_until(lambda: error in e.log(1), "node 1 logs:" + error)
+            e.server_log(1).wait_for(" error cannot move the %s port from 127.0.0.1:%d to 127.0.0.1:%d" % (what, old, new))
             self.assertTrue(is_open(old))
         e.stop(1)
         e.start(1)
@@ -138,10 +137,9 @@ class MovingPorts(ChangingTest):
             e.configure(2, {"client-port": new})
             if wiped:
                 e.wipe(2)
-            logged = len(e.log(2))
+            log = e.server_log(2).from_now()
             e.start(2)
-            warning = "but /zookeeper/config lists 127.0.0.1:%d" % old
-            harness.wait_until(lambda: warning in e.log(2)[logged:], "node 2 logs: " + warning)
+            log.wait_for("but /zookeeper/config lists 127.0.0.1:%d" % old)
             e.member("address", "1", e.peer_address(1))
             self.check_one_tree((1, 2, 3), "/before")
             self.assertFalse(is_open(old))

@@ -33,7 +33,7 @@ class Replacing(findings.FindingTest):
     def check_replacement(self, node):
         self.ensemble.wait_for_service(node)
         self.wait_for(lambda: harness.run("status", self.place, "--strict")[0] == 0, "no warning is left")
-        self.assertEqual([one["id"] for one in self.status()["nodes"]], [1, 2, node])
+        self.wait_for(lambda: [one["id"] for one in self.status()["nodes"]] == [1, 2, node], "only the members are listed")
         self.assertTrue(self.client(node).exists("/kept"))
 
     def test_the_same_id_and_address(self):

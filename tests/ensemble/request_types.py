@@ -203,13 +203,12 @@ class Plugins(harness.EnsembleTest):
         client = self.client()
         wanted = "warning /zookeeper/call/test.throws@1, called by session 0x%x: the handler failed: as it was meant to" % client.client_id[0]
 
-        def said():  # once a second: other failures of the type may have been faster
+        def fail():  # logged once a second: other failures of the type may have been faster
             self.assertRaises(SystemZookeeperError, raw_call, client, "test.throws", b"{}")
-            return wanted in self.logs()
-        wait_until(said, wanted, pause_s=0.2)
+        self.ensemble.server_log().wait_for(wanted, meanwhile=fail, pause_s=0.2)
 
     def test_types_are_logged_and_listed_with_the_plugins_they_came_from(self):
-        harness.wait_for_log(self.logs, "libbank.so: request type bank.transfer@1\n")
+        self.ensemble.server_log().wait_for("libbank.so: request type bank.transfer@1\n")
         types = {t["name"]: t for t in call(self.client(), "troupe.types")["types"]}
         self.assertTrue(types["bank.transfer"]["plugin"])
         self.assertFalse(types["troupe.counter"]["plugin"])
@@ -220,19 +219,12 @@ class Plugins(harness.EnsembleTest):
         self.assertEqual(raw_call(client, "test.older", b"{%s}" % path.encode()), path)
         self.assertEqual(client.get(path)[0], b"by an old plug-in")
 
-    def logs(self):
-        return "".join(p.read_text() for p in pathlib.Path(self.ensemble.directory).glob("node-*/log"))
-
     def test_read_only_types_run_where_the_client_is_connected(self):
         node = self.ensemble.followers()[0]
         client = self.client(node, auth_data=[("digest", "ann:pass")])
-        before = self.metrics(node)["zk_request_type_test_whoami_calls"]
+        before = self.ensemble.fresh_metrics(node)["request_type_test_whoami_calls"]
         self.assertIn("digest:ann:", raw_call(client, "test.whoami", b"{}"))
-        self.assertEqual(self.metrics(node)["zk_request_type_test_whoami_calls"], before + 1)
-
-    def metrics(self, node):
-        said = harness.four_letter_word(self.ensemble.address(node), "mntr")
-        return {key: int(value) for key, value in (l.split("\t") for l in said.splitlines()) if key.startswith("zk_request_type")}
+        self.ensemble.wait_for_metric(node, "request_type_test_whoami_calls", equal=before + 1)
 
 
 @unittest.skipUnless(FAULTY, "needs the plug-ins")
@@ -252,10 +244,8 @@ class NeverBack(harness.EnsembleTest):
             self.assertIsNone(client.exists(path))
         self.assertEqual(raw_call(client, "test.echo", b"{}"), "{two}{}")
         self.assertEqual(self.ensemble.leader(), leader)
-        said = harness.four_letter_word(self.ensemble.address(leader), "mntr")
-        self.assertIn("zk_request_type_test_loops_calls\t4\n", said)
-        self.assertIn("zk_request_type_test_loops_failures\t4\n", said)
-        self.assertIn("zk_request_type_test_loops_timeouts\t1\n", said)
+        for name, count in ("calls", 4), ("failures", 4), ("timeouts", 1):
+            self.ensemble.wait_for_metric(leader, "request_type_test_loops_" + name, equal=count)
         self.ensemble.down()  # in an orderly way, in spite of them
         self.ensemble.up()
 

@@ -28,14 +28,10 @@ class MeasuredTest(harness.EnsembleTest):
     shim = ""
 
     def setUp(self):
-        self.leader = 1 if self.size == 1 else self.ensemble.wait_for_all()
+        self.leader = self.ensemble.wait_for_all()
         self.writer = raw.RawClient(self.ensemble.address(self.leader), timeout_s=harness.PATIENCE_S)
         self.addCleanup(self.writer.socket.close)
         self.writer.connect(timeout_ms=600_000)
-
-    def metric(self, node, name):
-        text = harness.four_letter_word(self.ensemble.address(node), "mntr", harness.PATIENCE_S)
-        return int(re.search(r"^zk_%s\t(\d+)" % name, text, re.M).group(1))
 
     def resident(self, node):
         with open("/proc/%d/status" % self.ensemble.pid(node)) as status:
@@ -93,7 +89,7 @@ class SparseSlabs(MeasuredTest):
         self.write_all(raw.DELETE, [raw.string("/small%d" % i) + ANY_VERSION for i in range(60_000) if i % 10])
         self.create("large", 38_000, 1500)
         self.assertLess(max(samples), LIMIT)
-        wait_until(lambda: self.metric(1, "memory_used_bytes") > self.resident(1) - MIB, "the node reports what the kernel counts")
+        self.ensemble.metrics(1).wait_until(lambda now: now["memory_used_bytes"] > self.resident(1) - MIB, "the kernel's count is reported")
 
 
 class LargeParents(MeasuredTest):
@@ -108,7 +104,7 @@ class LargeParents(MeasuredTest):
         self.addCleanup(self.disk.close)
         self.addCleanup(self.disk.disarm)
         self.restart()
-        if self.metric(1, "znode_count") < self.parents:
+        if self.ensemble.fresh_metrics(1)["znode_count"] < self.parents:
             self.create("parent", self.parents, 250_000)
         self.wait_for_checkpoint(self.change_parents())
         self.addCleanup(self.check_after_restart)  # after the sampling has ended
@@ -116,7 +112,6 @@ class LargeParents(MeasuredTest):
 
     def restart(self):
         self.restart_behind_shim(1, self.disk, "state")
-        wait_until(lambda: self.ensemble.mode(1) == "standalone", "the node serves")
         super().setUp()
 
     def check_after_restart(self):
@@ -136,24 +131,24 @@ class LargeParents(MeasuredTest):
         return self.writer.reply(self.writer.send_request(raw.CREATE, raw.create_body("/mark", flags=SEQUENTIAL)))[2]
 
     def wait_for_checkpoint(self, zxid):
-        wait_until(lambda: self.metric(1, "checkpoint_zxid") >= zxid, "the parents are in a checkpoint")
+        self.ensemble.wait_for_metric(1, "checkpoint_zxid", at_least=zxid)
 
     def test_a_checkpoint_ends_while_a_client_outruns_its_disk(self):
         self.disk.arm(disk.SLOW_SYNCS, 0, 30)
         changed = self.change_parents()
-        wait_until(lambda: self.change_parents() and "slowing them down" in self.ensemble.log(1), "the spool begins", pause_s=0.01)
-        wait_until(lambda: self.change_parents() and self.metric(1, "checkpoint_zxid") >= changed, "a checkpoint ends", pause_s=0.01)
+        self.ensemble.server_log(1).wait_for("slowing them down", meanwhile=self.change_parents, pause_s=0.01)
+        self.ensemble.wait_for_metric(1, "checkpoint_zxid", at_least=changed, meanwhile=self.change_parents, pause_s=0.01)
         self.assertLess(max(self.samples), LIMIT)
 
     def test_a_checkpoint_that_fits_nowhere_waits_for_disk_space(self):
         self.disk.arm(disk.LOW_SPACE, 0)
         changed = self.change_parents()
-        harness.wait_for_log(lambda: self.ensemble.log(1), "the checkpoint waits for disk space")
-        wait_until(lambda: self.metric(1, "disk_space_state") == 1, "the node reports its disk")
-        self.assertLess(self.metric(1, "checkpoint_zxid"), changed)
+        self.ensemble.server_log(1).wait_for("the checkpoint waits for disk space")
+        self.ensemble.wait_for_metric(1, "disk_space_state", equal=1)
+        self.assertLess(self.ensemble.fresh_metrics(1)["checkpoint_zxid"], changed)
         self.disk.disarm()
         self.wait_for_checkpoint(changed)
-        wait_until(lambda: self.metric(1, "disk_space_state") == 0, "the node has space again")
+        self.ensemble.wait_for_metric(1, "disk_space_state", equal=0)
         self.assertLess(max(self.samples), LIMIT)
 
 
@@ -172,11 +167,11 @@ class SlowLearner(MeasuredTest):
             self.write_all(raw.SET_DATA, [raw.string("/value0") + raw.string(bytes(MIB // 2)) + ANY_VERSION])
             self.create("n%d-" % i, 1, 1)
         self.assertLess(max(samples), LIMIT)
-        harness.wait_for_log(lambda: self.ensemble.log(self.leader), "node %d reads too slowly" % slow)
+        self.ensemble.server_log(self.leader).wait_for("node %d reads too slowly" % slow)
 
         self.ensemble.resume(slow)
-        wait_until(lambda: self.metric(self.leader, "synced_followers") == 2, "the learner has caught up")
-        self.assertNotIn("copying the leader's checkpoint", self.ensemble.log(slow))
+        self.ensemble.wait_for_metric(self.leader, "synced_followers", equal=2)
+        self.ensemble.server_log(slow).assert_lacks("copying the leader's checkpoint")
 
 
 class ReturnBySnapshot(MeasuredTest):
@@ -185,28 +180,26 @@ class ReturnBySnapshot(MeasuredTest):
     def test_a_follower_that_returns_by_snapshot_holds_one_tree(self):
         away = self.ensemble.followers()[0]
         self.create("n", 32_000, 2100)  # each takes a whole page of LMDB
-        wait_until(lambda: self.metric(away, "znode_count") > 32_000, "the follower has the tree")
+        self.ensemble.wait_for_metric(away, "znode_count", above=32_000)
         self.ensemble.kill(away)
         missed = self.mark("/missed")
 
-        def is_trimmed():
+        def write():
             """Each round also fills the leader's window of recent transactions."""
             self.write_all(raw.SET_DATA, [raw.string("/missed") + raw.string(bytes(30_000)) + ANY_VERSION] * 300, 1)
-            return self.metric(self.leader, "log_base") > missed
 
         def follows():
             self.write_all(raw.CREATE, [raw.create_body("/meanwhile", flags=SEQUENTIAL)])
             return self.ensemble.mode(away) == "follower"
 
-        wait_until(is_trimmed, "the leader has trimmed its log")
+        self.ensemble.wait_for_metric(self.leader, "log_base", above=missed, meanwhile=write)
         self.ensemble.restart(away)
         samples = self.sample_resident(away)
         wait_until(follows, "the follower is back")
-        harness.wait_for_log(lambda: self.ensemble.log(away), "copying the leader's checkpoint")
+        self.ensemble.server_log(away).wait_for("copying the leader's checkpoint")
         self.assertLess(max(samples), LIMIT)
         self.client(away).create("/back")
-        wait_until(lambda: self.metric(away, "approximate_data_size") == self.metric(self.leader, "approximate_data_size"),
-                   "both nodes have the same data")
+        self.ensemble.wait_for_metric(away, "approximate_data_size", equal=self.ensemble.fresh_metrics(self.leader)["approximate_data_size"])
 
 
 class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
@@ -221,10 +214,10 @@ class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
         self.ensemble.kill(slow)
         missed = self.mark("/missed")
         self.create("n", 30_000, 2100)
-        wait_until(lambda: self.metric(self.leader, "log_base") > missed, "the leader has trimmed its log")
+        self.ensemble.wait_for_metric(self.leader, "log_base", above=missed)
         self.limit_bandwidth(300_000)
         self.ensemble.restart(slow)
-        harness.wait_for_log(lambda: self.ensemble.log(slow), "copying the leader's checkpoint")
+        self.ensemble.server_log(slow).wait_for("copying the leader's checkpoint")
 
         samples = self.sample_resident(self.leader)
         slow_samples = self.sample_resident(slow)
@@ -233,11 +226,11 @@ class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
         changed = self.mark("/changed")
         self.write_all(raw.CREATE, [raw.create_body("/more", flags=SEQUENTIAL)] * 100, 1)
         self.limit_bandwidth(None)
-        wait_until(lambda: self.metric(self.leader, "checkpoint_zxid") >= changed, "the leader has written its checkpoints")
+        self.ensemble.wait_for_metric(self.leader, "checkpoint_zxid", at_least=changed)
         self.assertLess(max(samples), LIMIT)
         wait_until(lambda: self.ensemble.mode(slow) == "follower", "the slow node follows")
         self.assertEqual(self.client(slow).get("/n29999")[0], value)
-        wait_until(lambda: self.metric(slow, "checkpoint_zxid") >= changed, "the slow node has written its checkpoints")
+        self.ensemble.wait_for_metric(slow, "checkpoint_zxid", at_least=changed)
         self.assertLess(max(slow_samples), LIMIT)
 
 

@@ -40,7 +40,8 @@ class RetiredMachines(ChangingTest):
 
     def wait_for_retirement(self, node, times=1):
         e = self.ensemble
-        harness.wait_until(lambda: e.log(node).count(RETIRED % node) >= times and not e.runs(node), "node %d retires" % node)
+        e.server_log(node).wait_for(RETIRED % node, times)
+        harness.wait_until(lambda: not e.runs(node), "node %d exits" % node)
 
     def check_two_old_machines(self, copied):
         e = self.ensemble
@@ -48,13 +49,14 @@ class RetiredMachines(ChangingTest):
         self.replace(2, copied)
         self.create(1, "/second")
         e.stop(1, 4, 5)  # Nobody is left to warn the old machines.
-        logged = len(e.log(2))
+        log = e.server_log(2).from_now()
         e.start(2)
         e.restart(3)
         self.wait_for_retirement(3)
         e.start(1, 4, 5)
         self.wait_for_retirement(2)
-        self.assertNotRegex(e.log(2)[logged:], "leads epoch|follows node")
+        log.assert_lacks("leads epoch")
+        log.assert_lacks("follows node")
         self.check_one_tree([1, 4, 5], "/first", "/second")
 
     def test_two_old_machines_are_not_a_quorum(self):
@@ -66,10 +68,11 @@ class RetiredMachines(ChangingTest):
     def test_an_old_machine_does_not_oust_its_replacement_and_never_starts_again(self):
         e = self.ensemble
         self.replace(3)
-        logged = len(e.log(5))
+        e.server_log(5).flushed()
+        log = e.server_log(5).from_now()
         e.restart(3)
         self.wait_for_retirement(3)
-        self.assertNotIn("is looking", e.log(5)[logged:])
+        log.assert_lacks("is looking")
         e.stop(1, 2, 5)
         e.restart(3)
         self.wait_for_retirement(3, times=2)
@@ -84,14 +87,16 @@ class RetiredMachines(ChangingTest):
         file.write_text("0123456789abcdef" + file.read_text()[16:])
         e.start(3)
         e.wait_for_service(3)
-        harness.wait_for_log(lambda: e.log(3), "log/instance: is corrupt")
+        e.server_log(3).wait_for("log/instance: is corrupt")
 
     def test_a_second_node_with_the_id_of_a_running_member_does_not_replace_it(self):
         e = self.ensemble
-        logged = len(e.log(3))
+        e.server_log(3).flushed()
+        log = e.server_log(3).from_now()
         e.start(self.install(3))
-        harness.wait_until(lambda: all("a second node with the id 3" in e.log(node) for node in (1, 2)), "the second node is refused")
-        self.assertNotIn("is looking", e.log(3)[logged:])
+        for node in (1, 2):
+            e.server_log(node).wait_for("a second node with the id 3")
+        log.assert_lacks("is looking")
         e.stop(3)
         e.wait_for_all([1, 2])
         e.start(3)

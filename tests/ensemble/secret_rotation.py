@@ -44,9 +44,9 @@ class SecretRotation(harness.EnsembleTest):
                     {"peer-secret": new, "peer-secret-alternative": old}, {"peer-secret-alternative": None})
         self.ensemble.kill(1)
         self.ensemble.configure(1, {"peer-secret": old})
-        logged = len(self.ensemble.log(1))
+        log = self.ensemble.server_log(1).from_now()
         self.ensemble.restart(1)
-        harness.wait_for_log(lambda: self.ensemble.log(1)[logged:], "has a different secret")
+        log.wait_for("has a different secret")
         self.assertEqual(self.ensemble.mode(1), "")
 
     def test_one_quorum_user_in_common_is_enough(self):

@@ -249,10 +249,6 @@ class SessionsOfANodeThatIsAlone(harness.EnsembleTest):
     processes = True
     size = 1
 
-    def log(self):
-        with open(self.ensemble.path(1, "log"), errors="replace") as f:
-            return f.read()
-
     def test_a_node_that_lost_its_data_lets_its_clients_start_anew(self):
         client = self.client()
         client.create("/before", b"")
@@ -263,15 +259,14 @@ class SessionsOfANodeThatIsAlone(harness.EnsembleTest):
         self.ensemble.restart(1)
         harness.wait_until(lambda: "LOST" in states and states[-1] == "CONNECTED", "the client has a new session")
         self.assertIsNone(client.exists("/before"))
-        harness.wait_for_log(self.log, re.compile(r"a client has seen transaction 0x\w+, but the data of this standalone node ends at"))
+        self.ensemble.server_log().wait_for(re.compile(r"a client has seen transaction 0x\w+, but the data of this standalone node ends at"))
 
     def test_the_log_names_a_frame_that_is_too_large(self):
         with socket.create_connection(self.ensemble.address(1), timeout=20) as s:
             s.sendall(string(connect_request()) + struct.pack(">i", 5_000_000))
             while s.recv(1000):
                 pass
-        said = "sent a frame of 5000000 bytes; max-request-size is 1048575"
-        harness.wait_until(lambda: said in self.log(), "the log says why")
+        self.ensemble.server_log().wait_for("sent a frame of 5000000 bytes; max-request-size is 1048575")
 
 
 if __name__ == "__main__":

@@ -104,8 +104,7 @@ class SmallDisk(harness.EnsembleTest):
         harness.close_client(self.writer)  # a write that waits for the next connection would come while trees are compared
         stopped = wait_until(lambda: [n for n in self.ensemble.nodes if not self.ensemble.runs(n)], "a node stops")
         for node in stopped:
-            with open(self.ensemble.path(node, "log"), encoding="utf-8") as f:
-                last_words = [line for line in f.read().splitlines() if " critical " in line][-1]
+            last_words = [line for line in self.ensemble.server_log(node).flushed().splitlines() if " critical " in line][-1]
             self.assertIn("%s/%d/" % (self.disk, node), last_words)
             self.assertIn("free space", last_words)
         self.resize_disk(ROOMY_MB)

@@ -194,17 +194,14 @@ class TwoEnsemblesOfOneName(ChangingTest):
         e.stop(3)
         os.rename(e.path(3, "data"), e.path(3, "our-data"))
         os.rename(other.path(3, "data"), e.path(3, "data"))
-        logged = {node: len(e.log(node)) for node in (1, 2)}
-
-        def links_with_node_3():
-            lines = [line for node in logged for line in e.log(node)[logged[node]:].splitlines()]
-            return [line for line in lines if "connection with node 3" in line and " is up" in line]
-
+        e.server_log(1, 2).flushed()
+        log = e.server_log(1, 2).from_now()
         e.start(3)
-        never(lambda: e.modes(3) or links_with_node_3(), "the foreign node takes part")
+        never(lambda: e.modes(3), "the foreign node takes part")
         e.stop(2)
         harness.wait_until(lambda: not e.mode(1), "node 1 has lost its quorum")
-        never(lambda: e.modes(1, 3) or links_with_node_3(), "the foreign node makes a quorum")
+        never(lambda: e.modes(1, 3), "the foreign node makes a quorum")
+        self.assertNotRegex(log.flushed(), "connection with node 3.* is up")
         e.start(2)
         self.assertNotIn("/of-the-other-0", self.check_one_tree((1, 2), "/ours"))
 

@@ -6,6 +6,7 @@ import subprocess
 
 import findings
 import harness
+from waiting import wait_for_equal
 
 
 class Command(findings.FindingTest):
@@ -18,8 +19,8 @@ class Command(findings.FindingTest):
         config = "--config-file=" + e.path(follower, "node.conf")
         for options in ([config], ["--server=" + e.host(follower)], ["--server=" + e.connect + "/chroot"]):
             self.wait_for(lambda o=options: all(node["reports"] for node in self.status(*o)["nodes"]), "all have reported")
-            self.assertEqual(self.roles(*options), ["follower", "follower", "leader"])
-            self.assertEqual(harness.run("status", "--strict", *options)[0], 0)
+            wait_for_equal(lambda: self.roles(*options), ["follower", "follower", "leader"])
+            wait_for_equal(lambda: harness.run("status", "--strict", *options)[0], 0)
         without_options = subprocess.run([harness.EXECUTABLE, "status"], env=dict(os.environ, TROUPE_OPTIONS=config),
                                          capture_output=True, text=True, check=True)
         self.assertIn(e.host(e.leader()), without_options.stdout)

@@ -44,20 +44,12 @@ class Synchronization(harness.EnsembleTest):
                         return True
         return False
 
-    def says(self, node, text):
-        """True if the node's log says so since its last start."""
-        with open(self.ensemble.path(node, "log"), encoding="utf-8") as f:
-            return text in f.read().rsplit("data of ", 1)[-1]
-
-    def log_base(self, node):
-        answer = harness.four_letter_word(self.ensemble.address(node), "mntr")
-        return int(next(line.split("\t")[1] for line in answer.splitlines() if line.startswith("zk_log_base\t")))
-
     def passing_znode(self, client, name):
         client.create(self.home + "/" + name)
         client.delete(self.home + "/" + name)
 
     def back(self, node):
+        self.log_since_restart = self.ensemble.server_log(node).from_now()
         self.ensemble.restart(node)
         self.ensemble.wait_for_all()
         return check_trees_are_equal(self)
@@ -70,7 +62,7 @@ class Synchronization(harness.EnsembleTest):
         tree = self.back(node)
         self.assertEqual(len([p for p in tree if p.startswith(self.home + "/d-")]), 20)
         self.assertTrue(self.in_files_of(node, "passing-by-diff"))
-        self.assertFalse(self.says(node, "copying the leader's checkpoint"))
+        self.log_since_restart.assert_lacks("copying the leader's checkpoint")
 
     def test_a_follower_that_missed_more_than_the_log_holds_gets_a_snapshot(self):
         node = self.ensemble.followers()[1]
@@ -84,7 +76,7 @@ class Synchronization(harness.EnsembleTest):
         missed = self.writer.exists(self.home + "/changed-meanwhile").mzxid
         self.write(self.writer, "s", 2400)
         # Checkpoints run behind the writes, and the log is kept until they have caught up.
-        wait_until(lambda: self.log_base(self.leader) > missed, "the leader's log no longer has what was missed")
+        self.ensemble.wait_for_metric(self.leader, "log_base", above=missed)
         # A leader that has just started has nothing in memory but what is on its disk.
         others = [n for n in self.ensemble.nodes if n != node]
         for n in others:
@@ -95,7 +87,7 @@ class Synchronization(harness.EnsembleTest):
         tree = self.back(node)
         self.assertEqual(len([p for p in tree if p.startswith(self.home + "/s-")]), 1600)
         self.assertNotIn(doomed, tree)
-        self.assertTrue(self.says(node, "copying the leader's checkpoint"))
+        self.log_since_restart.wait_for("copying the leader's checkpoint")
         # What came as a snapshot is on its disk: it is there when nobody can be asked, and it can lead with it.
         for n in self.ensemble.nodes:
             self.ensemble.kill(n)
@@ -128,7 +120,7 @@ class Synchronization(harness.EnsembleTest):
         wait_until(lambda: all(self.ensemble.mode(n) for n in others), "the others serve")
         self.write(self.client(others[0]), "after", 30)
         tree = self.back(leader)
-        self.assertTrue(self.says(leader, "truncating the log"))
+        self.log_since_restart.wait_for("truncating the log")
         self.assertEqual([p for p in tree if "never-committed" in p], [])
         self.assertEqual(tree[before][0], b"x")
         # It can lead with what it has now.

@@ -54,10 +54,6 @@ class TenantLimits(harness.EnsembleTest):
     def tenants(self, node=1):
         return {one["tenant"]: one for one in json.loads(self.http("/top", node, SUPERUSER))["tenants"]}
 
-    def metric(self, name, node=1):
-        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
-        return int(dict(line.split("\t") for line in lines)["zk_" + name])
-
     @staticmethod
     def replies(client, count):
         """(xid, error) of the next replies, without those to pings."""
@@ -97,8 +93,8 @@ class TenantLimits(harness.EnsembleTest):
         silent.request(CREATE, create_body("/silent", flags=EPHEMERAL))
         self.ensemble.wait_for(lambda: owner.request(EXISTS, path_and_watch("/silent"))[0] != 0, "a silent session expires")
         self.assertEqual(owner.request(EXISTS, path_and_watch("/alive"))[0], 0)
-        self.assertEqual(self.metric("throttled_connections"), 1)
-        self.assertGreater(self.tenants()["digest:slow"]["delayed_requests"], 0)
+        self.ensemble.wait_for_metric(1, "throttled_connections", equal=1)
+        self.ensemble.wait_for(lambda: self.tenants()["digest:slow"]["delayed_requests"] > 0, "the delays are counted")
 
         self.assertEqual(self.limit("remove", "digest:slow")[0], 0)
         self.assertEqual(self.replies(slow, 1000), [(xid, 0) for xid in xids[1:]])
@@ -115,7 +111,7 @@ class TenantLimits(harness.EnsembleTest):
         for _ in range(50):
             user.send_request(GET_DATA, path_and_watch("/of-user"))
             anybody.send_request(GET_DATA, path_and_watch("/of-subtree"))
-        self.ensemble.wait_for(lambda: self.metric("throttled_connections") == 2, "both tenants are over their rates")
+        self.ensemble.wait_for_metric(1, "throttled_connections", equal=2)
         error, _, served_at = both.reply(both.send_request(EXISTS, path_and_watch("/of-subtree")))
         self.assertEqual(error, 0)
         for tenant in ("digest:busy", "/of-subtree"):
@@ -134,7 +130,7 @@ class TenantLimits(harness.EnsembleTest):
         for login in ("late:x", "other:x"):
             client.request(AUTH, bytes(4) + string("digest") + string(login), AUTH_XID)
         client.request(EXISTS, path_and_watch("/last", True))
-        self.assertLess(self.metric("largest_step_work"), len(paths))
+        self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], len(paths))
         self.assertEqual(client.request(EXISTS, path_and_watch("/too-many", True))[0], SYSTEM_ERROR)
 
     def test_throttled_requests_do_not_fill_max_outstanding(self):
@@ -143,8 +139,8 @@ class TenantLimits(harness.EnsembleTest):
             client = self.connect(node=2)
             for _ in range(100):
                 client.send_request(EXISTS, path_and_watch("/throttled/a"))
-        self.ensemble.wait_for(lambda: self.metric("throttled_connections", 2) == 12, "all are throttled")
-        self.assertGreater(self.metric("outstanding_requests", 2), 320)
+        self.ensemble.wait_for_metric(2, "throttled_connections", equal=12)
+        self.ensemble.wait_for_metric(2, "outstanding_requests", above=320)
         other = self.connect(node=2)
         xids = [other.send_request(EXISTS, path_and_watch("/")) for _ in range(100)]
         self.assertEqual(self.replies(other, 100), [(xid, 0) for xid in xids])
@@ -156,7 +152,7 @@ class TenantLimits(harness.EnsembleTest):
             client.request(PING, xid=PING_XID)
         self.assertRaises(Closed, third.request, EXISTS, path_and_watch("/"))
         self.assertEqual(first.request(EXISTS, path_and_watch("/"))[0], 0)
-        harness.wait_for_log(lambda: self.ensemble.log(3), "tenant digest:few is at its limit of 2 connections")
+        self.ensemble.server_log(3).wait_for("tenant digest:few is at its limit of 2 connections")
         second.socket.close()
         self.ensemble.wait_for(lambda: self.tenants(3)["digest:few"]["connections"] == 1, "one has left")
         self.assertEqual(self.connect("few:x", node=3).request(EXISTS, path_and_watch("/"))[0], 0)
@@ -171,11 +167,11 @@ class TenantLimits(harness.EnsembleTest):
         self.set_limit("/watched", "--watches=2")
         second.request(EXISTS, path_and_watch("/watched/2", True))
         second.request(EXISTS, path_and_watch("/watched-not", True))
-        refused = self.metric("tenant_watches_refused_total")
+        refused = self.ensemble.fresh_metrics(1)["tenant_watches_refused_total"]
         self.assertEqual(second.request(EXISTS, path_and_watch("/watched/3", True))[0], SYSTEM_ERROR)
         self.assertEqual(second.request(EXISTS, path_and_watch("/watched/3"))[0], NO_NODE)
-        self.assertEqual(self.metric("tenant_watches_refused_total"), refused + 1)
-        harness.wait_for_log(lambda: self.ensemble.log(1), "tenant /watched is at its limit of 2 watches")
+        self.ensemble.wait_for_metric(1, "tenant_watches_refused_total", equal=refused + 1)
+        self.ensemble.server_log(1).wait_for("tenant /watched is at its limit of 2 watches")
 
     def test_sighup_reloads_the_limits_of_the_file_and_those_set_at_run_time_replace_them(self):
         def reload(limits):
@@ -238,7 +234,7 @@ class SmallMemory(harness.EnsembleTest):
         for number in range(20):  # more than the limits on outstanding bytes and on input
             self.connect("slow:x").send_request(CREATE, create_body("/slow", bytes(900_000)))
             self.assertEqual(other.request(EXISTS, path_and_watch("/"))[0], 0, number)
-        self.ensemble.wait_for(lambda: "wait for tenants' rates" in self.ensemble.log(1), "a slowed connection is closed")
+        self.ensemble.server_log(1).wait_for("wait for tenants' rates")
         self.assertEqual(other.request(CREATE, create_body("/other", bytes(1_000_000)))[0], 0)
         self.ensemble.tool("limit", "remove", "digest:slow", "--dir=" + self.ensemble.directory)
 

@@ -13,10 +13,6 @@ class TlsPorts(harness.EnsembleTest):
     size = 1
     processes = True
 
-    def log(self):
-        with open(self.ensemble.path(1, "log"), errors="replace") as log:
-            return log.read()
-
     def run_clients(self, port):
         environment = harness.environment_of_client({"TROUPE_PORT": str(port), "TROUPE_FILES": self.ensemble.directory + "/certs"})
         done = subprocess.run([PROGRAM], env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -36,7 +32,7 @@ class TlsPorts(harness.EnsembleTest):
         harness.wait_until(lambda: self.ensemble.mode(1), "the node serves")
         self.run_clients(port)
         self.ensemble.tool("certs", "--dir=" + certs, "127.0.0.1", "app")
-        harness.wait_until(lambda: "TLS for clients: new certificates are in use" in self.log(), "the node has the new certificates")
+        self.ensemble.server_log().wait_for("TLS for clients: new certificates are in use")
         self.run_clients(port)
 
 

@@ -1,7 +1,6 @@
 """A member with less `memory` than the others stays within it, also if it is down during the writes or has no vote. Whatever is
 refused for its sake shows in `troupe status`."""
 
-import json
 import shutil
 
 import harness
@@ -9,6 +8,7 @@ import raw_client as raw
 from harness import wait_until
 from large_requests import SYSTEM_ERROR, results_of, update
 from resident_memory import MIB, SEQUENTIAL, SETTINGS, MeasuredTest
+from status_reads import wait_for_finding
 
 LIMIT = 256 * MIB
 SMALL = 3
@@ -33,13 +33,6 @@ class OneSmallMember(MeasuredTest):
 
     def results(self, node, requests):
         return results_of(self.ensemble.address(node), requests)
-
-    def wait_for_finding(self, name, text):
-        def find():
-            findings = json.loads(harness.run("status", "--json", self.place)[1])["findings"]
-            return next((one for one in findings if one["id"] == name and text in one["summary"]), None)
-
-        return wait_until(find, "the finding %s (%s)" % (name, text), pause_s=0.3)
 
     def wait_until_all_know_the_small_node(self):
         def knows(node):
@@ -81,10 +74,10 @@ class SmallVoter(OneSmallMember):
 
         for node in (1, 2):
             self.assertEqual(self.results(node, [TOO_LARGE]), {"closed"})
-        refused = self.wait_for_finding("requests-refused", "node 3 had the least free memory")
+        refused = wait_for_finding(self.place, "requests-refused", "node 3 had the least free memory")
         self.assertIn("start node 3", refused["remedies"][0]["text"])
         self.assertEqual(self.results(leader, [GROW] * (LIMIT // 130_000)), {0, SYSTEM_ERROR})
-        self.wait_for_finding("memory-low", "node 3 is down")
+        wait_for_finding(self.place, "memory-low", "node 3 is down")
 
         self.return_within_limit()
 
@@ -102,14 +95,14 @@ class SmallObserver(OneSmallMember):
         self.assertEqual(self.results(1, [TOO_LARGE]), {"closed"})
 
         def stops_with_reason(times):
-            wait_until(lambda: self.ensemble.log(SMALL).count("does not fit into the 256 MiB") == times, "the observer logs why")
+            self.ensemble.server_log(SMALL).wait_until(lambda text: text.count("does not fit into the 256 MiB") == times, "the observer logs why")
             wait_until(lambda: not self.ensemble.runs(SMALL), "the observer has stopped")
 
         samples = self.sample_resident(SMALL)
         self.assertEqual(self.results(1, [GROW] * (LIMIT * 3 // 2 // 130_000)), {0})
         stops_with_reason(1)
         self.check_peak(samples)
-        self.assertIn("Raise `memory`", self.wait_for_finding("node-down", "node 3")["remedies"][0]["text"])
+        self.assertIn("Raise `memory`", wait_for_finding(self.place, "node-down", "node 3")["remedies"][0]["text"])
         self.assertEqual(self.results(1, [TOO_LARGE, update(1)]), {0})
 
         self.ensemble.restart(SMALL)
@@ -131,7 +124,7 @@ class SmallReplacement(OneSmallMember):
         shutil.rmtree(self.ensemble.data(SMALL))
         self.ensemble.configure(SMALL, {"memory": '"%dMiB"' % (LIMIT // MIB)})
         self.ensemble.restart(SMALL)
-        self.wait_for_finding("memory-low", "so it cannot serve")
+        wait_for_finding(self.place, "memory-low", "so it cannot serve")
         self.assertEqual(self.results(1, [GROW]), {0})
 
         self.delete_fill()

@@ -38,9 +38,6 @@ class WorkBudgets(harness.EnsembleTest):
     def word(self, word):
         return harness.four_letter_word(self.ensemble.address(1), word, timeout_s=harness.PATIENCE_S)
 
-    def metric(self, name):
-        return float(dict(line.split("\t") for line in self.word("mntr").splitlines())["zk_" + name])
-
     def create(self, client, paths, flags=0, at_once=500):
         """Returns the zxid after the last one."""
         for first in range(0, len(paths), at_once):
@@ -65,8 +62,8 @@ class WorkBudgets(harness.EnsembleTest):
         self.assertLess(xids.index(PING_XID), 20)
         self.assertEqual([xid for xid in xids if xid != PING_XID], list(range(1000, 1080)))
         self.assertEqual(replies[-1][3], struct.pack(">i", 3000))
-        self.assertLess(self.metric("largest_step_work"), TURN_WORK)
-        self.assertGreater(self.metric("longest_step_seconds"), 0)
+        self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], TURN_WORK)
+        self.ensemble.wait_for_metric(1, "longest_step_seconds", above=0)
 
     def test_sessions_with_equal_deadlines_end_in_small_steps(self):
         self.create(self.connect(), ["/expiry"])
@@ -82,7 +79,7 @@ class WorkBudgets(harness.EnsembleTest):
         reader = self.connect()
         self.ensemble.wait_for(lambda: reader.request(GET_ALL_CHILDREN_NUMBER, string("/expiry")) == (0, bytes(4)),
                                "the ephemerals are gone")
-        self.assertLess(self.metric("largest_step_work"), TURN_WORK)
+        self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], TURN_WORK)
 
     def test_a_ping_overtakes_the_replay_for_a_persistent_watch(self):
         writer = self.connect()
@@ -101,13 +98,13 @@ class WorkBudgets(harness.EnsembleTest):
         since = self.create(writer, ["/slow"])
         # No socket buffer holds the events of these paths.
         self.create(writer, ["/slow/%d%s" % (i, "x" * 100_000) for i in range(160)], at_once=2)
-        received = self.metric("packets_received")
+        received = self.ensemble.fresh_metrics(1)["packets_received"]
         slow = [self.connect() for _ in range(3)]
         for client in slow:
             client.send(replay_request(since, "/slow") +
                         b"".join(frame(1 + i, EXISTS, path_and_watch("/")) for i in range(50)))
-        self.ensemble.wait_for(lambda: self.metric("packets_received") >= received + 100, "the requests are read")
-        self.ensemble.wait_for(lambda: self.metric("outstanding_requests") == 0, "they do not count as outstanding")
+        self.ensemble.wait_for_metric(1, "packets_received", at_least=received + 100)
+        self.ensemble.wait_for_metric(1, "outstanding_requests", equal=0)
         self.assertEqual(writer.request(EXISTS, path_and_watch("/"))[0], 0)
         self.assertEqual(slow[0].reply(SET_WATCHES_XID)[0], 0)
         self.assertEqual(len(slow[0].events), 160)
@@ -134,9 +131,9 @@ class WorkBudgets(harness.EnsembleTest):
             self.connect().request(SET_WATCHES, bytes(8) + strings([]) + strings(paths) + strings([]), SET_WATCHES_XID)
         self.word("srst")
         self.assertEqual(self.word("wchs"), "20 connections watching 5000 paths\nTotal watches:100000\n")
-        self.assertLess(self.metric("largest_step_work"), 1000)
+        self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], 1000)
         self.assertEqual(self.word("wchc").count("\t/absent/"), 100_000)
-        self.assertLess(self.metric("largest_step_work"), TURN_WORK)
+        self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], TURN_WORK)
 
     def test_a_partial_recursive_delete_takes_small_batches_by_default(self):
         client = self.connect()

@@ -86,8 +86,7 @@ class Differential(MigrationCase):
     def verify(self):
         self.troupe.wait_until_ready()
         output = self.troupe.migrate("verify", "--zookeeper=" + self.zookeeper.connect)
-        for node in self.troupe.nodes:
-            self.assertNotIn("takes a new snapshot", self.troupe.log(node))  # That would hide a difference.
+        self.troupe.server_log().assert_lacks("takes a new snapshot")  # That would hide a difference.
         return output
 
     def test_the_mirror_has_the_tree_of_zookeeper(self):

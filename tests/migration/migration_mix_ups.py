@@ -40,7 +40,7 @@ class MixUps(MigrationCase):
         files = files_of(self.zookeeper)
         harness.wait_until(lambda: "another Troupe ensemble may have taken over" in trial.attempt("cutover", "--guided", "--wait=0", *files)[1],
                            "the trial refuses the sealed log", pause_s=0.2)
-        self.assertEqual(trial.attempt("status")[1].count("searching, holding"), 3)
+        trial.wait_for_status("searching, holding", count=3)
         self.passed = True
 
     def test_the_take_over_of_a_rehearsal_does_not_count_for_production(self):

@@ -6,6 +6,8 @@ import subprocess
 import threading
 
 import harness
+from status_reads import wait_for_finding
+from waiting import wait_for_value
 from zoo_servers import SUPER_DIGEST, SUPERUSER
 
 
@@ -58,11 +60,7 @@ class MirrorNodes(harness.Ensemble):
         return harness.run("status", "--server=" + self.connect, *options)
 
     def wait_for_finding(self, name, node):
-        def find():
-            findings = json.loads(self.status("--json")[1])["findings"]
-            return next((one for one in findings if (one["id"], one["node"]) == (name, node)), None)
-
-        return harness.wait_until(find, "troupe status lists %s for node %d" % (name, node), pause_s=0.2)
+        return wait_for_finding("--server=" + self.connect, name, node=node)
 
     def wait_until_gone(self, name):
         """A node that has not reported has no findings either, so all nodes must report."""
@@ -97,4 +95,4 @@ class MirrorNodes(harness.Ensemble):
         assert not shell.returncode, "%s: exit code %d" % (command, shell.returncode)
 
     def wait_for_status(self, text, count=1):
-        harness.wait_until(lambda: self.attempt("status")[1].count(text) >= count, "the status shows " + text, pause_s=0.1)
+        wait_for_value(lambda: self.attempt("status")[1], lambda status: status.count(text) >= count, "the status shows " + text, pause_s=0.1)

@@ -18,13 +18,17 @@ import sys
 import tempfile
 import threading
 import unittest
+from typing import Any
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/support"))  # other folders import this file by a symbolic link
 
 import ports  # noqa: E402
 import skips  # noqa: E402
+from metrics import Metrics, Values, parse_metrics  # noqa: E402
 from processes import PATIENCE_S, alive, end_processes_of, kill_and_wait, processes_of, start_guard, wait_until  # noqa: E402
+from server_log import ServerLog  # noqa: E402
+from waiting import wait_for_value  # noqa: E402
 
 unittest.TextTestRunner.resultclass = skips.ReportingResult
 
@@ -103,14 +107,43 @@ class Servers:
         return self.wait_for(self.leader, "a leader")
 
     def wait_for_all(self, nodes=None):
-        """Every node serves, or each of `nodes`; back with the leader's id."""
+        """Every node, or each of `nodes`, serves and is in sync. Returns the id of the leader or of the standalone node."""
         nodes = list(nodes or self.nodes)
-        self.wait_for(lambda: all(self.mode(n) for n in nodes), "nodes %s serve" % nodes)
-        return self.wait_for_leader()
+        return self.wait_for(lambda: self._leader_in_sync_with(nodes), "nodes %s serve and are in sync with a leader" % nodes)
+
+    def _leader_in_sync_with(self, nodes: list[int]) -> int:
+        modes = [self.mode(node) for node in nodes]
+        if modes == ["standalone"]:
+            return nodes[0]
+        if "" in modes or "read-only" in modes or not (leader := self.leader()):
+            return 0
+        answer = four_letter_word(self.address(leader), "mntr")
+        if "not in the whitelist" in answer:  # The modes must suffice: a learner serves only after it has caught up.
+            return leader
+        values = parse_metrics(answer)
+        synced = values.get("synced_followers", 0) + values.get("synced_observers", 0)
+        return leader if synced >= len(set(nodes) - {leader}) else 0
 
     def followers(self):
         leader = self.wait_for_all()
         return [n for n in self.nodes if n != leader]
+
+    def metrics(self, node: int) -> Metrics:
+        return Metrics("node %d" % node, lambda: four_letter_word(self.address(node), "mntr", PATIENCE_S))
+
+    def wait_for_metric(self, node: int, name: str, **condition: Any) -> float:
+        return self.metrics(node).wait_for(name, **condition)
+
+    def fresh_metrics(self, node: int, source: Metrics | None = None) -> Values:
+        """For a baseline or an upper limit: the metrics after the node has published anew. Takes up to a second.
+
+        Troupe publishes its status, which `diag` prints with its time, after the metrics of the same tick. The first new status
+        may have been in flight at the call. ZooKeeper has no `diag`, and computes its metrics on request."""
+        status = four_letter_word(self.address(node), "diag", PATIENCE_S)
+        for _ in range(2 if status else 0):
+            status = wait_for_value(lambda: four_letter_word(self.address(node), "diag"), lambda now: now not in ("", status),
+                                    "node %d publishes its status" % node, pause_s=0.05)
+        return (source or self.metrics(node)).wait_until(bool, "the node serves")
 
 
 class External(Servers):
@@ -186,6 +219,9 @@ class Nodes(Servers):
         return subprocess.Popen([executable or EXECUTABLE, "node", "--config-file=" + self.path(node, "node.conf")],
                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
 
+    def http_metrics(self, node: int) -> Metrics:
+        return Metrics.at_url("http://127.0.0.1:%s/metrics" % self.setting(node, "http-port"))
+
     def log(self, node):
         """All that the node has logged so far."""
         try:
@@ -226,7 +262,9 @@ class Ensemble(Nodes, External):
     def up(self, *more):
         said = self.tool("up", "--nodes=%d" % self.size, "--dir=" + self.directory, "--base-port=%d" % self.base_port,
                          *more)
-        return said.strip().splitlines()[-1]
+        connect = said.strip().splitlines()[-1]
+        External(connect).wait_for_all()
+        return connect
 
     def down(self):
         said = self.tool("down", "--dir=" + self.directory)
@@ -266,20 +304,19 @@ class Ensemble(Nodes, External):
         # Somebody must wait for it at once, or its zombie would look alive to others.
         threading.Thread(target=child.wait, daemon=True).start()
 
+    def server_log(self, *nodes: int) -> ServerLog:
+        """Of these nodes, or of all."""
+        nodes = nodes or range(1, self.size + 1)
+        return ServerLog(*(self.path(node, "log") for node in nodes), pids=lambda: filter(None, map(self.pid, nodes)))
+
     # ---- the end
 
     def close(self, failed=False):
         end_processes_of(self.directory)
         if failed:
-            self._show_logs()
+            print(self.server_log().tail(), flush=True)
         os.close(self._guard)
         shutil.rmtree(self.directory, ignore_errors=True)
-
-    def _show_logs(self):
-        for node in range(1, self.size + 1):
-            lines = self.log(node).splitlines()
-            print("---- log of node %d, last of %d lines" % (node, len(lines)))
-            print("\n".join(lines[-40:]), flush=True)
 
 
 class EnsembleTest(unittest.TestCase):

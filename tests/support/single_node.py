@@ -5,6 +5,7 @@ import subprocess
 
 import harness
 from raw_client import RawClient
+from server_log import ServerLog
 
 
 class SingleNodeTest(harness.CommandTest):
@@ -14,6 +15,8 @@ class SingleNodeTest(harness.CommandTest):
         super().setUp()
         self.port = harness.free_ports(5)
         self.log_file = self.dir / "log"
+        self.started = []
+        self.log = ServerLog(self.log_file, pids=lambda: [node.pid for node in self.started if node.poll() is None])
 
     def configure(self, more=""):
         return self.write(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {self.port}\n{more}\n')
@@ -22,6 +25,7 @@ class SingleNodeTest(harness.CommandTest):
         with open(self.log_file, "wb") as log:
             self.node = subprocess.Popen([harness.EXECUTABLE, "node", f"--config-file={self.configure(more)}"],
                                          stdin=subprocess.DEVNULL, stderr=log)
+        self.started.append(self.node)
         self.addCleanup(self.node.wait)
         self.addCleanup(self.node.kill)
         self.wait_for_line("node 1 leads epoch")
@@ -30,25 +34,14 @@ class SingleNodeTest(harness.CommandTest):
         self.node.terminate()
         self.assertEqual(self.node.wait(harness.PATIENCE_S), 0)
 
-    def log(self):
-        return self.log_file.read_text(errors="replace")
-
-    def wait_for_line(self, words, after=0):
-        """`after`: the length of the log before the event."""
-        def is_logged():
-            self.assertIsNone(self.node.poll(), self.log())
-            return words in self.log()[after:]
-        try:
-            harness.wait_until(is_logged, f"the node logs '{words}'")
-        except AssertionError:
-            print(self.log())
-            raise
+    def wait_for_line(self, words):
+        self.log.wait_for(words, meanwhile=lambda: self.assertIsNone(self.node.poll()))
 
     def reload(self, outcome="reload complete"):
-        before = len(self.log())
+        """Returns the lines from the signal to `outcome`."""
+        log = self.log.from_now()
         self.node.send_signal(signal.SIGHUP)
-        self.wait_for_line(outcome, before)
-        return self.log()[before:]
+        return log.wait_for(outcome)
 
     def connect(self, port):
         caller = socket.create_connection(("127.0.0.1", port), timeout=harness.PATIENCE_S)

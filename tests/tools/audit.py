@@ -3,7 +3,6 @@ import json
 import os
 import re
 import subprocess
-import time
 import unittest
 
 import harness
@@ -28,10 +27,7 @@ class Audit(harness.CommandTest):
         return node
 
     def wait_for(self, file, words):
-        deadline = time.monotonic() + 60
-        while not file.exists() or words not in file.read_text():
-            self.assertLess(time.monotonic(), deadline, f"no '{words}' in {file}")
-            time.sleep(0.01)
+        harness.ServerLog(file).wait_for(words, deadline_s=60)
 
     def client(self):
         client = KazooClient(f"127.0.0.1:{self.port}")
@@ -93,11 +89,12 @@ class Audit(harness.CommandTest):
                       [line[:1] + line[2:] for line in said])
 
     def test_lines_of_json_tell_the_same_and_no_password(self):
-        self.start('audit = "audit.log"\naudit-format = "json"')
+        node = self.start('audit = "audit.log"\naudit-format = "json"')
         self.work()
         text = self.trail.read_text()
+        logged = harness.ServerLog(self.log, pids=lambda: [node.pid]).flushed()
         for secret in "opensesame", make_digest_acl("ann", "opensesame").id.id.split(":")[1]:
-            self.assertNotIn(secret, text + self.log.read_text())
+            self.assertNotIn(secret, text + logged)
         lines = [json.loads(line) for line in text.splitlines()]
         (denied,) = [line for line in lines if line["operation"] == "getData"]
         self.assertEqual((denied["znode"], denied["result"], denied["code"]), ("/a", "failure", -102))

@@ -14,7 +14,6 @@ class Automation(harness.CommandTest):
         super().setUp()
         self.nodes = harness.Ensemble(3)
         self.addCleanup(self.nodes.close)
-        self.nodes.wait_for_all()
 
     def config(self, node):
         return "--config-file=" + self.nodes.path(node, "node.conf")
@@ -119,7 +118,7 @@ class Automation(harness.CommandTest):
         shutil.copy(system_loader, loader)
         nodes.restart(2)
         nodes.restart(3)
-        harness.wait_until(lambda: "restarting to repair" in nodes.log(1), "node 1 restarts to join its former ensemble")
+        nodes.server_log(1).wait_for("restarting to repair")
         nodes.wait_for_all()
         self.assertTrue(loader.samefile(f"/proc/{node.pid}/exe"))
 
@@ -132,9 +131,9 @@ class Automation(harness.CommandTest):
         self.assertIn("is safe", self.finish(waiting))
 
     def start_and_kill_blank_node_1(self):
-        logged = len(self.nodes.log(1))
+        log = self.nodes.server_log(1).from_now()
         self.nodes.restart(1)
-        harness.wait_until(lambda: "listening for peers" in self.nodes.log(1)[logged:], "node 1 has started")
+        log.wait_for("listening for peers")
         self.nodes.kill(1)
 
     def test_restore_once_restores_only_an_empty_ensemble(self):

@@ -12,8 +12,10 @@ import unittest
 from kazoo.client import KazooClient
 
 import harness
+from status_reads import wait_for_status
 
 SOURCE = os.environ.get("TROUPE_SOURCE", harness.SOURCE)
+LONG_WAIT = {"deadline_s": 90, "pause_s": 0.1}
 
 
 class ScheduledBackups(harness.CommandTest):
@@ -34,20 +36,21 @@ class ScheduledBackups(harness.CommandTest):
         self.addCleanup(harness.close_client, client)
         return client
 
-    def logs(self):
-        return "".join(f"--- {node}\n" + self.ensemble.log(node)[-4000:] for node in self.ensemble.nodes)
-
     def wait_until(self, what, condition):
-        try:
-            return harness.wait_until(condition, what, deadline_s=90, pause_s=0.1)
-        except AssertionError as error:
-            self.fail(f"{error}\n{self.logs()}")
+        with self.ensemble.server_log().shown_on_failure():
+            return harness.wait_until(condition, what, **LONG_WAIT)
 
-    def metric(self, node, name):
-        """None while the node does not serve."""
-        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
-        value = dict(line.split("\t", 1) for line in lines if "\t" in line).get("zk_backup_" + name)
-        return None if value is None else float(value)
+    def wait_for_metric(self, name, nodes=(1,), **condition):
+        with self.ensemble.server_log().shown_on_failure():
+            for node in nodes:
+                self.ensemble.wait_for_metric(node, name, **condition, **LONG_WAIT)
+
+    def wait_for_log(self, message, unless=lambda: False):
+        """`unless` ends the wait as soon as the test is bound to fail."""
+        self.ensemble.server_log().wait_until(lambda text: message in text or unless(), f"the server log has {message!r}", **LONG_WAIT)
+
+    def workers_among(self, nodes):
+        return [node for node in nodes if self.ensemble.fresh_metrics(node)["backup_here"]]
 
     def files(self, pattern):
         return sorted(self.repository.glob(pattern))
@@ -64,7 +67,7 @@ class ScheduledBackups(harness.CommandTest):
         return zxid
 
     def wait_for_restore_test(self, node=1):
-        self.wait_until("a restore test", lambda: (self.metric(node, "proven_age") or -1) >= 0)
+        self.wait_for_metric("backup_proven_age", [node], at_least=0)
 
     def restart(self, node=1):
         self.ensemble.restart(node)
@@ -94,7 +97,7 @@ class OtherSettings(ScheduledBackups):
     def test_an_ensemble_that_is_held_at_level_4(self):
         self.start(3, {"max-feature-level": 4})
         zxid = self.archive(self.client())
-        self.wait_until("all nodes know it", lambda: all((self.metric(n, "archived_zxid") or 0) >= zxid for n in (1, 2, 3)))
+        self.wait_for_metric("backup_archived_zxid", (1, 2, 3), at_least=zxid)
 
 
 class LostWorker(ScheduledBackups):
@@ -102,7 +105,7 @@ class LostWorker(ScheduledBackups):
         self.start(3, place=f'put = "test ! -e {self.dir}/full && cp %p {self.repository}/%f", get = "cp {self.repository}/%f %p", '
                             f'list = "ls {self.repository}", remove = "rm -f {self.repository}/%f"')
         self.wait_for_restore_test()
-        [worker] = self.wait_until("a worker", lambda: [n for n in (1, 2, 3) if self.metric(n, "here")])
+        [worker] = self.wait_until("a worker", lambda: self.workers_among((1, 2, 3)))
         others = [n for n in (1, 2, 3) if n != worker]
         client = self.client(others[0])
         (self.dir / "full").touch()
@@ -110,11 +113,12 @@ class LostWorker(ScheduledBackups):
         self.wait_until("its end", lambda: not self.ensemble.runs(worker))
         self.ensemble.wait_for_all(others)
         zxid = client.retry(client.set, "/", b"waits").mzxid
-        self.wait_until("a lag on both", lambda: all((self.metric(n, "lag") or 0) > 1000 for n in others))
-        self.wait_until("another worker", lambda: any(self.metric(n, "here") for n in others))
+        self.wait_for_metric("backup_lag", others, above=1000)
+        self.wait_until("another worker", lambda: self.workers_among(others))
         (self.dir / "full").unlink()
-        self.wait_until("the recovery point on both", lambda: all((self.metric(n, "archived_zxid") or 0) >= zxid for n in others))
-        self.wait_until("health on both", lambda: all(self.metric(n, "healthy") and self.metric(n, "lag") == 0 for n in others))
+        self.wait_for_metric("backup_archived_zxid", others, at_least=zxid)
+        self.wait_for_metric("backup_lag", others, equal=0)
+        self.wait_for_metric("backup_healthy", others, equal=1)
 
 
 class DamagedRepository(ScheduledBackups):
@@ -128,10 +132,11 @@ class DamagedRepository(ScheduledBackups):
         lost = self.files("*.log")[-2]
         lost.unlink()
         after, until = (int(zxid, 16) for zxid in lost.stem.split("-"))
-        self.wait_until("a warning", lambda: f"after {after:#x} up to {until:#x} are missing" in self.logs())
-        self.wait_until("health", lambda: self.logs().count("has passed its restore test") == 2 and self.metric(1, "healthy"))
-        harness.wait_for_log(self.logs, "has failed its restore test")
-        self.assertGreaterEqual(self.metric(1, "failures_total"), 1)
+        self.wait_for_log(f"after {after:#x} up to {until:#x} are missing")
+        self.ensemble.server_log().assert_count("has passed its restore test", 2, **LONG_WAIT)
+        self.wait_for_metric("backup_healthy", equal=1)
+        self.wait_for_log("has failed its restore test")
+        self.wait_for_metric("backup_failures_total", at_least=1)
         self.assertGreaterEqual(int(self.files("*.backup")[-1].stem.split("-")[1], 16), last)
 
     def test_a_failed_verify_by_hand_leads_to_a_new_base_backup(self):
@@ -141,9 +146,9 @@ class DamagedRepository(ScheduledBackups):
         self.files("*.backup")[-1].write_bytes(b"")
         verify = ("backup", "verify", f"--to={self.repository}")
         self.assertEqual(harness.run(*verify)[0], 1)
-        self.wait_until("the ensemble's own test", lambda: "has failed its restore test" in self.logs())
-        self.wait_until("the test of a new backup", lambda: self.logs().count("has passed its restore test") == 2)
-        self.wait_until("health", lambda: self.metric(1, "healthy"))
+        self.wait_for_log("has failed its restore test")
+        self.ensemble.server_log().assert_count("has passed its restore test", 2, **LONG_WAIT)
+        self.wait_for_metric("backup_healthy", equal=1)
         self.ensemble.tool(*verify)
 
     def test_foreign_names_reach_no_command(self):
@@ -166,26 +171,27 @@ class DamagedRepository(ScheduledBackups):
         self.repository.mkdir()
         self.restart()
         client = self.client()
-        self.wait_until("a warning, or a file", lambda: "is missing" in self.logs() or self.files("*"))
+        self.wait_for_log("is missing", unless=lambda: self.files("*"))
         code, _, err = harness.run("backup", "now", f"--config-file={self.ensemble.path(1, 'node.conf')}")
         self.assertEqual(code, 1, err)
         self.assertIn("is missing", err)
         self.assertEqual(self.files("*"), [])
-        self.wait_until("the alert", lambda: self.metric(1, "repository_available") == 0)
-        self.assertEqual([self.metric(1, "healthy"), self.metric(1, "archived_zxid")], [0, 0])
+        self.wait_for_metric("backup_repository_available", equal=0)
+        metrics = self.ensemble.fresh_metrics(1)
+        self.assertEqual([metrics["backup_healthy"], metrics["backup_archived_zxid"]], [0, 0])
         self.wait_until("the finding", lambda: "backups need attention" in self.ensemble.tool("status", f"--dir={self.ensemble.directory}"))
 
         (self.dir / "mounted").rename(self.repository)
         self.archive(client)
-        self.wait_until("health", lambda: self.metric(1, "healthy"))
+        self.wait_for_metric("backup_healthy", equal=1)
 
         self.repository.rename(self.dir / "lost")
         self.repository.mkdir()
         client.set("/", b"while it runs")
-        self.wait_until("the alert again", lambda: self.metric(1, "repository_available") == 0)
+        self.wait_for_metric("backup_repository_available", equal=0)
         self.assertEqual(self.files("*"), self.files("lease.json"))  # a renewal may have been in flight
         self.ensemble.tool("backup", "init", f"--to={self.repository}")
-        self.wait_until("health with a new repository", lambda: self.metric(1, "healthy"))
+        self.wait_for_metric("backup_healthy", equal=1)
 
 
 class CorruptedLog(ScheduledBackups):
@@ -193,7 +199,7 @@ class CorruptedLog(ScheduledBackups):
         self.start(place=f'to = "{self.repository}", keep-for = 24h')
         client = self.client()
         self.wait_for_restore_test()
-        harness.wait_for_log(self.logs, "matches the ensemble's digest")
+        self.wait_for_log("matches the ensemble's digest")
         for _ in range(3):
             self.archive(client)
         self.files("*.log")[-2].write_bytes(b"corrupted")
@@ -240,7 +246,7 @@ class GracefulStop(ScheduledBackups):
         self.wait_until("their end", lambda: not any(self.ensemble.runs(node) for node in nodes))
 
     def assert_archived(self, path):
-        self.assertIn(path, self.ensemble.tool("tree", f"--repository={self.repository}"), self.logs())
+        self.assertIn(path, self.ensemble.tool("tree", f"--repository={self.repository}"), self.ensemble.server_log().tail())
 
     def test_of_all_nodes_at_once(self):
         self.start_with_rare_archiving().create("/last")
@@ -286,12 +292,9 @@ class Commands(ScheduledBackups):
     def test_the_status_names_the_error_but_not_the_output_of_the_command(self):
         self.start_with("echo password >&2; exit 1")
         self.client()
-
-        def status():
-            return self.ensemble.tool("status", f"--dir={self.ensemble.directory}", "--json", check=False)
-        self.wait_until("the error", lambda: "a repository command has failed" in status())
-        self.assertNotIn("password", status())
-        harness.wait_for_log(self.logs, "password")
+        status = wait_for_status(f"--dir={self.ensemble.directory}", lambda now: "a repository command has failed" in str(now), "the error")
+        self.assertNotIn("password", str(status))
+        self.wait_for_log("password")
 
 
 class Leftovers(ScheduledBackups):
@@ -410,10 +413,10 @@ class SmallDisk(ScheduledBackups):
         self.ensemble.configure(1, {"min-free-space": f'"{free_mib * 6 // 10}MiB"'})
         self.restart()
         client = self.client()
-        self.wait_until("the alert", lambda: self.metric(1, "repository_available") == 0)
+        self.wait_for_metric("backup_repository_available", equal=0)
         (self.dir / "away").rename(self.repository)
         self.archive(client)
-        self.wait_until("health", lambda: self.metric(1, "healthy"))
+        self.wait_for_metric("backup_healthy", equal=1)
 
 
 class RememberedRepository(ScheduledBackups):
@@ -427,7 +430,7 @@ class RememberedRepository(ScheduledBackups):
         return zxid
 
     def wait_for_recovery_point(self, zxid):
-        self.wait_until("the recovery point", lambda: all((self.metric(n, "archived_zxid") or 0) >= zxid for n in self.ensemble.nodes))
+        self.wait_for_metric("backup_archived_zxid", self.ensemble.nodes, at_least=zxid)
 
     def unmount(self):
         self.repository.rename(self.dir / "mounted")
@@ -436,9 +439,9 @@ class RememberedRepository(ScheduledBackups):
     def assert_missing_mount_is_noticed(self):
         self.unmount()
         self.ensemble.up()
-        self.wait_until("a warning, or a file", lambda: "is missing" in self.logs() or self.files("*"))
+        self.wait_for_log("is missing", unless=lambda: self.files("*"))
         self.assertEqual(self.files("*"), [])
-        self.wait_until("the alert", lambda: all(self.metric(n, "repository_available") == 0 for n in self.ensemble.nodes))
+        self.wait_for_metric("backup_repository_available", self.ensemble.nodes, equal=0)
 
     def test_after_a_restart_of_all_nodes(self):
         zxid = self.back_up_and_stop(3)
@@ -486,10 +489,10 @@ class Memory(ScheduledBackups):
         self.ensemble.tool("backup", "now", f"--data={self.ensemble.data(1)}", f"--to={self.repository}")
         self.ensemble.configure(1, {"backup": f'{{to = "{self.repository}"}}', "memory": '"80MiB"'})
         self.restart()
-        self.wait_until("a warning, or a test", lambda: "restore test skipped" in self.logs() or self.files("proof.json"))
+        self.wait_for_log("restore test skipped", unless=lambda: self.files("proof.json"))
         self.assertEqual(self.files("proof.json"), [])
-        self.wait_until("the metric", lambda: self.metric(1, "verify_skipped"))
-        self.assertEqual(self.metric(1, "verified_age_seconds"), -1)
+        self.wait_for_metric("backup_verify_skipped", equal=1)
+        self.assertEqual(self.ensemble.fresh_metrics(1)["backup_verified_age_seconds"], -1)
 
     def test_systemd_keeps_the_node_when_the_backup_process_is_killed(self):
         with open(f"{SOURCE}/packaging/troupe.service") as unit:
@@ -514,8 +517,8 @@ class NewTimeline(ScheduledBackups):
         self.restart()
         client = self.client()
         self.archive(client, client.get("/")[0] + b", continued")
-        self.wait_until("a test of the new timeline", lambda: self.logs().count("has passed its restore test") == 2)
-        self.assertNotIn("has failed", self.logs())
+        self.ensemble.server_log().assert_count("has passed its restore test", 2, **LONG_WAIT)
+        self.ensemble.server_log().assert_lacks("has failed")
         self.assertIn('"early"', self.ensemble.tool("tree", f"--backup={self.repository}", f"--at={early:#x}", "--json"))
         return self.ensemble.tool("tree", f"--backup={self.repository}", "--json")
 
@@ -548,7 +551,7 @@ class Identity(ScheduledBackups):
         (self.repository / "lease.json").unlink(missing_ok=True)
         staging.configure(1, self.settings)
         self.restart()
-        self.wait_until("a refusal, or a backup", lambda: "another ensemble" in self.logs() or self.files("*.backup") != bases)
+        self.wait_for_log("another ensemble", unless=lambda: self.files("*.backup") != bases)
         self.assertEqual(self.files("*.backup"), bases)
         prune = ("backup", "prune", f"--config-file={staging.path(1, 'node.conf')}", "--dry-run")
         self.wait_until("its cron job is refused too", lambda: "Nothing was removed" in harness.run(*prune)[2])
@@ -612,7 +615,8 @@ class Keys(ScheduledBackups):
         self.set_keys("b")
         self.wait_until("the finding", self.has_finding)
         self.set_keys("ba")
-        self.wait_until("a backup with the new key", lambda: len(self.files("0*.json")) == 2 and self.metric(1, "healthy"))
+        self.wait_until("a backup with the new key", lambda: len(self.files("0*.json")) == 2)
+        self.wait_for_metric("backup_healthy", equal=1)
         self.archive(client)
         for base in self.files("*.backup"):
             self.ensemble.tool("backup", "verify", f"--to={self.repository}", f"--key-file={key}", base.stem)
@@ -620,7 +624,7 @@ class Keys(ScheduledBackups):
     def test_another_key_on_a_node_that_takes_no_backups_is_a_finding(self):
         self.start(3, place=f'to = "{self.repository}", key-file = "{self.set_keys("a")}"')
         self.wait_for_restore_test()
-        idle = next(node for node in self.ensemble.followers() if not self.metric(node, "here"))
+        idle = next(node for node in self.ensemble.followers() if not self.workers_among([node]))
         self.ensemble.kill(idle)
         self.ensemble.configure(idle, {"backup": f'{{to = "{self.repository}", key-file = "{self.set_keys("b", "other")}"}}'})
         self.restart(idle)
@@ -643,16 +647,16 @@ class RestoreDrill(ScheduledBackups):
         bases = self.files("*.backup")
 
         def start_drill_and_see_it_refused():
-            before = len(drill.log(1))
+            log = drill.server_log().from_now()
             drill.up()
-            self.wait_until("a refusal, or a backup", lambda: "--take-over" in drill.log(1)[before:] or self.files("*.backup") != bases)
+            log.wait_until(lambda text: "--take-over" in text or self.files("*.backup") != bases, "a refusal, or a backup", **LONG_WAIT)
             self.assertEqual(self.files("*.backup"), bases)
 
         start_drill_and_see_it_refused()
         by_hand = ("backup", "now", f"--config-file={drill.path(1, 'node.conf')}")
         self.assertIn("holds the lease", drill.tool(*by_hand, "--take-over", check=False))
         self.archive(client, b"the original goes on")
-        self.wait_until("health", lambda: self.metric(1, "healthy"))
+        self.wait_for_metric("backup_healthy", equal=1)
 
         harness.close_client(client)
         self.ensemble.down()
@@ -664,7 +668,7 @@ class RestoreDrill(ScheduledBackups):
         drill.tool(*by_hand, "--take-over")
         self.ensemble = drill
         self.archive(self.client())
-        self.wait_until("health", lambda: self.metric(1, "healthy"))
+        self.wait_for_metric("backup_healthy", equal=1)
 
 
 if __name__ == "__main__":

@@ -143,7 +143,7 @@ class Drill(harness.CommandTest):
         ensemble.up()  # node 3 joins with an empty directory
         write()
         for node in (1, 2):
-            harness.wait_until(lambda: "the key `backup` is ignored" in ensemble.log(node), "the node reports the drill")
+            ensemble.server_log(node).wait_for("the key `backup` is ignored")
         for command in (("now", "--take-over"), ("prune", "--keep=1"), ("init",)):
             self.assertIn("restore drill", harness.run("backup", *command, f"--config-file={ensemble.path(3, 'node.conf')}")[2])
         ensemble.down()

@@ -27,7 +27,7 @@ class Runbooks(ScheduledBackups):
                 "0x30000a1f2": hex(zxid), "10 minutes": "0 minutes", "troupe ": f"{harness.EXECUTABLE} "}
         line = re.sub("|".join(map(re.escape, ours)), lambda found: str(ours[found[0]]), line)
         done = subprocess.run(line, shell=True, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=180)
-        self.assertEqual(done.returncode, 0, f"{line}\n{done.stdout}{done.stderr}{self.logs()}")
+        self.assertEqual(done.returncode, 0, f"{line}\n{done.stdout}{done.stderr}{self.ensemble.server_log().tail()}")
 
     def follow(self, heading, zxid=0):
         for number, line in enumerate(self.blocks.pop(heading)):
@@ -78,7 +78,7 @@ class Runbooks(ScheduledBackups):
 
         client = self.client()
         last = client.set("/app/config", b"recovered").mzxid
-        self.wait_until("a backup of the new timeline", lambda: (self.metric(1, "archived_zxid") or 0) >= last)
+        self.wait_for_metric("backup_archived_zxid", at_least=last)
         harness.close_client(client)
         self.ensemble.down()
         for node in self.ensemble.nodes:

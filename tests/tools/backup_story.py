@@ -1,9 +1,7 @@
 """Backups from beginning to end, on an ensemble that speaks only TLS, enforces authentication, and keeps its backups in S3."""
-import re
 import shutil
 import signal
 import unittest
-import urllib.request
 
 from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl
@@ -30,20 +28,6 @@ class BackupStory(harness.CommandTest):
                 "enforce-auth-schemes": '["digest"]', "backup": f"{{{self.s3.backup_keys('story')}, archive-every = 500ms}}"})
             self.ensemble.restart(node)
 
-    def wait_until(self, what, condition):
-        try:
-            return harness.wait_until(condition, what, deadline_s=120, pause_s=0.2)
-        except AssertionError as error:
-            self.fail(f"{error}\n" + "".join(f"--- {node}\n{self.ensemble.log(node)[-3000:]}" for node in self.ensemble.nodes))
-
-    def metric(self, node, name):
-        try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.ensemble.setting(node, 'http-port')}/metrics", timeout=30) as page:
-                found = re.search(rf"(?m)^troupe_backup_{name} (\S+)$", page.read().decode())
-        except OSError:
-            return 0
-        return int(found.group(1)) if found else 0
-
     def client(self, node):
         client = KazooClient(self.ensemble.host(node), timeout=30, use_ssl=True, ca=str(self.ca), auth_data=[("digest", LOGIN)],
                              default_acl=[make_digest_acl(*LOGIN.split(":"), all=True)], connection_retry={"max_tries": -1, "max_delay": 1})
@@ -52,8 +36,10 @@ class BackupStory(harness.CommandTest):
         return client
 
     def wait_for_archive(self, nodes, zxid):
-        self.wait_until(f"nodes {nodes} report {zxid:#x} as archived",
-                        lambda: all(self.metric(n, "healthy") and self.metric(n, "archived_zxid") >= zxid for n in nodes))
+        with self.ensemble.server_log().shown_on_failure():
+            for node in nodes:
+                for name, least in ("troupe_backup_archived_zxid", zxid), ("troupe_backup_healthy", 1):
+                    self.ensemble.http_metrics(node).wait_for(name, at_least=least, deadline_s=120, pause_s=0.2)
 
     def contents(self, client, path="/app", stats=False):
         """One request at a time: over TLS, kazoo overlooks a second reply in the same record until its next ping."""
@@ -73,7 +59,7 @@ class BackupStory(harness.CommandTest):
         harness.close_client(client)
 
         # The node that takes the backups is lost.
-        lost = self.wait_until("a backup node", lambda: self.metric(1, "node"))
+        lost = self.ensemble.http_metrics(1).wait_for("troupe_backup_node", above=0)
         self.ensemble.kill(lost)
         others = [node for node in everyone if node != lost]
         client = self.client(others[0])
@@ -96,7 +82,7 @@ class BackupStory(harness.CommandTest):
         for node in others:
             self.ensemble.signal(node, signal.SIGKILL)
         harness.close_client(client)
-        self.wait_until("the end of all processes", lambda: not harness.processes_of(self.ensemble.directory))
+        harness.wait_until(lambda: not harness.processes_of(self.ensemble.directory), "the end of all processes", deadline_s=120)
         for node in everyone:
             shutil.rmtree(self.ensemble.data(node))
 

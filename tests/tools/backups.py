@@ -40,13 +40,11 @@ class BackupTest(harness.CommandTest):
         return out
 
     def wait_until(self, what, condition):
-        try:
+        with self.ensemble.server_log().shown_on_failure():
             harness.wait_until(condition, what, deadline_s=90, pause_s=0.1)
-        except AssertionError as error:
-            self.fail(f"{error}\n{self.logs()}")
 
-    def logs(self):
-        return "".join(f"--- {node}\n" + self.ensemble.log(node)[-3000:] for node in self.ensemble.nodes)
+    def wait_for_log(self, message):
+        self.ensemble.server_log().wait_for(message, deadline_s=90, pause_s=0.1)
 
     def bases(self, place):
         """Their lines, oldest first. The last proof has one of its own."""
@@ -143,7 +141,7 @@ class ByCommands(BackupTest):
         self.wait_until("the first backup", lambda: self.kept_up_to((config,)) != 0)
         (self.dir / "gone").touch()
         last = client.set("/a", b"2").mzxid
-        self.wait_until("a warning", lambda: "put of" in self.logs())
+        self.wait_for_log("put of")
         last = client.set("/a", b"3").mzxid
         self.assertLess(self.kept_up_to((config,)), last)
         (self.dir / "gone").unlink()
@@ -181,9 +179,9 @@ class HangingStore(BackupTest):
             return "backups are late" in status()
 
         self.wait_until("that status says so", late_under_writes)
-        self.wait_until("a warning", lambda: "s are not in the repository" in self.logs())
+        self.wait_for_log("s are not in the repository")
         (self.dir / "answers").touch()
-        self.wait_until("its end", lambda: "the repository has caught up" in self.logs())
+        self.wait_for_log("the repository has caught up")
         self.wait_until("that every node knows it", lambda: "late" not in status())
 
 
@@ -214,13 +212,13 @@ class BusyNodes(BackupTest):
 
     def test_the_log_waits_for_the_store_within_its_bytes_and_a_gap_is_told(self):
         client = self.client()
-        self.wait_until("the first trial", lambda: "has passed its restore test" in self.logs())
+        self.wait_for_log("has passed its restore test")
         middle = self.write_past_the_store(client, b"small")
         self.assertEqual(len(self.bases((f"--to={self.store}",))), 1)
         self.assertEqual(self.restore_at(middle), "")
 
         middle = self.write_past_the_store(client, bytes(10_000))
-        self.wait_until("a warning", lambda: "raise log-retain-bytes" in self.logs())
+        self.wait_for_log("raise log-retain-bytes")
         self.assertIn("gap in the log archive", self.restore_at(middle))
 
 

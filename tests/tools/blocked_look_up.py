@@ -3,10 +3,10 @@ import os
 import signal
 import subprocess
 import sys
-import time
 import unittest
 
 from harness import EXECUTABLE, CommandTest, free_ports
+from server_log import ServerLog
 
 SILENT_NAME_SERVER = os.path.abspath(sys.argv.pop(1))
 
@@ -27,11 +27,7 @@ members = [{id = 1, address = "one.example:3181"}, {id = 2, address = "127.0.0.1
                                     env=dict(os.environ, LD_PRELOAD=SILENT_NAME_SERVER))
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
-        end = time.monotonic() + 60
-        while "looking up one.example" not in log.read_text():
-            self.assertIsNone(node.poll(), log.read_text())
-            self.assertLess(time.monotonic(), end, log.read_text())
-            time.sleep(0.02)
+        ServerLog(log).wait_for("looking up one.example", meanwhile=lambda: self.assertIsNone(node.poll()))
         node.send_signal(signal.SIGTERM)
         self.assertEqual(node.wait(30), 0)  # `troupe down` waits no longer
         self.assertIn("DNS lookup is still running", log.read_text())

@@ -1,6 +1,5 @@
 """Key stores, chains of CAs, renewal, and the certificates of `troupe certs`."""
 import os
-import re
 import shutil
 import socket
 import ssl
@@ -69,10 +68,8 @@ class CertificateTest(SingleNodeTest):
         except (ssl.SSLError, ConnectionError):
             return None
 
-    def metric(self, name, scheme="http"):
-        with urllib.request.urlopen(f"{scheme}://127.0.0.1:{self.http}/metrics", context=self.context(), timeout=60) as page:
-            found = re.search(rf"(?m)^{name} (.*)$", page.read().decode())
-        return found and int(found[1])
+    def page(self, scheme="http"):
+        return harness.Metrics.at_url(f"{scheme}://127.0.0.1:{self.http}/metrics", self.context())
 
     def start_pair(self, settings):
         """Two voters, which have a leader only if their link works."""
@@ -82,6 +79,7 @@ class CertificateTest(SingleNodeTest):
                               f'members = [{members}]\n{settings}', f"node{n}.conf")
             with open(self.log_file, "ab") as log:
                 self.node = subprocess.Popen([harness.EXECUTABLE, "node", "--new", f"--config-file={conf}"], stderr=log)
+            self.started.append(self.node)
             self.addCleanup(self.node.wait)
             self.addCleanup(self.node.kill)
         self.wait_for_line("is up, with TLS")
@@ -120,7 +118,7 @@ class KeyStores(CertificateTest):
         self.assertEqual(self.served_by(trusts="root.crt"), "server")
         self.stop()
         self.start_pair(f'peer-tls-certificate = "all.p12"\npeer-tls-key-password = "{PASSWORD}"\npeer-tls-ca = "root.crt"\n')
-        self.assertNotIn("fails verification", self.log())
+        self.log.assert_lacks("fails verification")
 
     @needs_keytool
     def test_clients_peers_and_http_are_served_from_the_stores_of_keytool(self):
@@ -137,7 +135,7 @@ class KeyStores(CertificateTest):
                                          f'tls-ca-password = "trusted"\nhttp-port = {self.http}\nhttp-tls = true'))
                 self.assertEqual(self.served_by(trusts="root.crt", shows="app.pem"), "node")
                 self.assertIsNone(self.served_by())
-                self.assertEqual(self.metric("troupe_leading", "https"), 1)
+                self.page("https").wait_for("troupe_leading", equal=1)
                 self.stop()
         for store, password, why in ("keys.jks", "wrong", "the password is wrong"), ("keys.jks", "", "without a password"):
             conf = self.configure(self.with_tls(store, f'tls-key-password = "{password}"'))
@@ -184,11 +182,12 @@ class KeyStores(CertificateTest):
         self.pkcs12("node")
         settings = f'http-port = {self.http}\nhttp-tls = true\nhttp-certificate = "node.p12"\nhttp-key-password = "{PASSWORD}"\n'
         self.start(settings)
-        self.assertEqual(self.metric("troupe_leading", "https"), 1)
-        self.assertRaises(OSError, self.metric, "troupe_leading")
+        self.page("https").wait_for("troupe_leading", equal=1)
+        self.assertRaises(OSError, urllib.request.urlopen, f"http://127.0.0.1:{self.http}/metrics", timeout=60)
         self.stop()
         self.start(settings + "http-tls-required = false")
-        self.assertEqual([self.metric("troupe_leading", scheme) for scheme in ("http", "https")], [1, 1])
+        for scheme in "http", "https":
+            self.page(scheme).wait_for("troupe_leading", equal=1)
 
 
 class Renewal(CertificateTest):
@@ -242,7 +241,7 @@ class Trust(CertificateTest):
     def test_a_peer_certificate_that_peers_would_refuse_is_reported_while_the_link_is_up(self):
         self.join("link.pem", "node.pem")
         self.start_pair('peer-tls-certificate = "link.pem"\npeer-tls-ca = "issuing.crt"')
-        self.assertNotIn("fails verification", self.log())
+        self.log.assert_lacks("fails verification")
         self.make("stranger", "root")
         self.make("server", "issuing", (*LEAF, "-addext", "extendedKeyUsage=serverAuth"))
         for name, why in ("stranger", "unable to get local issuer"), ("server", "certificate purpose"):
@@ -251,7 +250,8 @@ class Trust(CertificateTest):
 
     def test_a_reload_that_stops_requiring_client_certificates_warns(self):
         self.start(self.with_tls("node.pem", 'tls-ca = "issuing.crt"'))
-        self.assertNotIn("now admitted", self.reload())
+        self.reload()
+        self.log.assert_lacks("now admitted")
         self.configure(self.with_tls("node.pem"))
         self.assertIn("clients without a certificate are now admitted", self.reload())
         self.assertEqual(self.served_by(), "node")
@@ -262,8 +262,8 @@ class Trust(CertificateTest):
         self.join("chain.pem", "long.crt", "brief.crt", "long.key")
         for settings in self.with_tls("chain.pem"), self.with_tls("node.pem", 'tls-ca = "brief.crt"'):
             self.start(f"{settings}\nhttp-port = {self.http}")
-            self.assertIn(harness.wait_until(lambda: self.metric("troupe_certificate_days_left"), "the metric appears"), (2, 3))
-            harness.wait_for_log(self.log, "the CA certificate 'CN=brief' in ")
+            self.assertIn(self.page().wait_for("troupe_certificate_days_left", above=0), (2, 3))
+            self.wait_for_line("the CA certificate 'CN=brief' in ")
             self.stop()
 
     def test_a_tcp_health_check_is_not_a_refused_handshake(self):
@@ -275,8 +275,8 @@ class Trust(CertificateTest):
                     pass
         self.connect(self.secure).sendall(b"this is no handshake")
         self.wait_for_line("secure client port: refused")
-        self.assertEqual(self.metric("troupe_handshakes_refused_total"), 1)
-        harness.wait_for_log(self.log, "the remote side does not use TLS")
+        self.wait_for_line("the remote side does not use TLS")
+        self.page().wait_for("troupe_handshakes_refused_total", equal=1)
 
 
 class TroupeCerts(CertificateTest):

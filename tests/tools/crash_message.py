@@ -1,11 +1,12 @@
 """What a node says that dies of a signal: LMDB, which trusts its files, may do that on damaged ones."""
 import os
+import re
 import signal
 import subprocess
-import time
 import unittest
 
 from harness import EXECUTABLE, CommandTest, free_ports
+from server_log import ServerLog
 
 
 class CrashMessage(CommandTest):
@@ -17,11 +18,7 @@ class CrashMessage(CommandTest):
             node = subprocess.Popen([EXECUTABLE, "node", "--config-file=%s" % conf], stdin=subprocess.DEVNULL, stderr=f)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
-        end = time.monotonic() + 60
-        while "leads" not in log.read_text() and "checkpoint at" not in log.read_text():
-            self.assertIsNone(node.poll(), log.read_text())
-            self.assertLess(time.monotonic(), end, log.read_text())
-            time.sleep(0.02)
+        ServerLog(log).wait_for(re.compile("leads|checkpoint at"), meanwhile=lambda: self.assertIsNone(node.poll()))
         node.send_signal(number)
         self.assertEqual(node.wait(60), -number)
         last = log.read_text().splitlines()[-1]

@@ -108,10 +108,10 @@ class FormerNames(SingleNodeTest):
         self.addCleanup(ensemble.close)
         for command in "lead", "transfer-leader":
             self.assertIn("node 9 is not a member", harness.run(command, "--node=9", f"--dir={ensemble.directory}")[2])
-        metrics = harness.four_letter_word(ensemble.address(ensemble.wait_for_all()), "mntr")
+        metrics = ensemble.fresh_metrics(ensemble.wait_for_all())
         for names in renamed("metric[^|]*").items():
             for name in names:
-                self.assertIn(f"zk_{name}\t", metrics)
+                self.assertIn(name, metrics)
 
     def test_a_former_alert_has_the_rule_of_the_current_alert(self):
         rules = dict(re.findall(r"- alert: (\w+)\n((?: {8}.*\n)+)", (harness.SOURCE / "monitoring/alerts.yml").read_text()))

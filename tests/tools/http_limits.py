@@ -134,7 +134,7 @@ class HttpLimits(SingleNodeTest):
         self.session().request(CREATE, create_body("/large", bytes(9 * MIB)))  # 12 MiB in base64
         callers = [self.connect(self.http) for _ in range(3)]
         for caller in callers:
-            self.assertNotIn("unread responses exceed", self.log())
+            self.log.assert_lacks("unread responses exceed")
             caller.sendall(b"GET /console/api/znode?path=/large HTTP/1.0\r\nHost: localhost\r\n\r\n")
             self.assertEqual(caller.recv(4), b"HTTP")
         self.wait_for_line("unread responses exceed 32 MiB")
@@ -151,7 +151,7 @@ class HttpLimits(SingleNodeTest):
 
     def test_the_metrics_port_opens_without_the_admin_port(self):
         SingleNodeTest.start(self, f"metrics-port = {self.port + 2}")
-        self.assertIn(b"troupe_leading 1", self.get("/metrics", port=self.port + 2)[1])
+        harness.Metrics.at_url(f"http://127.0.0.1:{self.port + 2}/metrics").wait_for("troupe_leading", equal=1)
         self.stop()
 
 

@@ -111,7 +111,7 @@ class Kerberos(ZooCfgTest):
         nodes[2].wait()
         self.kdc.add_key("zkquorum/localhost")
         rotated = self.start_node(2, self.ports[2], lines, flag)
-        harness.wait_for_log(lambda: nodes[1].log.read_text() + rotated.log.read_text(), "has a different secret")
+        harness.ServerLog(nodes[1].log, rotated.log).wait_for("has a different secret")
         rotated.terminate()
         rotated.wait()
         self.wait_until_serving(self.start_node(2, self.ports[2], lines, flag, alternative), self.ports[2])
@@ -121,7 +121,7 @@ class Kerberos(ZooCfgTest):
         code, out = self.shell("--kerberos=other", "ls", "/", host="localhost")
         self.assertNotEqual(code, 0)
         self.assertIn("the SASL login was refused", out)
-        harness.wait_until(lambda: "the ticket was not accepted" in node.log.read_text(), "the log has the reason")
+        harness.ServerLog(node.log).wait_for("the ticket was not accepted")
         self.assertEqual(self.as_ann("ls", "/")[0], 0)
 
     def test_the_identity_follows_the_rules_and_may_be_a_superuser(self):
@@ -231,7 +231,7 @@ class Passwords(ZooCfgTest):
         for node, users in (1, 'user_app="a" user_zk="z"'), (2, 'user_app="a"'):
             jaas = self.write(f"Server {{ x.DigestLoginModule required {users}; }};", f"jaas-{node}")
             nodes.append(self.start_node(node, self.ports[node], lines, JAAS_FLAG + str(jaas)))
-        harness.wait_for_log(lambda: "".join(node.log.read_text() for node in nodes), "has a different secret")
+        harness.ServerLog(*(node.log for node in nodes)).wait_for("has a different secret")
 
     def test_sighup_reloads_the_users(self):
         node = self.standalone("", JAAS_FLAG + str(self.users('user_ann="a"')))
@@ -268,7 +268,7 @@ class Passwords(ZooCfgTest):
                                            "quorum.auth.serverRequireSasl=true\nsessionRequireClientSASLAuth=true\n")
         first = self.start_node(0, self.ports[0], lines, jaas("right", "a"))
         stranger = self.start_node(1, self.ports[1], lines, jaas("wrong", "b"))
-        harness.wait_until(lambda: "peer-secret" in first.log.read_text() + stranger.log.read_text(), "the link is refused")
+        harness.ServerLog(first.log, stranger.log).wait_for("peer-secret")
         self.assertEqual(harness.mode_of(("127.0.0.1", self.ports[0])), "")
         stranger.terminate()
         stranger.wait()

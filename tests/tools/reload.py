@@ -14,7 +14,7 @@ class Reload(SingleNodeTest):
         self.configure('log-level = "info"')
         logged = self.reload()
         self.assertNotIn("needs a restart", logged)
-        self.assertEqual(self.log().count("reload complete"), 1, "the level warn did not suppress the first one")
+        self.assertEqual(self.log.wait_for("reload complete").count("reload complete"), 1, "the level warn did not suppress the first one")
         self.assertEqual(client.request(EXISTS, path_and_watch("/"))[0], 0)
         self.stop()
 
@@ -24,9 +24,9 @@ class Reload(SingleNodeTest):
         self.assertIn("unknown key 'max-conections'", self.reload("nothing was changed"))
         (self.dir / "node.conf").unlink()
         self.assertIn("node.conf", self.reload("nothing was changed"))
-        before = len(self.log())
+        log = self.log.from_now()
         self.stop()
-        self.assertIn(" info ", self.log()[before:])
+        log.wait_for(" info ")
 
 
 unittest.main()

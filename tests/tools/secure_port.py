@@ -3,7 +3,6 @@ import ctypes
 import glob
 import json
 import os
-import re
 import shutil
 import socket
 import ssl
@@ -83,11 +82,7 @@ tls-certificate = "{certificate}"
         return node
 
     def wait_for_line(self, words, file=None):
-        file = file or self.log
-        deadline = time.monotonic() + 60
-        while words not in file.read_text():
-            self.assertLess(time.monotonic(), deadline, f"no '{words}' in\n{file.read_text()}")
-            time.sleep(0.01)
+        harness.ServerLog(file or self.log).wait_for(words, deadline_s=60)
 
     def renew(self):
         os.replace(self.ours.sign("fresh"), self.node_file)
@@ -326,10 +321,9 @@ tls-certificate = "{certificate}"
         page = f"https://127.0.0.1:{self.plain + 2}"
         context = ssl.create_default_context(cafile=self.ours.file)
         before = ssl.get_server_certificate(("127.0.0.1", self.plain + 2))
-        with urllib.request.urlopen(page + "/metrics", context=context, timeout=60) as said:
-            numbers = dict(line.rsplit(" ", 1) for line in said.read().decode().splitlines() if not line.startswith("#"))
-        self.assertIn(numbers["troupe_certificate_days_left"], ("59", "60"))
-        self.assertEqual(numbers["troupe_handshakes_refused_total"], "1")
+        metrics = harness.Metrics.at_url(page + "/metrics", context)
+        self.assertIn(metrics.wait_for("troupe_certificate_days_left", above=0), (59, 60))
+        metrics.wait_for("troupe_handshakes_refused_total", equal=1)
         self.assertEqual(harness.run("why", "--slow", f"--node={page}", f"--tls-ca={self.ours.file}")[2], "")
         os.replace(self.ours.sign("fresh"), self.node_file)
         self.wait_for_line("TLS for HTTP: new certificates are in use")
@@ -412,7 +406,7 @@ ssl.trustStore.password=
         client = self.client(self.ours.sign("client"))
         client.start(60)
         self.assertEqual(client.create("/a"), "/a")
-        self.assertIsNone(re.search("is ignored", self.log.read_text()))
+        harness.ServerLog(self.log, pids=lambda: [node.pid]).assert_lacks("is ignored")
 
 
 # Those of kazoo and of sockets would bury a failure.

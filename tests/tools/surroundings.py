@@ -10,7 +10,6 @@ import socket
 import struct
 import subprocess
 import sys
-import time
 import unittest
 import urllib.request
 
@@ -46,11 +45,8 @@ class NodeTest(harness.CommandTest):
         return node
 
     def wait_for_line(self, node, *words):
-        deadline = time.monotonic() + 60
-        while not any(all(word in line for word in words) for line in self.log.read_text().splitlines()):
-            self.assertIsNone(node.poll(), self.log.read_text())
-            self.assertLess(time.monotonic(), deadline, self.log.read_text())
-            time.sleep(0.02)
+        harness.ServerLog(self.log).wait_until(lambda text: any(all(word in line for word in words) for line in text.splitlines()),
+                                               f"a line has {words}", meanwhile=lambda: self.assertIsNone(node.poll()), deadline_s=60)
 
 
 class Surroundings(NodeTest):

@@ -56,7 +56,7 @@ class TerminalOutput(SingleNodeTest):
     def test_the_server_log_and_the_offline_tools_escape(self):
         self.wait_for_line("forged")
         self.stop()
-        self.assert_harmless(self.log())
+        self.assert_harmless(self.log.flushed())
         for command in ["tree"], ["tree", "--json"], ["log"], ["log", "--json"]:
             with self.subTest(command):
                 text = harness.run(*command, f"--data={self.dir}/data")[1]

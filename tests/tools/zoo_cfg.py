@@ -308,7 +308,7 @@ class Behaviour(ZooCfgTest):
         steps = ("ca.pem", "old/ca.pem", "new/ca.pem"), ("node.pem", "new/127.0.0.1.pem"), ("ca.pem", "new/ca.pem")
         for count, step in enumerate(steps, 1):
             install(*step)
-            harness.wait_until(lambda: nodes[1].log.read_text().count("new certificates are in use") >= count, "node 1 reloads")
+            harness.ServerLog(nodes[1].log).wait_for("new certificates are in use", times=count)
             nodes[2].kill()
             nodes[2].wait()
             nodes[2] = self.start_node(2, self.ports[2], lines)
@@ -357,7 +357,7 @@ class Behaviour(ZooCfgTest):
             node = self.standalone(f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={taken.getsockname()[1]}\n"
                                    f"metricsProvider.httpPort={metrics}\nmetricsProvider.httpHost=127.0.0.1",
                                    "--set=http-port-required=false")
-        harness.wait_until(lambda: "running without the admin port" in node.log.read_text(), "the node warns")
+        harness.ServerLog(node.log).wait_for("running without the admin port")
         with urllib.request.urlopen(f"http://127.0.0.1:{metrics}/metrics") as page:
             self.assertEqual(page.status, 200)
 

@@ -35,10 +35,6 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         harness.EXECUTABLE = FORMER
         super().setUpClass()
 
-    def metric(self, node, name):
-        lines = harness.four_letter_word(self.ensemble.address(node), "mntr").splitlines()
-        return int(dict(line.split("\t", 1) for line in lines if "\t" in line).get("zk_backup_" + name, 0))
-
     def manifests(self):
         return [json.loads(file.read_text()) for file in sorted(self.repository.glob("0*.json"))]
 
@@ -70,7 +66,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         os.remove(foreign.path(1, "data", "restored"))
         foreign.configure(1, {**self.settings, "ensemble": '"%s"' % self.manifests()[0]["ensemble"]})
         foreign.up()
-        harness.wait_until(lambda: "nothing links the backup" in foreign.log(1), "the foreign ensemble is refused")
+        foreign.server_log().wait_for("nothing links the backup")
         return foreign
 
     def replace(self, node, executable):
@@ -93,7 +89,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         """Nodes 1 and 2 run this release, and one of them archives while node 3 is down."""
         self.ensemble.kill(3)
         self.ensemble.wait_for_all([1, 2])
-        harness.wait_until(lambda: self.metric(1, "here") or self.metric(2, "here"), "an upgraded node takes the backups")
+        harness.wait_until(lambda: any(self.ensemble.fresh_metrics(n)["backup_here"] for n in (1, 2)), "an upgraded node takes the backups")
         self.wait_for_log_file(self.write_through(1))
         harness.EXECUTABLE = FORMER
         self.ensemble.restart(3)
@@ -116,7 +112,8 @@ class BackupsAcrossReleases(harness.EnsembleTest):
             for node in nodes:
                 self.replace(node, TODAY)
                 zxid = self.write_through(node)
-                harness.wait_until(lambda: all(self.metric(n, "archived_zxid") >= zxid for n in range(1, node + 1)), "%#x is archived" % zxid)
+                for upgraded in range(1, node + 1):
+                    self.ensemble.wait_for_metric(upgraded, "backup_archived_zxid", at_least=zxid)
                 self.assertIn("another ensemble", foreign.tool("backup", "now", "--config-file=" + foreign.path(1, "node.conf"), check=False))
 
         upgrade(1, 2)
@@ -125,7 +122,8 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         harness.wait_until(lambda: "history" in self.manifests()[-1], "the repository has an id")
         stop_writing()
         self.wait_for_log_file(self.write_through(3))
-        harness.wait_until(lambda: all(self.metric(n, "healthy") for n in (1, 2, 3)), "all nodes report healthy backups")
+        for node in self.ensemble.nodes:
+            self.ensemble.wait_for_metric(node, "backup_healthy", equal=1)
         self.assertIn(self.manifests()[-1]["history"].split()[0], pathlib.Path(self.ensemble.data(1), "members").read_text())
         self.assertEqual(len(self.manifests()), 2)
         place = ("--repository=%s" % self.repository, self.key)

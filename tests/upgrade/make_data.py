@@ -68,8 +68,7 @@ def main():
             fill(client, part)
             clients.append(client)
         sessions = [[c.client_id[0], base64.b64encode(c.client_id[1]).decode()] for c in clients]
-        harness.wait_until(lambda: "zk_checkpoint_count\t0" not in harness.four_letter_word(ensemble.address(1), "mntr"),
-                           "a checkpoint")
+        ensemble.wait_for_metric(1, "checkpoint_count", above=0)
         tree = found(clients[0])
         ensemble.kill(1)
         for client in clients:

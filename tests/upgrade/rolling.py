@@ -23,12 +23,6 @@ TODAY = harness.EXECUTABLE
 LEVEL_OF_IDENTITY = 5
 
 
-def levels(ensemble, node):
-    """What the node says of levels; nothing if its release knows none."""
-    lines = harness.four_letter_word(ensemble.address(node), "mntr").splitlines()
-    return {line.split()[0]: int(line.split()[1]) for line in lines if "_level\t" in line}
-
-
 def identity(ensemble, node):
     """The ensemble id in the node's data directory; None if it has none."""
     try:
@@ -92,13 +86,13 @@ class RollingUpgrade(harness.EnsembleTest):
         shutil.rmtree(e.data(node))
         e.restart(node)
         leader = e.wait_for_all()
-        harness.wait_until(lambda: "instance %s is retired" % instance in e.log(leader), "the wiped instance is retired")
+        e.server_log(leader).wait_for("instance %s is retired" % instance)
         self.watcher.move(e.address(node))
 
     def test_one_node_after_the_other_under_constant_writes(self):
         self.watcher = Watcher(self.ensemble.address(1))
         home = self.place(self.client())
-        former_level = levels(self.ensemble, 1).get("zk_known_level", 1)
+        former_level = self.ensemble.fresh_metrics(1).get("known_level", 1)
         with Workload(self.ensemble, self.client(), home) as work:
             work.wait_for_progress()
             self.install(1, TODAY)
@@ -108,14 +102,13 @@ class RollingUpgrade(harness.EnsembleTest):
             self.install(1, FORMER)  # the way back, as long as the level was not raised
             work.wait_for_progress()
             self.install(1, TODAY)
-            self.assertEqual(levels(self.ensemble, 1)["zk_ensemble_level"], former_level)
+            self.assertEqual(self.ensemble.fresh_metrics(1)["ensemble_level"], former_level)
             if former_level < LEVEL_OF_IDENTITY:
                 self.assertEqual([identity(self.ensemble, n) for n in (1, 2, 3)], [None] * 3)
             self.install(3, TODAY)
-            harness.wait_until(lambda: all(levels(self.ensemble, n).get("zk_ensemble_level") ==
-                                           levels(self.ensemble, n).get("zk_known_level", 0) for n in (1, 2, 3)),
-                               "every node is at the level of this release")
-            self.assertGreaterEqual(levels(self.ensemble, 1)["zk_ensemble_level"], LEVEL_OF_IDENTITY)
+            level = self.ensemble.wait_for_metric(1, "known_level", at_least=LEVEL_OF_IDENTITY)
+            for node in self.ensemble.nodes:
+                self.ensemble.wait_for_metric(node, "ensemble_level", equal=level)
             harness.wait_until(lambda: all(identity(self.ensemble, n) for n in (1, 2, 3)), "every node has an identity")
             founded = identity(self.ensemble, 1)
             work.wait_for_progress()
@@ -140,8 +133,7 @@ class RollingUpgrade(harness.EnsembleTest):
         self.ensemble.kill(3)
         self.ensemble.restart(3)
         harness.wait_until(lambda: not self.ensemble.runs(3), "the former release ends")
-        with open(self.ensemble.path(3, "log")) as log:
-            self.assertRegex(log.read().splitlines()[-1], "newer (version|release)")
+        self.assertRegex(self.ensemble.server_log(3).flushed().splitlines()[-1], "newer (version|release)")
 
 
 @unittest.skipUnless(FORMER, "TROUPE_FORMER does not name the executable of an earlier release")
@@ -184,7 +176,7 @@ class Rollback(harness.EnsembleTest):
             if node == nodes[0]:
                 self.ensemble.configure(node, self.section("Rollback", node).settings("max-feature-level"))
             self.start(node, TODAY)
-        self.assertEqual([levels(self.ensemble, node)["zk_ensemble_level"] for node in nodes], [self.former_level] * 3)
+        self.assertEqual([self.ensemble.fresh_metrics(node)["ensemble_level"] for node in nodes], [self.former_level] * 3)
         return nodes[0]
 
     def roll_back(self):
@@ -199,8 +191,8 @@ class Rollback(harness.EnsembleTest):
     def test_a_whole_ensemble_is_upgraded_rolled_back_and_upgraded_for_good(self):
         e = self.ensemble
         e.wait_for_all()
-        self.former_level = levels(e, 1).get("zk_known_level", 1)
-        harness.wait_until(lambda: levels(e, 1).get("zk_ensemble_level", 1) == self.former_level, "the former level is reached")
+        self.former_level = e.fresh_metrics(1).get("known_level", 1)
+        e.metrics(1).wait_until(lambda now: now.get("ensemble_level", 1) == self.former_level, "the former level is reached")
         client = self.client(timeout=40)
         session = client.client_id[0]
         with Workload(e, self.client(), self.place(client)) as self.work:
@@ -211,8 +203,8 @@ class Rollback(harness.EnsembleTest):
             self.stop(holder)
             e.configure(holder, {"max-feature-level": None})
             self.start(holder, TODAY)
-            harness.wait_until(lambda: all(levels(e, node).get("zk_ensemble_level", 0) > self.former_level for node in e.nodes),
-                               "the feature level is raised")
+            for node in e.nodes:
+                e.wait_for_metric(node, "ensemble_level", above=self.former_level)
         self.work.check_writers()
         self.work.check(check_trees_are_equal(self))
         self.assertEqual(harness.wait_until(lambda: client.client_id, "the client is connected")[0], session)

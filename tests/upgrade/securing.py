@@ -36,9 +36,8 @@ class Securing(harness.EnsembleTest):
         work.check_writers()
         work.check(check_trees_are_equal(self))
         self.assertEqual(client.client_id[0], session)
-        with open(self.ensemble.path(3, "log"), errors="replace") as log:
-            links = [line for line in log.read().splitlines() if " with node " in line and " is up" in line][-2:]
-        self.assertTrue(all(line.endswith(", with TLS") for line in links), links)
+        links = [line for line in self.ensemble.server_log(3).flushed().splitlines() if " with node " in line and " is up" in line][-2:]
+        self.assertEqual([line.endswith(", with TLS") for line in links], [True, True], links)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ from unittest import mock
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "ensemble"))
 import findings  # noqa: E402
 import harness  # noqa: E402
+from waiting import wait_for_equal  # noqa: E402
 
 FORMER = os.environ.get("TROUPE_FORMER", "")
 
@@ -15,9 +16,7 @@ FORMER = os.environ.get("TROUPE_FORMER", "")
 @unittest.skipUnless(FORMER, "TROUPE_FORMER does not name an executable")
 class MixedReleases(findings.FindingTest):
     def check_roles(self, *options):
-        def roles():
-            return sorted(node["role"] for node in self.status(*options)["nodes"])
-        self.wait_for(lambda: roles() == ["follower", "follower", "leader"], "all roles are known by %s" % (options,))
+        wait_for_equal(lambda: sorted(node["role"] for node in self.status(*options)["nodes"]), ["follower", "follower", "leader"])
         self.assertEqual(harness.run("status", *options)[0], 0)
         for node in self.ensemble.nodes:
             self.wait_for(lambda n=node: harness.run("status", *options, "--safe-to-stop=%d" % n)[0] == 0, "it is safe to stop")
@@ -34,7 +33,7 @@ class MixedReleases(findings.FindingTest):
         first = e.followers()[0]
         self.check_roles(self.place)
         self.check_roles("--server=" + e.connect)
-        self.assertEqual(self.finding_ids(), [])
+        wait_for_equal(self.finding_ids, [])
 
         e.tool("down", self.place, "--node=%d" % first)
         self.assertEqual(self.safe_to_stop(e.leader()), 1)
@@ -43,12 +42,11 @@ class MixedReleases(findings.FindingTest):
         for upgraded in (1, 2):
             self.check_roles(self.place)
             self.wait_for(lambda n=upgraded: sum(node.get("release") == today for node in self.status()["nodes"]) == n, "the new nodes report")
-            self.assertEqual(self.finding_ids(), ["mixed-releases"])
-            self.run_remedy(self.find("mixed-releases"))
+            wait_for_equal(self.finding_ids, ["mixed-releases"])
+            self.run_remedy(self.wait_for_finding("mixed-releases"))
         self.wait_until_healthy()
         self.wait_until_gone("mixed-releases")
-        for node in e.nodes:
-            self.assertNotIn("malformed", e.log(node))
+        e.server_log().assert_lacks("malformed")
 
 
 if __name__ == "__main__":
