@@ -8,6 +8,7 @@ import harness
 import raw_client as raw
 from harness import wait_until
 from resident_memory import ANY_VERSION, MIB, SEQUENTIAL, SETTINGS, MeasuredTest
+from status_reads import wait_for_finding
 
 LIMIT = 256 * MIB
 SYSTEM_ERROR = -1
@@ -55,10 +56,6 @@ class LargeRequests(MeasuredTest):
     def results(self, node, requests):
         return results_of(self.ensemble.address(node), requests)
 
-    def wait_for_refusal_in_status(self, node):
-        text = "node %d has recently refused" % node
-        wait_until(lambda: text in harness.run("status", "--dir=" + self.ensemble.directory)[1], text, pause_s=0.3)
-
     def at_once(self, nodes, requests):
         with ThreadPoolExecutor(len(nodes)) as pool:
             return set().union(*pool.map(lambda node: self.results(node, requests), nodes))
@@ -72,7 +69,7 @@ class LargeRequests(MeasuredTest):
     def test_3_a_request_that_does_not_fit_is_refused_with_the_reason(self):
         self.assertEqual(self.results(self.leader, [update(50_000_000)]), {"closed"})
         self.ensemble.server_log(self.leader).wait_for("too little free memory; raise `memory`")
-        self.wait_for_refusal_in_status(self.leader)
+        wait_for_finding("--dir=" + self.ensemble.directory, "requests-refused", "node %d has recently refused" % self.leader)
 
     def test_4_a_multi_of_many_small_operations_is_refused(self):
         def error_for(count):

@@ -23,9 +23,6 @@ class TenantLimits(harness.EnsembleTest):
     settings = {"super-digest": '"%s"' % make_digest_acl_credential(*SUPERUSER.split(":")), "min-session-timeout": "3s",
                 "max-session-timeout": "120s", "max-outstanding": "320", "four-letter-words": '["*"]'}
 
-    def setUp(self):
-        self.ensemble.wait_for_all()
-
     def connect(self, login=None, node=1, timeout_ms=120_000):
         client = RawClient(self.ensemble.address(node), timeout_s=harness.PATIENCE_S)
         self.addCleanup(client.socket.close)

@@ -101,7 +101,6 @@ class Containers(unittest.TestCase):
     def test_a_pod_is_held_while_the_quorum_needs_it(self):
         ensemble = harness.Ensemble(3)
         self.addCleanup(ensemble.close)
-        ensemble.wait_for_all()
         ensemble.kill(1)
         ensemble.wait_for_all([2, 3])
         port = str(ensemble.address(3)[1])

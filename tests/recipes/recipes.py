@@ -19,7 +19,6 @@ class Recipes(harness.EnsembleTest):
 
     def test_recipes_keep_what_they_promise_under_killed_nodes_and_expired_sessions(self):
         ensemble = self.ensemble
-        ensemble.wait_for_all()
         trial = Program(TRIAL, *actor_ports(ensemble))
         self.addCleanup(trial.close)
         trial.expect_ok()

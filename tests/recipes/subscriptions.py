@@ -41,7 +41,6 @@ class Subscriptions(harness.EnsembleTest):
 
     def test_every_change_is_told_once_and_in_order_over_reconnections_and_killed_leaders(self):
         ensemble = self.ensemble
-        ensemble.wait_for_all()
         notes = tempfile.mkdtemp(prefix="told-", dir=ensemble.directory)
         trial = Program(TRIAL, notes, *actor_ports(ensemble))
         self.addCleanup(trial.close)

@@ -2,29 +2,19 @@
 import json
 import os
 import re
-import subprocess
 import unittest
 
 import harness
 from kazoo.client import KazooClient
 from kazoo.exceptions import BadVersionError, NoAuthError, NodeExistsError
 from kazoo.security import make_digest_acl
+from single_node import SingleNodeTest
 
 
-class Audit(harness.CommandTest):
+class Audit(SingleNodeTest):
     def setUp(self):
         super().setUp()
-        self.port = harness.free_ports(1)
-        self.trail, self.log = self.dir / "audit.log", self.dir / "log"
-
-    def start(self, more):
-        conf = self.write(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {self.port}\n{more}\n')
-        with open(self.log, "wb") as log:
-            node = subprocess.Popen([harness.EXECUTABLE, "node", f"--config-file={conf}"], stdin=subprocess.DEVNULL, stderr=log)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        self.wait_for(self.log, "node 1 leads epoch")
-        return node
+        self.trail = self.dir / "audit.log"
 
     def wait_for(self, file, words):
         harness.ServerLog(file).wait_for(words, deadline_s=60)
@@ -89,19 +79,18 @@ class Audit(harness.CommandTest):
                       [line[:1] + line[2:] for line in said])
 
     def test_lines_of_json_tell_the_same_and_no_password(self):
-        node = self.start('audit = "audit.log"\naudit-format = "json"')
+        self.start('audit = "audit.log"\naudit-format = "json"')
         self.work()
         text = self.trail.read_text()
-        logged = harness.ServerLog(self.log, pids=lambda: [node.pid]).flushed()
         for secret in "opensesame", make_digest_acl("ann", "opensesame").id.id.split(":")[1]:
-            self.assertNotIn(secret, text + logged)
+            self.assertNotIn(secret, text + self.log.flushed())
         lines = [json.loads(line) for line in text.splitlines()]
         (denied,) = [line for line in lines if line["operation"] == "getData"]
         self.assertEqual((denied["znode"], denied["result"], denied["code"]), ("/a", "failure", -102))
 
     def test_ephemerals_that_go_behind_their_large_session_are_told_too(self):
         self.start('audit = "audit.log"\nmax-ephemeral-bytes = "32MiB"')
-        self.wait_for(self.log, "the ensemble is at feature level")
+        self.wait_for_line("the ensemble is at feature level")
         client = self.client()
         wide = [make_digest_acl("x" * 500_000, "secret", all=True)]
         for i in range(40):
@@ -125,7 +114,7 @@ class Audit(harness.CommandTest):
     def test_the_nodes_log_takes_it_too_and_a_file_that_cannot_be_made_is_named(self):
         self.start('audit = "log"')
         self.client().create("/a")
-        self.wait_for(self.log, "znode=/a\tznode_type=persistent\tresult=success")
+        self.wait_for_line("znode=/a\tznode_type=persistent\tresult=success")
         conf = self.write(f'[troupe]\ndata-dir = "other"\nclient-port = {harness.free_ports(1)}\naudit = "log/audit.log"\n')
         self.assert_refused(harness.run("node", f"--config-file={conf}"), "log/audit.log ('audit') cannot be written: Not a directory")
 

@@ -77,11 +77,7 @@ class CertificateTest(SingleNodeTest):
         for n in 1, 2:
             conf = self.write(f'[troupe]\nid = {n}\ndata-dir = "data{n}"\nballast = false\nclient-port = {self.port + n - 1}\n'
                               f'members = [{members}]\n{settings}', f"node{n}.conf")
-            with open(self.log_file, "ab") as log:
-                self.node = subprocess.Popen([harness.EXECUTABLE, "node", "--new", f"--config-file={conf}"], stderr=log)
-            self.started.append(self.node)
-            self.addCleanup(self.node.wait)
-            self.addCleanup(self.node.kill)
+            self.spawn("--new", f"--config-file={conf}")
         self.wait_for_line("is up, with TLS")
         self.wait_for_line("leads epoch")
 

@@ -58,14 +58,7 @@ class EnsembleCommands(harness.CommandTest):
         return {int(r[0].split("-")[1]): r[1:] for r in rows}, code
 
     def wait_until_serves(self, port):
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline:
-            try:
-                if "Mode: " in ask(port, "srvr"):
-                    return
-            except OSError:
-                time.sleep(0.01)
-        self.fail(f"nothing serves at {port}")
+        harness.wait_until(lambda: harness.mode_of(("127.0.0.1", port)), f"port {port} serves", deadline_s=60)
 
     def kill(self, *nodes):
         for i in nodes:

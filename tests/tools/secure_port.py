@@ -8,7 +8,6 @@ import socket
 import ssl
 import struct
 import subprocess
-import time
 import unittest
 import urllib.request
 
@@ -16,6 +15,7 @@ import harness
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl
+from single_node import SingleNodeTest
 
 # What Java's X500Principal.getName() says of the subject before it.
 ODD_SUBJECT = ("/C=DE/ST=Some State/L=K\u00f6ln/O=Ex, \"ample\" <a>;#=\\\\x/OU=one+OU=two/DC=org/UID=u1/street=Way 1"
@@ -56,17 +56,15 @@ class Authority:
 
 
 @unittest.skipUnless(shutil.which("openssl"), "needs openssl")
-class SecurePort(harness.CommandTest):
+class SecurePort(SingleNodeTest):
     def setUp(self):
         super().setUp()
         self.ours = Authority(self.dir)
         self.node_file = self.ours.sign("node")
-        self.plain = harness.free_ports(3)
-        self.port = self.plain + 1
-        self.log = self.dir / "log"
+        self.plain, self.port = self.port, self.port + 1
 
-    def start(self, more="", plain=True, certificate="node.pem"):
-        conf = self.write(f'''[troupe]
+    def configure(self, more="", plain=True, certificate="node.pem"):
+        return self.write(f'''[troupe]
 data-dir = "data"
 ballast = false
 client-port = {self.plain if plain else 0}
@@ -74,15 +72,6 @@ secure-client-port = {self.port}
 tls-certificate = "{certificate}"
 {more}
 ''')
-        with open(self.log, "wb") as log:
-            node = subprocess.Popen([harness.EXECUTABLE, "node", f"--config-file={conf}"], stdin=subprocess.DEVNULL, stderr=log)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        self.wait_for_line("node 1 leads epoch")
-        return node
-
-    def wait_for_line(self, words, file=None):
-        harness.ServerLog(file or self.log).wait_for(words, deadline_s=60)
 
     def renew(self):
         os.replace(self.ours.sign("fresh"), self.node_file)
@@ -110,9 +99,7 @@ tls-certificate = "{certificate}"
 
     def attempt_until_told(self, dress, why):
         """Nobody is served, and the log says why: of many refusals, one a second."""
-        deadline = time.monotonic() + 60
-        while why not in self.log.read_text():
-            self.assertLess(time.monotonic(), deadline, f"no '{why}' in\n{self.log.read_text()}")
+        def attempt():
             with socket.create_connection(("127.0.0.1", self.port), timeout=60) as raw:
                 try:
                     s = dress(raw)
@@ -121,6 +108,7 @@ tls-certificate = "{certificate}"
                     s.close()
                 except OSError:
                     pass
+        self.log.wait_for(why, meanwhile=attempt)
 
     def test_a_client_is_served_as_at_the_other_port(self):
         self.start()
@@ -237,7 +225,7 @@ tls-certificate = "{certificate}"
         self.assertIn("the server requires a client certificate", err)
         for words in ("user=127.0.0.1,CN=owner\tip=127.0.0.1\toperation=create\tznode=/mine\t",
                       "operation=handshake\treason=peer did not return a certificate\tresult=failure"):
-            self.wait_for_line(words, self.dir / "audit.log")
+            harness.ServerLog(self.dir / "audit.log").wait_for(words)
 
     @unittest.skipUnless(shutil.which("java") and all(map(os.path.exists, JAVA_CLASSES)), "needs java and Debian's package zookeeper")
     def test_javas_client_is_served_with_and_without_a_certificate_over_a_reload(self):
@@ -302,11 +290,11 @@ tls-certificate = "{certificate}"
         self.start('tls-ca = "authority.pem"\n')
         self.attempt_until_told(lambda s: s, "the remote side does not use TLS")
         many = []
-        deadline = time.monotonic() + 60
-        while "too many handshakes from this address have failed" not in self.log.read_text():
-            self.assertLess(time.monotonic(), deadline, self.log.read_text())
+
+        def fail():
             many.append(socket.create_connection(("127.0.0.1", self.port), timeout=60))
             many[-1].sendall(b"no hello of TLS")
+        self.log.wait_for("too many handshakes from this address have failed", meanwhile=fail, pause_s=0)
         for one in many:
             one.close()
         client = self.client(self.ours.sign("client"))
@@ -398,15 +386,12 @@ ssl.keyStore.password=
 ssl.trustStore.location={self.ours.file}
 ssl.trustStore.password=
 ''', "zoo.cfg")
-        with open(self.log, "wb") as log:
-            node = subprocess.Popen([harness.EXECUTABLE, "node", f"--zoo-cfg={zoo_cfg}"], stdin=subprocess.DEVNULL, stderr=log)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
+        self.spawn(f"--zoo-cfg={zoo_cfg}")
         self.wait_for_line("node 1 leads epoch")
         client = self.client(self.ours.sign("client"))
         client.start(60)
         self.assertEqual(client.create("/a"), "/a")
-        harness.ServerLog(self.log, pids=lambda: [node.pid]).assert_lacks("is ignored")
+        self.log.assert_lacks("is ignored")
 
 
 # Those of kazoo and of sockets would bury a failure.

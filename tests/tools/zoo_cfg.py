@@ -5,7 +5,6 @@ import re
 import socket
 import ssl
 import subprocess
-import time
 import unittest
 import unittest.mock
 import urllib.request
@@ -39,10 +38,7 @@ class ZooCfg(harness.CommandTest):
         return node
 
     def wait_for_mode(self, port, *wanted, tls=None):
-        deadline = time.monotonic() + 120
-        while mode(port, tls) not in wanted:
-            self.assertLess(time.monotonic(), deadline, f"{port}: {mode(port, tls)}")
-            time.sleep(0.02)
+        harness.wait_for_value(lambda: mode(port, tls), lambda now: now in wanted, f"port {port} is {wanted}", deadline_s=120)
 
     @unittest.skipUnless(DEBIANS.exists(), "Debian's package zookeeper is not installed")
     def test_debians_own_starts_a_node(self):

@@ -190,7 +190,6 @@ class Rollback(harness.EnsembleTest):
 
     def test_a_whole_ensemble_is_upgraded_rolled_back_and_upgraded_for_good(self):
         e = self.ensemble
-        e.wait_for_all()
         self.former_level = e.fresh_metrics(1).get("known_level", 1)
         e.metrics(1).wait_until(lambda now: now.get("ensemble_level", 1) == self.former_level, "the former level is reached")
         client = self.client(timeout=40)
