@@ -33,7 +33,7 @@ def pause_ms(zookeeper, troupe, cut_over):
         time.sleep(1.5)
         cut_over(zookeeper, troupe)
         if time.monotonic() - began > WRITING_S:
-            raise servers.Failure("the cut-over ended after the writes, so its pause is not known:\n" + troupe.log(1)[-2000:])
+            raise servers.Failure("the cut-over ended after the writes, so its pause is not known:\n" + troupe.server_log(1).tail())
     return writes.result()[0]["longest_gap_ms"]
 
 

@@ -55,7 +55,7 @@ class Guards(MigrationCase):
         data = b"intact" * 3  # The proxy may split one of these words.
         proxy.alter = lambda piece: piece.replace(b"intact", b"broken")
         writer.set("/mirrored", data)
-        harness.wait_for_log(lambda: self.troupe.log(1), "takes a new snapshot: its tree does not match")
+        self.troupe.server_log(1).wait_for("takes a new snapshot: its tree does not match")
         # The proxy corrupts the new copy too.
         harness.wait_until(lambda: writer.set("/mirrored", data) and "DIFFERS" in self.troupe.attempt("status")[1],
                            "the new copy differs", pause_s=0.2)
@@ -133,7 +133,7 @@ class Guards(MigrationCase):
             pathlib.Path(self.troupe.data(node), "recopy").touch()
         self.troupe.start()
         self.troupe.wait_for_status("searching  ", count=3)
-        harness.wait_for_log(lambda: self.troupe.log(1), "recopy: ignored and removed, because no address in `mirror` accepts")
+        self.troupe.server_log(1).wait_for("recopy: ignored and removed, because no address in `mirror` accepts")
         finding = self.troupe.wait_for_finding("mirror-not-in-sync", node=1)
         harness.wait_until(lambda: self.troupe.status()[0] == 1, "troupe status fails")
         harness.wait_until(lambda: '"serving":false' in self.troupe.status("--json")[1], "the JSON agrees with the exit code")
@@ -147,7 +147,7 @@ class Guards(MigrationCase):
         self.assertIn("would take over", self.troupe.migrate("cutover", "--guided", "--dry-run",
                                                              *("--zookeeper-data=%s" % data(one) for one in (lagging, follower))))
         self.troupe.run_remedy(finding, "finish the cut-over", COPY_1=data(lagging), COPY_2=data(follower))
-        harness.wait_for_log(lambda: self.troupe.log(1), "Troupe has taken over")
+        self.troupe.server_log(1).wait_for("Troupe has taken over")
         self.troupe.wait_until_gone("mirror-not-in-sync")
         self.assert_fails(self.guided(data(lagging), data(follower)), 0, "Troupe has taken over")
         self.assert_fails(self.troupe.attempt("cutover", "--guided", "--cancel"), 2, "cannot be cancelled")
@@ -159,7 +159,7 @@ class Guards(MigrationCase):
         late_request = pathlib.Path(self.troupe.data(2), "recopy")
         late_request.touch()
         self.stop_zookeeper_that_is_back()
-        harness.wait_for_log(lambda: self.troupe.log(2), "recopy: ignored and removed, because the cut-over has begun")
+        self.troupe.server_log(2).wait_for("recopy: ignored and removed, because the cut-over has begun")
         self.assertFalse(late_request.exists() or any(late_request.parent.glob("before-*")))
         self.passed = True
 

@@ -35,7 +35,7 @@ class Arm64(harness.EnsembleTest):
             harness.wait_until(lambda: harness.run("transfer-leader", "--node=3", "--dir=" + nodes.directory)[0] == 0, "node 3 leads")
             for node in 1, 3:
                 self.assertEqual(harness.tree_through(self.client(node, timeout=30), "/data"), written)
-        self.assertNotIn("damaged", nodes.log(3))
+        nodes.server_log(3).assert_lacks("damaged")
 
 
 if __name__ == "__main__":

@@ -115,7 +115,10 @@ class Servers:
         modes = [self.mode(node) for node in nodes]
         if modes == ["standalone"]:
             return nodes[0]
-        if "" in modes or "read-only" in modes or not (leader := self.leader()):
+        if "" in modes or "read-only" in modes:
+            return 0
+        leader = nodes[modes.index("leader")] if "leader" in modes else self.leader()
+        if not leader:
             return 0
         answer = four_letter_word(self.address(leader), "mntr")
         if "not in the whitelist" in answer:  # The modes must suffice: a learner serves only after it has caught up.
@@ -162,15 +165,6 @@ class External(Servers):
 
     def close(self, failed=False):
         pass
-
-
-def wait_for_log(read_log, expected):
-    """Waits for a text or a compiled pattern. A thread of its own writes the server log, so a line may come after its effect."""
-    pattern = expected if isinstance(expected, re.Pattern) else re.compile(re.escape(expected))
-    try:
-        wait_until(lambda: pattern.search(read_log()), f"the server log has {expected!r}")
-    except AssertionError as error:
-        raise AssertionError(f"{error}\n{read_log()[-4000:]}") from None
 
 
 class Nodes(Servers):
@@ -221,13 +215,6 @@ class Nodes(Servers):
 
     def http_metrics(self, node: int) -> Metrics:
         return Metrics.at_url("http://127.0.0.1:%s/metrics" % self.setting(node, "http-port"))
-
-    def log(self, node):
-        """All that the node has logged so far."""
-        try:
-            return pathlib.Path(self.path(node, "log")).read_text(errors="replace")
-        except FileNotFoundError:
-            return ""
 
 
 class Ensemble(Nodes, External):

@@ -79,8 +79,9 @@ class ZooServers(harness.Servers):
     def data(self, node: int) -> pathlib.Path:
         return self.path(node, "data")
 
-    def log(self, node: int) -> str:
-        return self.path(node, "log").read_text(errors="replace")
+    def server_log(self, node: int) -> harness.ServerLog:
+        """It cannot be flushed, because SIGHUP would end ZooKeeper."""
+        return harness.ServerLog(self.path(node, "log"))
 
     def reset_configuration(self, *nodes: int) -> None:
         """Writes myid, and a zoo.cfg that lists `self.nodes`. As in a new container, nothing that a reconfig wrote is left."""
@@ -136,14 +137,11 @@ class ZooServers(harness.Servers):
         """Troupe's nodes must also have reached their feature level; ZooKeeper has no such metrics."""
         reports = []
         for node in nodes:
-            assert self.runs(node), f"node {node} has exited:\n{self.log(node)[-2000:]}"
-            lines = harness.four_letter_word(self.address(node), "mntr").splitlines()
-            reports.append(dict(line.split("\t", 1) for line in lines if "\t" in line))
-        roles = [self.mode(node) for node in nodes]
-        synced = sum(int(report.get("zk_synced_" + kind, 0)) for report, role in zip(reports, roles) if role == "leader"
-                     for kind in ("followers", "observers"))
-        return (all(roles) and roles.count("leader") + roles.count("standalone") == 1 and synced >= len(nodes) - 1
-                and all(report and report.get("zk_ensemble_level") == report.get("zk_known_level") for report in reports))
+            assert self.runs(node), f"node {node} has exited:{self.server_log(node).tail()}"
+            reports.append(harness.parse_metrics(harness.four_letter_word(self.address(node), "mntr")))
+        leaders = [node for node in nodes if self.mode(node) in ("leader", "standalone")]
+        return (leaders == [self._leader_in_sync_with(nodes)]
+                and all(report and report.get("ensemble_level") == report.get("known_level") for report in reports))
 
     def wait_for(self, condition: Callable[[], Any], what: str) -> Any:
         return harness.wait_until(condition, f"{type(self).__name__}: {what}", 3 * harness.PATIENCE_S, pause_s=0.2)
@@ -152,7 +150,8 @@ class ZooServers(harness.Servers):
         self.kill(*self._processes)
         harness.end_processes_of(self.directory)
         for node in self._processes if failed else ():
-            lines = [line[:250] for line in self.log(node).splitlines() if not LOG_NOISE.search(line)]
+            text = self.path(node, "log").read_text(errors="replace")
+            lines = [line[:250] for line in text.splitlines() if not LOG_NOISE.search(line)]
             print(f"---- log of {type(self).__name__} at {self.host(node)}", *lines[-20:], sep="\n", flush=True)
         os.close(self._guard)
         shutil.rmtree(self.directory, ignore_errors=True)

@@ -307,7 +307,7 @@ class SeveralServers(ZooCfgTest):
         servers = self.server(1, 1, b"/a"), self.server(2, 1, b"/a", b"/b"), self.server(3, 1, b"/a", accepted=7)
         for _ in range(2):  # The second start finds the folder that the first one has made.
             nodes = [self.start_node(server, port, lines) for server, port in self.ports.items()]
-            harness.wait_until(lambda: any("no voter has data" in node.log.read_text() for node in nodes), "the nodes wait")
+            harness.ServerLog(*(node.log for node in nodes)).wait_for("no voter has data")
             for node in nodes:
                 node.kill()
                 node.wait()
