@@ -7,7 +7,7 @@
 #include "actors/client/recipes/barrier.hpp"
 #include "actors/client/recipes/cache.hpp"
 #include "actors/client/recipes/membership.hpp"
-#include "actors/client/recipes/typed.hpp"
+#include "troupe/typed.hpp"
 
 namespace troupe::recipes_test {
 namespace {
