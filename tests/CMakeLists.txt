@@ -180,6 +180,7 @@ if(TARGET troupe)
 endif()
 
 add_subdirectory(ensemble)
+add_subdirectory(procedures)
 add_subdirectory(library)
 add_subdirectory(package)
 add_subdirectory(release)
