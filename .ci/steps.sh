@@ -8,7 +8,7 @@
     libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev procps)
   check_packages=(clang mold python3)
   sanitizer_packages=(clang libclang-rt-dev mold)
-  short_test_packages=(git python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper default-jdk-headless
+  short_test_packages=(git openssl python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper default-jdk-headless
     libcurator-recipes-java)
   test_packages=("${short_test_packages[@]}" dpkg-dev spin python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
     chromium chromium-driver)
@@ -118,7 +118,11 @@ step_times=
 steps_ended=false
 
 # The last command of a script. After a signal, the exit code that the trap sees is that of the last finished command, often 0.
-end_steps() { steps_ended=true; }
+end_steps() {
+  local code=$?  # `set -e` lets a list pass that has failed to the left of &&
+  steps_ended=true
+  return "$code"
+}
 
 step() {
   end_step ""

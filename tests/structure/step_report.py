@@ -13,7 +13,7 @@ def start(commands):
 
 class StepReport(unittest.TestCase):
     def test_the_verdict_follows_the_steps(self):
-        for command, verdict, code in ("true", "passed", 0), ("false", "FAILED", 1):
+        for command, verdict, code in ("true", "passed", 0), ("false", "FAILED", 1), ("false && true", "FAILED", 1):
             script = start(command)
             self.assertIn("in all: " + verdict, script.communicate()[0])
             self.assertEqual(script.returncode, code)
