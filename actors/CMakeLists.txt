@@ -57,7 +57,7 @@ troupe_add_folder(troupe_kerberos STATIC actors/kerberos COLD)
 target_link_libraries(troupe_kerberos PUBLIC troupe_base PRIVATE PkgConfig::kerberos PkgConfig::pcre2)
 
 # The blocking ZooKeeper client of the tools and the console.
-troupe_add_folder(troupe_zkclient STATIC actors/zkclient HEADERS pure COLD)
+troupe_add_folder(troupe_zkclient STATIC actors/zkclient HEADERS pure)
 target_link_libraries(troupe_zkclient PUBLIC troupe_io troupe_schema troupe_kerberos PRIVATE troupe_tree)
 
 # The protocol of the mirror of a running ZooKeeper, and of the cut-over.
