@@ -247,6 +247,9 @@ finding reason_for_no_leader(const ensemble_view& view, const electorate& voters
 std::vector<node_id> awaited_by(node_id id, const ensemble_view& view, const electorate& voters) {
   if (!voters.forgetful.contains(id)) return {};
   if (!voters.missing.empty() || !view.is_serving()) return voters.missing;
+  const auto own_sync = view.sync_of(id);
+  if (own_sync != sync_state::unknown && own_sync != sync_state::catching_up)
+    return {};  // It waits only after it has copied.
   const auto is_apart = [&](node_id other) {
     if (other == id || view.sync_of(other) != sync_state::unknown) return false;
     if (state_of_link(view, other, view.leader()) == link_state::down) return true;

@@ -433,6 +433,8 @@ TEST_CASE("a learner that is behind is reported by how far it is") {
     const auto waiting = diagnose(s.view).at(1);
     CHECK(waiting.summary == "node 2 has no data, so it waits for every other voter; missing: node 4");
     CHECK(waiting.remedies.at(0).step == remedy_step{action::check_disk_and_connection, {4}, {{4, 5}}});
+    s.leader().learners[1] = {2, sync_state::copying, 0};
+    CHECK(std::ranges::count(s.ids(), "voter-waiting") == 0);
   }
   SUBCASE("wiped while another voter is down") {
     s.report(2).role = node_role::looking;
