@@ -428,7 +428,7 @@ class Configuration(FindingTest):
     def test_a_feature_level_that_is_held_back_is_released(self):
         e = self.start(1, max_feature_level=1)
         finding = self.wait_for_finding("feature-level-held")
-        self.assertIn("1 (knows ", harness.run("status", self.place)[1])
+        self.wait_for(lambda: "1 (knows " in harness.run("status", self.place)[1], "the table shows the held level")
         file = pathlib.Path(e.path(1, "node.conf"))
         file.write_text(re.sub(r"max-feature-level.*", "", file.read_text()))
         self.run_remedy(finding)

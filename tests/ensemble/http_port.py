@@ -124,7 +124,7 @@ class HttpPort(harness.EnsembleTest):
             self.assertEqual(self.json("/commands/zabstate")["zabstate"], "ELECTION")
             for question in ("znode", "connections"):
                 self.assertIn("this node has no leader", self.json(CONSOLE + question, path="/", status=503)["error"])
-            self.assertIn('server_state="looking"', self.ask("/metrics")[1])
+            harness.wait_until(lambda: 'server_state="looking"' in self.ask("/metrics")[1], "/metrics shows that the node is looking")
         finally:
             for node in stopped:
                 self.ensemble.resume(node)

@@ -1,9 +1,11 @@
 """A reconfiguration moves the peer port and the client port of running nodes, whose configuration files stay as they were."""
 
+import re
 import socket
 
 import harness
 from changing import ChangingTest, is_open
+from waiting import wait_for_value
 from workload import Workload
 
 
@@ -82,7 +84,8 @@ class MovingPorts(ChangingTest):
         e.start(2)
         self.check_one_tree((1, 2, 3), "/over-the-old-connection")
         self.assertIn(":%d\n" % new, e.tool("member", "list", "--config-file=" + e.path(2, "node.conf")))
-        self.assertRegex(e.tool("status", "--dir=" + e.directory), r"127.0.0.1:%d +\d+ (follower|leader)" % new)
+        serving = re.compile(r"127.0.0.1:%d +\d+ (follower|leader)" % new)
+        wait_for_value(lambda: e.tool("status", "--dir=" + e.directory), serving.search, "the status shows the new port", pause_s=0.3)
 
     def test_a_node_that_was_down_finds_the_moved_ensemble_and_moves_too(self):
         e = self.ensemble

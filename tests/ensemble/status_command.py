@@ -43,7 +43,7 @@ class Command(findings.FindingTest):
         e = self.start(four_letter_words='["srvr"]')
         config = "--config-file=" + e.path(1, "node.conf")
         self.wait_for(lambda: all(node["reports"] for node in self.status(config)["nodes"]), "the HTTP port has all reports")
-        self.assertEqual(self.roles("--server=" + e.connect), ["follower", "follower", "leader"])
+        wait_for_equal(lambda: self.roles("--server=" + e.connect), ["follower", "follower", "leader"])
         code, _, err = harness.run("status", "--server=" + e.connect)
         self.assertEqual(code, 0)
         self.assertIn("lacks diag", err)

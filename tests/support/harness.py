@@ -143,6 +143,7 @@ class Servers:
         Troupe publishes its status, which `diag` prints with its time, after the metrics of the same tick. The first new status
         may have been in flight at the call. ZooKeeper has no `diag`, and computes its metrics on request."""
         status = four_letter_word(self.address(node), "diag", PATIENCE_S)
+        assert "whitelist" not in status[:100], "fresh_metrics needs the four-letter word diag: " + status
         for _ in range(2 if status else 0):
             status = wait_for_value(lambda: four_letter_word(self.address(node), "diag"), lambda now: now not in ("", status),
                                     "node %d publishes its status" % node, pause_s=0.05)

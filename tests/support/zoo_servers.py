@@ -102,8 +102,10 @@ class ZooServers(harness.Servers):
         return node in self._processes and self._processes[node].poll() is None
 
     def start(self, *nodes: int) -> None:
-        """Does not wait."""
+        """Starts those that do not run. Does not wait."""
         for node in nodes or self.nodes:
+            if self.runs(node):
+                continue
             with open(self.path(node, "log"), "ab") as log:
                 self._processes[node] = subprocess.Popen(self.command(self.path(node, "zoo.cfg")), stdin=subprocess.DEVNULL,
                                                          stdout=log, stderr=log)
