@@ -23,3 +23,4 @@
 
 #include "actors/client/async/client.hpp"
 #include "actors/client/async/recipes.hpp"
+#include "actors/client/core/typed_call.hpp"

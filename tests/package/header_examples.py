@@ -10,6 +10,7 @@ EXPECTED_OUTPUT = {
     "async": r"hello\n",
     "blocking": r"hello, once at a time\n",
     "client": r"/hello is there\n",
+    "portable": r"blue\n",
     "recipes": r"holder \d+\n",
     "testing": r"(troupe client: .*\n)*still here\n(troupe client: .*\n)*",
     "typed": r"1 visits\n",

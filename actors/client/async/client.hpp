@@ -10,7 +10,14 @@
 #include "actors/client/async/promise.hpp"
 #include "actors/client/core/options.hpp"
 #include "actors/client/core/reply_types.hpp"
-#include "actors/client/core/typed_call.hpp"
+
+// <troupe/async.hpp> defines these. They need Cap'n Proto, which <troupe/portable.hpp> must not include.
+namespace troupe::client {
+template <class Request, class Reply>
+class typed_call;
+template <class Reply>
+class typed_reply;
+}  // namespace troupe::client
 
 namespace troupe::async {
 
