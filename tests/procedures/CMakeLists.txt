@@ -1,6 +1,9 @@
 # Each scenario runs on Troupe. The soak also runs it on ZooKeeper, which proves that the scenario is fair.
 if(TARGET troupe)
-  foreach(name disks edited_files slow_links)
+  file(GLOB scenarios CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.py)
+  list(REMOVE_ITEM scenarios harness.py)
+  list(TRANSFORM scenarios REPLACE "\\.py$" "")
+  foreach(name IN LISTS scenarios)
     troupe_python_test(procedures ${name}.py)
     add_test(NAME procedures/${name}/zookeeper COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
     set_tests_properties(procedures/${name}/zookeeper PROPERTIES LABELS "procedures;soak" TIMEOUT 900
