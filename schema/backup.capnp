@@ -35,6 +35,10 @@ struct ArchiveState {
   consecutiveFailures @19 :UInt32;
   problem @20 :Text;
   cause @24 :UInt8;
+  leaseToken @25 :UInt64;
+  rivalToken @26 :UInt64;
+  rivalExpiresMs @27 :Int64;
+  rivalSeenMs @28 :Int64;
 
   # cluster/backup/catalog.hpp
   bases @21 :List(Base);
@@ -101,6 +105,7 @@ struct SavedArchiveRecord {
   record @0 :ArchiveRecord;
   waitingSinceMs @1 :Int64;  # since 1970: when the oldest transaction that is not archived was committed; 0: there is none
   timeline @2 :Text;
+  place @3 :UInt32;          # checksum of the boot and the directory in which the file was written
 }
 
 # On the pipes between a node and its backup process, each message follows its size in bytes (UInt32, little-endian).

@@ -30,6 +30,7 @@ struct Transaction {
   requestId @3 :UInt64;    # that node's own number for the request
   changes @4 :List(Change);
   result @5 :Data;         # of a request type of one's own: the reply to its caller
+  epochId @6 :UInt32;      # epoch_chain.hpp; it fills padding, so it makes no transaction longer
 }
 
 struct Change {
@@ -137,6 +138,19 @@ struct StateAcl {
 struct StateLevel {
   # Key: 2, in the table of StateMeta. Missing: 1.
   level @0 :UInt16;        # the ensemble's
+}
+
+struct StateEpochs {
+  # Key: 3, in the table of StateMeta. The row changes only when an epoch begins: the newest span is stored with its first
+  # transaction alone, and ends where the checkpoint does.
+  spans @0 :List(EpochSpan);
+}
+
+struct EpochSpan {
+  # epoch_chain.hpp
+  id @0 :UInt32;
+  first @1 :Int64;
+  last @2 :Int64;
 }
 
 # ---- a piece of a checkpoint on its way to a learner (SNAP)

@@ -21,6 +21,15 @@ enum class problem_kind : std::uint8_t {
   damaged_backup,
 };
 
+/// The first running lease of another ensemble that a worker has found since the ensemble last held the lease.
+struct rival_lease {
+  std::uint64_t token = 0;
+  std::int64_t expires_ms = 0;
+  std::int64_t seen_ms = 0;  ///< 0: there is none
+
+  bool operator==(const rival_lease&) const = default;
+};
+
 /// Times are since 1970; 0 means never.
 struct archive_state {
   // ---- the repository
@@ -54,6 +63,10 @@ struct archive_state {
   problem_kind cause = problem_kind::unknown;
 
   backup::catalog catalog{};
+
+  // ---- the lease (persistence/backup/worker/lease.hpp)
+  std::uint64_t lease_token = 0;  ///< 0: not known. A copy of a data directory does not inherit it
+  rival_lease rival{};
 
   /// Every transaction from `restorable_from` to `archived` can be restored.
   bool restorable() const { return archived != 0 && !unavailable && !damaged; }

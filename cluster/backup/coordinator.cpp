@@ -80,13 +80,16 @@ void coordinator::on_heartbeat(node_id from, const heartbeat& beat, std::int64_t
     record_.state.repository_id = other.state.repository_id;
     record_.state.location = other.state.location;
   }
+  if (record_.state.lease_token == 0) record_.state.lease_token = other.state.lease_token;
   if (beat.lag_ms > 0 && beat.record.state.archived == record_.state.archived)
     lag_.backdate(record_.state.archived, now_ms - std::min(beat.lag_ms, longest_lag_ms));
 }
 
 void coordinator::on_report(const assignment& from, const archive_state& state, std::int64_t now_ms) {
   if (job() != from) return;
+  const auto known_token = record_.state.lease_token;
   record_ = {from, record_.sequence + 1, state};
+  if (state.lease_token == 0) record_.state.lease_token = known_token;
   reported_ms_ = now_ms;
   changed_ = true;
 }

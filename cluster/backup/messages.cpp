@@ -93,6 +93,10 @@ void write(wire::ArchiveState::Builder to, const archive_state& from) {
   to.setProblem(shortened(from.problem).c_str());
   to.setCause(static_cast<std::uint8_t>(from.cause));
   write_catalog(to, from.catalog);
+  to.setLeaseToken(from.lease_token);
+  to.setRivalToken(from.rival.token);
+  to.setRivalExpiresMs(from.rival.expires_ms);
+  to.setRivalSeenMs(from.rival.seen_ms);
 }
 
 archive_state read(wire::ArchiveState::Reader from) {
@@ -121,6 +125,8 @@ archive_state read(wire::ArchiveState::Reader from) {
   if (from.getCause() <= static_cast<std::uint8_t>(problem_kind::damaged_backup))
     to.cause = static_cast<problem_kind>(from.getCause());
   to.catalog = read_catalog(from);
+  to.lease_token = from.getLeaseToken();
+  to.rival = {from.getRivalToken(), from.getRivalExpiresMs(), from.getRivalSeenMs()};
   return to;
 }
 
@@ -181,13 +187,15 @@ shared_bytes encode(const saved_record& from) {
   write(to.initRecord(), from.record);
   to.setWaitingSinceMs(from.waiting_since_ms);
   to.setTimeline(from.timeline.c_str());
+  to.setPlace(from.place);
   return wire::flatten(message);
 }
 
 saved_record decode_saved_record(const shared_bytes& bytes) {
   wire::flat_message message(bytes);
   const auto from = message.get<wire::SavedArchiveRecord>();
-  return {read(from.getRecord()), from.getWaitingSinceMs(), std::string(wire::view(from.getTimeline()))};
+  return {read(from.getRecord()), from.getWaitingSinceMs(), std::string(wire::view(from.getTimeline())),
+          from.getPlace()};
 }
 
 shared_bytes encode(const work_order& from) {

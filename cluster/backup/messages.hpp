@@ -52,6 +52,7 @@ struct saved_record {
   archive_record record{};
   std::int64_t waiting_since_ms = 0;  ///< since 1970; 0: everything was archived
   std::string timeline{};
+  std::uint32_t place = 0;
 };
 
 /// Node -> its backup process, at each tick.

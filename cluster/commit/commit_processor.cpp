@@ -317,6 +317,8 @@ void commit_processor::replace_accounts(const settings& fresh) {
   config.x509_super_user = fresh.x509_super_user;
 }
 
+void commit_processor::set_epoch_id(epoch_id id) { impl_->preparer.drawn_epoch_id = id; }
+
 void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirrors) {
   auto& parts = *impl_;
   // Reads that wait for a proposal are answered now, or they would have to wait for the election too.

@@ -180,6 +180,8 @@ class commit_processor {
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The
   /// epoch is that in which we serve; 0: one that is new for us. `mirrors`: the leader is ZooKeeper's.
   void on_role(role, effects&, epoch_t = 0, bool mirrors = false);
+  /// Before each leadership: a random number other than 0 (schema/epoch_chain.hpp).
+  void set_epoch_id(epoch_id);
   /// The ensemble lacks disk space, or not any more: while leading, requests that need space are refused (SYSTEMERROR).
   void on_space(bool low);
   /// While leading, writes that would make the tree larger than `node` has room for are refused (SYSTEMERROR).

@@ -91,7 +91,8 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
   // The former ACLs that a transaction carries do not count against its request: ZooKeeper's transactions have none.
   auto acls = bounded ? txn_.acl_before_bytes(max_session_ephemeral_bytes) : 0;
   shared_bytes payload;
-  if (acls <= max_session_ephemeral_bytes) payload = txn_.build(request.session, now_ms, request.origin, request.id);
+  if (acls <= max_session_ephemeral_bytes)
+    payload = txn_.build(request.session, now_ms, request.origin, request.id, epoch_id_to_write());
   auto most = max_transaction_bytes() + txn_.changes.size() * change_allowance_bytes + txn_.result.size() + acls;
   most = std::min(most, largest_transaction_bytes);
   if (payload.empty() || (bounded && payload.size() > most)) {

@@ -135,7 +135,8 @@ class preparation {
   const overlay& pending() const { return pending_; }
 
   ensemble_view ensemble;
-  work_budget budget;  ///< of the commit processor's current step
+  epoch_id drawn_epoch_id = 0;  ///< of this leadership
+  work_budget budget;           ///< of the commit processor's current step
   /// A session with more ephemerals than this leaves them as orphans. Simulations, whose sessions have few, make it less.
   std::size_t closing_bytes = max_session_ephemeral_bytes;
 
@@ -149,6 +150,9 @@ class preparation {
   void reconfigure(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void hand_over(const request_view&, std::vector<prepared>& out);
 
+  epoch_id epoch_id_to_write() const {
+    return pending_.level() >= level_since("Transaction.epochId") ? drawn_epoch_id : 0;
+  }
   bool may_add_pending() const { return pending_.pending_bytes() < max_pending_bytes && !limits_change_; }
   /// The transaction that ends the session, unless it is ending or gone already.
   void expire(session_id, std::int64_t now_ms, std::vector<prepared>& out);

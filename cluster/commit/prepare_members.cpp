@@ -144,8 +144,9 @@ void preparation::end_member_change(const shared_bytes& transaction, std::vector
   pending_.begin();
   auto& node = pending_.touch(config_path);
   node.version = tree::next_version(node.version);
-  pending_.commit(transaction);
-  out.emplace_back().txn = transaction;
+  const auto payload = with_epoch_id(transaction, epoch_id_to_write());
+  pending_.commit(payload);
+  out.emplace_back().txn = payload;
 }
 
 void preparation::found_ensemble(const zab::ensemble_identity& identity, level_t applied_level,

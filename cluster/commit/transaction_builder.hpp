@@ -9,6 +9,7 @@
 
 #include "cluster/tree/acl.hpp"
 #include "schema/bytes.hpp"
+#include "schema/epoch_chain.hpp"
 #include "schema/ids.hpp"
 #include "schema/levels.hpp"
 #include "schema/zookeeper.hpp"
@@ -58,12 +59,15 @@ class transaction_builder {
   /// Of all acl_before. Counts until it is more than `most`: a few small changes may ask for gigabytes.
   std::size_t acl_before_bytes(std::size_t most) const;
   level_t level() const;  ///< that the ensemble must have
-  shared_bytes build(session_id, std::int64_t time_ms, node_id origin, std::uint64_t request_id);
+  shared_bytes build(session_id, std::int64_t time_ms, node_id origin, std::uint64_t request_id, epoch_id = 0);
 
  private:
   std::size_t max_acl_bytes_;
   std::deque<std::string> kept_;
   std::vector<std::uint64_t> scratch_;  ///< first segment of every message; stays zero between two
 };
+
+/// A copy of a transaction that an earlier leader may have built.
+shared_bytes with_epoch_id(const shared_bytes& transaction, epoch_id);
 
 }  // namespace troupe::commit

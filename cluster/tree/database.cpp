@@ -277,6 +277,8 @@ const quotas& database::limited() const { return impl_->limited; }
 std::vector<std::string> database::take_quota_warnings() { return impl_->limited.take_warnings(); }
 
 level_t database::level() const { return impl_->level; }
+
+const epoch_chain& database::epochs() const { return impl_->epochs; }
 std::uint64_t database::sum() const { return impl_->sum; }
 std::size_t database::node_count() const { return impl_->node_count; }
 std::size_t database::ephemeral_count() const { return impl_->ephemeral_count; }

@@ -17,6 +17,7 @@
 
 #include "cluster/tree/acl.hpp"
 #include "cluster/tree/quotas.hpp"
+#include "schema/epoch_chain.hpp"
 #include "schema/ids.hpp"
 #include "schema/levels.hpp"
 #include "schema/records.capnp.h"
@@ -50,7 +51,7 @@ struct applied_change {
 enum class table : std::uint8_t { meta = 0, nodes = 1, sessions = 2, acls = 3 };
 
 /// In the table `meta` of a checkpoint.
-inline constexpr std::uint64_t next_serial_key = 1, level_key = 2;
+inline constexpr std::uint64_t next_serial_key = 1, level_key = 2, epochs_key = 3;
 
 struct state_entry {
   table where = table::nodes;
@@ -66,6 +67,9 @@ struct state_delta {
       false;  ///< the entries are a state only together with the following deltas, up to one that is complete
 };
 
+/// The chain in the row `epochs_key` of a checkpoint that ends at this zxid. Throws std::runtime_error if the row is malformed.
+epoch_chain epochs_in_row(std::string_view value, zxid_t checkpoint);
+
 class state_changes;
 class made_znodes;
 
@@ -80,6 +84,8 @@ class database {
   zxid_t zxid() const { return zxid_; }
   /// Of the ensemble (schema/levels.hpp).
   level_t level() const;
+  /// Up to the last applied transaction. Empty below feature level 7.
+  const epoch_chain& epochs() const;
 
   // ---- reading
   const znode* find(std::string_view path) const;

@@ -269,6 +269,10 @@ void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<app
     }
     if (impl_->memory.is_compaction_due()) impl_->compact();
   }
+  if (auto& chain = impl_->epochs; txn.getEpochId() != 0 || !chain.empty()) {
+    chain.append(zxid, txn.getEpochId());
+    if (chain.spans().back().first == zxid) impl_->epoch_began = true;
+  }
   zxid_ = zxid;
 }
 

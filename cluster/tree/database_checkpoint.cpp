@@ -48,6 +48,18 @@ std::string flat_level(level_t level) {
   return flat(message);
 }
 
+std::string flat_epochs(const epoch_chain& chain) {
+  capnp::MallocMessageBuilder message;
+  auto spans = message.initRoot<wire::StateEpochs>().initSpans(static_cast<unsigned>(chain.spans().size()));
+  for (unsigned i = 0; i < spans.size(); ++i) {
+    const auto& span = chain.spans()[i];
+    spans[i].setId(span.id);
+    spans[i].setFirst(span.first);
+    spans[i].setLast(i + 1 == spans.size() ? span.first : span.last);
+  }
+  return flat(message);
+}
+
 }  // namespace
 
 znode_fields database::impl::fields_of(const znode& z) {
@@ -73,7 +85,7 @@ znode_fields database::impl::fields_of(const znode& z) {
 std::size_t database::delta_size() const {
   const auto& d = *impl_;
   return d.dirty.size() + d.removed.size() + d.changed_sessions.size() + d.acls.changes().size() +
-         (d.next_serial != d.saved_serial ? 1 : 0) + (d.level != d.saved_level ? 1 : 0);
+         (d.next_serial != d.saved_serial ? 1 : 0) + (d.level != d.saved_level ? 1 : 0) + (d.epoch_began ? 1 : 0);
 }
 
 state_delta database::take_delta() { return take_changes().take_rows(); }
@@ -86,6 +98,8 @@ state_changes database::take_changes(std::size_t max_bytes) {
   if (d.next_serial != d.saved_serial) out.add({table::meta, next_serial_key, flat_meta(d.next_serial)});
   if (d.level != d.saved_level) out.add({table::meta, level_key, flat_level(d.level)});
   d.saved_level = d.level;
+  if (d.epoch_began) out.add({table::meta, epochs_key, flat_epochs(d.epochs)});
+  d.epoch_began = false;
 
   for (auto& [id, jute] : d.acls.changes()) out.add({table::acls, id, jute ? flat_acl(*jute) : std::string{}});
   d.acls.clear_changes();

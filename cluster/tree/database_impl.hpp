@@ -52,6 +52,7 @@ struct database::impl {
     if (size > zk::max_frame) large_values.erase(large_values.find(size));
   }
   level_t level = first_level;
+  epoch_chain epochs;
   std::uint64_t sum = 0;  ///< of sum_of each znode
 
   quotas limited;
@@ -65,6 +66,8 @@ struct database::impl {
   std::set<session_id> changed_sessions;
   std::uint64_t next_serial = 1;
   level_t saved_level = first_level;
+  bool epoch_began = false;
+  std::string loaded_epochs;       ///< the row, until the zxid of the checkpoint is known
   std::uint64_t saved_serial = 1;  ///< smaller serials stand in the last checkpoint, or have been erased from it
 
   // ---- while loading

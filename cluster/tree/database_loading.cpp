@@ -135,6 +135,20 @@ void database::impl::load_session(session_id id, wire::StateSession::Reader r) {
   s.info.timeout_ms = r.getTimeoutMs();
 }
 
+epoch_chain epochs_in_row(std::string_view value, zxid_t checkpoint) {
+  epoch_chain chain;
+  decode<wire::StateEpochs>(value, [&](wire::StateEpochs::Reader row) {
+    const auto spans = row.getSpans();
+    for (unsigned i = 0; i < spans.size(); ++i) {
+      const epoch_span next{spans[i].getId(), spans[i].getFirst(),
+                            i + 1 == spans.size() ? checkpoint : spans[i].getLast()};
+      if (!chain.can_append(next)) throw std::runtime_error("checkpoint: its epochs are out of order");
+      chain.append(next);
+    }
+  });
+  return chain;
+}
+
 void database::expect(std::size_t entries) { impl_->expected = entries; }
 
 void database::begin_loading() {
@@ -156,6 +170,7 @@ void database::load(table where, std::uint64_t key, std::string_view value) {
         if (key == next_serial_key)
           decode<wire::StateMeta>(value, [&](auto r) { d.loaded_next_serial = r.getNextSerial(); });
         if (key == level_key) decode<wire::StateLevel>(value, [&](auto r) { d.level = d.saved_level = r.getLevel(); });
+        if (key == epochs_key) d.loaded_epochs = value;
         return;
       case table::nodes:
         return d.load_node(key, value);
@@ -197,6 +212,7 @@ void database::loaded(zxid_t zxid) {
     return;
   }
   if (!d.root) throw std::runtime_error("checkpoint: there is no root");
+  if (!d.loaded_epochs.empty()) d.epochs = epochs_in_row(std::exchange(d.loaded_epochs, {}), zxid);
   d.index_loaded();
   if (const auto id = d.acls.loaded(); id != 0)
     throw std::runtime_error("checkpoint: a znode has ACL " + std::to_string(id) + ", which is missing");

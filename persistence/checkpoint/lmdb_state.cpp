@@ -233,6 +233,15 @@ zxid_t lmdb_state::for_each_row(const std::function<void(const stored_entry&)>& 
   });
 }
 
+epoch_chain lmdb_state::epochs() {
+  return guarded([&] {
+    auto txn = env_->begin(table_txn::mode::read);
+    read_checkpoint(*txn);
+    const auto row = txn->get(index_of(tree::table::meta), tree::epochs_key);
+    return row ? tree::epochs_in_row(verified(tree::table::meta, tree::epochs_key, *row), zxid_) : epoch_chain{};
+  });
+}
+
 zab::snap_chunk lmdb_state::read_chunk(std::uint32_t index, std::size_t max_bytes) {
   return guarded([&] {
     if (max_bytes != places_max_bytes_) places_.clear(), places_max_bytes_ = max_bytes;

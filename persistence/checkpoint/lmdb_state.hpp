@@ -35,6 +35,8 @@ class lmdb_state : public state_store {
   std::unique_ptr<tree::database> load() override { return load(no_progress); }
   std::unique_ptr<tree::database> load(const progress& of_rows);
   std::uint64_t rows() const { return sum_ ? sum_->count : 0; }  ///< 0 if it does not say
+  /// Reads only that row. Afterwards zxid() is that of the same checkpoint.
+  epoch_chain epochs();
   zab::snap_chunk read_chunk(std::uint32_t index, std::size_t max_bytes) override;
   /// A chunk that is out of order or damaged abandons the install and throws storage_error, but leaves this usable: it
   /// is the giver's fault. Starting again with chunk 0 is allowed at any time.

@@ -2,9 +2,11 @@
 
 #include <capnp/message.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
+#include "base/crc32c.hpp"
 #include "cluster/tree/walk.hpp"
 #include "schema/flat_message.hpp"
 
@@ -22,6 +24,11 @@ log_record begin_new_history(tree::database& database, epoch_t epoch, state_stor
 
   capnp::MallocMessageBuilder message;
   auto transaction = message.initRoot<wire::Transaction>();
+  if (!database.epochs().empty()) {
+    // Every machine that restores the same transaction must get the same id, so the id is derived and not drawn.
+    const auto parent = std::to_string(database.zxid()) + " " + std::to_string(database.epochs().last_id());
+    transaction.setEpochId(std::max<epoch_id>(crc32c(parent), 1));
+  }
   auto changes = transaction.initChanges(static_cast<unsigned>(ephemerals.size() + sessions.size()));
   unsigned next = 0;
   for (const auto& path : ephemerals) {

@@ -51,7 +51,12 @@ std::shared_ptr<void> lock_for_reading(const std::filesystem::path& directory) {
 void apply_record(tree::database& to, const log_record& record, std::vector<tree::applied_change>& changes) {
   changes.clear();
   wire::flat_message message(record.payload);
-  to.apply(record.zxid, message.get<wire::Transaction>(), changes);
+  const auto transaction = message.get<wire::Transaction>();
+  const auto id = to.epochs().last_id();
+  if (id != 0 && epoch_of(record.zxid) == epoch_of(to.zxid()) && transaction.getEpochId() != id)
+    throw std::logic_error("transaction " + zxid_text(record.zxid) + " is of another fork of the history than " +
+                           zxid_text(to.zxid()));
+  to.apply(record.zxid, transaction, changes);
 }
 
 stopped_directory::stopped_directory(const std::filesystem::path& directory)

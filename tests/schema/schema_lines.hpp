@@ -50,6 +50,7 @@ inline std::vector<field_line> schema_lines() {
   add(capnp::Schema::from<wire::StateAcl>());
   add(capnp::Schema::from<wire::BeginMembers>());
   add(capnp::Schema::from<wire::StateLevel>());
+  add(capnp::Schema::from<wire::StateEpochs>());
   add(capnp::Schema::from<wire::StateChunk>());
   add(capnp::Schema::from<wire::Hello>());
   add(capnp::Schema::from<wire::Proof>());

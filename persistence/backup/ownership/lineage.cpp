@@ -14,11 +14,6 @@ bool diverge(const lineage& one, const lineage& other) {
 
 bool same_timeline(const lineage& one, const lineage& other) { return one.mark == other.mark && !diverge(one, other); }
 
-bool are_related(const zab::history_identity& one, const zab::history_identity& other) {
-  const auto is_shared = [&](std::uint64_t id) { return id != 0 && (id == other.id || other.descends_from(id)); };
-  return is_shared(one.id) || std::ranges::any_of(one.ancestors, is_shared, &zab::ancestor::id);
-}
-
 std::uint64_t derived_id(std::string_view text) {
   sha256 sum;
   sum.add(text);

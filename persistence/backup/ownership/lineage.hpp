@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include "cluster/members/history_relation.hpp"
 #include "persistence/backup/repository/manifest.hpp"
 #include "persistence/directory/founding.hpp"
 
@@ -17,8 +18,6 @@ inline lineage lineage_of(const manifest& base) { return {base.history, base.tim
 bool diverge(const lineage&, const lineage&);
 /// No restore or recovery lies between the two, and no id shows that they are of different ensembles.
 bool same_timeline(const lineage&, const lineage&);
-/// True if the two are equal, if one descends from the other, or if they have a common ancestor.
-bool are_related(const zab::history_identity&, const zab::history_identity&);
 
 /// An id that every machine derives from the same text. Never 0.
 std::uint64_t derived_id(std::string_view text);
