@@ -35,7 +35,8 @@ std::string read_secret_file(const std::filesystem::path& file) {
     bytes.append(block.data(), static_cast<std::size_t>(in.gcount()));
   }
   if (bytes.size() > max_bytes)
-    throw std::runtime_error(file.string() + ": is larger than 16 MiB, the limit for a key store or a secret");
+    throw std::runtime_error(file.string() +
+                             ": is larger than 16 MiB, the limit for a key store, a secret or a configuration");
   if (!in.eof())
     throw std::runtime_error(file.string() + ": cannot be read: " + std::generic_category().message(errno));
   return bytes;

@@ -1,10 +1,10 @@
 #include "actors/config/configuration_source.hpp"
 
 #include <cctype>
-#include <cerrno>
-#include <fstream>
-#include <sstream>
+#include <stdexcept>
 #include <system_error>
+
+#include "base/secret_file.hpp"
 
 namespace troupe {
 namespace {
@@ -83,12 +83,11 @@ class scanner {
 configuration_bytes read_configuration_file(const std::filesystem::path& file) {
   std::error_code ignored;
   if (std::filesystem::is_directory(file, ignored)) return {{}, file.string() + ": is a directory, not a file"};
-  std::ifstream in(file, std::ios::binary);
-  if (!in) return {{}, file.string() + ": cannot be read: " + std::generic_category().message(errno)};
-  std::ostringstream text;
-  if (in.peek() != std::ifstream::traits_type::eof()) text << in.rdbuf();
-  if (in.bad()) return {{}, file.string() + ": cannot be read"};
-  return {text.str(), {}};
+  try {
+    return {read_secret_file(file), {}};
+  } catch (const std::runtime_error& e) {
+    return {{}, e.what()};
+  }
 }
 
 key_lines find_keys(std::string_view text) { return scanner{text}.run(); }

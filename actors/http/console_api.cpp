@@ -19,6 +19,7 @@
 #include "actors/zkclient/requests.hpp"
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/nesting.hpp"
 #include "base/printable.hpp"
 #include "cluster/commit/connection.hpp"
 #include "cluster/tree/path.hpp"
@@ -113,7 +114,8 @@ json acl_of(const zk::acl_list& acl) {
 
 /// The inverse of acl_of. Nothing: the text has another form.
 std::optional<zk::acl_list> parse_acl(const std::string& text) {
-  const auto list = json::parse(text, nullptr, false);
+  if (is_nested_too_deeply(text)) return std::nullopt;
+  const auto list = nlohmann::json::parse(text, nullptr, false);
   if (!list.is_array()) return std::nullopt;
   zk::acl_list acl;
   acl.reserve(list.size());

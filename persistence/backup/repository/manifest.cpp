@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
+#include "base/nesting.hpp"
 #include "cluster/tree/compact_row.hpp"
 #include "persistence/backup/repository/sha256.hpp"
 #include "persistence/store/log_store.hpp"
@@ -108,6 +109,7 @@ std::string to_json(const manifest& m) {
 }
 
 manifest parse_manifest(std::string_view text) {
+  if (is_nested_too_deeply(text)) throw std::runtime_error(std::string("the manifest ") + nesting_refusal);
   try {
     const auto in = nlohmann::json::parse(text);
     // Earlier releases write no checksum. It is checked first, because a wrong digit would pass for a newer format.

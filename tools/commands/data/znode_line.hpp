@@ -1,11 +1,12 @@
 #pragma once
-/// Reads the lines of actors/zkclient/znode_line.hpp, and describes their parts for people.
+/// Describes the parts of a znode for people.
 
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "actors/operations/data/earlier_subtree.hpp"
+#include "actors/operations/data/import_line.hpp"
 #include "actors/zkclient/znode_line.hpp"
 #include "cluster/tree/database.hpp"
 #include "schema/zookeeper.hpp"
@@ -13,12 +14,10 @@
 namespace troupe::tools {
 
 using subtrees::line_of;
+using subtrees::parse_znode;
 using zkclient::json_of;
 using zkclient::without_open_acl;
 using zkclient::znode_line;
-
-/// Throws std::runtime_error with what is wrong.
-znode_line parse_znode(std::string_view json);
 
 /// "digest:ann:...:cdrwa", several with commas between them.
 std::string acl_text(const zk::acl_list&);

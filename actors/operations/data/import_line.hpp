@@ -1,0 +1,13 @@
+#pragma once
+/// Reads one line of `troupe export`.
+
+#include <string_view>
+
+#include "actors/zkclient/znode_line.hpp"
+
+namespace troupe::subtrees {
+
+/// Throws std::runtime_error with what is wrong.
+zkclient::znode_line parse_znode(std::string_view text);
+
+}  // namespace troupe::subtrees
