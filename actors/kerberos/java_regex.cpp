@@ -6,6 +6,8 @@
 #include <array>
 #include <stdexcept>
 
+#include "actors/kerberos/java_pattern.hpp"
+
 namespace troupe::kerberos {
 namespace {
 
@@ -17,12 +19,20 @@ PCRE2_SPTR code_units(const std::string& text) { return reinterpret_cast<PCRE2_S
   throw std::runtime_error(reinterpret_cast<const char*>(message.data()));
 }
 
-std::string to_pcre_replacement(const std::string& java) {
+std::string to_pcre_replacement(const std::string& java, std::uint32_t groups) {
+  const auto digit_at = [&](std::size_t i) { return static_cast<std::uint32_t>(java[i] - '0'); };
   std::string result;
   for (std::size_t i = 0; i < java.size(); ++i) {
     if (java.compare(i, 2, "$&") == 0) {  // Earlier releases accept it for the whole match.
       result += "${0}";
       ++i;
+      continue;
+    }
+    if (java[i] == '$' && digit_at(i + 1) < 10) {
+      // Java takes further digits only while they name a group.
+      auto group = digit_at(++i);
+      while (digit_at(i + 1) < 10 && group * 10 + digit_at(i + 1) <= groups) group = group * 10 + digit_at(++i);
+      result += "${" + std::to_string(group) + '}';
       continue;
     }
     const bool is_quoted = java[i] == '\\' && i + 1 < java.size();
@@ -36,9 +46,11 @@ std::string to_pcre_replacement(const std::string& java) {
 }  // namespace
 
 java_regex::java_regex(const std::string& pattern) {
+  const auto rewritten = to_pcre_pattern(pattern);
   int error = 0;
   PCRE2_SIZE offset = 0;
-  code_.reset(pcre2_compile(code_units(pattern), pattern.size(), PCRE2_UTF, &error, &offset, nullptr), pcre2_code_free);
+  code_.reset(pcre2_compile(code_units(rewritten), rewritten.size(), PCRE2_UTF, &error, &offset, nullptr),
+              pcre2_code_free);
   if (!code_) throw_regex_error(error);
 }
 
@@ -52,7 +64,9 @@ bool java_regex::matches_whole(const std::string& text) const {
 }
 
 std::string java_regex::replace(const std::string& text, const std::string& replacement, bool replaces_all) const {
-  const auto with = to_pcre_replacement(replacement);
+  std::uint32_t groups = 0;
+  pcre2_pattern_info(code_.get(), PCRE2_INFO_CAPTURECOUNT, &groups);
+  const auto with = to_pcre_replacement(replacement, groups);
   const auto options = PCRE2_SUBSTITUTE_UNSET_EMPTY | (replaces_all ? PCRE2_SUBSTITUTE_GLOBAL : 0U);
   std::array<PCRE2_UCHAR, 4096> replaced{};
   PCRE2_SIZE size = replaced.size();

@@ -1,5 +1,5 @@
 #pragma once
-/// Regular expressions in Java's syntax, which PCRE2 shares and std::regex does not. All methods throw std::runtime_error.
+/// Regular expressions in Java's syntax, run by PCRE2. All methods throw std::runtime_error.
 
 #include <memory>
 #include <string>

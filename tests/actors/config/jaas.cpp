@@ -57,6 +57,19 @@ TEST_CASE("a principal keeps its whole name unless a rule shortens it") {
     CHECK_THROWS_WITH(kerberos::identity_rules({wrong, false, false}, "A"), doctest::Contains("invalid auth_to_local"));
 }
 
+TEST_CASE("character classes and group numbers are read as Java reads them") {
+  const auto shortened = [](const std::string& rule) {
+    return kerberos::identity_rules({"RULE:[1:$1]" + rule, true, true}, "A").identity_of("hbase@B");
+  };
+  for (const std::string fits : {"[a-z&&[^x]]+", "[a-z[0-9]]+", R"([\w-.]+)", R"(\p{Alnum}+)",
+                                 R"([\P{Digit}&&\p{IsL}]+)", R"([]\Qh-\Ea-s-]+)", R"(\x68\0142ase)", "[[:alpha:]]{5}"})
+    CHECK_MESSAGE(shortened("(" + fits + ")") == "hbase", fits);
+  for (const std::string other : {"[a-z&&[^b]]+", "[^x[h]]+", R"([\Qa-z\E]+)", R"(\p{Upper}+)"})
+    CHECK_MESSAGE(shortened("(" + other + ")") == "hbase@B", other);
+  CHECK(shortened("s/(h)base/$10/") == "h0");
+  CHECK_THROWS_WITH(shortened("([a[b])"), doctest::Contains("closing"));
+}
+
 TEST_CASE("the rules have Java's regular expressions") {
   const kerberos::identity_rules rules(
       {R"x(RULE:[2:$1@$0](.*@\QA.TEST\E)s/@\QA.TEST\E$// RULE:[1:$1](a|a\p{L}++)s/(?i)A(.*)/$1\$/)x", true, true}, "B");
