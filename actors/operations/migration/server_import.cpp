@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "cluster/tree/acl.hpp"
+#include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 
 namespace troupe::migration {
@@ -68,6 +70,8 @@ void server_import::add(zkclient::walked_znode& znode) {
   }
   if (znode.is_acl_masked)
     throw std::runtime_error(path + ": the server hides the digests of its ACL; use --auth of a superuser");
+  if (!tree::valid_path(path)) plan_.invalid_paths.push_back(path);
+  if (!tree::fix_acl(zkclient::or_open_acl(znode.line.acl), {})) plan_.paths_with_invalid_acl.push_back(path);
   const auto send = [&](const counter_probe& probe) { return source_.probe(probe); };
   const auto creates = plan_.is_keeper ? find_counter(path, stat, send) : zkclient::next_sequence_of(stat);
   if (static_cast<std::int32_t>(std::int64_t{2} * creates - stat.num_children) != stat.cversion)

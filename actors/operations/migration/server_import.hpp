@@ -26,7 +26,10 @@ struct server_import_plan {
   epoch_t epoch = 0;
   bool is_keeper = false;
   std::size_t dropped_ephemerals = 0;
-  std::size_t changed_cversions = 0;  ///< Troupe derives cversion from the counter, and Keeper does not
+  std::size_t changed_cversions = 0;       ///< Troupe derives cversion from the counter, and Keeper does not
+  std::vector<std::string> invalid_paths;  ///< Keeper accepts characters that ZooKeeper and Troupe refuse
+  std::vector<std::string>
+      paths_with_invalid_acl;  ///< such as the scheme `super`, which Keeper stores for its superuser
 };
 
 class server_import {

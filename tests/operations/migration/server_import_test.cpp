@@ -27,7 +27,9 @@ struct model_keeper : migration::import_source, migration::import_target, zkclie
   void get_data(const std::string& path, zkclient::on_reply<zkclient::znode_data> done) override {
     done(zk::err::ok, {"data", stats.at(path)});
   }
-  void get_acl(const std::string&, zkclient::on_reply<zk::acl_list> done) override { done(zk::err::ok, {}); }
+  void get_acl(const std::string& path, zkclient::on_reply<zk::acl_list> done) override {
+    done(zk::err::ok, acls[path]);
+  }
   void get_children(const std::string& parent, zkclient::on_reply<zkclient::znode_children> done) override {
     std::vector<std::string> names;
     for (const auto& [path, stat] : stats)
@@ -46,6 +48,7 @@ struct model_keeper : migration::import_source, migration::import_target, zkclie
                                         {"/table", {.cversion = 913, .num_children = 1}},
                                         {"/table/metadata", {.mzxid = 5000, .version = 900}}};
   std::function<void()> between_readings = [] {};
+  std::map<std::string, zk::acl_list> acls;
   int syncs = 0;
   int directories = 0;
 };
@@ -79,6 +82,15 @@ TEST_CASE_FIXTURE(model_keeper, "an import fails if the tree changes meanwhile")
     between_readings = [&] { stats.erase("/table/metadata"); };
   }
   CHECK_THROWS_WITH(survey(), doctest::Contains("changed while the tree was read"));
+}
+
+TEST_CASE_FIXTURE(model_keeper, "an import names the znodes that only Keeper can use") {
+  const std::string emoji = "/table/\xf0\x9f\x98\x80";
+  stats[emoji] = {};
+  acls["/table"] = {{zk::perm::all, {"super", ""}}};
+  const auto operation = survey();
+  CHECK(operation.plan().invalid_paths == std::vector<std::string>{emoji});
+  CHECK(operation.plan().paths_with_invalid_acl == std::vector<std::string>{"/table"});
 }
 
 TEST_CASE("probes find every counter up to the cversion") {

@@ -11,6 +11,8 @@
 #include "actors/operations/migration/directory_import.hpp"
 #include "actors/operations/migration/server_import.hpp"
 #include "actors/zkclient/permissions.hpp"
+#include "base/printable.hpp"
+#include "base/text.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/zookeeper/conversion.hpp"
 #include "persistence/zookeeper/files.hpp"
@@ -150,6 +152,14 @@ class connected_source final : public migration::import_source {
   zkclient::typed_client typed_{client_};
 };
 
+void warn_of_znodes(const std::vector<std::string>& paths, const std::string& problem) {
+  constexpr std::size_t max_listed = 10;
+  if (paths.empty()) return;
+  const auto listed = joined(std::span(paths).first(std::min(paths.size(), max_listed)), ", ");
+  complain(counted(paths.size(), "znode") + " (" + printable(listed) + (paths.size() > max_listed ? ", ...) " : ") ") +
+           problem);
+}
+
 int import_server(const import_options& o) {
   if (!o.file.empty() || o.path != "/")
     throw usage_error("import: --into copies the whole tree of the server, so it takes neither a file nor --path");
@@ -164,6 +174,12 @@ int import_server(const import_options& o) {
               << counted(plan.changed_cversions, "znode") << "\n";
   if (plan.dropped_ephemerals != 0)
     complain("clients still run: left out " + counted(plan.dropped_ephemerals, "ephemeral znode"));
+  warn_of_znodes(plan.invalid_paths,
+                 "cannot be changed or deleted after the import, because ZooKeeper forbids a character of the path: "
+                 "rename them at the source");
+  warn_of_znodes(plan.paths_with_invalid_acl,
+                 "will have an ACL entry that matches no client, such as one of Keeper's scheme `super`: set "
+                 "super-digest to Keeper's superdigest, or change the ACL");
   if (!o.dry_run) operation.execute();
   return 0;
 }
