@@ -2,8 +2,10 @@
 
 #include <fcntl.h>
 #include <lmdb.h>
+#include <mntent.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstring>
 
@@ -18,6 +20,25 @@ std::string hint_of_ballast(const std::filesystem::path& file) {
     if (!directory.empty() && std::filesystem::exists(directory / "ballast", ignored))
       return " (removing " + (directory / "ballast").string() + " frees 64 MiB)";
   return {};
+}
+
+/// The type and the mount point, such as "fuse.s3fs at /data".
+std::string file_system_of(const std::filesystem::path& file) {
+  std::error_code ignored;
+  const auto path = std::filesystem::weakly_canonical(std::filesystem::absolute(file, ignored), ignored).string();
+  std::string found = "unknown";
+  auto* mounts = ::setmntent("/proc/self/mounts", "re");
+  if (mounts == nullptr) return found;
+  mntent mount{};
+  std::array<char, 4096> line{};
+  for (std::size_t longest = 0; ::getmntent_r(mounts, &mount, line.data(), line.size()) != nullptr;) {
+    const std::string point = mount.mnt_dir;
+    if (point.size() < longest || (point != "/" && !path.starts_with(point + '/'))) continue;
+    longest = point.size();
+    found = mount.mnt_type + (" at " + point);
+  }
+  ::endmntent(mounts);
+  return found;
 }
 
 }  // namespace
@@ -41,6 +62,11 @@ std::string advice(int error, const std::filesystem::path& file) {
       return "remove the conflicting file or directory, or configure another data directory";
     case ENOENT:
       return "check the configured path";
+    case ENODEV:
+      return "its file system (" + file_system_of(file) +
+             ") does not support shared memory maps: put the data directory on a local file system such as ext4 or "
+             "XFS, "
+             "and in a container on a volume instead of a shared folder";
     case EMFILE:
     case ENFILE:
       return "raise the limit of open files";

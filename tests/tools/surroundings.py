@@ -62,6 +62,13 @@ class Surroundings(NodeTest):
         no_memory.unlink()
         self.assertEqual(health("127.0.0.1", base + 1), b"ok\n")
 
+    def test_a_file_system_without_shared_memory_maps_is_named(self):
+        node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {harness.free_ports(1)}\n',
+                          env=dict(os.environ, LD_PRELOAD=FULL_KERNEL, NO_SHARED_MAPS=str(self.dir)))
+        self.assertNotEqual(node.wait(harness.PATIENCE_S), 0)
+        kind = subprocess.check_output(["df", "--output=fstype", self.dir], text=True).split()[-1]
+        self.assertRegex(self.log.read_text(), rf"\({kind} at /.*shared memory maps.*ext4")
+
     def test_one_wildcard_certificate_fits_the_short_names_of_pods(self):
         base = harness.free_ports(4)
         self.assertEqual(harness.run("certs", f"--dir={self.dir}", "*.late")[0], 0)
