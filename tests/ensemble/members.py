@@ -1,6 +1,7 @@
 """An ensemble changes while it serves: three nodes become five, move, and are three again, under constant writes, its leaders
 included, by `troupe member` and by a ZooKeeper client's reconfig."""
 
+import concurrent.futures
 import re
 import shutil
 import subprocess
@@ -145,8 +146,18 @@ class Members(unittest.TestCase):
             self.assertIn(why, e.member(*words, check=False), words)
         e.stop(3)
         self.wait_for_leader_among((1, 2))
-        self.assertIn("nothing was changed", e.member("remove", "2", check=False))
+        self.assertIn("nothing was changed", e.member("remove", "2", "--wait=0", check=False))
         self.assertEqual(e.member("list"), said)
+
+        # As after a transfer of leadership, a voter is in sync only after the first attempt.
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            log = e.server_log(1, 2)
+            refusals = log.flushed().count("do not form a quorum")
+            removal = pool.submit(e.member, "remove", "2", "--wait=120")
+            log.wait_until(lambda text: text.count("do not form a quorum") > refusals, "the leader has refused the removal")
+            e.restart(3)
+            removal.result()
+        self.assertEqual(self.ids(), [1, 3])
         self.failed = False
 
     def test_members_in_groups_come_and_go(self):

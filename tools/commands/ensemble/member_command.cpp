@@ -42,6 +42,7 @@ struct member_options {
   bool observer = false, remove_only = false, dry_run = false;
   std::optional<std::uint32_t> weight, group;
   int patience_s = 60;
+  int settling_s = 5;  ///< short, because a node that is down causes the same refusal
 };
 
 zab::membership members_of(client& of) {
@@ -93,6 +94,17 @@ void print_members(const zab::membership& now) {
   }
 }
 
+/// After a change of leader, the other voters need a moment to be in sync again.
+template <class Request>
+auto call_when_settled(client& to, const member_options& o, const Request& request) {
+  const auto deadline = steady::now() + std::chrono::seconds(o.settling_s);
+  for (;; to.idle(ask_again_after)) {
+    auto done = call(to, request);
+    const bool may_pass = done.error == zk::err::new_config_no_quorum || done.error == zk::err::reconfig_in_progress;
+    if (!may_pass || steady::now() > deadline) return done;
+  }
+}
+
 using member_list = std::vector<zab::member>;
 
 /// Sends the whole list as `edit` leaves it: nothing else changes an ensemble that has groups. `awaited`: asks until the node is in step.
@@ -106,7 +118,8 @@ int change_members(const member_options& o, bool awaited, const std::function<vo
   if (planned.error != zk::err::ok) throw usage_error(planned.why);
   const auto deadline = steady::now() + std::chrono::seconds(o.patience_s);
   for (bool told = false;; told = true) {
-    const auto done = call(to, zkclient::requests::reconfig("", "", lines, now.version));
+    const auto request = zkclient::requests::reconfig("", "", lines, now.version);
+    const auto done = awaited ? call(to, request) : call_when_settled(to, o, request);
     if (done.error == zk::err::ok) {
       auto list = members::parse_lines(done.value.data.value_or(""));
       print_members({std::move(list.members)});
@@ -326,7 +339,7 @@ int lead(const member_options& o) {
   const auto& one = *known_member(now.members, o.id);
   if (!now.votes(one.id))
     throw usage_error("node " + std::to_string(o.id) + " has no vote, so it cannot become the leader");
-  const auto done = call(to, zkclient::requests::transfer_leadership(o.id));
+  const auto done = call_when_settled(to, o, zkclient::requests::transfer_leadership(o.id));
   if (done.error == zk::err::new_config_no_quorum)
     throw std::runtime_error("leadership was not transferred: node " + std::to_string(o.id) +
                              " is not in sync; wait until it serves");
@@ -368,6 +381,9 @@ run_command add_member(CLI::App& app) {
   adding->add_flag("--observer", options->observer, "adds an observer, which replicates the data but does not vote");
   add_vote(adding);
   auto* removing = add_one("remove", "Removes a node from the ensemble. The node can then be stopped.", true);
+  removing
+      ->add_option("--wait", options->settling_s, "how long to wait for the other voters to be in sync (default: 5)")
+      ->type_name("SECONDS");
   auto* promoting = add_one("promote", "Promotes an observer to a voter.", true);
   add_vote(promoting);
   auto* moving = add_one("address",
