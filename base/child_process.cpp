@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <system_error>
 
 namespace troupe {
@@ -68,8 +69,19 @@ pid_t spawn_process(const spawn_options& options) {
   arguments.reserve(words.size() + 1);
   for (auto& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
+  auto added = options.variables;
+  std::vector<char*> variables;
+  variables.reserve(added.size());
+  for (auto& variable : added) variables.push_back(variable.data());
+  for (char** inherited = environ; *inherited != nullptr; ++inherited) {
+    const std::string_view text = *inherited;
+    const auto replaces = [&](const std::string& one) { return text.starts_with(one.substr(0, one.find('=') + 1)); };
+    if (std::ranges::none_of(added, replaces)) variables.push_back(*inherited);
+  }
+  variables.push_back(nullptr);
   pid_t child = 0;
-  check(::posix_spawn(&child, options.program.c_str(), &setup.actions, &setup.attributes, arguments.data(), environ));
+  check(::posix_spawn(&child, options.program.c_str(), &setup.actions, &setup.attributes, arguments.data(),
+                      variables.data()));
   return child;
 }
 

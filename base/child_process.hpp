@@ -27,6 +27,8 @@ struct spawn_options {
   int errors = inherit;
   std::string directory{};  ///< the child's working directory; empty: the caller's
   isolation isolate = isolation::none;
+  /// NAME=VALUE, in addition to the caller's environment. Unlike the arguments, other users cannot read them.
+  std::vector<std::string> variables{};
 };
 
 /// The child starts with default signal handling and no blocked signals, whatever the caller has set. It inherits no

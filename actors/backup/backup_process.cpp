@@ -23,8 +23,7 @@ std::vector<std::string> backup_process_arguments(const node_config& config) {
           "serve",
           "--data=" + config.data_dir.string(),
           "--reserve=" + std::to_string(config.min_free_bytes),
-          "--memory=" + std::to_string(memory),
-          "--backup=" + print_backup(config.backup)};
+          "--memory=" + std::to_string(memory)};
 }
 
 struct pipe_ends {
@@ -47,7 +46,8 @@ backup_process::backup_process(const node_config& config) {
                        .arguments = backup_process_arguments(config),
                        .input = input.read.get(),
                        .output = output.write.get(),
-                       .isolate = spawn_options::isolation::process_group});
+                       .isolate = spawn_options::isolation::process_group,
+                       .variables = {"TROUPE_BACKUP=" + print_backup(config.backup)}});
   to_process_ = std::move(input.write);
   from_process_ = std::move(output.read);
   for (const int end : {to_process_.get(), from_process_.get()}) ::fcntl(end, F_SETFL, O_NONBLOCK);

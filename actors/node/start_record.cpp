@@ -6,12 +6,17 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cerrno>
 #include <cstdlib>
 #include <sstream>
 #include <stdexcept>
 #include <utility>
 
+#include "actors/config/configuration_reader.hpp"
+#include "actors/config/key.hpp"
+#include "base/java_properties.hpp"
+#include "base/text.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::actors {
@@ -26,14 +31,52 @@ constexpr std::array setting_variables{
     "KRB5",        "OPENSSL_",        "SSL_CERT_",         "TMPDIR",           "MALLOC_CONF",   "http_proxy",
     "https_proxy", "HTTPS_PROXY",     "all_proxy",         "ALL_PROXY",        "no_proxy",      "NO_PROXY"};
 
-/// A copy of the data directory must not give access to the backups, so only the names of these are recorded.
-bool is_repository_credential(const std::string& name) {
-  return name.starts_with("AWS_") && (name.find("_KEY") != std::string::npos || name.ends_with("_TOKEN"));
-}
-
 start_entry split_start_entry(const std::string& text) {
   const auto equals = text.find('=');
   return {text.substr(0, equals), equals == std::string::npos ? "" : text.substr(equals + 1)};
+}
+
+bool has_url_password(const std::string& text) { return text.find('@', text.find(':')) != std::string::npos; }
+
+bool is_secret_variable(const std::string& name, const std::string& value) {
+  if (name.starts_with("AWS_") && (name.find("_KEY") != std::string::npos || name.ends_with("_TOKEN"))) return true;
+  return (lower_case(name).ends_with("_proxy") || value.starts_with("http")) && has_url_password(value);
+}
+
+bool is_secret_property(const std::string& definition, const std::vector<std::string>& jaas_properties) {
+  const auto name = lower_case(split_start_entry(definition).first);
+  const std::array endings{"password", "passwd", "pass", "secret", "secretkey", "token"};
+  return std::ranges::any_of(endings, [&](const char* ending) { return name.ends_with(ending); }) ||
+         std::ranges::count(jaas_properties, definition) != 0;
+}
+
+bool is_secret_setting(const std::string& setting) try {
+  const auto* row = keys::find_key(keys::node_keys(), key_of_setting(setting));
+  if (row == nullptr) return false;
+  if (row->name != "backup") return row->is_hidden;
+  const auto backup = parse_backup(split_start_entry(setting).second);
+  return backup.to.empty() || has_url_password(backup.s3_endpoint);  // Repository commands may contain tokens.
+} catch (const std::invalid_argument&) {
+  return true;
+}
+
+/// NAME=VALUE for a --set or -D whose value is not recorded. For tls-key-password, TROUPE_SECRET_TLS_KEY_PASSWORD has the value.
+std::string exported_secret(const std::string& name) {
+  std::string variable = "TROUPE_SECRET_";
+  for (const unsigned char letter : name)
+    variable += std::isalnum(letter) != 0 ? static_cast<char>(std::toupper(letter)) : '_';
+  const char* value = std::getenv(variable.c_str());
+  if (value == nullptr)
+    throw std::runtime_error("the node was started with " + name +
+                             ", whose value is not recorded; export it first as " + variable);
+  return name + '=' + value;
+}
+
+/// A variable with a password may also have the flag that enforces logins, which a restart must not lose.
+void require_exported_flag(const std::string& variable, const std::string& definition) {
+  if (std::ranges::count(definitions_in_environment({variable.c_str()}), definition) == 0)
+    throw std::runtime_error("the node was started with -D" + definition + " in " + variable +
+                             "; export the same value first");
 }
 
 std::vector<start_entry> settings_in_environment() {
@@ -69,19 +112,36 @@ std::vector<start_entry> read_start_entries(const std::filesystem::path& data_di
 
 std::filesystem::path start_record_file(const std::filesystem::path& data_dir) { return data_dir / "last-start"; }
 
-void write_start_record(const std::filesystem::path& data_dir, const start_flags& flags) {
+void write_start_record(const std::filesystem::path& data_dir, const start_flags& flags,
+                        const std::vector<std::string>& jaas_properties) {
   std::string text;
   const auto add = [&](const std::string& kind, const std::string& value) { text += kind + '=' + value + '\0'; };
   // After `sudo -u` the node's user often cannot enter the working directory. No relative path can depend on it then.
   add("directory", ::access(".", X_OK) == 0 ? std::filesystem::current_path().string() : "/");
   add(flags.is_zoo_cfg ? "zoo-cfg" : "config-file", flags.file.string());
-  for (const auto& setting : flags.settings) add("set", setting);
-  for (const auto& definition : flags.definitions) add("property", definition);
-  for (const auto& [name, value] : settings_in_environment()) {
-    if (is_repository_credential(name))
-      add("credential", name);
+  const auto is_secret = [&](const std::string& definition) { return is_secret_property(definition, jaas_properties); };
+  for (const auto& setting : flags.settings) {
+    if (is_secret_setting(setting))
+      add("secret-set", key_of_setting(setting));
     else
+      add("set", setting);
+  }
+  for (const auto& definition : flags.definitions) {
+    if (is_secret(definition))
+      add("secret-property", split_start_entry(definition).first);
+    else
+      add("property", definition);
+  }
+  for (const auto& [name, value] : settings_in_environment()) {
+    auto definitions = definitions_in_environment({name.c_str()});
+    if (is_secret_variable(name, value)) {
+      add("credential", name);
+    } else if (std::erase_if(definitions, is_secret) != 0) {
+      add("credential", name);
+      for (const auto& definition : definitions) add("credential-flag", name + '=' + definition);
+    } else {
       add("variable", name + '=' + value);
+    }
   }
   add("data-dir", std::filesystem::canonical(data_dir).string());
   const auto file = start_record_file(data_dir);
@@ -107,6 +167,13 @@ start_flags adopt_start_record(const std::filesystem::path& data_dir) {
       flags.settings.push_back(value);
     } else if (kind == "property") {
       flags.definitions.push_back(value);
+    } else if (kind == "secret-set") {
+      flags.settings.push_back(exported_secret(value));
+    } else if (kind == "secret-property") {
+      flags.definitions.push_back(exported_secret(value));
+    } else if (kind == "credential-flag") {
+      const auto flag = split_start_entry(value);
+      require_exported_flag(flag.first, flag.second);
     } else if (kind == "variable") {
       const auto variable = split_start_entry(value);
       ::setenv(variable.first.c_str(), variable.second.c_str(), 1);

@@ -1,6 +1,6 @@
 #pragma once
-/// The flags, working directory and environment variables of a node that no service manager can start again. They may contain
-/// passwords, so they stay in a private file of the data directory, and status reports name only that directory.
+/// The flags, working directory and environment variables of a node that no service manager can start again. They stay in a
+/// private file of the data directory. That directory gets copied, so of a secret only the name is recorded.
 ///
 /// The file `last-start` is a list of KIND=VALUE entries, each ended by a NUL. The last entry names the data directory, so a
 /// file that a crash has truncated is refused, and so is a copy in another directory.
@@ -21,7 +21,9 @@ struct start_flags {
 std::filesystem::path start_record_file(const std::filesystem::path& data_dir);
 
 /// The caller holds the lock of the data directory, and has removed the previous record. Throws std::runtime_error.
-void write_start_record(const std::filesystem::path& data_dir, const start_flags&);
+/// `jaas_properties`: the NAME=VALUE that JAAS files refer to, which count as secrets.
+void write_start_record(const std::filesystem::path& data_dir, const start_flags&,
+                        const std::vector<std::string>& jaas_properties);
 
 /// Gives this process the recorded working directory and variables, so it must run before any other thread.
 /// Throws std::runtime_error.

@@ -46,10 +46,10 @@ std::vector<std::string> issued_certificates(const node_config& config) {
 }
 
 /// A node must start on a full disk too, so a failure is only a warning.
-void update_start_record(status::deployment& deployed, const start_flags& flags) try {
+void update_start_record(status::deployment& deployed, const start_flags& flags, const node_config& config) try {
   std::filesystem::remove(start_record_file(deployed.data_dir));
   if (deployed.started_by != status::deployment::kind::foreground || flags.file.empty()) return;
-  write_start_record(deployed.data_dir, flags);
+  write_start_record(deployed.data_dir, flags, config.jaas_properties);
   deployed.name = std::filesystem::absolute(deployed.data_dir).string();
 } catch (const std::runtime_error& e) {
   spdlog::warn(fmt::format("`troupe status` cannot name the command that restarts this node: {}", e.what()));
@@ -81,7 +81,7 @@ status::deployment detect_deployment(const node_config& config, const start_flag
     found.started_by = kind::systemd;
     found.name = systemd_unit();
   }
-  update_start_record(found, flags);
+  update_start_record(found, flags, config);
   return found;
 }
 

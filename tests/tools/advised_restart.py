@@ -22,7 +22,8 @@ class AdvisedRestart(ZooCfgTest):
                                     environment={"JVMFLAGS": "-Dzookeeper.sessionRequireClientSASLAuth=true", "AWS_SECRET_ACCESS_KEY": "hunter3"})
         threading.Thread(target=self.node.wait, daemon=True).start()
         self.data = self.dir / f"data-{self.port}/troupe"
-        self.path = {"PATH": f"{pathlib.Path(harness.EXECUTABLE).parent}:{os.environ['PATH']}"}
+        self.path = {"PATH": f"{pathlib.Path(harness.EXECUTABLE).parent}:{os.environ['PATH']}",
+                     "TROUPE_SECRET_ZOOKEEPER_SSL_KEYSTORE_PASSWORD": "hunter2"}
 
     def advice(self):
         def find():
@@ -58,7 +59,7 @@ class AdvisedRestart(ZooCfgTest):
     def test_the_record_is_private_and_valid_only_in_its_place(self):
         record = self.data / "last-start"
         self.assertEqual(record.stat().st_mode & 0o777, 0o600)
-        self.assertNotIn(b"hunter3", record.read_bytes())
+        self.assertNotIn(b"hunter", record.read_bytes())
         start = ("node", f"--as-started={self.dir}")
         self.assertIn("does not exist", harness.run(*start)[2])
         copy = shutil.copy(record, self.dir)

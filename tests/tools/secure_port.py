@@ -395,4 +395,5 @@ ssl.trustStore.password=
 
 
 # Those of kazoo and of sockets would bury a failure.
-unittest.main(warnings="ignore")
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")

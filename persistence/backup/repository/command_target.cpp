@@ -59,13 +59,15 @@ class child {
     const auto output_file = persistence::open_file(output, O_WRONLY | O_CREAT | O_EXCL);
     const auto errors_file = persistence::open_file(errors, O_WRONLY | O_CREAT | O_EXCL);
     try {
+      // The command may contain a token, and every user can read the arguments of a process.
       id_ = spawn_process({.program = "/bin/sh",
-                           .arguments = {"sh", "-c", command},
+                           .arguments = {"sh", "-c", R"(eval "unset TROUPE_COMMAND; $TROUPE_COMMAND")"},
                            .input = spawn_options::null_device,
                            .output = output_file.get(),
                            .errors = errors_file.get(),
                            .directory = directory.string(),
-                           .isolate = spawn_options::isolation::process_group});
+                           .isolate = spawn_options::isolation::process_group,
+                           .variables = {"TROUPE_COMMAND=" + command}});
     } catch (const std::system_error& e) {
       throw storage_error("cannot run a command: " + e.code().message());
     }
