@@ -80,6 +80,12 @@ std::optional<finding> backup_failure(const backup::status& state, node_id id, c
   } else if (archive.consecutive_failures != 0) {
     found.summary = attention + "the last " + std::to_string(archive.consecutive_failures) + " attempts have failed";
     found.remedies.push_back(remedy_for(archive.cause, id, node));
+  } else if (archive.cause == backup::problem_kind::other && !archive.problem.empty()) {
+    found.summary = attention + archive.problem;
+    found.remedies.push_back({"Correct the cause, and test the repository.",
+                              node.for_node("backup verify"),
+                              {action::repair_repository, {id}}});
+    return found;
   } else {
     return std::nullopt;
   }

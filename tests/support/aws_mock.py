@@ -56,6 +56,8 @@ class Request(http.server.BaseHTTPRequestHandler):
         self.send_header("Content-Length", len(body))
         if version:
             self.send_header("x-amz-version-id", version[0])
+        if self.headers["x-amz-server-side-encryption"]:
+            self.send_header("x-amz-server-side-encryption", self.headers["x-amz-server-side-encryption"])
         self.end_headers()
         self.wfile.write(body)
 
@@ -151,6 +153,8 @@ class AwsMock(http.server.ThreadingHTTPServer):
         found = [version for version in self.versions.get(key, []) if wanted in (None, version.id)]
         if not found or found[-1].body is None:
             return error(404, "NoSuchKey")
+        if "retention" in request.query:
+            return 200, xml("Retention", Mode=found[-1].headers["x-amz-object-lock-mode"])
         if request.command == "GET":
             return 200, found[-1].body
         if found[-1].headers["x-amz-object-lock-mode"]:

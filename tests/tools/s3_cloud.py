@@ -53,6 +53,17 @@ class Roles(CloudTest):
         file.write_text(text.replace("fixed", '"fixed"'))
         self.assertIn("without quotes", self.error_of("backup", "list", PLACE, f"--s3-credentials-file={file}"))
 
+    def test_a_line_feed_after_a_key_and_a_comment_after_a_profile_are_ignored(self):
+        self.set_environment(AWS_ACCESS_KEY_ID="fixed\n", AWS_SECRET_ACCESS_KEY=aws_mock.SECRET + "\n")
+        self.output_of("backup", "list", PLACE)
+        file = self.write(f"[default] # comment\naws_access_key_id = fixed\naws_secret_access_key = {aws_mock.SECRET}\n", "credentials")
+        self.output_of("backup", "list", PLACE, f"--s3-credentials-file={file}")
+
+    def test_a_long_reply_of_a_role_service_is_refused(self):
+        self.set_environment(AWS_CONTAINER_CREDENTIALS_FULL_URI=self.aws.endpoint + "/container")
+        self.aws.instead = lambda _: (200, "[" * 65537)
+        self.assertIn("64 KiB", self.error_of("backup", "list", PLACE))
+
     def test_a_busy_container_agent_is_asked_again_and_rejected_keys_are_replaced(self):
         self.set_environment(AWS_CONTAINER_CREDENTIALS_FULL_URI=self.aws.endpoint + "/container",
                              AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=self.write(aws_mock.IDENTITY + "\n", "token"))
@@ -106,6 +117,41 @@ class Bucket(CloudTest):
         self.output_of("restore", PLACE, f"--s3-as-of={before}", f"--into={self.dir}/new")
         self.assertIn('/a "saved"', self.output_of("tree", f"--data={self.dir}/new", "--path=/a"))
         self.assertIn("read-only", self.error_of("backup", "prune", "--keep=1", PLACE, f"--s3-as-of={before}"))
+
+    def test_a_listing_beyond_the_limits_is_refused(self):
+        for inside in "<a>" * 32 + "</a>" * 32, aws_mock.xml("a" * 257), "<a/>" * 200_001:
+            self.aws.instead = lambda _: (200, aws_mock.xml("ListBucketResult", inside))
+            self.assertIn("is not S3's", self.error_of("backup", "list", PLACE))
+
+    def test_the_generations_of_google_cloud_storage_are_read_as_versions(self):
+        def version(name, generation, created, deleted):
+            return aws_mock.xml("Version", Key="troupe/" + name, Generation=generation, LastModified=f"{created}-01-01T00:00:00Z",
+                                DeletedTime=f"{deleted}-01-01T00:00:00Z")
+
+        def google(request):
+            if "generation" in request.query:
+                return 200, '{"proven": 1, "name": "generation %s", "last": "0x1"}' % request.query["generation"]
+            if (request.query.get("marker"), request.query.get("generation-marker")) == ("m", "1"):
+                return 200, aws_mock.xml("ListBucketResult", version("proof.json", 2, 2021, 2023) + version("proof.json", 3, 2023, 2024))
+            return 200, aws_mock.xml("ListBucketResult", version("proof.json", 1, 2020, 2021), IsTruncated="true", NextMarker="m", NextGenerationMarker=1)
+
+        self.aws.instead = google
+        self.assertIn("generation 2", self.output_of("backup", "list", PLACE, "--s3-as-of=2022-01-01T00:00:00Z"))
+        self.assertNotIn("generation", self.output_of("backup", "list", PLACE, "--s3-as-of=2025-01-01T00:00:00Z"))
+
+    def test_without_the_optional_permissions_a_lock_is_unconfirmed_and_a_lost_lease_is_put_back(self):
+        def restrict(request):
+            if request.command == "DELETE" and "versionId" in request.query:
+                return 204, "", self.aws.add_version("troupe/lease.json", None)
+            return aws_mock.error(403, "AccessDenied") if {"retention", "versionId"} & set(request.query) else None
+
+        self.aws.instead = restrict
+        self.start_backups(', s3-lock-mode = "governance", s3-lock-for = 1h')
+        code, _, err = harness.run("backup", "verify", f"--config-file={self.node.path(1, 'node.conf')}")
+        self.assertEqual((code, "s3:GetObjectRetention" in err), (0, True), err)
+        harness.wait_until(lambda: len(self.aws.versions.get("troupe/lease.json", [])) >= 6, "the lease is renewed")
+        leases = [version.body for version in self.aws.versions["troupe/lease.json"]]
+        self.assertEqual((leases.count(None), leases[3]), (1, leases[1]))
 
     def test_throttling_by_kms_and_a_conflicting_operation_are_retried(self):
         answers = iter([aws_mock.error(400, "KMS.ThrottlingException"), aws_mock.error(409, "OperationAborted")])

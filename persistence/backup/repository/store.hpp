@@ -117,6 +117,7 @@ class store {
   /// For a caller whose listing has the file.
   std::optional<proof> read_proof() const;
   void keep_proof(const proof&);
+  protection_verdict test_protection() { return target_->test_protection(); }
 
   /// Removes all base backups but the newest `keep` and, beside them, those younger than so long; and the log that only they
   /// needed. With a `period_ms`, the first of each of the last `keep` such periods that have any stays, too: backups that are taken

@@ -24,6 +24,12 @@ class fetched {
   bool temporary_;
 };
 
+/// Whether the configured Object Lock and server-side encryption take effect.
+struct protection_verdict {
+  std::string problem{};   ///< with the remedy; empty: they do, or none is configured
+  bool is_absent = false;  ///< false with a problem: the test could not tell
+};
+
 /// All throw persistence::storage_error, which says what to do.
 class target {
  public:
@@ -42,6 +48,8 @@ class target {
   virtual void remove_unfinished() {}
   /// Why removing files may free no space, and the remedy; empty if no reason is known.
   virtual std::string retention_warning() const { return {}; }
+  /// Writes a small file, and asks how it is stored. Does not throw.
+  virtual protection_verdict test_protection() { return {}; }
   virtual std::string place(const std::string& name) const = 0;  ///< for messages
 };
 

@@ -36,6 +36,7 @@ std::string s3_remedy(const http_response& response, const std::string& code) {
   if (response.status / 100 == 3 || code == "AuthorizationHeaderMalformed") return "; check s3-region and s3-endpoint";
   if (response.status == 403 || code == "ExpiredToken")
     return "; check the credentials, their permissions, and this machine's clock";
+  if (response.status == 501) return "; this service lacks the feature, see docs/s3.md";
   return code == "NoSuchBucket" ? "; create the bucket" : "";
 }
 
@@ -100,6 +101,7 @@ void s3_client::require_success(const s3_request& request, const http_response& 
                           code == "TokenRefreshRequired";
   if (success || response.is_outage() || is_transient_s3_error(code) || (stale_keys && credentials_.discard()))
     throw s3_outage(why);
+  if (request.refusal_ok && response.status != 0) return;
   throw storage_error(describe(request) + ": " + why);
 }
 

@@ -14,6 +14,7 @@ struct s3_request {
   std::filesystem::path download_to{};  ///< empty: the body of the response is returned
   bool missing_ok = false;              ///< status 404 is not an error
   bool retry = true;                    ///< false for housekeeping, which must not delay the backups
+  bool refusal_ok = false;              ///< the caller judges each response but that of an outage
 };
 
 /// How long to wait after so many failed attempts, the first of which began `elapsed_ms` ago. Nothing: give up.

@@ -1,7 +1,5 @@
 #include "persistence/backup/s3/s3_credentials.hpp"
 
-#include <fcntl.h>
-
 #include <algorithm>
 #include <cctype>
 #include <nlohmann/json.hpp>
@@ -17,9 +15,10 @@ using persistence::storage_error;
 
 namespace {
 
-std::string read_secret_text(const std::filesystem::path& file) {
-  constexpr std::size_t longest_file = 256 << 10;
-  return secret_text(persistence::read_at(persistence::open_file(file, O_RDONLY), file, longest_file, 0));
+std::string read_secret_text(const std::filesystem::path& file) try {
+  return secret_text(read_secret_file(file));
+} catch (const std::runtime_error& e) {
+  throw storage_error(e.what());
 }
 
 /// The format of ~/.aws/credentials. Lines before the first section count for every profile.
@@ -29,7 +28,7 @@ s3_credentials read_credentials_file(const std::filesystem::path& file, const st
   bool in_profile = true;
   for (std::string line; std::getline(lines, line);) {
     line = secret_text(line);
-    if (line.starts_with('[')) in_profile = line == "[" + profile + "]";
+    if (line.starts_with('[')) in_profile = secret_text(line.substr(1, line.find(']') - 1)) == profile;
     const auto equals = line.find('=');
     if (!in_profile || equals == std::string::npos) continue;
     const auto key = lower_case(secret_text(line.substr(0, equals)));
@@ -178,6 +177,10 @@ role_credentials s3_credential_source::ask_instance() const {
 
 std::string s3_credential_source::body_of(const http_request& request, const std::string& remedy) const {
   const auto response = send_(request);
+  constexpr std::size_t max_reply_bytes = 64 << 10;
+  if (response.status == 200 && response.body.size() > max_reply_bytes)
+    throw storage_error("no credentials for S3: the reply of " + request.url +
+                        " is longer than 64 KiB; check that address");
   if (response.status == 200) return secret_text(response.body);
   const s3_reply reply(response.body);
   const auto why = response.status == 0 ? response.error : reply.error_text(response.status);

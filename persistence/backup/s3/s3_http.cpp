@@ -48,7 +48,12 @@ class curl_transfer : public http_transfer {
       check(curl_multi_poll(multi_, nullptr, 0, poll_ms, nullptr));
     }
     if (thrown_) std::rethrow_exception(thrown_);
-    if (result_ == CURLE_OK) return {status(), std::move(body_), header("etag"), header("x-amz-version-id")};
+    if (result_ == CURLE_OK)
+      return {.status = status(),
+              .body = std::move(body_),
+              .etag = header("etag"),
+              .version_id = header("x-amz-version-id"),
+              .encryption = header("x-amz-server-side-encryption")};
     return {.error = printable(details_[0] == '\0' ? curl_easy_strerror(*result_) : details_.data()),
             .bad_certificate = result_ == CURLE_PEER_FAILED_VERIFICATION || result_ == CURLE_SSL_CACERT_BADFILE,
             .bad_url = result_ == CURLE_URL_MALFORMAT || result_ == CURLE_UNSUPPORTED_PROTOCOL};

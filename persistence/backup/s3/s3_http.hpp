@@ -28,6 +28,7 @@ struct http_response {
   std::string body{}, etag{}, version_id{};
   std::string error{};  ///< why not
   bool bad_certificate = false, bad_url = false;
+  std::string encryption{};  ///< that the service confirms
 
   /// True if the same request may succeed later.
   bool is_outage() const {

@@ -27,7 +27,11 @@ void s3_listing::add_page(const s3_reply& page) {
   const auto previous = query_;
   const s3_query continuation{{"continuation-token", page.first("NextContinuationToken")},
                               {"key-marker", decoded(page.first("NextKeyMarker"))},
-                              {"version-id-marker", page.first("NextVersionIdMarker")}};
+                              {"version-id-marker", page.first("NextVersionIdMarker")},
+                              // Google Cloud Storage has its own names in a listing of versions.
+                              {"marker", as_of_ms_ != 0 ? decoded(page.first("NextMarker")) : ""},
+                              {"generation-marker", page.first("NextGenerationMarker")}};
+  query_.erase("generation-marker");
   query_.erase("version-id-marker");
   for (const auto& [name, value] : continuation)
     if (!value.empty()) query_[name] = value;
@@ -48,8 +52,15 @@ void s3_listing::add_object(const std::string& key, const s3_reply& entry) {
       throw persistence::storage_error("the S3 service lists a version without its time, so --s3-as-of cannot be used");
     if (*modified_ms > as_of_ms_) return;
     found.modified_ms = *modified_ms;
-    found.version = entry.first("VersionId");
-    found.deleted = entry.root() == "DeleteMarker";
+    const auto id = entry.first("VersionId");
+    const auto generation = entry.first("Generation");
+    // Google Cloud Storage has no delete markers.
+    const auto deleted_ms = parse_s3_time(entry.first("DeletedTime"));
+    found.deleted = entry.root() == "DeleteMarker" || (deleted_ms && *deleted_ms <= as_of_ms_);
+    found.version = id.empty() ? generation : id;
+    if (found.version.empty() && !found.deleted)
+      throw persistence::storage_error("the S3 service lists no versions, so --s3-as-of cannot be used");
+    if (id.empty() && !generation.empty()) version_parameter_ = "generation";
   }
   // Amazon's times are whole seconds. Of two versions with the same time, the newer one is listed first.
   auto& known = objects_.try_emplace(name, found).first->second;

@@ -25,6 +25,8 @@ class s3_listing {
   std::vector<std::string> names() const;
   /// Empty if the file is absent, or if this is not a listing of versions.
   std::string version_of(const std::string& name) const;
+  /// The name under which a download gives the version.
+  const std::string& version_parameter() const { return version_parameter_; }
   /// How many of these files, from the first on, may be downloaded at once. The first always may.
   std::size_t download_window(const std::deque<std::string>& names) const;
 
@@ -40,6 +42,7 @@ class s3_listing {
   std::string prefix_;
   std::int64_t as_of_ms_;
   s3_query query_;
+  std::string version_parameter_ = "versionId";
   std::map<std::string, object> objects_;
 };
 

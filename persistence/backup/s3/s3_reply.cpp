@@ -7,6 +7,7 @@
 #include <memory>
 #include <new>
 
+#include "base/nesting.hpp"
 #include "base/printable.hpp"
 
 namespace troupe::backup {
@@ -16,17 +17,27 @@ s3_reply::s3_reply(std::string_view xml) {
     s3_reply& reply;
     std::vector<std::string> open;  ///< the path of each open element; that of the root is empty
     std::string text;
+    XML_Parser parser = nullptr;
   } state{*this, {}, {}};
   const std::unique_ptr<XML_ParserStruct, decltype(&XML_ParserFree)> parser(XML_ParserCreate(nullptr), &XML_ParserFree);
   if (!parser) throw std::bad_alloc();
+  state.parser = parser.get();
+  // No service declares entities, by which a short reply could expand to a long one.
+  XML_SetStartDoctypeDeclHandler(parser.get(), [](void* data, const XML_Char*, const XML_Char*, const XML_Char*, int) {
+    XML_StopParser(static_cast<parse_state*>(data)->parser, XML_FALSE);
+  });
   XML_SetUserData(parser.get(), &state);
   XML_SetStartElementHandler(parser.get(), [](void* data, const XML_Char* name, const XML_Char**) {
-    constexpr std::size_t deepest = 8;
+    constexpr std::size_t max_path_bytes = 256;
+    constexpr std::size_t max_elements = 200'000;
     auto& at = *static_cast<parse_state*>(data);
     if (at.open.empty()) at.reply.root_ = name;
     std::string path;
     if (at.open.size() == 1) path = name;
-    if (at.open.size() > 1 && at.open.size() < deepest) path = at.open.back() + "/" + name;
+    if (at.open.size() > 1) path = at.open.back() + "/" + name;
+    if (at.open.size() >= std::size_t{max_nesting} || path.size() > max_path_bytes ||
+        at.reply.elements_.size() >= max_elements)
+      XML_StopParser(at.parser, XML_FALSE);
     at.open.push_back(std::move(path));
     at.text.clear();
   });

@@ -12,7 +12,7 @@ namespace troupe::backup {
 
 class s3_reply {
  public:
-  /// Text that is not well-formed XML gives a reply without a root.
+  /// Text that is not well-formed XML, or exceeds the limits of tests/fuzz/README.md, gives a reply without a root.
   explicit s3_reply(std::string_view xml);
 
   const std::string& root() const { return root_; }  ///< such as "ListBucketResult" or "Error"

@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "base/clock.hpp"
+#include "base/secret_file.hpp"
 #include "persistence/backup/worker/lease.hpp"
 
 namespace troupe::backup {
@@ -43,7 +44,8 @@ std::string aws_variables::first(std::initializer_list<const char*> names, const
 aws_variables process_variables() {
   return {[](const char* name) {
     const auto* value = std::getenv(name);
-    return std::string(value == nullptr ? "" : value);
+    // A value that was filled from a file, such as a Kubernetes secret, often ends in a line feed.
+    return secret_text(value == nullptr ? "" : value);
   }};
 }
 

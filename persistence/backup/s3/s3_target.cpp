@@ -10,6 +10,7 @@
 #include "persistence/backup/repository/target.hpp"
 #include "persistence/backup/s3/s3_client.hpp"
 #include "persistence/backup/s3/s3_listing.hpp"
+#include "persistence/backup/s3/s3_protection.hpp"
 #include "persistence/backup/worker/lease.hpp"
 #include "persistence/store/file_io.hpp"
 
@@ -35,8 +36,9 @@ class s3_target : public target {
       put_in_parts(file, made, size, key_of(name), headers);
     } else {
       const auto bytes = persistence::read_at(file, made, size, 0);
-      const auto sent = send({.method = "PUT", .key = key_of(name), .headers = headers, .body = bytes});
-      if (name == lease_name) remove_previous_lease(sent.version_id);
+      const s3_request upload{.method = "PUT", .key = key_of(name), .headers = headers, .body = bytes};
+      const auto sent = send(upload);
+      if (name == lease_name) remove_previous_lease(upload, sent.version_id);
     }
     fs::remove(made);
   }
@@ -99,6 +101,8 @@ class s3_target : public target {
            "; removed backups take space until a rule with NoncurrentVersionExpiration covers them";
   }
 
+  protection_verdict test_protection() override { return test_s3_protection(client_, options_); }
+
   std::string place(const std::string& name) const override {
     return "s3://" + client_.location().bucket + "/" + key_of(name);
   }
@@ -113,9 +117,9 @@ class s3_target : public target {
   const s3_listing& listing() const {
     if (listing_) return *listing_;
     s3_listing pages(prefix(), options_.as_of_ms);
+    // Google Cloud Storage lists versions as ListBucketResult too.
     while (!pages.query().empty())
-      pages.add_page(
-          ask({.method = "GET", .query = pages.query()}, options_.as_of_ms == 0 ? "ListBucket" : "ListVersions"));
+      pages.add_page(ask({.method = "GET", .query = pages.query()}, "ListBucket", "ListVersions"));
     return listing_.emplace(std::move(pages));
   }
 
@@ -131,7 +135,7 @@ class s3_target : public target {
     if (options_.as_of_ms == 0) return out;
     const auto version = listing().version_of(name);
     if (version.empty()) throw storage_error(place(name) + ": did not exist at " + utc_text(options_.as_of_ms));
-    out.request.query["versionId"] = version;
+    out.request.query[listing().version_parameter()] = version;
     return out;
   }
 
@@ -150,9 +154,9 @@ class s3_target : public target {
 
   /// Any web server answers with status 200, and its page must not pass for an empty repository. Services differ in whether the
   /// name of the root ends with "Result".
-  s3_reply ask(const s3_request& request, const std::string& root) const {
+  s3_reply ask(const s3_request& request, const std::string& root, const char* other_root = nullptr) const {
     s3_reply reply(send(request).body);
-    if (!reply.root().starts_with(root))
+    if (!reply.root().starts_with(root) && (other_root == nullptr || !reply.root().starts_with(other_root)))
       throw storage_error(client_.location().bucket_url + ": the reply is not S3's " + root +
                           "Result; check s3-endpoint");
     return reply;
@@ -190,24 +194,40 @@ class s3_target : public target {
     send({.method = "DELETE", .key = key, .query = {{"uploadId", id}}, .missing_ok = true, .retry = false});
   }
 
+  struct lease_version {
+    std::string id;
+    std::string content;
+  };
+
   /// A versioned bucket would keep every renewal, and some services limit the versions of an object.
-  void remove_previous_lease(const std::string& current_version) {
+  void remove_previous_lease(const s3_request& renewal, const std::string& version) {
     constexpr std::int64_t pause_after_failure_ms = 3'600'000;
-    const auto previous = std::exchange(lease_version_, current_version);
+    const auto previous = std::exchange(lease_, {version, std::string(renewal.body)});
     // "null" is not a fixed version: it names whatever was last written without versioning.
-    if (previous.empty() || previous == "null" || previous == current_version ||
+    if (previous.id.empty() || previous.id == "null" || previous.id == version ||
         steady_clock_ms() < keep_leases_until_ms_)
       return;
     try {
-      send({.method = "DELETE",
-            .key = key_of(lease_name),
-            .query = {{"versionId", previous}},
-            .missing_ok = true,
-            .retry = false});
+      if (!remove_version(previous, renewal)) keep_leases_until_ms_ = INT64_MAX;
     } catch (const storage_error&) {
       // The version is locked, or the permission is withheld on purpose. The bucket's lifecycle rule removes it.
       keep_leases_until_ms_ = steady_clock_ms() + pause_after_failure_ms;
     }
+  }
+
+  /// False if the service has no versions. Garage names one in each reply, but ignores it in requests and deletes the object.
+  bool remove_version(const lease_version& old, const s3_request& renewal) {
+    const auto& key = renewal.key;
+    const s3_query version{{"versionId", old.id}};
+    if (!has_versions_) {
+      const auto read = send({.method = "GET", .key = key, .query = version, .retry = false, .refusal_ok = true});
+      // Reading a version takes an optional permission. Without it, only the check after the deletion can tell.
+      if (read.status != 403 && read.body != old.content) return false;
+    }
+    send({.method = "DELETE", .key = key, .query = version, .missing_ok = true, .retry = false});
+    if (!has_versions_) has_versions_ = send({.method = "GET", .key = key, .missing_ok = true}).status == 200;
+    if (!has_versions_) send(renewal);
+    return has_versions_;
   }
 
   s3_options options_;
@@ -217,7 +237,8 @@ class s3_target : public target {
   mutable std::deque<std::string> announced_;
   mutable std::deque<download> downloads_;  ///< of the first announced files
   mutable std::uint64_t download_count_ = 0;
-  std::string lease_version_;
+  lease_version lease_;
+  bool has_versions_ = false;  ///< the lease has survived the deletion of an earlier version
   std::int64_t keep_leases_until_ms_ = 0;
 };
 

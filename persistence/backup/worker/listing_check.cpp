@@ -10,6 +10,9 @@ namespace troupe::backup {
 bool listing_check::step(task_host& host) {
   auto& repository = host.repository();
   result_.found = request_.admitted && is_unchanged(repository) ? finding::unchanged : seek_admission(host);
+  if (request_.may_write &&
+      (result_.found == finding::admitted || (result_.found == finding::unchanged && request_.thorough)))
+    result_.protection = repository.test_protection();
   try {
     if (result_.listing.has_proof) result_.last_test = repository.read_proof();
   } catch (const persistence::storage_error& e) {

@@ -24,6 +24,7 @@ class listing_check final : public task {
     finding found = finding::must_wait;
     contents listing{};
     std::optional<proof> last_test{};
+    std::optional<protection_verdict> protection{};  ///< nothing: not tested this time
     // ---- unless the listing is unchanged
     admission admitted{};
     std::uint64_t repository_id = 0;

@@ -55,6 +55,10 @@ archive_state worker::state() const {
   state.consecutive_failures = std::max(state.busy ? 0 : at(lane::archive).failures, at(lane::background).failures);
   state.problem = problem_.text;
   state.cause = problem_.kind;
+  if (problem_.text.empty() && protection_.is_absent) {
+    state.problem = protection_.problem;
+    state.cause = problem_kind::other;
+  }
   return state;
 }
 
@@ -226,6 +230,11 @@ void worker::on_ended(const listing_check& check) {
                                     ", and this node only to " + persistence::zxid_text(now().committed) +
                                     ". Unless the node is catching up, the backups are of another ensemble of this "
                                     "name; give each ensemble its own repository"});
+  }
+  if (const auto& tested = result.protection; tested && tested->problem != protection_.problem) {
+    if (!tested->problem.empty()) log(severity::warning, tested->problem);
+    // A test without a result does not disprove an earlier one.
+    if (tested->problem.empty() || tested->is_absent || !protection_.is_absent) protection_ = *tested;
   }
   lags_since_ms_.reset();
   just_listed_ = true;

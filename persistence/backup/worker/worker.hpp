@@ -115,6 +115,7 @@ class worker {
   // ---- what is reported
   std::uint64_t failures_;
   task_failure problem_;
+  protection_verdict protection_;  ///< Not a failure: unprotected backups are better than none.
   std::string last_warning_;
   std::int64_t age_warning_ms_ = 0;
   std::vector<report> reports_;

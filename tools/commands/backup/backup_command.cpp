@@ -202,8 +202,10 @@ int verify(const backup_options& o) {
   for (const auto& failure : result.failures) complain(failure);
   if (o.all)
     std::cout << counted(result.intact.size(), "backup") << " intact, " << result.failures.size() << " failed\n";
+  const auto protection = env.repository().test_protection();
+  if (!protection.problem.empty()) complain(protection.problem);
   warn_of_retention(o.place);
-  return std::cout.flush() && result.failures.empty() ? 0 : 1;
+  return std::cout.flush() && result.failures.empty() && !protection.is_absent ? 0 : 1;
 }
 
 /// A configuration that was copied from another ensemble names that ensemble's repository, and may retain fewer backups.
@@ -252,6 +254,7 @@ CLI::App* add_service(CLI::App& app, backup_service::options& to) {
   command->add_option("--reserve", to.reserve_bytes);
   command
       ->add_option_function<std::string>("--backup", [&to](const std::string& map) { to.config = parse_backup(map); })
+      ->envname("TROUPE_BACKUP")  // Repository commands may contain tokens, which must not show in `ps`.
       ->required();
   return command;
 }
