@@ -6,6 +6,7 @@
 #include "actors/kerberos/environment.hpp"
 #include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
+#include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
 
@@ -48,6 +49,12 @@ void apply_jaas_login(const system_properties& properties, zkclient::sasl_login&
   login.principal = section.option("principal");
   login.ticket_cache = section.option("ticketCache");
   if (section.option("useKeyTab") == "true") login.keytab = section.option("keyTab");
+}
+
+void require_jaas_login(const std::string& file, const zkclient::sasl_login& login) {
+  if (login.kerberos || !login.user.empty()) return;
+  throw usage_error("--jaas=" + file +
+                    " has no login: its section Client { ... } needs username and password, or a Krb5LoginModule");
 }
 
 }  // namespace troupe::tools

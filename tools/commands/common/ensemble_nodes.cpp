@@ -29,9 +29,17 @@ http_port configured_http_port(const node_config& config, const ensemble_options
           options.tls.certificate};
 }
 
+/// Only the user may choose a port without TLS after asking for TLS.
+void require_wanted_tls(http_port& port, const ensemble_options& options) {
+  if (port.tls || !options.wants_tls() || !port.problem.empty()) return;
+  port.problem = "TLS was asked for, but the HTTP port " + port.where.text() +
+                 " has none: set http-tls = true, or allow clear text with --node=http://" + port.where.text();
+}
+
 operations::configured_node describe_node(const node_config& config, const word_port& port,
                                           const ensemble_options& options) {
   auto http = configured_http_port(config, options);
+  require_wanted_tls(http, options);
   if (http.authorities.empty()) http.authorities = config.tls.authorities.string();
   return {.id = config.id, .port = port.where, .client_address = config.clients(), .http = http};
 }
@@ -59,7 +67,7 @@ operations::surveyed_ensemble survey_directory(const ensemble_options& options) 
   std::vector<word_port> ports;
   std::vector<operations::configured_node> described;
   for (const auto& node : nodes) {
-    ports.push_back(port_of(node.config));
+    ports.push_back(port_of(node.config, options.tls));
     auto& one = described.emplace_back(describe_node(node.config, ports.back(), options));
     one.deployed = deployment_of(node);
     if (node.state() == process_state::running) one.pid = static_cast<std::uint32_t>(node.pid());
@@ -125,6 +133,7 @@ operations::surveyed_ensemble survey_ensemble(const ensemble_options& given) {
   if (!options.is_named()) options.servers = "127.0.0.1:2181";
   if (options.servers.empty())
     return options.directory.empty() ? survey_configured_node(options) : survey_directory(options);
+  require_ca_for_certificate(options.tls);
   network_access access({word_port{{}, options.tls}});
   return operations::status_survey(access).of_servers(parse_servers(options.servers));
 }
@@ -140,8 +149,9 @@ std::vector<http_port> find_http_ports(const ensemble_options& options, const st
   if (!options.node.empty() && (!options.directory.empty() || !addresses.empty()))
     throw usage_error("give a configuration file, or --dir and --node, not both");
   auto found = named_http_ports(addresses.empty() ? or_local_node(options) : options);
+  for (auto& port : found) require_wanted_tls(port, options);
   for (const auto& text : addresses) {
-    const bool tls = text.starts_with("https://");
+    const bool tls = text.starts_with("https://") || (options.wants_tls() && !text.starts_with("http://"));
     const auto where = parse_endpoint(authority_of(text));
     if (!where) throw usage_error("--node=" + text + " is not HOST:PORT, the HTTP port of a node");
     found.push_back({*where, tls});

@@ -5,6 +5,7 @@
 #include "actors/config/credentials.hpp"
 #include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
+#include "base/secret_file.hpp"
 #include "tools/commands/common/client_login.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
@@ -42,10 +43,16 @@ zkclient::sasl_login sasl_login_of(const ensemble_options& options) {
   }
   if (!options.kerberos_service.empty()) login.kerberos.emplace().service = options.kerberos_service;
   apply_jaas_login({{"java.security.auth.login.config", options.jaas.string()}}, login);
+  if (!options.jaas.empty()) require_jaas_login(options.jaas.string(), login);
   return login;
 }
 
 }  // namespace
+
+void require_ca_for_certificate(const zkclient::client_options::tls_files& tls) {
+  if (!tls.certificate.empty() && tls.authorities.empty())
+    throw usage_error("--tls-certificate needs --tls-ca=FILE; without it the connection would not use TLS");
+}
 
 void ensemble_options::add_to(CLI::App& command) {
   command.add_option("--server", servers, "the ensemble with these client ports; one is enough")
@@ -56,13 +63,16 @@ void ensemble_options::add_to(CLI::App& command) {
   for (const char* name : {"--server", "--dir", "--config-file", "--zoo-cfg"})
     command.get_option(name)->check(
         [](const std::string& value) { return std::string(value.empty() ? "the value is empty" : ""); });
+  const auto as_password = [](const std::string& text) { return password_text(text); };
   command.add_option("--auth", digests, "credentials for the digest scheme; repeatable")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")
+      ->transform(as_password)
       ->allow_extra_args(false);
   command.add_option("--sasl", sasl, "logs in with SASL DIGEST-MD5")
       ->type_name("USER:PASSWORD")
-      ->envname("TROUPE_SASL");
+      ->envname("TROUPE_SASL")
+      ->transform(as_password);
   command.add_flag("--kerberos{zookeeper}", kerberos_service,
                    "logs in with the ticket from kinit; --kerberos=SERVICE names another service");
   command.add_option("--jaas", jaas, "logs in with SASL, using the Client section of this JAAS file")
@@ -94,6 +104,7 @@ zkclient::client_options ensemble_options::connection() const {
     if (servers.empty()) set_node_address(with_known_addresses(config), result);
     add_operator_token(config, result);
   }
+  require_ca_for_certificate(result.tls);
   return result;
 }
 

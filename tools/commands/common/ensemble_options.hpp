@@ -27,9 +27,14 @@ struct ensemble_options {
 
   bool is_named() const { return !servers.empty() || !directory.empty() || !node.empty(); }
 
+  bool wants_tls() const { return !tls.authorities.empty() || !tls.certificate.empty(); }
+
   /// Addresses, logins and TLS files. A configuration with a peer-secret also makes the client a superuser.
   /// Throws usage_error, also if no ensemble is named.
   zkclient::client_options connection() const;
 };
+
+/// For client ports. Throws usage_error.
+void require_ca_for_certificate(const zkclient::client_options::tls_files&);
 
 }  // namespace troupe::tools

@@ -7,6 +7,7 @@
 
 #include "base/bundle.hpp"
 #include "base/clock.hpp"
+#include "base/nesting.hpp"
 
 namespace troupe::tools {
 
@@ -20,7 +21,7 @@ std::string cause_of(CURLcode error) {
     case CURLE_COULDNT_CONNECT:
       return "the node is down, or this is not its http-port";
     case CURLE_SSL_CONNECT_ERROR:
-      return "the port does not use TLS; omit https://";
+      return "the port does not use TLS; name it as --node=http://HOST:PORT to allow clear text";
     case CURLE_PEER_FAILED_VERIFICATION:
       return "its certificate is not for this name, or is not signed by a CA in --tls-ca=FILE";
     case CURLE_OPERATION_TIMEDOUT:
@@ -70,7 +71,7 @@ word_port port_of(const node_config& c, const zkclient::client_options::tls_file
   const bool uses_secure_port = c.secure_client_port != 0 && (c.client_port == 0 || has_files);
   word_port port{
       on_this_machine(uses_secure_port ? endpoint{c.secure_client_address, c.secure_client_port} : c.clients())};
-  if (uses_secure_port || c.client_port_tls) port.tls = given;
+  port.tls = given;  // Also at a port without TLS, which then fails: no command steps down by itself.
   if (uses_secure_port && !has_files)
     port.node_tls = [files = c.tls] { return tls::load(files, tls::other_end::node).context; };
   const auto listed = c.membership();
@@ -86,6 +87,7 @@ std::string get_json(const http_port& node, const std::string& target, const std
   std::string text;
   const auto error = http_get((node.tls ? "https://" : "http://") + where + target, node, login, text);
   if (error != CURLE_OK) return where + " does not answer: " + cause_of(error);
+  if (is_nested_too_deeply(text)) return where + ": its answer " + nesting_refusal;
   answer = nlohmann::json::parse(text, nullptr, false);
   if (answer.contains(expected)) return {};
   return where + ": " + (answer.contains("error") ? answer["error"].get<std::string>() : "is not a Troupe node");

@@ -54,6 +54,7 @@ class command_line_options {
     try {
       if (!client_configuration_.empty()) read_client_configuration(client_configuration_, properties_);
       apply_jaas_login(properties_, shell.session.sasl);
+      if (names_jaas_file_) require_jaas_login(properties_["java.security.auth.login.config"], shell.session.sasl);
     } catch (const std::runtime_error& unreadable) {
       throw command_error(unreadable.what());
     }
@@ -82,6 +83,7 @@ class command_line_options {
       client_configuration_ = value();
     } else if (name == "jaas") {
       properties_["java.security.auth.login.config"] = value();
+      names_jaas_file_ = true;
     } else if (word.starts_with("-D") && !shell.like_zkcli) {
       ensemble_parser_.get_option("-D")->add_result(word == "-D" ? value() : word.substr(2));
     } else if (auto* option = ensemble_parser_.get_option_no_throw("--" + name)) {
@@ -99,6 +101,7 @@ class command_line_options {
   CLI::App ensemble_parser_;  ///< is handed the values, because it cannot parse zkCli's "-server"
   system_properties properties_;
   std::string client_configuration_;
+  bool names_jaas_file_ = false;
 };
 
 void run_given(shell& in, const words& command) {
