@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
+#include "base/nesting.hpp"
 #include "base/printable.hpp"
 #include "cluster/commit/operation_table.hpp"
 
@@ -235,6 +236,15 @@ json run_set_trace_mask(const command_input& in) {
   return {{"tracemask", mask}};
 }
 
+json run_shed_connections(const command_input& in) {
+  const auto body = nlohmann::json::parse(is_nested_too_deeply(in.argument) ? "" : in.argument, nullptr, false);
+  const auto given = body.find("percentage");
+  if (given == body.end() || !given->is_number_unsigned() || given->get<std::size_t>() > 100)
+    return {{"error", R"(the body must be {"percentage": N}, with a whole number from 0 to 100)"}};
+  const auto percentage = given->get<std::size_t>();
+  return {{"connections_shed", in.shed_connections(percentage)}, {"percentage_requested", percentage}};
+}
+
 template <query What>
 json run_reset(const command_input& in) {
   in.ask(What);
@@ -247,7 +257,7 @@ json run_hash(const command_input&) { return {{"digests", json::array()}}; }
 json run_nothing(const command_input&) { return json::object(); }
 
 struct command {
-  enum class trait : std::uint8_t { none, asks_actors, changes_state, shows_paths };
+  enum class trait : std::uint8_t { none, asks_actors, changes_state, needs_login, shows_paths };
   std::vector<std::string> names;  ///< the primary name, then aliases
   json (*run)(const command_input&);
   trait is = trait::none;
@@ -276,6 +286,7 @@ const std::vector<command>& command_table() {
       {{"ruok"}, run_nothing},
       {{"server_stats", "srvr"}, run_server_stats},
       {{"set_trace_mask", "stmk"}, run_set_trace_mask, trait::changes_state, without_quorum},
+      {{"shed_connections", "shed"}, run_shed_connections, trait::needs_login},
       {{"stat_reset", "srst"}, run_reset<query::reset_server_stats>, trait::changes_state},
       {{"stats", "stat"}, run_stats, trait::asks_actors},
       {{"system_properties", "sysp"}, run_nothing, trait::none, without_quorum},
@@ -343,6 +354,7 @@ command_answer run_command(const std::string& name, const std::string& argument,
     return command_error(200, name, "This ZooKeeper instance is not currently serving requests");
   json answer = found->run({context, argument});
   answer["command"] = primary_name;
+  if (answer.contains("error") && found->is == command::trait::needs_login) return {400, json_text(answer)};
   if (!answer.contains("error")) answer["error"] = nullptr;
   return {200, json_text(answer)};
 }
@@ -360,7 +372,12 @@ bool may_wait(const std::string& name) {
 
 bool changes_state(const std::string& name) {
   const auto* found = find_command(name);
-  return found != nullptr && found->is == command::trait::changes_state;
+  return found != nullptr && (found->is == command::trait::changes_state || found->is == command::trait::needs_login);
+}
+
+bool needs_login(const std::string& name) {
+  const auto* found = find_command(name);
+  return found != nullptr && found->is == command::trait::needs_login;
 }
 
 }  // namespace troupe::admin

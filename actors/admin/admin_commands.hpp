@@ -17,6 +17,7 @@ struct command_context {
   node_id self = 0;
   std::function<report(query)> ask;  ///< waits for the actors' answer
   std::function<void(std::int64_t)> set_trace_mask;
+  std::function<std::size_t(std::size_t percentage)> shed_connections{};  ///< returns how many it has closed
 };
 
 struct command_answer {
@@ -24,7 +25,7 @@ struct command_answer {
   std::string json;
 };
 
-/// `argument` is the parameter traceMask, which only set_trace_mask uses.
+/// `argument` is the parameter traceMask for set_trace_mask, and the body for shed_connections.
 command_answer run_command(const std::string& name, const std::string& argument, const command_context&);
 
 /// Without aliases.
@@ -33,6 +34,8 @@ std::vector<std::string> command_names();
 bool may_wait(const std::string& name);
 /// Whether the command resets or sets something. Like ZooKeeper, the node does that for a GET too.
 bool changes_state(const std::string& name);
+/// Whether the command needs a POST and a login, which the caller must check.
+bool needs_login(const std::string& name);
 
 // ---- Shared with the console
 

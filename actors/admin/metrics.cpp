@@ -292,6 +292,8 @@ std::vector<metric> make_metric_table() {
        [](input) { return value_of(known_level); }},
       {"looking_count", kind::counter, zookeeper, all, "Times that the node started to look for a leader",
        [](input in) { return value_of(in.stats.looking_count); }},
+      {"unrecoverable_error_count", kind::counter, zookeeper, all, "Always 0, because a node exits at such an error",
+       [](input) { return value_of(0); }},
       {"open_file_descriptor_count", kind::gauge, zookeeper, all, "Open file descriptors",
        [](input in) { return value_of(in.open_descriptors); }},
       {"max_file_descriptor_count", kind::gauge, zookeeper, all, "Limit of open file descriptors",

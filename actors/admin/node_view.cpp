@@ -2,6 +2,7 @@
 
 #include <spdlog/fmt/fmt.h>
 #include <sys/utsname.h>
+#include <ctime>
 
 #include "cluster/members/member_lines.hpp"
 
@@ -57,7 +58,13 @@ std::uint64_t min_latency_ms(const client_numbers& clients) {
 
 std::uint64_t max_latency_ms(const client_numbers& clients) { return clients.latency_max_us / 1000; }
 
-std::string version_text() { return "3.9.0-troupe, built on " __DATE__; }
+/// Clients parse the time, so it has ZooKeeper's format. The compiler gives UTC under SOURCE_DATE_EPOCH, and otherwise its local time.
+std::string version_text() {
+  std::tm built{};
+  ::strptime(__DATE__, "%b %d %Y", &built);
+  return fmt::format("3.9.0-troupe, built on {}-{:02}-{:02} {:.5} UTC", built.tm_year + 1900, built.tm_mon + 1,
+                     built.tm_mday, __TIME__);
+}
 
 std::string conf_text(const conf_report& conf) {
   std::string text;

@@ -24,10 +24,12 @@ enum class query : std::uint8_t {
   connections,  ///< fills `connections`
   reset_connection_stats,
   reset_server_stats,
+  shed_connections,  ///< closes `shedding.percentage` of the connections
 };
 
 constexpr bool is_for_gateways(query what) {
-  return what == query::connections || what == query::reset_connection_stats || what == query::reset_server_stats;
+  return what == query::connections || what == query::reset_connection_stats || what == query::reset_server_stats ||
+         what == query::shed_connections;
 }
 
 struct connection_stats {
@@ -96,6 +98,19 @@ struct watchers_report {
   std::vector<watcher> listed;
 };
 
+struct shedding_report {
+  std::size_t percentage = 0;
+  std::size_t seen = 0;
+  std::size_t closed = 0;
+
+  /// Counts one more connection. True if closing it keeps the closed share nearest to the percentage.
+  bool takes_next() {
+    if ((++seen * percentage + 50) / 100 == closed) return false;
+    ++closed;
+    return true;
+  }
+};
+
 /// A query, and the answer as far as the actors have filled it in.
 struct report {
   query what = query::dump;
@@ -107,6 +122,7 @@ struct report {
   std::vector<data_watch> watches{};  ///< unsorted
   watchers_report watchers{};
   std::vector<connection_report> connections{};
+  shedding_report shedding{};
 };
 
 /// Both orders compare session ids as hexadecimal text, which is the order of the released output.

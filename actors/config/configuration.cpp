@@ -10,6 +10,7 @@
 #include "actors/config/configuration_reader.hpp"
 #include "actors/config/configuration_source.hpp"
 #include "actors/config/key.hpp"
+#include "base/nesting.hpp"
 #include "base/plain_text.hpp"
 #include "cluster/members/member_lines.hpp"
 
@@ -114,6 +115,7 @@ configuration_result parse_configuration(const std::string& bytes, const std::st
                                          const std::vector<std::string>& settings) {
   const std::string text = plain_syntax(plain_text(bytes));
   if (const auto foreign = foreign_encoding(text)) return {{}, {name + ":" + *foreign}};
+  if (is_nested_too_deeply(text)) return {{}, {name + ": " + nesting_refusal}};
   std::istringstream first(text);
   std::istringstream second(text);
   auto content = caf::actor_system_config::parse_config(first);

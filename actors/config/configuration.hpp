@@ -89,6 +89,8 @@ struct node_config {
   std::optional<bool> console;
   std::uint16_t metrics_port{};
   std::string metrics_address;
+  std::uint16_t secure_metrics_port{};
+  tls::settings metrics_tls;
 
   // ---- peers
   std::optional<endpoint> peer_address;
@@ -211,6 +213,7 @@ struct node_config {
   bool mirrors() const { return !mirror_servers.empty(); }
   bool serves_actors() const { return actor_port != 0 || secure_actor_port != 0; }
   bool speaks_tls() const { return has_tls_for_clients() || http_tls; }
+  bool has_metrics_port() const { return metrics_port != 0 || secure_metrics_port != 0; }
   bool has_tls_for_clients() const { return client_port_tls || secure_client_port != 0 || secure_actor_port != 0; }
   /// Unless the key `console` decides, the console is served only where nobody but this machine's users can reach it.
   bool has_console() const;

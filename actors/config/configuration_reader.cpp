@@ -148,6 +148,8 @@ class reader {
     keys::make_paths_absolute(keys::node_keys(), c, directory);
     c.link_tls.of_clients = tls::demand::need;  // peers always present certificates
     c.mirror_tls.of_clients = tls::demand::need;
+    c.metrics_tls.key = c.metrics_tls.certificate;
+    c.metrics_tls.of_clients = c.metrics_tls.authorities.empty() ? tls::demand::none : tls::demand::need;
     c.directory = std::filesystem::absolute(directory).lexically_normal();
   }
 
@@ -166,6 +168,9 @@ class reader {
             "'tls-ca' is missing: set it to the CA that signs client certificates, or set tls-client-certificates = "
             "\"none\"");
     }
+    if (c.secure_metrics_port != 0 && c.metrics_tls.certificate.empty())
+      wrong("troupe.secure-metrics-port",
+            "'metrics-certificate' is missing: 'secure-metrics-port' needs a certificate");
     if (!c.link_tls.certificate.empty() && c.link_tls.authorities.empty())
       wrong("troupe.peer-tls-certificate", "'peer-tls-ca' is missing: set it to the CA that signs node certificates");
     if (c.link_tls.certificate.empty() && !c.link_tls.authorities.empty())

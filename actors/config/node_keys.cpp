@@ -127,7 +127,17 @@ table<node_config> make_node_keys() {
        "A second HTTP port that serves only metrics and health probes, without TLS. 0 disables the port."},
       {"metrics-address", &c::metrics_address, host_name,
        derived<c>{"`http-address`", [](c& config) { config.metrics_address = config.http_address; }},
-       "Address on which `metrics-port` listens."},
+       "Address on which `metrics-port` and `secure-metrics-port` listen."},
+      {"secure-metrics-port", &c::secure_metrics_port, port_number, 0,
+       "The same as `metrics-port`, with TLS. 0 disables the port."},
+      {"metrics-certificate", nested(&c::metrics_tls, &pem::certificate), pem_file, unset{},
+       "PEM file or key store with the certificate and the key of `secure-metrics-port`."},
+      key<c>{"metrics-key-password", nested(&c::metrics_tls, &pem::key_password), password, unset{},
+       "Password of `metrics-certificate`."}.hidden(),
+      {"metrics-ca", nested(&c::metrics_tls, &pem::authorities), pem_file, unset{},
+       "If set, callers of `secure-metrics-port` need a certificate of a CA in this file."},
+      key<c>{"metrics-ca-password", nested(&c::metrics_tls, &pem::authorities_password), password, unset{},
+       "Password of the trust store `metrics-ca`."}.hidden(),
 
       // ---- peers
       {"peer-address", &c::peer_address, host_and_port{}, unset{"this node's address in `members`"},

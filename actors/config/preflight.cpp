@@ -40,6 +40,8 @@ std::vector<listening_place> listening_places(const node_config& config) {
   if (config.http_port != 0 && config.http_port_required)
     result.push_back({{config.http_address, config.http_port}, "http-port"});
   if (config.metrics_port != 0) result.push_back({{config.metrics_address, config.metrics_port}, "metrics-port"});
+  if (config.secure_metrics_port != 0)
+    result.push_back({{config.metrics_address, config.secure_metrics_port}, "secure-metrics-port"});
   if (config.peer_address) result.push_back({*config.peer_address, "peer-address"});
   return result;
 }
@@ -109,6 +111,7 @@ void check_certificates(const node_config& config, std::vector<std::string>& err
   };
   if (config.has_tls_for_clients()) check(config.tls, tls::other_end::client);
   if (config.http_tls) check(config.http_tls_settings(), tls::other_end::http);
+  if (config.secure_metrics_port != 0) check(config.metrics_tls, tls::other_end::client);
   if (!config.link_tls.certificate.empty()) check(config.link_tls, tls::other_end::node);
   if (config.mirrors() && !config.mirror_tls.certificate.empty()) check(config.mirror_tls, tls::other_end::node);
 }

@@ -104,7 +104,7 @@ std::map<std::int64_t, std::int64_t> read_groups(translation& to) {
   std::map<std::int64_t, std::int64_t> group_of;
   std::map<std::int64_t, const property*> lines;
   for (const auto* line : to.find_all("group.")) {
-    if (const auto group = parse_number(line->key.substr(line->key.find('.') + 1)))
+    if (const auto group = parse_number(line->key.substr(line->key.find('.') + 1)); group && *group < INT64_MAX)
       lines[*group] = line;
     else
       to.refuse(*line, "must have the form group.1=1:2:3, which lists the servers of a group");
@@ -183,6 +183,10 @@ ensemble_facts translate_ensemble(translation& to) {
   const auto& self = found->second;
   facts.client_host = self.client_host;
   facts.client_port = self.client_port;
+  facts.secure_client_host = self.secure_client_host;
+  facts.secure_client_port = self.secure_client_port;
+  for (const auto* line : to.find_all("server."))
+    if (parse_number(line->key.substr(line->key.find('.') + 1)) == id) facts.server_line = line;
   if (!facts.is_standalone && listens_everywhere)
     to.set_text("peer-address", endpoint{"0.0.0.0", self.address.port}.text(), "quorumListenOnAllIPs");
   if (peer_type != nullptr && (lower_case(peer_type->value) == "observer") != self.observer)

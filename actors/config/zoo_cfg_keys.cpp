@@ -17,7 +17,7 @@ constexpr key_row all_rows[] = {
     {"dataDir", file, honoured, "`data-dir` is its folder `troupe`; its file `myid` has the node's id"},
     {"datadir.autocreate", file_or_flag, honoured, "with `false`, the node refuses to start if `dataDir` does not exist"},
     {"db.autocreate", file_or_flag, honoured, "`auto-bootstrap`; with `false`, start a new ensemble once with `--new`"},
-    {"server.*", file, honoured, "`members`; peers use the first of the two ports. `server.0` becomes node 254"},
+    {"server.*", file, honoured, "`members`; peers use the first of the two ports. In `;2181;2281`, 2281 is `secure-client-port`, which a reconfig does not change. `server.0` becomes node 254"},
     {"group.* weight.* dynamicConfigFile peerType", file, honoured, "the groups, weights and roles in `members`"},
     {"standaloneEnabled", file, honoured, "a single server opens a peer port only with `false`"},
     {"quorumListenOnAllIPs", file, honoured, "`peer-address`"},
@@ -50,6 +50,9 @@ constexpr key_row all_rows[] = {
      "`http-tls`, `http-tls-required`, with the key store of `ssl.quorum.keyStore.location`"},
     {"metricsProvider.className metricsProvider.httpPort metricsProvider.httpHost", file, honoured,
      "`metrics-port`, `metrics-address`; Prometheus is the only provider"},
+    {"metricsProvider.httpsPort metricsProvider.ssl.keyStore.location metricsProvider.ssl.keyStore.password "
+     "metricsProvider.ssl.trustStore.location metricsProvider.ssl.trustStore.password metricsProvider.ssl.need.client.auth",
+     file, honoured, "`secure-metrics-port`, `metrics-certificate`, `metrics-ca` and their passwords"},
     {"audit.enable", file_or_flag, honoured, "`audit`, to the server log"},
 
     // ---- authentication
@@ -117,6 +120,8 @@ constexpr key_row all_rows[] = {
      "Troupe has one implementation"},
     {"tcpKeepAlive clientTcpKeepAlive", file_or_flag, implied, "dead connections are always detected"},
     {"syncEnabled observer.syncEnabled", file_or_flag, implied, "observers always write their transaction log"},
+    {"metricsProvider.ssl.keyStore.type metricsProvider.ssl.trustStore.type", file, implied,
+     "the content of a store shows its format"},
     {"metricsProvider.exportJvmInfo jvm.pause.* jmx.* log.* root.logger console.threshold", file_or_flag, implied,
      "there is no JVM"},
     {"version", file, implied, "the ensemble keeps the version of its membership itself"},

@@ -47,26 +47,37 @@ void translate_plain_port(translation& to, const ensemble_facts& self) {
   if (port && self.client_port != 0 && *port != self.client_port)
     to.refuse(*given, "conflicts with this node's server line, which has the port " + std::to_string(self.client_port) +
                           ": remove one of them");
-  if (given == nullptr && self.client_port == 0 && to.find("secureClientPort") == nullptr)
+  if (given == nullptr && self.client_port == 0 && self.secure_client_port == 0 &&
+      to.find("secureClientPort") == nullptr)
     to.errors.push_back(to.file().string() + ": clientPort is missing: add a line such as clientPort=2181");
   to.set_number("client-port", port.value_or(self.client_port), "clientPort");
   to.set_text("client-address", to.text("clientPortAddress", self.client_host.value_or(all_addresses)),
               "clientPortAddress");
 }
 
-void translate_client_tls(translation& to) {
-  const auto port = to.number("secureClientPort");
+void translate_client_tls(translation& to, const ensemble_facts& self) {
+  auto port = to.number("secureClientPort");
+  const auto* given = to.find("secureClientPort");
+  if (self.secure_client_port != 0) {
+    if (port && *port != self.secure_client_port)
+      to.refuse(*given, "conflicts with this node's server line, which has the TLS port " +
+                            std::to_string(self.secure_client_port) + ": remove one of them");
+    port = self.secure_client_port;
+    given = self.server_line;
+  }
   const bool shares_port = to.is_true("client.portUnification");
   if (!port && !shares_port) return;
-  const auto& asked_by = *to.find(port ? "secureClientPort" : "client.portUnification");
+  const auto& asked_by = port ? *given : *to.find("client.portUnification");
   if (!translate_key_store(to, "ssl.", "tls-")) {
     const std::string missing = "ssl.keyStore.location is missing: name the store with the node's certificate and key";
     return port ? to.refuse(asked_by, missing) : to.ignore(asked_by, missing);
   }
   if (shares_port) to.set_flag("client-port-tls", true, "client.portUnification");
   if (port) {
-    to.set_number("secure-client-port", *port, "secureClientPort");
-    to.set_text("secure-client-address", to.text("secureClientPortAddress", all_addresses), "secureClientPortAddress");
+    to.set_number("secure-client-port", *port, given->key);
+    to.set_text("secure-client-address",
+                to.text("secureClientPortAddress", self.secure_client_host.value_or(all_addresses)),
+                "secureClientPortAddress");
   }
   const auto demand = lower_case(to.text("ssl.clientAuth", "need"));
   to.set_text("tls-client-certificates", demand, "ssl.clientAuth");
@@ -91,14 +102,37 @@ void translate_peer_tls(translation& to) {
   translate_negotiation(to, "ssl.quorum.", "peer-tls-");
 }
 
-/// Returns the port; 0 if there is none.
+/// False if there is no such port.
+bool translate_secure_metrics_port(translation& to) {
+  const std::string key = "metricsProvider.httpsPort";
+  const auto port = to.number(key);
+  if (!port) return false;
+  to.set_number("secure-metrics-port", *port, key);
+  if (to.text("metricsProvider.ssl.keyStore.location").empty() && !to.is_overridden("metrics-certificate"))
+    to.refuse(*to.find(key),
+              "metricsProvider.ssl.keyStore.location is missing: name the store with the port's certificate and key");
+  to.copy_path("metricsProvider.ssl.keyStore.location", "metrics-certificate");
+  to.copy_text("metricsProvider.ssl.keyStore.password", "metrics-key-password");
+  const bool has_trust_store =
+      !to.peek("metricsProvider.ssl.trustStore.location").empty() || to.is_overridden("metrics-ca");
+  if (!to.is_true("metricsProvider.ssl.need.client.auth", has_trust_store)) return true;
+  if (!has_trust_store)
+    to.refuse(*to.find(key), "metricsProvider.ssl.trustStore.location is missing: name the store with the callers' CA");
+  to.copy_path("metricsProvider.ssl.trustStore.location", "metrics-ca");
+  to.copy_text("metricsProvider.ssl.trustStore.password", "metrics-ca-password");
+  return true;
+}
+
+/// Returns the port without TLS; 0 if there is none.
 std::int64_t translate_metrics_port(translation& to) {
   const auto* provider = to.find("metricsProvider.className");
   const bool is_prometheus = provider != nullptr && provider->value.ends_with(".PrometheusMetricsProvider");
   if (provider != nullptr && !is_prometheus && !provider->value.ends_with(".DefaultMetricsProvider"))
     to.ignore(*provider, "Troupe cannot load Java classes; it serves its metrics to Prometheus");
-  const auto port = to.number("metricsProvider.httpPort").value_or(is_prometheus ? default_metrics_port : 0);
-  if (port == 0) return 0;
+  const bool has_tls = translate_secure_metrics_port(to);
+  const auto port =
+      to.number("metricsProvider.httpPort").value_or(is_prometheus && !has_tls ? default_metrics_port : 0);
+  if (port == 0 && !has_tls) return 0;
   to.set_number("metrics-port", port, "metricsProvider.httpPort");
   // Left unset, it follows the http-address of --set.
   const auto host = to.text("metricsProvider.httpHost", to.is_overridden("http-address") ? "" : all_addresses);
@@ -140,7 +174,7 @@ void translate_http_ports(translation& to) {
 
 void translate_ports(translation& to, const ensemble_facts& self) {
   translate_plain_port(to, self);
-  translate_client_tls(to);
+  translate_client_tls(to, self);
   translate_peer_tls(to);
   translate_http_ports(to);
 }

@@ -93,6 +93,9 @@ struct ensemble_facts {
   bool is_standalone = true;
   std::optional<std::string> client_host;  ///< from this node's server line
   std::uint16_t client_port = 0;           ///< likewise
+  const property* server_line = nullptr;
+  std::optional<std::string> secure_client_host;
+  std::uint16_t secure_client_port = 0;
 };
 
 ensemble_facts translate_ensemble(translation&);

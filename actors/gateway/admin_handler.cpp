@@ -72,6 +72,9 @@ void admin_handler::answer_locally(admin::report& data) {
     if (conn.state > connection::phase::asked) return;
     if (data.what == admin::query::connections) {
       data.connections.push_back(report_connection(conn, port_.opts));
+    } else if (data.what == admin::query::shed_connections) {
+      // The sessions of the HTTP port have no TCP port, and cannot move to another node.
+      if (conn.session != 0 && conn.peer.port != 0 && data.shedding.takes_next()) connections_.close_after_flush(conn);
     } else {
       conn.stats = {.last_op = zk::op::error};  // printed as "NA"
     }

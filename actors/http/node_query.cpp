@@ -11,10 +11,14 @@
 namespace troupe::http {
 
 admin::report query_node(const io::inbox<msg::report>& first, admin::query what, const std::string& path) {
+  return query_node(first, admin::report{what, path});
+}
+
+admin::report query_node(const io::inbox<msg::report>& first, admin::report question) {
   constexpr auto query_timeout = std::chrono::seconds(10);
   io::scoped_actor self(first.actor().home_system());
-  first.send(
-      msg::report{.data = {what, path}, .reply_to = io::inbox<msg::report>(caf::actor_cast<caf::actor>(self.ptr()))});
+  first.send(msg::report{.data = std::move(question),
+                         .reply_to = io::inbox<msg::report>(caf::actor_cast<caf::actor>(self.ptr()))});
   std::optional<admin::report> answer;
   self->receive(
       unbox([&](boxed<msg::report>& report) { answer = std::move(report->data); }), caf::after(query_timeout) >> [] {});

@@ -30,14 +30,12 @@ unique_fd connect_to(const gateway_inbox& gateway, const io::peer_name& who, con
 }  // namespace
 
 std::unique_ptr<own_client> open_own_client(const gateway_inbox& gateway, const io::peer_name& who,
-                                            const std::string& certificate, std::int32_t timeout_ms,
-                                            const zkclient::sasl_login& sasl) {
+                                            const std::string& certificate, std::int32_t timeout_ms) {
   zkclient::client_options options;
   options.servers = "the node";
   options.session_timeout_ms = timeout_ms;
   options.reply_timeout_s = reply_timeout_s;
   options.wait_for_close = false;  // without a leader there is no reply, and other users would wait too
-  options.sasl = sasl;
   options.read_only = true;
   try {
     return std::make_unique<own_client>(connect_to(gateway, who, certificate), std::move(options));

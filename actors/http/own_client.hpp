@@ -20,8 +20,7 @@ using no_answer = zkclient::connection_lost;
 /// Opens a session for the user at the address `who`. `certificate`: the subject of the user's certificate, or empty.
 /// Throws no_answer.
 std::unique_ptr<own_client> open_own_client(const gateway_inbox& gateway, const io::peer_name& who,
-                                            const std::string& certificate, std::int32_t timeout_ms,
-                                            const zkclient::sasl_login& = {});
+                                            const std::string& certificate, std::int32_t timeout_ms);
 
 /// Calls a request type (docs/request-types.md) with JSON. The body of the reply is the JSON of its answer.
 own_client::reply call_request_type(own_client&, const std::string& type, const std::string& question);

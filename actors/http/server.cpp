@@ -17,6 +17,7 @@
 #include "actors/admin/prometheus.hpp"
 #include "actors/admin/status_json.hpp"
 #include "actors/http/browser_guard.hpp"
+#include "actors/http/command_login.hpp"
 #include "actors/http/command_redirect.hpp"
 #include "actors/http/console_api.hpp"
 #include "actors/http/console_files.hpp"
@@ -35,6 +36,7 @@ namespace troupe::http {
 namespace {
 
 constexpr int listen_backlog = 256;
+constexpr std::size_t max_command_body_bytes = 1024;
 constexpr auto health_timeout = std::chrono::seconds(3);
 constexpr std::string_view api_prefix = "/console/api/";
 
@@ -124,6 +126,11 @@ struct server::impl {
     return fixed(not_found("/metrics, /healthz or /readyz; everything else is at http-port"));
   }
 
+  /// A redirect to the commands would step down from TLS.
+  route secure_metrics_port_route(const request& asked) {
+    return probe_or_metrics_route(asked).value_or(fixed(not_found("/metrics, /healthz or /readyz")));
+  }
+
   route http_port_route(const request& asked) {
     if (auto found = probe_or_metrics_route(asked)) return std::move(*found);
     if (auto found = command_route(asked)) return std::move(*found);
@@ -142,17 +149,19 @@ struct server::impl {
   std::optional<route> command_route(const request& asked) {
     const auto& path = config.http_commands_path;
     if (asked.path != path && !asked.path.starts_with(path + '/')) return std::nullopt;
-    if (!only_reads(asked)) return fixed(error_response(405, "admin commands require the method GET"));
     const auto name = asked.path.substr(std::min(path.size() + 1, asked.path.size()));
+    if (admin::needs_login(name)) {
+      if (asked.method != "POST") return fixed(error_response(405, "this command requires the method POST"));
+    } else if (!only_reads(asked)) {
+      return fixed(error_response(405, "admin commands require the method GET"));
+    }
     if (name.empty()) return fixed({200, "text/html", command_list(path)});
     if (admin::changes_state(name)) {
       if (const auto why_not = cross_site_refusal(origin_of(asked)); !why_not.empty())
         return fixed(error_response(403, why_not));
     }
-    return route{admin::may_wait(name) ? &reports : &statistics, [this, name](const request& r) {
-                   auto done = admin::run_command(name, r.parameter("traceMask"), command_context());
-                   return response{done.status, json_type, std::move(done.json)};
-                 }};
+    return route{admin::may_wait(name) ? &reports : &statistics,
+                 [this, name](const request& r) { return run_command(name, r); }};
   }
 
   route console_route(const request& asked) {
@@ -236,7 +245,27 @@ struct server::impl {
     const auto ask = [this](admin::query what) {
       return admin::is_for_gateways(what) ? query_node(of_node.gateway, what) : query_node(of_node.commit, what);
     };
-    return {view(), config.id, ask, [this](std::int64_t mask) { of_node.stats->trace_mask = mask; }};
+    return {view(), config.id, ask, [this](std::int64_t mask) { of_node.stats->trace_mask = mask; },
+            [this](std::size_t percentage) { return shed_connections(percentage); }};
+  }
+
+  response run_command(const std::string& name, const request& asked) const {
+    if (admin::needs_login(name)) {
+      if (auto refusal = refusal_of_command(asked, config, *sessions)) return std::move(*refusal);
+    }
+    auto done =
+        admin::run_command(name, only_reads(asked) ? asked.parameter("traceMask") : asked.body, command_context());
+    return {done.status, json_type, std::move(done.json)};
+  }
+
+  std::size_t shed_connections(std::size_t percentage) const {
+    admin::report done{.what = admin::query::shed_connections, .shedding = {percentage}};
+    for (const auto& gateway : {of_node.gateway, of_node.actor_gateway}) {
+      if (gateway) done = query_node(gateway, done);
+    }
+    spdlog::info(
+        fmt::format("shed_connections: closed {} of {} client connections", done.shedding.closed, done.shedding.seen));
+    return done.shedding.closed;
   }
 
   console_context context() const {
@@ -302,12 +331,12 @@ struct server::impl {
 
   void start() {
     auto& system = of_node.gateway.actor().home_system();
-    sessions = std::make_unique<signed_in>(of_node.gateway, config);
+    sessions = std::make_unique<signed_in>(of_node.gateway);
     if (http_listener.fd) {
       auto how = port_options("HTTP port", &impl::http_port_route);
       how.certificates = of_node.certificates;
       how.allows_plain = !config.http_tls_required;
-      how.max_body_bytes = config.has_console() ? config.max_request_bytes : 0;  // only the console takes a body
+      how.max_body_bytes = config.has_console() ? config.max_request_bytes : max_command_body_bytes;
       how.each_second = [this] {
         sessions->tidy();
         if (config.has_console()) history.record(of_node.stats->status.get());
@@ -317,6 +346,12 @@ struct server::impl {
     if (metrics_listener.fd) {
       auto how = port_options("metrics port", &impl::metrics_port_route);
       ports.push_back(std::make_unique<port>(system, std::move(metrics_listener), std::move(how)));
+    }
+    if (secure_metrics_listener.fd) {
+      auto how = port_options("secure metrics port", &impl::secure_metrics_port_route);
+      how.certificates = of_node.metrics_certificates;
+      how.allows_plain = false;
+      ports.push_back(std::make_unique<port>(system, std::move(secure_metrics_listener), std::move(how)));
     }
   }
 
@@ -328,6 +363,7 @@ struct server::impl {
   history_recorder history;
   io::listener http_listener;
   io::listener metrics_listener;
+  io::listener secure_metrics_listener;
   std::vector<std::unique_ptr<port>> ports;
 
   // The pools are destroyed first, because their tasks use everything above. The two whose handlers wait for actors hold fewer
@@ -349,6 +385,10 @@ server::server(const node_config& config) : impl_(std::make_unique<impl>(config)
     impl_->metrics_listener = io::listen_on(config.metrics_address, config.metrics_port, listen_backlog);
     spdlog::info("serving metrics at " + endpoint{config.metrics_address, config.metrics_port}.text());
   }
+  if (config.secure_metrics_port != 0) {
+    impl_->secure_metrics_listener = io::listen_on(config.metrics_address, config.secure_metrics_port, listen_backlog);
+    spdlog::info("serving metrics with TLS at " + endpoint{config.metrics_address, config.secure_metrics_port}.text());
+  }
 }
 
 void server::start(node of_node) {
@@ -362,7 +402,8 @@ server::~server() {
 
 std::size_t max_descriptors(const node_config& config) {
   constexpr std::size_t per_port = 3 * port::max_connections;  // a connection has its socket and a socket pair
-  return (config.http_port != 0 ? per_port : 0) + (config.metrics_port != 0 ? per_port : 0);
+  return (config.http_port != 0 ? per_port : 0) + (config.metrics_port != 0 ? per_port : 0) +
+         (config.secure_metrics_port != 0 ? per_port : 0);
 }
 
 }  // namespace troupe::http

@@ -35,6 +35,7 @@ class server {
     commit_inbox commit;
     gateway_inbox actor_gateway;                                   ///< null: the node has no actor port
     std::shared_ptr<const tls::live_certificates> certificates{};  ///< if the configuration wants TLS
+    std::shared_ptr<const tls::live_certificates> metrics_certificates{};
   };
   void start(node);
 

@@ -1,6 +1,6 @@
 #pragma once
 /// Sessions of those who look at the tree in the console: one for each address and identity, kept for some time, since each costs
-/// the ensemble a transaction to open.
+/// the ensemble a transaction to open. Each use logs in again, so a revoked password stops working at once.
 
 #include <chrono>
 #include <cstddef>
@@ -12,7 +12,6 @@
 #include <string>
 #include <utility>
 
-#include "actors/config/credentials.hpp"
 #include "actors/http/own_client.hpp"
 #include "actors/inboxes.hpp"
 
@@ -35,8 +34,7 @@ class signed_in {
   static constexpr std::size_t max_sessions = 16;
   static constexpr auto kept = std::chrono::seconds(20);
 
-  /// The configuration outlives this object.
-  signed_in(gateway_inbox, const node_config&);
+  explicit signed_in(gateway_inbox gateway) : gateway_(std::move(gateway)) {}
 
   /// `what` has the session for itself. Throws no_answer, wrong_credentials, and what `what` throws.
   void with(const identity&, const std::function<void(own_client&)>& what);
@@ -51,11 +49,8 @@ class signed_in {
     clock::time_point used = clock::now();  ///< guarded by mutex_
   };
   std::shared_ptr<entry> find(const identity&);
-  std::unique_ptr<own_client> open(const identity&) const;
-  zkclient::sasl_login sasl_login_of(const identity&) const;
 
   const gateway_inbox gateway_;
-  const node_config& config_;
   std::mutex mutex_;
   std::map<identity, std::shared_ptr<entry>> entries_;
 };

@@ -100,7 +100,7 @@ void end_at_once(const std::exception& e) {
 
 /// Sets `http_port` to 0 if that port is optional and cannot be opened.
 std::unique_ptr<http::server> open_http_ports(node_config& config) {
-  if (config.http_port == 0 && config.metrics_port == 0) return nullptr;
+  if (config.http_port == 0 && !config.has_metrics_port()) return nullptr;
   try {
     return std::make_unique<http::server>(config);
   } catch (const std::runtime_error& e) {
@@ -108,7 +108,7 @@ std::unique_ptr<http::server> open_http_ports(node_config& config) {
     spdlog::warn(fmt::format("running without the admin port: {}; set admin.serverPort or http-port", e.what()));
   }
   config.http_port = 0;
-  return config.metrics_port != 0 ? std::make_unique<http::server>(config) : nullptr;
+  return config.has_metrics_port() ? std::make_unique<http::server>(config) : nullptr;
 }
 
 void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
@@ -158,7 +158,7 @@ class node_process {
     tls.serve(system_, ports, all_.gateways.front(), actor_gateway);
     if (web)
       web->start({all_.gateways.front(), gateway_of(config_).admin, &stats_, loops_, all_.log_writer, all_.commit,
-                  actor_gateway, tls.of_http()});
+                  actor_gateway, tls.of_http(), tls.of_metrics()});
     loop_.run();
     web = nullptr;
     if (all_.port_mover) caf::anon_send_exit(all_.port_mover.actor(), caf::exit_reason::user_shutdown);

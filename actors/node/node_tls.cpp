@@ -19,6 +19,7 @@ node_tls::node_tls(const node_config& c, node_stats& stats, audit::trail* audit)
   if (c.peer_address && !c.link_tls.certificate.empty())
     of_links_ = make("TLS between nodes", c.link_tls, tls::other_end::node);
   if (c.http_port != 0 && c.http_tls) of_http_ = make("TLS for HTTP", c.http_tls_settings(), tls::other_end::http);
+  if (c.secure_metrics_port != 0) of_metrics_ = make("TLS for metrics", c.metrics_tls, tls::other_end::client);
   keeper_ = std::make_unique<tls::certificate_keeper>(
       std::move(all), [&stats](std::int64_t first_end_s) { stats.certificate_ends_s = first_end_s; });
 }
@@ -38,6 +39,13 @@ void node_tls::add_hooks(reloader& reload) const {
     };
     keys.insert(keys.end(), {"http-certificate", "http-key", "http-key-password", "http-key-password-file"});
     reload.add("TLS for HTTP", apply, keys);
+  }
+  if (of_metrics_) {
+    const auto apply = [certificates = of_metrics_](const node_config& fresh) {
+      certificates->reload(fresh.metrics_tls);
+    };
+    reload.add("TLS for metrics", apply,
+               {"metrics-certificate", "metrics-key-password", "metrics-ca", "metrics-ca-password"});
   }
   if (of_links_) {
     const auto apply = [certificates = of_links_](const node_config& fresh) { certificates->reload(fresh.link_tls); };

@@ -22,6 +22,7 @@ class node_tls {
   /// Null: none is wanted.
   std::shared_ptr<const tls::live_certificates> of_links() const { return of_links_; }
   std::shared_ptr<const tls::live_certificates> of_http() const { return of_http_; }
+  std::shared_ptr<const tls::live_certificates> of_metrics() const { return of_metrics_; }
 
   void add_hooks(reloader&) const;
 
@@ -38,7 +39,7 @@ class node_tls {
   const node_config& config_;
   node_stats& stats_;
   audit::trail* audit_;
-  std::shared_ptr<tls::live_certificates> of_clients_, of_links_, of_http_;
+  std::shared_ptr<tls::live_certificates> of_clients_, of_links_, of_http_, of_metrics_;
   std::unique_ptr<tls::certificate_keeper> keeper_;
   std::unique_ptr<tls::tls_port> clients_, actors_, shared_;
 };

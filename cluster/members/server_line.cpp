@@ -29,12 +29,12 @@ std::string without_blanks(std::string text) {
   return text;
 }
 
-bool read_client(const std::string& text, server_line& to) {
+bool read_client(const std::string& text, std::optional<std::string>& host, std::uint16_t& port) {
   const bool only_port = text.find(':') == std::string::npos;
   const auto client = parse_endpoint(only_port ? "any:" + text : text);
   if (!client) return false;
-  to.client_port = client->port;
-  if (!only_port) to.client_host = client->host;
+  port = client->port;
+  if (!only_port) host = client->host;
   return true;
 }
 
@@ -65,7 +65,15 @@ std::optional<server_line> parse_server_line(const std::string& text) {
     if (role != "observer" && role != "participant") return std::nullopt;
     result.observer = role == "observer";
   }
-  if (semicolon != std::string::npos && !read_client(line.substr(semicolon + 1), result)) return std::nullopt;
+  if (semicolon == std::string::npos) return result;
+  const auto ports = line.substr(semicolon + 1);
+  const auto second = ports.find(';');
+  const bool has_only_tls = second == 0;
+  if (!has_only_tls && !read_client(ports.substr(0, second), result.client_host, result.client_port))
+    return std::nullopt;
+  if (second != std::string::npos &&
+      !read_client(ports.substr(second + 1), result.secure_client_host, result.secure_client_port))
+    return std::nullopt;
   return result;
 }
 

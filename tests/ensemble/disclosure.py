@@ -115,7 +115,7 @@ COMMANDS = {
     **dict.fromkeys("dump watches watches_by_path".split(), PATHS),
     **dict.fromkeys("""configuration connection_stat_reset connections dirs environment get_trace_mask hash initial_configuration
                        is_read_only last_snapshot leader monitor observer_connection_stat_reset observers ruok server_stats
-                       set_trace_mask stat_reset stats system_properties voting_view watch_summary zabstate""".split(), NOTHING),
+                       set_trace_mask shed_connections stat_reset stats system_properties voting_view watch_summary zabstate""".split(), NOTHING),
 }
 
 # Below /console/api/.
@@ -392,7 +392,7 @@ class Disclosure(harness.EnsembleTest):
         for name, reveals in COMMANDS.items():
             def probe(user):
                 status, text = self.http("/commands/" + name, user)
-                self.assertEqual(status, 403 if self.enforced and reveals == PATHS else 200, text)
+                self.assertEqual(status, 405 if name == "shed_connections" else 403 if self.enforced and reveals == PATHS else 200, text)
                 return text
             self.check(name, reveals, probe)
 

@@ -24,6 +24,19 @@ std::size_t queued_bytes_of(std::string_view token) {
   return token.size() + state_bytes;
 }
 
+bool has_superuser_identity(const connection& client) {
+  return std::ranges::count(*client.creds, zk::id{"super", ""}) != 0;
+}
+
+std::string user_of_login(std::string_view login) { return std::string(login.substr(0, login.find(':'))); }
+
+/// Hashes are compared, so that the time reveals nothing of the password.
+bool has_sasl_password(std::string_view login, const tree::sasl_users& users) {
+  const auto user = users.find(user_of_login(login));
+  return user != users.end() &&
+         tree::digest_id(login, "sha256") == tree::digest_id(user->first + ':' + user->second, "sha256");
+}
+
 }  // namespace
 
 void authenticator::on_auth(connection& client, std::int32_t xid, std::string_view body, effects& fx) {
@@ -40,8 +53,15 @@ void authenticator::on_auth(connection& client, std::int32_t xid, std::string_vi
   if (scheme == option_scheme)
     fx.log.push_back("refused an unknown option of session " + to_hex(client.session) +
                      ": the auth scheme 'troupe' accepts only 'linearizable-reads'");
-  const bool succeeded = in.ok() && authenticate(client, scheme, secret, fx);
-  if (!succeeded || scheme != "operator-if-super") audit_.record_login(client, scheme, succeeded, fx);
+  // The node's HTTP port sends its token, a line feed, and its caller's "user:password".
+  const auto token = secret.substr(0, secret.find('\n'));
+  bool succeeded = false;
+  if (scheme == "http" && token.size() < secret.size() && is_operator_token(token)) {
+    succeeded = log_in_http_caller(client, secret.substr(token.size() + 1), fx);
+  } else {
+    succeeded = in.ok() && authenticate(client, scheme, secret, fx);
+    audit_.record_login(client, scheme, succeeded, fx);
+  }
   // ZooKeeper's replies to auth carry zxid 0.
   if (succeeded) return connections_.send_status(client, xid, 0, zk::err::ok, after_reply::keep_open, fx);
   connections_.send_status(client, xid, 0, zk::err::auth_failed, after_reply::close, fx);
@@ -54,9 +74,8 @@ bool authenticator::take_mirror_order(connection& client, std::string_view frame
   const auto scheme = in.ustring();
   const auto secret = in.buffer();
   if (in.ok() && !scheme.empty()) audit_.record_login(client, scheme, authenticate(client, scheme, secret, fx), fx);
-  const bool is_superuser = std::ranges::find(*client.creds, zk::id{"super", ""}) != client.creds->end();
   client.phase = connection::state::closing;
-  fx.mirror_orders.push_back({client.id, is_superuser, std::string(frame)});
+  fx.mirror_orders.push_back({client.id, has_superuser_identity(client), std::string(frame)});
   return true;
 }
 
@@ -74,16 +93,52 @@ bool authenticator::authenticate(connection& client, std::string_view scheme, st
     if (is_superuser && !add_superuser(client, fx)) return false;
     return add_identity(client, std::move(identity), fx);
   }
-  if (scheme != "operator" && scheme != "operator-if-super") return false;
-  const bool is_valid = std::ranges::any_of(settings_.operator_tokens, [&](const std::string& token) {
+  if (scheme != "operator" || !is_operator_token(secret) || !add_superuser(client, fx)) return false;
+  client.is_operator = true;
+  return true;
+}
+
+bool authenticator::is_operator_token(std::string_view secret) const {
+  return std::ranges::any_of(settings_.operator_tokens, [&](const std::string& token) {
     return secret.size() == token.size() && CRYPTO_memcmp(secret.data(), token.data(), token.size()) == 0;
   });
-  if (!is_valid) return false;
-  if (scheme == "operator" && !add_superuser(client, fx)) return false;
-  // The HTTP port sends "operator-if-super" for each caller. It grants nothing to a caller who is not a superuser already.
-  client.is_operator =
-      std::ranges::any_of(*client.creds, [](const zk::id& id) { return id.scheme == "super" && id.name.empty(); });
-  return true;
+}
+
+/// One connection serves many HTTP requests, and each request logs in anew. Its identities replace the earlier ones, so a reload
+/// of the accounts applies to the next request. A login that changes nothing is not audited again.
+bool authenticator::log_in_http_caller(connection& client, std::string_view login, effects& fx) const {
+  const auto before = client.creds;
+  tree::credentials kept;
+  for (const auto& id : *before) {
+    if (id.scheme == "x509" && !id.name.empty() && id.name == settings_.x509_super_user) kept.push_back({"super", ""});
+    if (id.scheme == "ip" || id.scheme == "x509" || id == acl_exemption) kept.push_back(id);
+  }
+  connection_table::set_credentials(client, std::move(kept), fx);
+  bool succeeded = true;
+  if (!login.empty()) {
+    const bool by_sasl = is_sasl_login(client, login);
+    succeeded = by_sasl
+                    ? has_sasl_password(login, settings_.users) && add_sasl_identity(client, user_of_login(login), fx)
+                    : authenticate(client, "digest", login, fx);
+    if (!succeeded || *client.creds != *before) audit_.record_login(client, by_sasl ? "sasl" : "digest", succeeded, fx);
+  }
+  // HTTP has no Kerberos, so a superuser may have no other way to satisfy SASL. HTTP can satisfy all other schemes.
+  client.is_operator = is_enforced("sasl") && has_superuser_identity(client);
+  return succeeded;
+}
+
+/// HTTP does not name a scheme. Under enforced SASL a password is a digest only if the caller is admitted without SASL.
+bool authenticator::is_sasl_login(const connection& client, std::string_view login) const {
+  if (!is_enforced("sasl")) return false;
+  if (!settings_.accepts_digest) return true;
+  if (tree::digest_id(login, settings_.digest_algorithm).name == settings_.super_digest) return false;
+  if (settings_.users.contains(user_of_login(login))) return true;
+  return !is_enforced("digest") && !has_enforced_identity(client) && !has_superuser_identity(client);
+}
+
+bool authenticator::add_sasl_identity(connection& client, const std::string& user, effects& fx) const {
+  const bool is_superuser = std::ranges::count(settings_.sasl_super_users, user) != 0;
+  return add_identity(client, {"sasl", user}, fx) && (!is_superuser || add_superuser(client, fx));
 }
 
 bool authenticator::is_for_this_ensemble(const connection& client, std::string_view name, effects& fx) const {
@@ -158,10 +213,7 @@ void authenticator::on_kerberos_result(kerberos_step step, effects& fx) {
 
 void authenticator::complete_sasl(connection& client, std::int32_t xid, const std::string& user,
                                   const std::string* last_token, effects& fx) {
-  const auto& superusers = settings_.sasl_super_users;
-  const bool is_superuser = std::find(superusers.begin(), superusers.end(), user) != superusers.end();
-  if (!add_identity(client, {"sasl", user}, fx) || (is_superuser && !add_superuser(client, fx)))
-    return fail_sasl(client, xid, "the connection has too many identities", fx);
+  if (!add_sasl_identity(client, user, fx)) return fail_sasl(client, xid, "the connection has too many identities", fx);
   audit_.record_login(client, "sasl", true, fx);
   send_sasl_reply(client, xid, zk::err::ok, last_token, fx);
 }

@@ -1,5 +1,5 @@
 #pragma once
-/// Adds identities to connections: by addAuth, by SASL, and by a TLS client certificate.
+/// Adds identities to connections: by addAuth, by SASL, by a TLS client certificate, and for the HTTP port.
 
 #include <cstdint>
 #include <string>
@@ -33,6 +33,10 @@ class authenticator {
 
  private:
   bool authenticate(connection&, std::string_view scheme, std::string_view secret, effects&) const;
+  bool is_operator_token(std::string_view) const;
+  bool log_in_http_caller(connection&, std::string_view login, effects&) const;
+  bool is_sasl_login(const connection&, std::string_view login) const;
+  bool add_sasl_identity(connection&, const std::string& user, effects&) const;
   bool is_for_this_ensemble(const connection&, std::string_view name, effects&) const;
   void on_digest_md5(connection&, std::int32_t xid, std::string_view token, effects&);
   void submit_kerberos(connection&, std::int32_t xid, std::string_view token, effects&);

@@ -34,7 +34,7 @@ TEST_CASE("srvr, stat and mntr have the lines that tools parse") {
   f.stats.zxid = 0x300000007, f.stats.node_count = 5;
   auto srvr = ask(f, "srvr");
   CHECK(std::regex_search(srvr,
-                          std::regex("^Zookeeper version: [0-9]+\\.[0-9]+\\.[0-9]+-.*, built on .*\n"
+                          std::regex("^Zookeeper version: [0-9]+\\.[0-9]+\\.[0-9]+-.*, built on .* UTC\n"
                                      "Latency min/avg/max: [0-9]+/[0-9.]+/[0-9]+\nReceived: [0-9]+\nSent: [0-9]+\n"
                                      "Connections: 1\nOutstanding: 0\nZxid: 0x300000007\nMode: leader\nNode count: 5\n"
                                      "Proposal sizes last/min/max: -1/-1/-1\n$")));
