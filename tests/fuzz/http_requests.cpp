@@ -32,8 +32,11 @@ http::response answer_to(const http::request& asked) {
   const admin::settings config;
   node_stats stats;
   stats.role = node_stats::role_is::leading;
-  const admin::command_context context{
-      {config, stats}, 1, [](admin::query) { return admin::report{}; }, [](std::int64_t) {}};
+  const admin::command_context context{{config, stats},
+                                       1,
+                                       [](admin::query) { return admin::report{}; },
+                                       [](std::int64_t) {},
+                                       [](std::size_t) { return std::size_t{0}; }};
   const auto name = asked.path.substr(asked.path.rfind('/') + 1);
   auto done = admin::run_command(name, asked.parameter("traceMask"), context);
   return {done.status, http::json_type, std::move(done.json)};

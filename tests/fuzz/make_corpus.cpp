@@ -5,15 +5,22 @@
 #include <capnp/message.h>
 #include <capnp/serialize.h>
 
+#include <deque>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <utility>
 
 #include "actors/extension/audit_file.hpp"
+#include "actors/mirror/protocol/control.hpp"
+#include "actors/mirror/protocol/packets.hpp"
+#include "actors/mirror/protocol/quorum_login.hpp"
 #include "actors/peer/hello.hpp"
+#include "cluster/backup/messages.hpp"
 #include "cluster/commit/transaction_builder.hpp"
+#include "cluster/tree/digest_md5.hpp"
 #include "cluster/zab/messages.hpp"
+#include "persistence/backup/repository/container.hpp"
 #include "persistence/checkpoint/checkpoint_record.hpp"
 #include "persistence/store/state_chunk.hpp"
 #include "persistence/zookeeper/snapshot.hpp"
@@ -625,6 +632,69 @@ void zookeeper_files() {
   seed("zookeeper_files", "snappy", byte(3) + std::string("\x82SNAPPY\0\0\0\0\1\0\0\0\1\0\0\0\5\3\10abc", 25));
 }
 
+void backup_files() {
+  const auto part = [](backup::part what, std::string_view bytes) {
+    const auto size = static_cast<std::uint32_t>(bytes.size());
+    return byte(static_cast<unsigned>(what)).append(reinterpret_cast<const char*>(&size), sizeof size).append(bytes);
+  };
+  std::deque<std::string> stored;
+  std::vector<persistence::stored_entry> rows;
+  const auto delta = tree::database().take_delta();
+  rows.reserve(delta.entries.size());
+  for (const auto& row : delta.entries) {
+    auto& sealed = stored.emplace_back(persistence::sealed_header_bytes + row.value.size(), '\0');
+    persistence::seal(row.where, row.key, row.value, sealed.data());
+    rows.push_back({row.where, row.key, sealed});
+  }
+  commit::transaction_builder builder;
+  builder.changes = {{commit::change_draft::kind::create, zk::op::create, "/a", "data", {}, 0, 1}};
+  std::string records;
+  backup::append_record(records, {make_zxid(2, 1), builder.build(0, 2, 3, 4)});
+  const auto head = std::string(3, '\1') + "TROUPE-BACKUP 1\n";
+  const auto log = part(backup::part::records, records) + part(backup::part::end, "");
+  seed("backup_files", "base", byte(0) + head + part(backup::part::rows, persistence::build_chunk(rows).view()) + log);
+  seed("backup_files", "log", byte(8) + head + log);
+  seed("backup_files", "encrypted", byte(1) + head + log);
+}
+
+void status_reports() {
+  seed("status_reports", "changed", byte(0) + byte(0) + byte(2) + byte(0) + byte(1));
+  seed("status_reports", "heartbeat", byte(3).append(backup::encode(backup::heartbeat{}).view()));
+}
+
+void mirror_packets() {
+  using mirror::packet_type;
+  std::string snapshot;
+  zookeeper::write_snapshot(tree::database(), [&](std::string_view piece) { snapshot += piece; });
+  constexpr std::size_t header_bytes = 16;
+  constexpr std::size_t seal_bytes = 13;
+  std::string stream;
+  mirror::write_packet(stream, packet_type::leader_info, make_zxid(1, 0));
+  mirror::write_packet(stream, packet_type::snap, 1);
+  stream += snapshot.substr(header_bytes, snapshot.size() - header_bytes - seal_bytes) + framed("BenWasHere");
+  mirror::write_packet(stream, packet_type::new_leader, make_zxid(1, 0), "server.1=a:1:2\nversion=1");
+  mirror::write_packet(stream, packet_type::up_to_date, -1);
+  mirror::write_packet(stream, packet_type::proposal, make_zxid(1, 1),
+                       zookeeper_transaction(zk::op::create, [](jute::writer& w) {
+                         w.ustring("/a");
+                         w.buffer("data");
+                         zk::write(w, open_acl);
+                         w.boolean(false);
+                         w.i32(1);
+                       }));
+  mirror::write_packet(stream, packet_type::commit, make_zxid(1, 1));
+  mirror::write_packet(stream, packet_type::ping, 0);
+  seed("mirror_packets", "observer", byte(0) + byte(255) + stream);
+  seed("mirror_packets", "follower", byte(2) + byte(40) + stream);
+  std::string login;
+  const mirror::settings config;
+  const mirror::quorum_login first_record(config, "nonce", login);
+  login.resize(login.size() - framed("").size());
+  seed("mirror_packets", "login", byte(1) + byte(255) + login + framed(tree::digest_md5_challenge("nonce")));
+  seed("mirror_packets", "order", mirror::encode(mirror::order{}));
+  seed("mirror_packets", "answer", mirror::encode(mirror::answer{}));
+}
+
 void configurations() {
   seed("configuration", "least", "[troupe]\ndata-dir = \"data\"\n");
   seed("configuration", "ensemble",
@@ -669,6 +739,9 @@ int main(int argc, char** argv) {
   free_pages();
   audits();
   zookeeper_files();
+  backup_files();
+  status_reports();
+  mirror_packets();
   configurations();
   http_requests();
 }
