@@ -10,6 +10,7 @@
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/levels.hpp"
+#include "schema/parent_acl.hpp"
 #include "schema/sequence_counter.hpp"
 
 namespace troupe::commit {
@@ -105,11 +106,19 @@ err prepare_create(const operation& asked, const caller& who, overlay& pending, 
   if (!has_parent(asked.path)) return err::bad_arguments;
   std::string canonical;
   tree::acl_ref acl;
-  if (auto error = resolve_acl(asked, who, txn, canonical, acl); error != err::ok) return error;
+  const bool inherits_acl = !asked.open_acl && requests_parent_acl(asked.acl);
+  if (!inherits_acl)
+    if (auto error = resolve_acl(asked, who, txn, canonical, acl); error != err::ok) return error;
   auto parent_path = parent_of(asked.path);
   auto parent = pending.look(parent_path);
   if (!parent.exists) return err::no_node;
   if (!tree::allowed(parent.acl, zk::perm::create, who.creds)) return err::no_auth;
+  if (inherits_acl && parent.acl) {
+    acl = parent.acl;
+    canonical = tree::canonical(*acl);
+    if (canonical.size() > txn.acl_room) return err::marshalling_error;
+    txn.acl_room -= canonical.size();
+  }
   auto path = sequential ? txn.keep(sequential_path(asked.path, parent.creates)) : asked.path;
   if (!tree::valid_path(path)) return err::bad_arguments;
   if (pending.look(path).exists) return err::node_exists;

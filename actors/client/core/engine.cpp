@@ -182,6 +182,15 @@ void engine::begin(const close&, ticket who, std::int64_t deadline_ms) {
   machine_.close(loop_.now_ms(), who, deadline_ms);
 }
 
+void engine::add_default_acl(create& request) const {
+  if (request.acl.empty()) request.acl = settings().default_acl;
+}
+
+void engine::add_default_acl(multi& request) const {
+  for (auto& operation : request.operations)
+    if (auto* one = std::get_if<create>(&operation)) add_default_acl(*one);
+}
+
 std::size_t engine::cancel(const void* sender, std::uint64_t tag) {
   return machine_.cancel([&](ticket who) { return pending_[who].then->has_tag(sender, tag); });
 }

@@ -95,12 +95,16 @@ class engine final : outside {
   template <class Request>
   auto encoder_of(const Request& request) const {
     return [this, &request](jute::writer& out) {
-      if (!root_) return encode(out, request);
+      constexpr bool creates = std::is_same_v<Request, create> || std::is_same_v<Request, multi>;
+      if (!root_ && (!creates || settings().default_acl.empty())) return encode(out, request);
       auto translated = request;
-      root_.add_to(translated);
+      if (root_) root_.add_to(translated);
+      if constexpr (creates) add_default_acl(translated);
       encode(out, translated);
     };
   }
+  void add_default_acl(create&) const;
+  void add_default_acl(multi&) const;
 
   /// False if the request has failed, or its reply is malformed.
   template <class Reply>

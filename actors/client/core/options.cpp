@@ -5,6 +5,7 @@
 
 #include "actors/io/tls_client.hpp"
 #include "cluster/tree/path.hpp"
+#include "schema/parent_acl.hpp"
 
 namespace troupe::client {
 
@@ -48,6 +49,10 @@ void add_connect_string(const std::string& text, checked_options& to) {
 }
 
 }  // namespace
+
+zk::acl_list acl_of_parent() { return parent_acl_request(); }
+
+zk::acl_list acl_of_creator() { return {{zk::perm::all, {"auth", ""}}}; }
 
 checked_options check_options(options o) {
   checked_options out;

@@ -14,6 +14,11 @@
 
 namespace troupe::client {
 
+/// For a create: a copy of the ACL that the parent has at that moment. Mirrors, and nodes of release 0.4 or earlier, answer INVALIDACL.
+zk::acl_list acl_of_parent();
+/// All permissions for the identities that the client has logged in with, and none for others.
+zk::acl_list acl_of_creator();
+
 struct options {
   /// "host:port" of the actor ports, or connect strings: "a:3181,b:3181". They are tried in random order, with growing pauses. Names are looked up at each dial;
   /// where that takes long or fails, a node is dialled where its name last led.
@@ -40,6 +45,8 @@ struct options {
   /// Where nodes have local-sessions, a session costs no transaction until its first ephemeral znode. So long only its node knows it: it
   /// expires when the client comes to another.
   bool local_session = false;
+  /// The ACL of each create that names none, including those of recipes, upsert and ensure_path. Empty: open to anyone.
+  zk::acl_list default_acl{};
 };
 
 struct checked_options {
