@@ -37,6 +37,8 @@ class client {
   /// Closes the session within two seconds, and fails the operations that are still open. Then it waits for the callbacks, unless a
   /// callback or coroutine of this client is the caller. Callbacks and coroutines that still make calls a second later are cancelled:
   /// the frame of a task is destroyed, its get() throws code::closed, and a coroutine of another library stays suspended.
+  /// If the client holds a lock or leads an election, the order is reversed: holders are notified and calls fail, but the session
+  /// stays open until the running callbacks and coroutines have returned.
   ~client();
   client(const client&) = delete;
   client& operator=(const client&) = delete;
@@ -78,6 +80,10 @@ class client {
   operation<api::changed> update(std::string path, std::function<std::optional<std::string>(const api::data&)> change) {
     return request(api::update{std::move(path), std::move(change)});
   }
+  template <detail::owning_temporary Function>
+  operation_of_temporary<api::changed> update(std::string path, Function&& change) {
+    return request(api::update{std::move(path), std::forward<Function>(change)});
+  }
 
   // ---- reads
   operation<api::data> get_data(std::string path) { return request(api::get_data{std::move(path)}); }
@@ -103,6 +109,13 @@ class client {
   /// wait for the callback, the subscription ends with subscription_ended.
   operation<api::subscribed> subscribe(std::function<void(const api::event&)>, const std::string& path,
                                        api::scope = api::scope::subtree, zxid_t since = -1, bool with_data = true);
+  template <detail::owning_temporary Function>
+  operation_of_temporary<api::subscribed> subscribe(Function&& callback, const std::string& path,
+                                                    api::scope where = api::scope::subtree, zxid_t since = -1,
+                                                    bool with_data = true) {
+    return subscribe(std::function<void(const api::event&)>(std::forward<Function>(callback)), path, where, since,
+                     with_data);
+  }
   /// Events that have already arrived are still delivered, before the callback of this operation.
   operation<api::done> unsubscribe(std::int64_t subscription) { return request(api::unsubscribe{subscription}); }
 

@@ -32,6 +32,12 @@ struct shared_state : operation_state {
   std::optional<std::conditional_t<std::is_void_v<T>, bool, T>> value;
 };
 
+/// A temporary lambda or aggregate whose members g++ 12 would destroy twice. Unlike std::function, a lambda with captures cannot be
+/// assigned.
+template <class Function>
+concept owning_temporary = std::is_class_v<Function> && !std::is_trivially_destructible_v<Function> &&
+                           (std::is_aggregate_v<Function> || !std::is_move_assignable_v<Function>);
+
 struct task_promise {};
 
 template <class T>
@@ -158,7 +164,7 @@ class operation {
   std::shared_ptr<detail::shared_state<T>> state_;
 };
 
-/// The operation of a request that was passed as a temporary. g++ 12 corrupts memory if such a struct is built inside a co_await
+/// The operation of a request or lambda that was passed as a temporary. g++ 12 corrupts memory if either is built inside a co_await
 /// expression, so there this type turns the crash into a compile error.
 #if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
 template <class T>
@@ -167,7 +173,8 @@ struct operation_of_temporary : operation<T> {
   auto operator co_await() & { return operation<T>::operator co_await(); }
   auto operator co_await() && {
     static_assert(sizeof(T) == 0,
-                  "g++ 12 miscompiles a temporary request inside co_await: put the request into a variable first");
+                  "g++ 12 miscompiles a temporary request or lambda inside co_await: put it into a variable, and pass "
+                  "that without std::move");
     return operation<T>::operator co_await();
   }
 };
