@@ -80,7 +80,8 @@ TEST_CASE("no lock is held by the word of a node without a quorum, and nobody is
   program of;
   const auto path = fresh_path("lock");
   client::blocking_client holder(of.system, of.links, reader_at({actor_ports().front()}));
-  const auto held = recipes::spawn_lock(of.system, holder.actor(), {.path = path, .patience = 100ms});
+  const auto held =
+      recipes::spawn_lock(of.system, holder.actor(), {.path = path, .patience = 100ms, .time_to_stop = 1ms});
   of.ask<recipes::lock_held>(held, recipes::acquire{});
   all.kill(2);
   all.kill(3);

@@ -61,7 +61,7 @@ TEST_CASE("who holds a lock is told that it is lost when there is no connection 
   c::options o;
   o.nodes = {"127.0.0.1:" + std::to_string(proxy.port())}, o.session_timeout = 30s;
   auto path = fresh_path("lock-cut-off");
-  auto lock = r::spawn_lock(p.system, p.spawn(o), {path, "", 200ms});
+  auto lock = r::spawn_lock(p.system, p.spawn(o), {.path = path, .patience = 200ms, .time_to_stop = 1ms});
   p.ask<r::lock_held>(lock, r::acquire{});
   proxy.cut();
   p.next<r::lock_lost>();

@@ -10,3 +10,16 @@ add_executable(lock_driver lock_driver.cpp)
 target_link_libraries(lock_driver PRIVATE troupe_async troupe_warnings)
 target_compile_options(lock_driver PRIVATE -O0)
 troupe_python_test(library foreign_locks.py $<TARGET_FILE:lock_driver>)
+
+troupe_doctest(library_recipe_promises test_headers_caf SOURCES recipe_promises.cpp LINK troupe_testing troupe_recipes)
+add_test(NAME library/recipe_promises COMMAND library_recipe_promises)
+set_tests_properties(library/recipe_promises PROPERTIES LABELS library TIMEOUT 300 ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>")
+troupe_test_needs(library/recipe_promises troupe)
+
+if(NOT TROUPE_SANITIZE)  # g++ cannot link libraries that have clang's sanitizers
+  set(archives async recipe_logic client_core sockets tree schema base)
+  list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:troupe_\\0>")
+  troupe_python_test(library temporaries.py ${CMAKE_BINARY_DIR}/generated ${archives})
+endif()
+add_library(library_temporaries OBJECT EXCLUDE_FROM_ALL temporaries.cpp)  # gives clang-tidy its compile command
+target_link_libraries(library_temporaries PRIVATE troupe_async)

@@ -3,6 +3,7 @@
 import java.util.*;
 import java.util.concurrent.*;
 import org.apache.curator.framework.*;
+import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.apache.curator.framework.recipes.locks.*;
 import org.apache.curator.retry.RetryOneTime;
 
@@ -10,6 +11,11 @@ public class CuratorLocks {
   /** Returns what releases the lock, or null after the timeout. */
   static AutoCloseable acquire(CuratorFramework zk, String kind, String path, int waitMs) throws Exception {
     if (kind.equals("semaphore")) return new InterProcessSemaphoreV2(zk, path, 2).acquire(waitMs, TimeUnit.MILLISECONDS);
+    if (kind.equals("latch")) {
+      LeaderLatch latch = new LeaderLatch(zk, path);
+      latch.start();
+      return latch.await(waitMs, TimeUnit.MILLISECONDS) ? latch : null;
+    }
     InterProcessReadWriteLock pair = new InterProcessReadWriteLock(zk, path);
     InterProcessMutex lock = kind.equals("read") ? pair.readLock() : kind.equals("write") ? pair.writeLock() : new InterProcessMutex(zk, path);
     return lock.acquire(waitMs, TimeUnit.MILLISECONDS) ? lock::release : null;

@@ -60,6 +60,7 @@ void callback_thread::stop() {
 }
 
 void callback_thread::post(std::function<void()> callback) {
+  ++posted_;
   std::function<void()> guarded = [this, callback = std::move(callback)] {
     try {
       callback();

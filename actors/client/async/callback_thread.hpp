@@ -1,6 +1,8 @@
 #pragma once
 /// Runs the callbacks and coroutines of a client, one at a time. It is not the I/O thread, so a slow callback costs no session.
 
+#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -26,6 +28,7 @@ class callback_thread {
   /// A callback has destroyed the client, so the receivers of events and log lines may be gone too.
   void drop_notifications() { notifies_ = false; }
   void log(std::string line);
+  std::uint64_t posted_count() const { return posted_; }
 
  private:
   void drain();
@@ -33,6 +36,7 @@ class callback_thread {
 
   const std::function<void(std::string_view)> log_;
   task_queue tasks_;
+  std::atomic<std::uint64_t> posted_ = 0;
   bool stopped_ = false;
   bool notifies_ = true;
 };

@@ -93,10 +93,11 @@ client::client(api::options options)
 }
 
 client::~client() {
-  runtime_->shut_down();
+  const bool is_in_callback = callback_thread_.get_id() == std::this_thread::get_id();
+  runtime_->shut_down(!is_in_callback);
   io_thread_.join();
   callbacks_->stop();
-  if (callback_thread_.get_id() == std::this_thread::get_id()) {
+  if (is_in_callback) {
     callbacks_->drop_notifications();
     callback_thread_.detach();
   } else {

@@ -108,7 +108,20 @@ void recipe::notify(std::function<void()> callback) {
   });
 }
 
+void recipe::post(std::function<void()> task) {
+  host_->post([self = shared_from_this(), task = std::move(task)] {
+    if (!self->detached_) task();
+  });
+}
+
 // ---- What the logic needs
+
+void recipe::retrying_after(std::int32_t code) {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_log_) return;
+  next_log_ = now + std::chrono::minutes(1);
+  host_->callbacks()->log(std::string(failure_for(code).what()) + "; retrying in the background");
+}
 
 void recipe::ask(recipes::client_request request, std::function<void(const recipes::answer&)> then) {
   const auto handler = [self = shared_from_this(), then = std::move(then)](const auto& reply) {

@@ -70,6 +70,10 @@ class recipe : public std::enable_shared_from_this<recipe>, protected recipes::s
   }
   /// Runs a callback of the program on the callback thread, unless the handle has been destroyed by then.
   void notify(std::function<void()>);
+  /// From any thread: runs the task on the I/O thread, unless the recipe has ended.
+  void post(std::function<void()>);
+  std::shared_ptr<void> register_holder() const { return host_->register_holder(); }
+  const std::string& recipe_path() const { return path_; }
 
   void ask(recipes::client_request, std::function<void(const recipes::answer&)>) final;
   number watch(std::string path, api::scope, zxid_t since, bool with_data,
@@ -78,6 +82,7 @@ class recipe : public std::enable_shared_from_this<recipe>, protected recipes::s
   number after(std::chrono::milliseconds, std::function<void()>) final;
   void forget(number timer) final;
   std::string token() final { return recipes::random_token(); }
+  void retrying_after(std::int32_t code) final;
 
  private:
   void attach();
@@ -107,6 +112,7 @@ class recipe : public std::enable_shared_from_this<recipe>, protected recipes::s
   bool detached_ = false;
   bool read_only_ = false;
   number last_ = 0;
+  std::chrono::steady_clock::time_point next_log_{};
   std::uint64_t session_watcher_ = 0;
   std::shared_ptr<void> shutdown_delay_;
   std::map<std::uint64_t, std::shared_ptr<api::completion>> calls_;

@@ -1,11 +1,13 @@
 #include "actors/client/async/recipes.hpp"
 
+#include <list>
 #include <set>
 
 #include "actors/client/async/recipe.hpp"
 #include "actors/client/recipes/logic/belonging.hpp"
 #include "actors/client/recipes/logic/counting.hpp"
 #include "actors/client/recipes/logic/gathering.hpp"
+#include "actors/client/recipes/logic/leader_latch.hpp"
 
 namespace troupe::async {
 
@@ -26,6 +28,7 @@ class participation : public recipe {
   }
   void finish_leaving(std::int32_t code) {
     for (const auto& open : std::exchange(leaving_, {})) open.finish(code);
+    if (code != 0) return;  // The logic repeats a refused delete.
     if (const auto then = std::exchange(on_end_, nullptr)) then();
   }
   virtual void withdraw() = 0;
@@ -52,58 +55,105 @@ class participation : public recipe {
   std::function<void()> on_end_;
 };
 
+/// What the program's threads can read of a lock or an election.
+class tenure : public recipe {
+ public:
+  api::check fence() {
+    const auto entry = latest();
+    if (!entry) throw std::logic_error(recipe_path() + " has no fence yet: wait for acquire() or elected() first");
+    return recipes::fence(recipe_path(), *entry);
+  }
+
+ protected:
+  using recipe::recipe;
+  ~tenure() = default;
+
+  /// The reply that grants the lock may arrive while the client is being destroyed.
+  void expect_tenure() { holder_ = register_holder(); }
+  void begin_tenure(const recipes::lock_held& entry) {
+    const std::lock_guard guard(mutex_);
+    latest_ = entry;
+    held_ = true;
+  }
+  /// The program has given the lock up. After a mere loss, it may still be working.
+  void end_tenure() {
+    held_ = false;
+    holder_ = nullptr;
+  }
+  std::optional<recipes::lock_held> latest() {
+    const std::lock_guard guard(mutex_);
+    return latest_;
+  }
+
+  std::atomic<bool> held_ = false;
+
+ private:
+  std::shared_ptr<void> holder_;
+  std::mutex mutex_;  ///< guards latest_
+  std::optional<recipes::lock_held> latest_;
+};
+
 }  // namespace detail
 
 // ---- lock
 
 template <>
-class detail::handle<lock>::implementation final : public recipe {
+class detail::handle<lock>::implementation final : public detail::tenure {
  public:
   implementation(client& zk, const recipes::lock_options& options, std::function<void()> on_lost)
-      : recipe(zk, "lock", options.path),
-        lock_path_(options.path),
+      : tenure(zk, "lock", options.path),
         on_lost_(keep_callback(std::move(on_lost))),
-        logic_(*this, options, [this] { lose(); }) {
+        logic_(
+            *this, options, [this] { lose(); }, recipes::lock_state::notice::queued) {
     recipes::check_lock_options(options);
   }
 
   void acquire(std::chrono::milliseconds wait, const open_call<recipes::lock_held>& open) {
-    logic_.acquire(wait, [this, open](std::int32_t code, const std::string& why, const recipes::lock_held& entry) {
-      if (code == 0) {
-        const std::lock_guard guard(mutex_);
-        latest_ = entry;
-        held_ = true;
-      }
-      open.finish(code, entry, why);
-    });
+    logic_.acquire(wait, finishing(open));
+  }
+  void try_acquire(std::chrono::milliseconds wait, const open_call<std::optional<recipes::lock_held>>& open) {
+    logic_.try_acquire(wait, finishing(open));
   }
   void release(const open_call<api::done>& open) {
-    held_ = false;
+    end_tenure();
     logic_.release([open](std::int32_t code) { open.finish(code); });
   }
-  bool held() const { return held_; }
-  api::check fence() {
-    const std::lock_guard guard(mutex_);
-    if (!latest_) throw std::logic_error("lock " + lock_path_ + " has no fence yet: wait for acquire() first");
-    return recipes::fence(lock_path_, *latest_);
+  bool held() {
+    if (held_) return true;
+    if (const auto fencing = unseen_loss_.exchange(0)) acknowledge(fencing);
+    return false;
   }
 
  private:
+  template <class Result>
+  recipes::lock_state::acquire_handler finishing(const open_call<Result>& open) {
+    expect_tenure();
+    return [this, open](std::int32_t code, const std::string& why, const recipes::lock_held& entry) {
+      if (code == recipes::lock_busy) return open.finish(0);
+      if (code == 0) begin_tenure(entry);
+      open.finish(code, entry, why);
+    };
+  }
   void lose() {
+    unseen_loss_ = logic_.fencing();
     held_ = false;
-    if (on_lost_) notify([this] { (*on_lost_)(); });
+    if (!on_lost_) return;
+    notify([this] { (*on_lost_)(); });
+    // A task of its own, because the callback may throw.
+    notify([this, fencing = logic_.fencing()] { acknowledge(fencing); });
+  }
+  void acknowledge(zxid_t fencing) {
+    post([this, fencing] { logic_.acknowledge_loss(fencing); });
   }
   void on_session(const api::session_event& change) override { logic_.on_session(change); }
   void end(std::function<void()> then) override {
-    logic_.release([then = std::move(then)](std::int32_t) { then(); });
+    end_tenure();
+    logic_.end(std::move(then));
   }
 
-  const std::string lock_path_;
   const std::function<void()>* const on_lost_;
   recipes::lock_state logic_;
-  std::atomic<bool> held_ = false;
-  std::mutex mutex_;  ///< guards latest_
-  std::optional<recipes::lock_held> latest_;
+  std::atomic<zxid_t> unseen_loss_ = 0;  ///< the fencing token of a loss that `held` has not reported yet
 };
 
 lock::lock(client& zk, const recipes::lock_options& options, std::function<void()> on_lost)
@@ -113,6 +163,11 @@ operation<recipes::lock_held> lock::acquire(std::chrono::milliseconds wait) cons
   return recipe_->call<recipes::lock_held>(std::bind_front(&implementation::acquire, recipe_.get(), wait));
 }
 
+operation<std::optional<recipes::lock_held>> lock::try_acquire(std::chrono::milliseconds wait) const {
+  return recipe_->call<std::optional<recipes::lock_held>>(
+      std::bind_front(&implementation::try_acquire, recipe_.get(), wait));
+}
+
 operation<api::done> lock::release() const {
   return recipe_->call<api::done>(std::bind_front(&implementation::release, recipe_.get()));
 }
@@ -120,6 +175,92 @@ operation<api::done> lock::release() const {
 bool lock::held() const { return recipe_->held(); }
 
 api::check lock::fence() const { return recipe_->fence(); }
+
+// ---- election
+
+template <>
+class detail::handle<election>::implementation final : public detail::tenure, recipes::leader_latch::listener {
+ public:
+  implementation(client& zk, const recipes::lock_options& options, std::function<void(bool)> on_change)
+      : tenure(zk, "election", options.path),
+        on_change_(keep_callback(std::move(on_change))),
+        logic_(*this, *this, options) {}
+
+  void elected(std::chrono::milliseconds wait, const open_call<recipes::lock_held>& open) {
+    if (held_) return open.finish(0, *latest());
+    const auto added = waiting_.insert(waiting_.end(), {open, 0});
+    if (wait.count() <= 0) return;
+    added->timeout = after(wait, [this, added] {
+      added->open.finish(api::code::deadline_passed, {},
+                         "timed out: another candidate leads, or no node accepted the connection");
+      waiting_.erase(added);
+    });
+  }
+  void step_down(const open_call<api::done>& open) {
+    logic_.step_down([open](std::int32_t code) { open.finish(code); });
+  }
+  void leader(const open_call<recipes::leader>& open) {
+    recipes::read_leader(*this, recipe_path(),
+                         [open](std::int32_t code, const recipes::leader& found) { open.finish(code, found); });
+  }
+  bool is_leader() const { return held_; }
+
+ private:
+  struct waiter {
+    open_call<recipes::lock_held> open;
+    number timeout;
+  };
+
+  void begin() override {
+    expect_tenure();
+    logic_.start();
+  }
+  void on_session(const api::session_event& change) override { logic_.on_session(change); }
+  void end(std::function<void()> then) override {
+    end_tenure();
+    finish_waiting(api::code::cancelled, {}, {});
+    logic_.end(std::move(then));
+  }
+  void on_elected(const recipes::lock_held& entry) override {
+    begin_tenure(entry);
+    if (on_change_) notify([this] { (*on_change_)(true); });
+    finish_waiting(0, entry, {});
+  }
+  void on_deposed() override {
+    held_ = false;
+    if (on_change_) notify([this] { (*on_change_)(false); });
+  }
+  void on_error(std::int32_t code, const std::string& why) override { finish_waiting(code, {}, why); }
+  void finish_waiting(std::int32_t code, const recipes::lock_held& entry, const std::string& why) {
+    for (const auto& one : std::exchange(waiting_, {})) {
+      forget(one.timeout);
+      one.open.finish(code, entry, why);
+    }
+  }
+
+  const std::function<void(bool)>* const on_change_;
+  recipes::leader_latch logic_;
+  std::list<waiter> waiting_;
+};
+
+election::election(client& zk, const recipes::lock_options& options, std::function<void(bool)> on_change)
+    : handle{recipe::start<implementation>(zk, options, std::move(on_change))} {}
+
+operation<recipes::lock_held> election::elected(std::chrono::milliseconds wait) const {
+  return recipe_->call<recipes::lock_held>(std::bind_front(&implementation::elected, recipe_.get(), wait));
+}
+
+bool election::is_leader() const { return recipe_->is_leader(); }
+
+operation<api::done> election::step_down() const {
+  return recipe_->call<api::done>(std::bind_front(&implementation::step_down, recipe_.get()));
+}
+
+operation<recipes::leader> election::leader() const {
+  return recipe_->call<recipes::leader>(std::bind_front(&implementation::leader, recipe_.get()));
+}
+
+api::check election::fence() const { return recipe_->fence(); }
 
 // ---- counter
 

@@ -4,10 +4,11 @@
 /// Each class is a handle that any thread may use, and copies refer to the same recipe. Destroying the last copy waits for a running
 /// callback of the recipe, and cleans up in the background: a lock is released, a member leaves. Constructors throw
 /// std::invalid_argument for an invalid path. Recipes retry lost requests, and wait for a connection without a deadline; only
-/// counter::value fails at the client's deadline.
+/// counter::value and election::leader fail at the client's deadline.
 
 #include "actors/client/async/client.hpp"
 #include "actors/client/recipes/logic/cache_state.hpp"
+#include "actors/client/recipes/logic/leader.hpp"
 #include "actors/client/recipes/logic/lock_state.hpp"
 #include "actors/client/recipes/logic/queueing.hpp"
 
@@ -26,6 +27,7 @@ struct handle {
 class lock : detail::handle<lock> {
  public:
   /// `on_lost` is called when the session expires or closes, the entry is deleted, or no node was connected for `patience`.
+  /// Then stop the work, and release: after `patience` the entry still keeps others out (lock_options::time_to_stop).
   lock(client&, const recipes::lock_options&, std::function<void()> on_lost = {});
   template <std::convertible_to<std::string> Text>
   lock(client& zk, const Text& path, std::function<void()> on_lost = {})
@@ -33,11 +35,37 @@ class lock : detail::handle<lock> {
 
   /// Fails with OPERATIONTIMEOUT after `wait`; 0 has no limit.
   operation<recipes::lock_held> acquire(std::chrono::milliseconds wait = {}) const;
-  /// Also cancels an `acquire`.
+  /// Does not wait for other holders: empty if the lock is taken. `wait` limits the time for the ensemble's answer.
+  operation<std::optional<recipes::lock_held>> try_acquire(
+      std::chrono::milliseconds wait = recipes::try_lock_deadline) const;
+  /// Also cancels an `acquire`. If the delete is refused, the call fails, and the delete is repeated in the background.
   operation<api::done> release() const;
+  /// Turns false at a loss, even while `on_lost` waits for the callback thread.
   bool held() const;
   /// As the first operation of a multi, makes the multi fail unless the latest acquisition still holds. Throws std::logic_error
   /// before the first acquisition.
+  api::check fence() const;
+};
+
+/// A candidate for leadership, which can share its path with Curator's LeaderLatch. It stands from construction to destruction,
+/// also after an error or a session expiry. Without a connection for `patience` it stops leading but keeps its entry, so it leads again,
+/// with the same fencing token, if the session has survived.
+class election : detail::handle<election> {
+ public:
+  /// `on_change` gets true and false in turn. lock_options::data identifies the candidate.
+  election(client&, const recipes::lock_options&, std::function<void(bool leads)> on_change = {});
+  template <std::convertible_to<std::string> Text>
+  election(client& zk, const Text& path, std::function<void(bool leads)> on_change = {})
+      : election(zk, recipes::lock_options{.path = path}, std::move(on_change)) {}
+
+  /// Finishes when this candidate leads. Fails with OPERATIONTIMEOUT after `wait` (0 has no limit), or if the candidacy is refused.
+  operation<recipes::lock_held> elected(std::chrono::milliseconds wait = {}) const;
+  /// Is current even while `on_change` waits for the callback thread.
+  bool is_leader() const;
+  /// Queues up again after the other candidates.
+  operation<api::done> step_down() const;
+  operation<recipes::leader> leader() const;
+  /// As lock::fence.
   api::check fence() const;
 };
 

@@ -31,7 +31,7 @@ runtime::runtime(api::checked_options settings)
 
 void runtime::run() {
   this_thread_role = thread_role::io;
-  while (!stopped_) turn();
+  while (!stopped_ && !(closing_session_ && session_closed_)) turn();
   {
     const std::lock_guard lock(mutex_);
     engine_.abandon();
@@ -62,19 +62,59 @@ void runtime::handle_events(const std::vector<pollfd>& sockets) {
   engine_.on_tick(now_ms());
 }
 
-void runtime::shut_down() {
-  post([this] { close_session(now_ms() + shutdown_step.count()); });
+void runtime::shut_down(bool may_wait_for_callbacks) {
+  post([=, this] { await_cleanups(now_ms() + shutdown_step.count(), may_wait_for_callbacks); });
 }
 
-void runtime::close_session(std::int64_t latest_ms) {
+void runtime::await_cleanups(std::int64_t latest_ms, bool may_wait_for_callbacks) {
   if (cleanups_.use_count() > 1 && now_ms() < latest_ms) {
-    start_timer(std::chrono::milliseconds(1), [this, latest_ms] { close_session(latest_ms); });
+    start_timer(std::chrono::milliseconds(1), [=, this] { await_cleanups(latest_ms, may_wait_for_callbacks); });
     return;
   }
-  submit(api::close{}, shutdown_step, on_io_thread<api::done>([](const auto&) {}));
+  const bool may_hold = holders_.use_count() > 1 && last_session_.session != 0;
+  may_hold&& may_wait_for_callbacks ? drain() : close_session();
+}
+
+void runtime::drain() {
+  auto current = last_session_;
+  const auto deadline = current.state == api::session_state::connected ? current.timeout : shutdown_step;
+  {
+    const std::lock_guard lock(mutex_);
+    draining_ = true;
+    // This reply follows those of the requests in flight, which may resume a holder.
+    engine_.submit(api::exists{"/"}, deadline.count(),
+                   on_io_thread<api::existing>([this](const auto&) { await_callbacks(INT64_MAX); }));
+  }
+  abandon_when_expired(now_ms(), current.timeout);
+  current.state = api::session_state::closed;
+  publish_session(current);
+}
+
+/// Waits for the queued callbacks, and for those that they cause. Retry loops cause more forever, so these get only a second.
+void runtime::await_callbacks(std::int64_t latest_ms) {
+  const auto count_if_idle = callbacks_->posted_count() + 1;
+  callbacks_->post([=, this] {
+    post([=, this] {
+      if (callbacks_->posted_count() == count_if_idle || now_ms() >= latest_ms) return close_session();
+      await_callbacks(std::min(latest_ms, now_ms() + shutdown_step.count()));
+    });
+  });
+}
+
+/// A callback may be blocked by a request that waits for a connection without a deadline.
+void runtime::abandon_when_expired(std::int64_t connected_ms, std::chrono::milliseconds timeout) {
+  const std::lock_guard lock(mutex_);
+  if (engine_.session().state == api::session_state::connected) connected_ms = now_ms();
+  if (now_ms() - connected_ms > timeout.count()) return engine_.abandon();
+  start_timer(shutdown_step, [=, this] { abandon_when_expired(connected_ms, timeout); });
+}
+
+void runtime::close_session() {
+  closing_session_ = true;
   // The program's own `close` may be in flight, with a longer deadline.
   start_timer(shutdown_step, [this] { stopped_ = true; });
-  watch_session([this](const api::session_event& change) { stopped_ |= change.state == api::session_state::closed; });
+  const std::lock_guard lock(mutex_);
+  engine_.submit(api::close{}, shutdown_step.count(), on_io_thread<api::done>([](const auto&) {}));
 }
 
 runtime::timer runtime::start_timer(std::chrono::milliseconds delay, std::function<void()> task) {
@@ -110,7 +150,9 @@ void runtime::resolve(std::size_t node, const endpoint& where) {
 
 api::session_event runtime::session() {
   const std::lock_guard lock(mutex_);
-  return engine_.session();
+  auto current = engine_.session();
+  if (draining_) current.state = api::session_state::closed;
+  return current;
 }
 
 std::string runtime::why_closed() {
@@ -124,10 +166,16 @@ std::uint64_t runtime::watch_session(std::function<void(const api::session_event
   return last_number_;
 }
 
+void runtime::publish_session(const api::session_event& change) {
+  if (last_session_.state == api::session_state::closed) return;
+  last_session_ = change;
+  for (const auto& [number, handler] : session_handlers_) handler(change);
+}
+
 void runtime::on_session(const api::session_event& change) {
   post([this, change] {
-    last_session_ = change;
-    for (const auto& [number, handler] : session_handlers_) handler(change);
+    session_closed_ = change.state == api::session_state::closed;
+    publish_session(change);
   });
   while (change.state == api::session_state::closed && !subscribers_.empty())
     on_unsubscribed(subscribers_.begin()->first);
@@ -138,6 +186,10 @@ void runtime::on_session(const api::session_event& change) {
 std::int64_t runtime::subscribe(const std::string& path, api::scope where, zxid_t since, bool with_data,
                                 event_handler handler, api::completion_ptr<api::subscribed> then) {
   const std::lock_guard lock(mutex_);
+  if (draining_) {
+    then->fail(closed_failure());
+    return 0;
+  }
   const auto subscription = engine_.subscribe(path, where, since, with_data, 0, std::move(then));
   if (subscription != 0) subscribers_[subscription] = std::move(handler);
   tasks_->wake();
@@ -151,6 +203,7 @@ void runtime::drop_subscription(std::int64_t subscription) {
 }
 
 void runtime::on_event(std::int64_t subscription, api::event&& what) {
+  if (draining_) return;
   if (const auto found = subscribers_.find(subscription); found != subscribers_.end()) found->second(std::move(what));
 }
 

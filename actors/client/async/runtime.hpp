@@ -24,7 +24,7 @@ class runtime final : api::poller, api::engine_listener {
 
   // ---- from any thread
   /// Gives recipes a second to clean up, and the session another second to close.
-  void shut_down();
+  void shut_down(bool may_wait_for_callbacks);
   const std::shared_ptr<callback_thread>& callbacks() const { return callbacks_; }
   const api::options& settings() const { return engine_.settings(); }
   /// Runs the task on the I/O thread, or drops it if that thread has ended.
@@ -37,6 +37,7 @@ class runtime final : api::poller, api::engine_listener {
               api::completion_ptr<api::reply_to<Request>> then) {
     {
       const std::lock_guard lock(mutex_);
+      if (draining_) return then->fail(closed_failure());
       engine_.submit(request, deadline.count(), std::move(then));
     }
     tasks_->wake();
@@ -71,11 +72,19 @@ class runtime final : api::poller, api::engine_listener {
   void cancel_timer(const timer& which) { timers_.erase(which); }
   /// `shut_down` waits for the result to be destroyed.
   std::shared_ptr<void> delay_shutdown() const { return cleanups_; }
+  /// While the result exists, a callback may be working under a lock, so `shut_down` closes the session last.
+  std::shared_ptr<void> register_holder() const { return holders_; }
 
  private:
   void turn();
   void handle_events(const std::vector<pollfd>&);
-  void close_session(std::int64_t latest_ms);
+  void await_cleanups(std::int64_t latest_ms, bool may_wait_for_callbacks);
+  void drain();
+  void await_callbacks(std::int64_t latest_ms);
+  void abandon_when_expired(std::int64_t connected_ms, std::chrono::milliseconds timeout);
+  void close_session();
+  void publish_session(const api::session_event&);
+  static api::failure closed_failure() { return {api::code::closed, "the client is closed"}; }
 
   std::int64_t now_ms() const override;
   bool watch(int fd, std::uint32_t events) override;
@@ -95,9 +104,13 @@ class runtime final : api::poller, api::engine_listener {
   std::map<timer, std::function<void()>> timers_;
   std::uint64_t last_number_ = 0;
   const std::shared_ptr<void> cleanups_ = std::make_shared<char>();
+  const std::shared_ptr<void> holders_ = std::make_shared<char>();
+  bool closing_session_ = false;
+  bool session_closed_ = false;
   bool stopped_ = false;
 
-  std::mutex mutex_;  ///< guards what follows
+  std::mutex mutex_;       ///< guards what follows
+  bool draining_ = false;  ///< the program sees a closed client, but the session is still open
   std::map<int, std::uint32_t> sockets_;
   std::map<std::int64_t, event_handler> subscribers_;
   api::engine engine_;

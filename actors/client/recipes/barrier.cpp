@@ -50,6 +50,7 @@ class barrier_actor final : public recipe_actor, gathering::port {
   void refused(std::int32_t code) override {
     inside_ = false;
     for (auto* all : {&entering_, &leaving_}) deliver(*all, client::make_error(code));
+    if (code != client::code::closed) return retrying_after(code);
     if (auto then = std::exchange(end_, nullptr)) then();
   }
   /// Departs as by the message: behind the others.

@@ -19,9 +19,26 @@ recipe::~recipe() {
 lock::lock(client::blocking_client& zk, std::string path, std::chrono::milliseconds wait)
     : lock(zk, recipes::lock_options{.path = std::move(path)}, wait) {}
 
-lock::lock(client::blocking_client& zk, recipes::lock_options o, std::chrono::milliseconds wait)
-    : recipe(zk, "lock", o.path, [&](auto& system, auto& client) { return recipes::spawn_lock(system, client, o); }),
-      held_(ask<recipes::lock_held>(recipes::acquire{wait})) {}
+lock::lock(client::blocking_client& zk, recipes::lock_options o, std::chrono::milliseconds wait) : lock(o, zk) {
+  held_ = ask<recipes::lock_held>(recipes::acquire{wait});
+}
+
+lock::lock(const recipes::lock_options& o, client::blocking_client& zk)
+    : recipe(zk, "lock", o.path, [&](auto& system, auto& client) { return recipes::spawn_lock(system, client, o); }) {}
+
+std::optional<lock> lock::try_acquire(client::blocking_client& zk, const recipes::lock_options& o,
+                                      std::chrono::milliseconds wait) {
+  lock result(o, zk);
+  const auto attempt = result.ask<recipes::lock_attempt>(recipes::try_acquire{wait});
+  if (!attempt.held) return std::nullopt;
+  result.held_ = *attempt.held;
+  return result;
+}
+
+void lock::release() {
+  lost_ = true;
+  ask<client::done>(recipes::release{});
+}
 
 bool lock::held() {
   if (!lost_)

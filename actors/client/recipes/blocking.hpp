@@ -68,14 +68,26 @@ class lock : public recipe {
   /// Waits until it is held, at most for `wait`: then deadline_passed is thrown. 0: for ever.
   lock(client::blocking_client&, std::string path, std::chrono::milliseconds wait = std::chrono::milliseconds(0));
   lock(client::blocking_client&, recipes::lock_options, std::chrono::milliseconds wait = std::chrono::milliseconds(0));
-  /// False from when the lock was lost: the session has expired, the entry was deleted, there was no connection for too long.
+  /// Does not wait for other holders: empty if the lock is taken. `wait` limits the time for the ensemble's answer.
+  static std::optional<lock> try_acquire(client::blocking_client&, const recipes::lock_options&,
+                                         std::chrono::milliseconds wait = recipes::try_lock_deadline);
+  template <std::convertible_to<std::string> Text>
+  static std::optional<lock> try_acquire(client::blocking_client& zk, const Text& path,
+                                         std::chrono::milliseconds wait = recipes::try_lock_deadline) {
+    return try_acquire(zk, recipes::lock_options{.path = path}, wait);
+  }
+  /// False once the session has expired, the entry was deleted, or there was no connection for `patience`. Then stop, and release.
   bool held();
+  /// Unlike the destructor, waits for the delete and throws its refusal. Both repeat a refused delete in the background.
+  void release();
   /// The first operation of a multi whose others are done only while the lock is held, however late they come.
   client::check fence() const { return recipes::fence(path(), held_); }
   /// Grows from holder to holder: for what stands outside of the tree, which is to refuse smaller ones than it has seen.
   zxid_t fencing() const { return held_.fencing; }
 
  private:
+  lock(const recipes::lock_options&, client::blocking_client&);  ///< does not acquire
+
   recipes::lock_held held_;
   bool lost_ = false;
 };

@@ -1,7 +1,5 @@
 #include "actors/client/recipes/election.hpp"
 
-#include <stdexcept>
-
 #include "actors/client/recipes/logic/lock_state.hpp"
 
 namespace troupe::recipes {
@@ -14,10 +12,13 @@ class candidate_actor final : public recipe_actor, contender::port {
       : recipe_actor(cfg, std::move(client)),
         path_(o.line.path),
         who_(std::move(o.who)),
-        contender_(*this, *this, std::move(o.line)) {}
+        contender_(*this, *this, std::move(o.line), container_levels) {}
   const char* name() const override { return "troupe candidate"; }
 
  private:
+  /// Programs list the candidates, so the path stays when the last one has left.
+  static constexpr int container_levels = 0;
+
   caf::message_handler handlers() override {
     return {[this](const step_down&) { return on_step_down(); }, [this](const ask_leader&) { return on_ask(); }};
   }
@@ -36,17 +37,8 @@ class candidate_actor final : public recipe_actor, contender::port {
   }
 
   void on_ask() {
-    auto promise = owe();
-    ask(client::get_children{path_}, [this, promise](const answer& a) mutable {
-      if (a.is(zk::err::no_node)) return promise.deliver(leader{});
-      if (!a.ok()) return promise.deliver(client::make_error(a.code));
-      auto line = line_of(a.as<client::children>().names);
-      if (line.empty()) return promise.deliver(leader{});
-      ask(client::get_data{child(path_, line.front())}, [promise](const answer& d) mutable {
-        if (d.is(zk::err::no_node)) return promise.deliver(leader{});
-        if (!d.ok()) return promise.deliver(client::make_error(d.code));
-        promise.deliver(leader{d.as<client::data>().bytes, d.as<client::data>().stat.czxid});
-      });
+    read_leader(*this, path_, [promise = owe()](std::int32_t code, const leader& found) {
+      code ? promise.deliver(client::make_error(code)) : promise.deliver(found);
     });
   }
 
@@ -56,7 +48,18 @@ class candidate_actor final : public recipe_actor, contender::port {
 
   void held(zxid_t fencing, const std::string&) override {
     leads_ = true;
+    fencing_ = fencing;
     if (who_) send(who_, elected{fencing});
+  }
+  /// CAF answers a request when its handler returns, so the leader's earlier work has ended by then.
+  bool keep_in_doubt() override {
+    if (!who_) return false;
+    const auto stopped = [this, fencing = fencing_] {
+      if (fencing == fencing_ && contender_.holding()) contender_.leave();
+    };
+    if (std::exchange(leads_, false))
+      request(who_, caf::infinite, resigned{}).then(stopped, [stopped](const caf::error&) { stopped(); });
+    return true;
   }
   void lost() override {
     tell_resigned();
@@ -70,9 +73,9 @@ class candidate_actor final : public recipe_actor, contender::port {
   void refused(std::int32_t code) override {
     tell_resigned();
     for (auto& p : std::exchange(leaving_, {})) p.deliver(client::make_error(code));
-    if (who_) send(who_, not_eligible{code});
-    if (auto then = std::exchange(end_, nullptr)) return then();
-    quit();
+    if (who_) send(std::exchange(who_, nullptr), not_eligible{code});
+    if (!end_) return stop_now();
+    if (contender_.out()) left();
   }
   void end(std::function<void()> then) override {
     end_ = std::move(then);
@@ -83,6 +86,7 @@ class candidate_actor final : public recipe_actor, contender::port {
   const std::string path_;
   caf::actor who_;
   bool leads_ = false;
+  zxid_t fencing_ = 0;
   contender contender_;
   std::vector<owed> leaving_;
   std::function<void()> end_;
@@ -91,8 +95,7 @@ class candidate_actor final : public recipe_actor, contender::port {
 }  // namespace
 
 caf::actor spawn_candidate(caf::actor_system& system, const caf::actor& client, candidate_options o) {
-  check_lock_options(o.line);
-  if (o.line.kind != lock_kind::mutex) throw std::invalid_argument("an election has one leader: leave `kind` unset");
+  o.line = election_options(std::move(o.line), lock_kind::candidate);
   return system.spawn<candidate_actor>(client, std::move(o));
 }
 

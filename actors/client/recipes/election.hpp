@@ -12,12 +12,15 @@
 ///              (below a third of the session's timeout: then nobody else is elected before, unless this process, or its
 ///              node, was stopped: lock.hpp says why fencing is needed all the same). Nothing is lost by killed nodes as
 ///              long as another one takes the client within `patience`.
+///              After `patience` the entry stays until `who` has handled `resigned`, or the session ends.
+/// Znodes       Each candidate is one child of the path. With lock_kind::latch, the path can be shared with Curator's LeaderLatch.
 
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
 
 #include "actors/client/recipes/logic/contender.hpp"
+#include "actors/client/recipes/logic/leader.hpp"
 #include "actors/client/recipes/recipe_actor.hpp"
 
 namespace troupe::recipes {
@@ -41,10 +44,6 @@ struct not_eligible {
 struct step_down {};
 /// Who leads, as far as the node we are connected to knows. Answered by `leader`.
 struct ask_leader {};
-struct leader {
-  std::string data;
-  zxid_t fencing = 0;  ///< 0: nobody
-};
 
 caf::actor spawn_candidate(caf::actor_system&, const caf::actor& client, candidate_options);
 

@@ -10,8 +10,8 @@
 ///
 /// Promises     First come, first served. Who asked is told once: lock_held, or an error. The holder is told `lock_lost`
 ///              when the session has expired, when somebody has deleted the entry, and when there was no connection for
-///              `patience`; then it must stop what it does. Killed nodes make nobody lose a lock as long as another node
-///              takes the client within `patience`.
+///              `patience`; then it must stop its work, and release. After `patience` the entry keeps others out until
+///              the release, a new `acquire`, the end of the session, or `time_to_stop` after the holder has handled `lock_lost`.
 /// Safety       The session's timeout begins at the ensemble, and `patience` here: a process that was stopped, or a node
 ///              that was cut off, may hear too late that others hold the lock. So put `fence` before what you write into the tree, and
 ///              give `fencing` with everything that you do to another resource, which is to refuse smaller numbers than it has
@@ -33,6 +33,14 @@ struct acquire {
 struct release {};                    ///< or gives up waiting. Answered by client::done, when the entry is gone
 struct lock_lost {};                  ///< to whoever acquired
 
+/// Does not wait for other holders. Answered by lock_attempt.
+struct try_acquire {
+  std::chrono::milliseconds wait = try_lock_deadline;  ///< for the ensemble's answer
+};
+struct lock_attempt {
+  std::optional<lock_held> held{};  ///< empty: the lock is taken
+};
+
 caf::actor spawn_lock(caf::actor_system&, const caf::actor& client, lock_options);
 
 }  // namespace troupe::recipes
@@ -46,4 +54,8 @@ template <>
 struct allowed_unsafe_message_type<troupe::recipes::release> : std::true_type {};
 template <>
 struct allowed_unsafe_message_type<troupe::recipes::lock_lost> : std::true_type {};
+template <>
+struct allowed_unsafe_message_type<troupe::recipes::try_acquire> : std::true_type {};
+template <>
+struct allowed_unsafe_message_type<troupe::recipes::lock_attempt> : std::true_type {};
 }  // namespace caf

@@ -64,6 +64,7 @@ class membership_actor final : public recipe_actor, belonging::port {
   }
   void refused(std::int32_t code) override {
     for (auto* all : {&joining_, &leaving_, &asking_}) deliver(*all, client::make_error(code));
+    if (code != client::code::closed) return retrying_after(code);
     if (auto then = std::exchange(end_, nullptr)) then();
   }
   void end(std::function<void()> then) override {

@@ -168,6 +168,8 @@ surroundings::number recipe_actor::after(std::chrono::milliseconds delay, std::f
 
 std::string recipe_actor::token() { return random_token(); }
 
+void recipe_actor::retrying_after(std::int32_t code) { deliver(stops_, client::make_error(code)); }
+
 std::int32_t code_in(const caf::error& e) {
   auto code = client::code_of(e);
   return code ? code : client::code::closed;

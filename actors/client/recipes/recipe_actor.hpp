@@ -22,7 +22,8 @@
 
 namespace troupe::recipes {
 
-/// To every recipe: ends it cleanly (a lock is released, a member leaves, ...). Answered by client::done.
+/// To every recipe: ends it cleanly (a lock is released, a member leaves, ...). Answered by client::done, or by the
+/// error of a refused delete, which the recipe repeats before it ends.
 struct stop {};
 /// A recipe to itself.
 struct timer_passed {
@@ -55,6 +56,7 @@ class recipe_actor : public caf::event_based_actor, protected surroundings {
   number after(std::chrono::milliseconds, std::function<void()>) final;
   void forget(number timer) final { timers_.erase(timer); }
   std::string token() final;
+  void retrying_after(std::int32_t code) final;
 
  private:
   struct watching {

@@ -50,6 +50,7 @@ using client = taking<
     troupe::client::linearizable<troupe::client::get_ephemerals>,
     troupe::client::linearizable<troupe::client::multi_read>>;
 using lock = recipe<caf::replies_to<recipes::acquire>::with<recipes::lock_held>,
+                    caf::replies_to<recipes::try_acquire>::with<recipes::lock_attempt>,
                     caf::replies_to<recipes::release>::with<troupe::client::done>>;
 using candidate = recipe<caf::replies_to<recipes::step_down>::with<troupe::client::done>,
                          caf::replies_to<recipes::ask_leader>::with<recipes::leader>>;

@@ -5,7 +5,7 @@ namespace troupe::recipes {
 belonging::belonging(surroundings& out, port& p, std::string path) : out_(out), port_(p), path_(std::move(path)) {}
 
 void belonging::start() {
-  out_.watch(path_, client::scope::children, 0, true, [this](const happening& h) { on_happening(h); });
+  watch_readable(out_, path_, client::scope::children, [this](const happening& h) { on_happening(h); });
 }
 
 void belonging::on_happening(const happening& h) {
@@ -23,7 +23,8 @@ void belonging::on_happening(const happening& h) {
 void belonging::on_no_view(std::int32_t code) {
   if (fate_of(code) == fate::closed) return port_.refused(code);
   mirror_ = {};
-  if (fate_of(code) == fate::refused && !seen_) parting_ = false, refuse(code);
+  const bool is_temporary = seen_ && code == static_cast<std::int32_t>(zk::err::system_error);
+  if (fate_of(code) == fate::refused && !is_temporary) refuse(code);
   out_.after(pause_.next(), [this] { start(); });
 }
 
@@ -45,7 +46,12 @@ void belonging::leave() {
 
 void belonging::on_session(const client::session_event& e) {
   session_ = e.state == client::session_state::connected ? e.session : session_;
-  if (e.state == client::session_state::expired) session_ = 0, joined_ = 0, since_ = 0;
+  if (e.state == client::session_state::expired) {
+    session_ = 0;
+    joined_ = 0;
+    since_ = 0;
+    owner_.on_session_expired();
+  }
   if (e.state == client::session_state::closed) return wanted_ = false, port_.refused(client::code::closed);
   step();
 }
@@ -58,10 +64,10 @@ const mirrored* belonging::own() const {
 /// Compares what is with what is wanted. The mirror shows whatever we have been answered: changes are told before the
 /// answers that show them.
 void belonging::step() {
-  if (busy_ || !session_ || !mirror_.ready()) return;
+  if (busy_ || !session_ || (wanted_ && !mirror_.ready())) return;
   auto* mine = own();
   auto path = child(path_, name_);
-  if (mine && (!wanted_ || own_ != path)) return remove();
+  if (since_ && (!wanted_ || own_ != path)) return remove();
   if (wanted_ && !mirror_.find(path)) return create();
   if (mine && joined_ != since_) {
     if (mine->data != data_) return change(*mine);
@@ -74,16 +80,16 @@ void belonging::step() {
 void belonging::create() {
   busy_ = true;
   auto path = child(path_, name_);
-  out_.ask(client::create{path, data_, client::create_mode::ephemeral, {}}, [this, path](const answer& a) {
-    if (a.is(zk::err::no_node))
-      return ensure_path(out_, path_, [this, path](std::int32_t code) {
-        if (code && wants(path)) return refuse(code);
-        busy_ = false;
-        step();
-      });
-    if (fate_of(a.code) == fate::refused && !a.is(zk::err::node_exists) && wants(path)) return refuse(a.code);
-    if (a.ok()) own_ = path, since_ = a.as<client::created>().stat.czxid;
-    if (fate_of(a.code) != fate::unknown) return settle({});
+  const client::create znode{path, data_, client::create_mode::ephemeral};
+  owner_.create({znode}, [this, path](std::int32_t code, const std::vector<client::created>& results) {
+    if (code == 0) {
+      own_ = path;
+      since_ = results.front().stat.czxid;
+      return settle({});
+    }
+    const bool is_taken = code == static_cast<std::int32_t>(zk::err::node_exists);
+    if (fate_of(code) >= fate::refused && !is_taken && wants(path)) return on_write_refused(code);
+    if (fate_of(code) != fate::unknown) return resume_after(retry_pause);
     settle([this, path] {
       auto* n = mirror_.find(path);
       if (n && n->ephemeral_owner == session_) own_ = path, since_ = n->czxid;
@@ -95,40 +101,54 @@ void belonging::change(const mirrored& mine) {
   busy_ = true;
   out_.ask(client::set_data{own_, data_, mine.version}, [this](const answer& a) {
     bool expected = a.is(zk::err::no_node) || a.is(zk::err::bad_version);
-    if (fate_of(a.code) == fate::refused && !expected) {
-      refuse(a.code);
-      if (!wanted_) step();  // out
-      return;
-    }
+    if (fate_of(a.code) == fate::refused && !expected) return on_write_refused(a.code);
     settle({});
   });
 }
 
 void belonging::remove() {
   busy_ = true;
-  out_.ask(client::remove{own_, -1}, [this](const answer& a) {
-    if (fate_of(a.code) == fate::refused && !a.is(zk::err::no_node)) return refuse(a.code);
-    settle({});
+  owner_.remove({.paths = {own_}, .czxid = since_}, [this](std::int32_t code) {
+    if (code != 0) return refuse(code);
+    since_ = 0;
+    busy_ = false;
+    step();
   });
 }
 
 /// Whatever came of it: behind a sync the mirror knows.
 void belonging::settle(std::function<void()> then) {
   out_.ask(client::sync{path_}, [this, then = std::move(then)](const answer& a) {
-    if (a.ok() && mirror_.ready()) {
+    if (a.ok() && (mirror_.ready() || !then)) {
       if (then) then();
       busy_ = false;
       return step();
     }
     if (fate_of(a.code) == fate::closed) return;
+    if (fate_of(a.code) == fate::refused) refuse(a.code);
     out_.after(retry_pause, [this, then] { settle(then); });
   });
 }
 
+void belonging::resume_after(std::chrono::milliseconds delay) {
+  out_.after(delay, [this] {
+    busy_ = false;
+    step();
+  });
+}
+
+/// No call waits for the join that follows an expiry, so that join is repeated.
+void belonging::on_write_refused(std::int32_t code) {
+  const bool is_rejoin = wanted_ && !asked_;
+  if (is_rejoin) out_.retrying_after(code);
+  resume_after(is_rejoin ? std::chrono::seconds(1) : retry_pause);
+  refuse(code);
+}
+
 void belonging::refuse(std::int32_t code) {
-  busy_ = false;
   if (std::exchange(asked_, false)) wanted_ = false;  // it is answered: it must not happen by itself later
   port_.refused(code);
+  step();
 }
 
 }  // namespace troupe::recipes

@@ -22,6 +22,7 @@
 
 #include "actors/client/recipes/logic/mirror.hpp"
 #include "actors/client/recipes/logic/surroundings.hpp"
+#include "actors/client/recipes/logic/znode_owner.hpp"
 
 namespace troupe::recipes {
 
@@ -64,6 +65,8 @@ class belonging {
   void change(const mirrored&);
   void remove();
   void settle(std::function<void()> then);
+  void resume_after(std::chrono::milliseconds);
+  void on_write_refused(std::int32_t code);
   void refuse(std::int32_t code);
   const mirrored* own() const;
   bool wants(const std::string& path) const { return wanted_ && path == child(path_, name_); }
@@ -71,6 +74,7 @@ class belonging {
   surroundings& out_;
   port& port_;
   const std::string path_;
+  znode_owner owner_{out_};
   mirror mirror_;
   refusal_pause pause_;
   std::string name_, data_;

@@ -3,7 +3,7 @@
 namespace troupe::recipes {
 
 void cache_state::start() {
-  out_.watch(path_, client::scope::subtree, 0, true, [this](const happening& event) { on_event(event); });
+  watch_ = watch_readable(out_, path_, client::scope::subtree, [this](const happening& event) { on_event(event); });
 }
 
 void cache_state::when_ready(ready_handler then) {
@@ -32,11 +32,27 @@ void cache_state::on_event(const happening& event) {
   auto paths = state ? copy_.apply(*state) : copy_.apply(std::get<client::changes>(event));
   for (const auto& then : std::exchange(waiting_, {})) then(0);
   if (is_first || !paths.empty()) on_change_({copy_.zxid(), std::move(paths)});
+  probe_while_empty();
+}
+
+/// The subscription stays silent if the missing root is created with an ACL that excludes this client.
+void cache_state::probe_while_empty() {
+  if (watch_ == 0 || !copy_.nodes().empty() || std::exchange(probing_, true)) return;
+  out_.after(std::chrono::seconds(1), [this] {
+    out_.ask(client::exists{path_}, [this](const answer& reply) {
+      probing_ = false;
+      if (watch_ == 0 || !reply.is(zk::err::no_auth)) return probe_while_empty();
+      out_.end_watch(watch_);
+      on_end(reply.code);
+    });
+  });
 }
 
 /// After a reconnect, a node may refuse the subscription. At its limit of watches (SYSTEMERROR) the cache serves the old copy meanwhile.
 /// Other refusals last, such as that of a subtree that has grown too large, so reads fail instead of staying stale.
 void cache_state::on_end(std::int32_t code) {
+  watch_ = 0;
+  if (fate_of(code) == fate::refused) out_.retrying_after(code);
   if (fate_of(code) >= fate::refused) {
     refusal_ = code;
     for (const auto& then : std::exchange(waiting_, {})) then(code);

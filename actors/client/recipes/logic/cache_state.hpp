@@ -39,6 +39,7 @@ class cache_state {
  private:
   void on_event(const happening&);
   void on_end(std::int32_t code);
+  void probe_while_empty();
 
   surroundings& out_;
   const std::string path_;
@@ -46,6 +47,8 @@ class cache_state {
   mirror copy_;
   std::int32_t refusal_ = 0;
   refusal_pause pause_;
+  surroundings::number watch_ = 0;
+  bool probing_ = false;
   std::vector<ready_handler> waiting_;
 };
 

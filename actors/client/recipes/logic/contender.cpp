@@ -6,27 +6,24 @@ namespace troupe::recipes {
 
 namespace {
 
-struct multi_error {
-  std::int32_t code = 0;
-  std::size_t operation = 0;
-};
-
-multi_error first_error_of(const answer& of_multi) {
-  if (!of_multi.ok()) return {of_multi.code};
-  const auto& results = of_multi.as<client::multi_result>().results;
-  for (std::size_t i = 0; i < results.size(); ++i)
-    if (results[i].error != zk::err::ok) return {static_cast<std::int32_t>(results[i].error), i};
-  return {};
-}
+constexpr std::chrono::milliseconds short_probe_interval{250};
+constexpr std::chrono::milliseconds long_probe_interval{10'000};
 
 }  // namespace
 
-contender::contender(surroundings& out, port& p, settings s) : out_(out), port_(p), settings_(std::move(s)) {}
+contender::contender(surroundings& out, port& p, settings s, int container_levels)
+    : out_(out), port_(p), settings_(std::move(s)), znode_owner_(out, container_levels) {}
 
 void contender::enter() {
-  if (too_patient_) return refuse(static_cast<std::int32_t>(zk::err::bad_arguments));
-  wanted_ = true, refusal_ = 0;
+  wanted_ = true;
+  only_if_free_ = false;
+  refusal_ = 0;
   if (state_ == state::out) begin();
+}
+
+void contender::try_enter() {
+  enter();
+  only_if_free_ = true;
 }
 
 void contender::leave() {
@@ -44,6 +41,7 @@ void contender::leave() {
 }
 
 void contender::begin() {
+  if (too_patient_) return refuse(static_cast<std::int32_t>(zk::err::bad_arguments));
   prefixes_ = entry_prefixes(settings_.kind, out_.token());
   create_entry();
 }
@@ -51,28 +49,23 @@ void contender::begin() {
 void contender::create_entry() {
   if (!wanted_) return gone();
   state_ = state::entering;
-  client::multi all;
+  znodes_.clear();
+  std::vector<client::create> all;
+  all.reserve(prefixes_.size());
   for (const auto& prefix : prefixes_)
-    all.operations.emplace_back(
-        client::create{child(settings_.path, prefix), settings_.data, client::create_mode::ephemeral_sequential});
-  out_.ask(std::move(all), current([this](const answer& a) { on_created(a); }));
+    all.push_back({child(settings_.path, prefix), settings_.data, client::create_mode::ephemeral_sequential});
+  znode_owner_.create(all, current(std::bind_front(&contender::on_created, this)));
 }
 
-void contender::on_created(const answer& a) {
-  const auto error = first_error_of(a).code;
+void contender::on_created(std::int32_t error, const std::vector<client::created>& results) {
   if (error == 0) {
-    const auto& results = a.as<client::multi_result>().results;
-    znodes_.clear();
+    if (results.size() != prefixes_.size()) return find_entry();
     for (const auto& one : results) znodes_.push_back(name_of(one.path));
-    if (znodes_.size() != prefixes_.size()) return find_entry();
     fencing_ = results.front().stat.czxid;
     owner_ = results.front().stat.ephemeral_owner;
     // Through a mirror, ZooKeeper's reply to a multi may lack the stat.
-    return fencing_ != 0 ? entered() : read_entry(&contender::entered);
+    return fencing_ != 0 ? entered() : read_entry();
   }
-  if (error == static_cast<std::int32_t>(zk::err::no_node))
-    return ensure_path(out_, settings_.path,
-                       current([this](std::int32_t code) { code ? refuse(code) : create_entry(); }));
   switch (fate_of(error)) {
     case fate::unknown:
       return find_entry();
@@ -88,12 +81,11 @@ void contender::on_created(const answer& a) {
 void contender::find_entry() {
   state_ = state::finding;
   out_.ask(client::sync{settings_.path}, current([this](const answer& s) {
-             if (!s.ok()) return fate_of(s.code) == fate::closed ? refuse(s.code) : pause(&contender::find_entry);
+             if (!s.ok()) return retry_or_give_up(s.code, &contender::find_entry);
              out_.ask(client::get_children{settings_.path}, current([this](const answer& a) {
                         if (a.ok()) return on_found(a.as<client::children>());
                         if (a.is(zk::err::no_node)) return create_entry();
-                        if (fate_of(a.code) >= fate::refused) return refuse(a.code);
-                        pause(&contender::find_entry);
+                        retry_or_give_up(a.code, &contender::find_entry);
                       }));
            }));
 }
@@ -105,18 +97,18 @@ void contender::on_found(const client::children& c) {
       if (name.starts_with(prefix)) znodes_.push_back(name);
   if (znodes_.empty()) return create_entry();
   if (znodes_.size() != prefixes_.size()) return remove_entry();
-  read_entry(&contender::entered);
+  read_entry();
 }
 
 /// The fencing token and the owner of an entry that we know by its name only.
-void contender::read_entry(void (contender::*next)()) {
-  out_.ask(client::exists{child(settings_.path, znodes_.front())}, current([this, next](const answer& a) {
-             if (fate_of(a.code) >= fate::refused) return refuse(a.code);
-             if (!a.ok()) return pause(&contender::find_entry);
+void contender::read_entry() {
+  state_ = state::finding;
+  out_.ask(client::exists{child(settings_.path, znodes_.front())}, current([this](const answer& a) {
+             if (!a.ok()) return retry_or_give_up(a.code, &contender::find_entry);
              auto& stat = a.as<client::existing>().stat;
              if (!stat) return remove_entry();
              fencing_ = stat->czxid, owner_ = stat->ephemeral_owner;
-             (this->*next)();
+             entered();
            }));
 }
 
@@ -131,13 +123,8 @@ void contender::look() {
   state_ = state::looking;
   out_.ask(client::get_children{settings_.path}, current([this](const answer& a) {
              if (a.ok()) return on_line(a.as<client::children>());
-             if (a.is(zk::err::no_node)) return start_over();
-             if (fate_of(a.code) == fate::closed) return refuse(a.code);
-             if (a.is(zk::err::no_auth)) {  // we would never know that we hold, and everybody behind us would wait
-               wanted_ = false, refusal_ = a.code;
-               return remove_entry();
-             }
-             pause(&contender::look);
+             if (a.is(zk::err::no_node)) return remove_entry();
+             retry_or_give_up(a.code, &contender::look);
            }));
 }
 
@@ -147,8 +134,27 @@ void contender::on_line(const client::children& c) {
       return remove_entry();  // It was deleted: queue up again.
   const auto ahead = blockers_of(znodes_.front(), settings_.kind, c.names);
   if (ahead.size() < settings_.leases) return hold(c.zxid);
-  if (settings_.kind == lock_kind::semaphore) return wait_for(settings_.path, client::scope::children, c.zxid);
-  wait_for(child(settings_.path, ahead.back()), client::scope::node, c.zxid);
+  if (only_if_free_) return give_up(lock_busy);
+  const auto blocker = child(settings_.path, ahead.back());
+  if (settings_.kind == lock_kind::semaphore)
+    wait_for(settings_.path, client::scope::children, c.zxid);
+  else
+    wait_for(blocker, client::scope::node, c.zxid);
+  probe_later(blocker, short_probe_interval);
+}
+
+/// A subscription omits the deletion of an entry that the waiter may not read, and an ACL can change at any time.
+void contender::probe_later(const std::string& blocker, std::chrono::milliseconds delay) {
+  probe_ = out_.after(delay, [this, blocker] {
+    probe_ = 0;
+    // Any lease may be the next to go. Only one waiter of a semaphore gets this far.
+    if (settings_.kind == lock_kind::semaphore) return look();
+    out_.ask(client::exists{blocker}, [this, blocker, round = round_](const answer& a) {
+      if (round != round_) return;
+      if (a.ok() && !a.as<client::existing>().stat) return look();
+      probe_later(blocker, a.ok() ? long_probe_interval : short_probe_interval);
+    });
+  });
 }
 
 void contender::wait_for(const std::string& path, client::scope where, zxid_t since) {
@@ -162,8 +168,25 @@ void contender::wait_for(const std::string& path, client::scope where, zxid_t si
 void contender::hold(zxid_t as_of) {
   state_ = state::holding;
   watch_own_entry(as_of);
-  if (!connected_) timer_ = out_.after(settings_.patience, [this] { timer_ = 0, lose(); });
+  if (!connected_) start_patience();
+  announce_hold();
+}
+
+void contender::announce_hold() {
+  set_held_flag(true);
   port_.held(fencing_, znodes_.front());
+}
+
+void contender::start_patience() {
+  timer_ = out_.after(settings_.patience, [this] {
+    timer_ = 0;
+    set_held_flag(false);
+    if (!port_.keep_in_doubt()) lose();
+  });
+}
+
+void contender::set_held_flag(bool held) {
+  if (settings_.held_flag) *settings_.held_flag = held;
 }
 
 void contender::watch_own_entry(zxid_t since) {
@@ -198,15 +221,16 @@ void contender::on_session(const client::session_event& e) {
       end_timer();
       return check_patience(e);
     case disconnected:
-      if (holding() && !timer_) timer_ = out_.after(settings_.patience, [this] { timer_ = 0, lose(); });
+      if (holding() && !timer_) start_patience();
       return;
     case expired:
       session_ = 0;
       end_timer();
       // A create whose answer is still to come was not on its way in the old session: its answer says what to do.
       if (state_ == state::out || state_ == state::entering) return;
-      if (state_ == state::leaving) return gone();
+      if (state_ == state::leaving) return znode_owner_.on_session_expired();
       if (holding()) {
+        set_held_flag(false);
         wanted_ = false;
         end_watch();
         state_ = state::leaving;
@@ -221,7 +245,7 @@ void contender::on_session(const client::session_event& e) {
 
 void contender::check_patience(const client::session_event& e) {
   too_patient_ = e.timeout.count() > 0 && settings_.patience > e.timeout;
-  if (!too_patient_ || !wanted_) return;
+  if (!too_patient_ || !wanted_ || holding()) return;
   leave();
   refusal_ = static_cast<std::int32_t>(zk::err::bad_arguments);
 }
@@ -241,23 +265,33 @@ void contender::lose() {
   port_.lost();
 }
 
-void contender::remove_entry() {
-  end_watch(), end_timer();
-  state_ = state::leaving;
-  client::multi all;
-  for (const auto& name : znodes_) all.operations.emplace_back(client::remove{child(settings_.path, name), -1});
-  out_.ask(std::move(all), current([this](const answer& a) { on_removed(a); }));
+void contender::retry_or_give_up(std::int32_t code, void (contender::*next)()) {
+  if (fate_of(code) == fate::closed) return refuse(code);
+  if (fate_of(code) == fate::refused) return give_up(code);
+  pause(next);
 }
 
-void contender::on_removed(const answer& a) {
-  const auto error = first_error_of(a);
-  if (error.code == 0) return gone();
-  if (error.code == static_cast<std::int32_t>(zk::err::no_node) && error.operation < znodes_.size()) {
-    znodes_.erase(znodes_.begin() + static_cast<std::ptrdiff_t>(error.operation));
-    return znodes_.empty() ? gone() : remove_entry();
-  }
-  if (fate_of(error.code) >= fate::refused) return refuse(error.code);
-  pause(&contender::remove_entry);
+void contender::give_up(std::int32_t code) {
+  if (std::exchange(wanted_, false)) refusal_ = code;
+  remove_entry();
+}
+
+void contender::remove_entry() {
+  set_held_flag(false);
+  end_watch();
+  end_timer();
+  state_ = state::leaving;
+  znode_owner::removal all{znodes_.empty() ? prefixes_ : znodes_, znodes_.empty()};
+  for (auto& name : all.paths) name = child(settings_.path, name);
+  znode_owner_.remove(std::move(all), current(std::bind_front(&contender::on_removed, this)));
+}
+
+void contender::on_removed(std::int32_t code) {
+  if (code == 0) return gone();
+  if (fate_of(code) == fate::closed) return refuse(code);
+  wanted_ = false;
+  refusal_ = 0;
+  port_.refused(code);
 }
 
 void contender::gone() {
@@ -270,6 +304,7 @@ void contender::gone() {
 
 void contender::refuse(std::int32_t code) {
   bool was = holding();
+  set_held_flag(false);
   end_watch(), end_timer();
   state_ = state::leaving;  // who enters again when told `lost` does not begin a new entry
   if (was) port_.lost();
@@ -282,6 +317,7 @@ void contender::pause(void (contender::*next)()) {
 }
 
 void contender::end_watch() {
+  if (probe_) out_.forget(std::exchange(probe_, 0));
   if (watch_) out_.end_watch(std::exchange(watch_, 0));
 }
 

@@ -84,9 +84,18 @@ void exactly_once::on_answer(const client::multi_result& r) {
   finish({interference, 0, 0});
 }
 
-void exactly_once::find_out() {
-  read([this, before = version_](std::int32_t code, const std::string& data) {
-    if (code) return finish({code == static_cast<std::int32_t>(zk::err::no_node) ? interference : code, 0, 0});
+void exactly_once::find_out(int refusals) {
+  constexpr int max_refusals = 30;
+  read([this, refusals, before = version_](std::int32_t code, const std::string& data) {
+    if (code == static_cast<std::int32_t>(zk::err::no_node)) return finish({interference, 0, 0});
+    // The error of the read would tell the caller that the write was not done.
+    if (fate_of(code) == fate::refused) {
+      if (refusals == max_refusals) return finish({client::code::connection_loss, 0, 0});
+      out_.retrying_after(code);
+      out_.after(std::chrono::seconds(1), [this, refusals] { find_out(refusals + 1); });
+      return;
+    }
+    if (code != 0) return finish({code, 0, 0});
     if (version_ == before) return attempt();  // if the former attempt comes yet, one of both fails
     finish({version_ == before + 1 && data.starts_with(mark_) ? 0 : interference, 0, 0});
   });
@@ -95,10 +104,8 @@ void exactly_once::find_out() {
 void exactly_once::finish(const result& r) { std::exchange(then_, nullptr)(r); }
 
 void exactly_once::close(std::function<void()> then) {
-  out_.ask(client::remove{path_, version_}, [this, then = std::move(then)](const answer& a) {
-    auto f = fate_of(a.code);
-    if (f != fate::unknown && f != fate::nothing_done) return then();
-    out_.after(retry_pause, [this, then] { close(then); });
+  owner_.remove({.paths = {path_}, .version = version_}, [then = std::move(then)](std::int32_t code) {
+    if (fate_of(code) != fate::refused) then();
   });
 }
 

@@ -16,6 +16,8 @@
 /// Owns its znode. Two writers of one name disturb each other: each then gets `interference`, and opens again. Of a write
 /// with that result nothing was done; only if its outcome was lost with a connection, and the other one wrote on before it
 /// was found out, nobody knows. One write at a time.
+///
+/// If the znode stays unreadable for half a minute after a lost reply, the write ends with connection_loss: it may have been done.
 
 #include <cstdint>
 #include <functional>
@@ -23,6 +25,7 @@
 #include <vector>
 
 #include "actors/client/recipes/logic/surroundings.hpp"
+#include "actors/client/recipes/logic/znode_owner.hpp"
 
 namespace troupe::recipes {
 
@@ -50,10 +53,11 @@ class exactly_once {
   void read(std::function<void(std::int32_t, const std::string&)>);
   void attempt();
   void on_answer(const client::multi_result&);
-  void find_out();
+  void find_out(int refusals = 0);
   void finish(const result&);
 
   surroundings& out_;
+  znode_owner owner_{out_};
   const std::string path_;
   const std::string mark_;  ///< what our data begin with
   std::int32_t version_ = -1;

@@ -8,7 +8,7 @@ gathering::gathering(surroundings& out, port& p, std::string path, std::size_t s
     : out_(out), port_(p), path_(std::move(path)), ready_(child(path_, "ready")), size_(size) {}
 
 void gathering::start() {
-  out_.watch(path_, client::scope::children, 0, true, [this](const happening& h) { on_happening(h); });
+  watch_readable(out_, path_, client::scope::children, [this](const happening& h) { on_happening(h); });
 }
 
 void gathering::on_happening(const happening& h) {
@@ -24,13 +24,14 @@ void gathering::on_happening(const happening& h) {
 void gathering::on_no_view(std::int32_t code) {
   if (fate_of(code) == fate::closed) return port_.refused(code);
   mirror_ = {};
-  if (fate_of(code) == fate::refused && !seen_) phase_ = phase::out, port_.refused(code);
+  const bool is_temporary = seen_ && code == static_cast<std::int32_t>(zk::err::system_error);
+  if (fate_of(code) == fate::refused && !is_temporary) refuse(code);
   out_.after(pause_.next(), [this] { start(); });
 }
 
 void gathering::enter() {
-  // One that was refused may still be on its way out: it stays then, as it is.
-  if (phase_ == phase::out) own_ = child(path_, "in-" + out_.token());
+  // The znode of a refused attempt is used again, unless its removal has begun.
+  if (phase_ == phase::out || own_.empty()) own_ = child(path_, "in-" + out_.token());
   phase_ = phase::entering, round_ = 0;
   step();
 }
@@ -42,15 +43,18 @@ void gathering::leave() {
 
 void gathering::on_session(const client::session_event& e) {
   if (e.state == client::session_state::connected) session_ = e.session;
-  if (e.state == client::session_state::expired) session_ = 0;
+  if (e.state == client::session_state::expired) {
+    session_ = 0;
+    may_exist_ = false;
+    owner_.on_session_expired();
+  }
   if (e.state == client::session_state::closed) return port_.refused(client::code::closed);
   step();
 }
 
 /// Compares what is with what is wanted, after every transaction.
 void gathering::step() {
-  if (!mirror_.ready()) return;
-  if (phase_ == phase::entering) step_in();
+  if (phase_ == phase::entering && mirror_.ready()) step_in();
   if (phase_ == phase::leaving || phase_ == phase::refused) step_out();
 }
 
@@ -62,24 +66,24 @@ void gathering::step_in() {
     return port_.entered();
   }
   if (busy_ || !session_) return;
-  if (!own) return settle(client::create{own_, {}, client::create_mode::ephemeral, {}});
+  if (!own) return create({own_, {}, client::create_mode::ephemeral});
   if (participants(round) == 0 && participants(mirror_.zxid()) >= size_) begin_round();
 }
 
 void gathering::begin_round() {
   auto* ready = mirror_.find(ready_);
   auto now = std::to_string(mirror_.zxid());
-  if (ready) return settle(client::set_data{ready_, now, ready->version});
-  settle(client::create{ready_, now, client::create_mode::persistent, {}});
+  if (!ready) return create({ready_, now});
+  busy_ = true;
+  out_.ask(client::set_data{ready_, now, ready->version}, [this](const answer& a) {
+    a.is(zk::err::no_node) || a.is(zk::err::bad_version) ? look_again() : on_written(a.code);
+  });
 }
 
 void gathering::step_out() {
   if (busy_) return;  // a create of ours may be on its way
-  if (mirror_.find(own_)) {
-    if (session_) settle(client::remove{own_, -1});
-    return;
-  }
-  if (participants(round_) > 0) return;
+  if (may_exist_) return remove();
+  if (round_ != 0 && (!mirror_.ready() || participants(round_) > 0)) return;
   if (std::exchange(phase_, phase::out) == phase::leaving) port_.left();
 }
 
@@ -102,39 +106,49 @@ std::size_t gathering::participants(zxid_t as_of) const {
   return n;
 }
 
-void gathering::settle(client_request r) {
+void gathering::create(const client::create& znode) {
   busy_ = true;
-  bool removal = std::holds_alternative<client::remove>(r);
-  out_.ask(std::move(r), [this, removal](const answer& a) {
-    if (a.is(zk::err::no_node) && phase_ == phase::entering)
-      return ensure_path(out_, path_, [this](std::int32_t code) {
-        if (code && phase_ == phase::entering) return refuse(code);
-        busy_ = false;
-        step();
-      });
-    bool expected = a.is(zk::err::node_exists) || a.is(zk::err::no_node) || a.is(zk::err::bad_version);
-    // What was wanted may have changed: the others may have begun without our doing, or we may leave.
-    bool wanted = removal == (phase_ != phase::entering) && phase_ != phase::in;
-    if (fate_of(a.code) >= fate::refused && !expected && wanted) return refuse(a.code);
-    look_again();
+  owner_.create({znode}, [this, is_own = znode.path == own_](std::int32_t code, const auto&) {
+    may_exist_ |= is_own && (code == 0 || fate_of(code) == fate::unknown);
+    code == static_cast<std::int32_t>(zk::err::node_exists) ? look_again() : on_written(code);
   });
 }
 
-/// Behind a sync: the mirror shows then what came of it, whatever the answer was.
+void gathering::remove() {
+  busy_ = true;
+  owner_.remove({.paths = {std::exchange(own_, {})}}, [this](std::int32_t code) {
+    if (code != 0) return refuse(code);
+    may_exist_ = false;
+    busy_ = false;
+    step();
+  });
+}
+
+/// The error no longer matters if the others have begun the round, or the participant is leaving.
+void gathering::on_written(std::int32_t code) {
+  if (fate_of(code) >= fate::refused && phase_ == phase::entering) refuse(code);
+  look_again();
+}
+
+/// After a sync, the mirror shows the outcome of the write, whatever its answer was.
 void gathering::look_again() {
   out_.ask(client::sync{path_}, [this](const answer& a) {
-    if (a.ok() && mirror_.ready()) return busy_ = false, step();
     if (fate_of(a.code) == fate::closed) return;
-    out_.after(retry_pause, [this] { look_again(); });
+    if (phase_ == phase::entering && !(a.ok() && mirror_.ready())) {
+      out_.after(retry_pause, [this, code = a.code] { on_written(code); });
+      return;
+    }
+    busy_ = false;
+    step();
   });
 }
 
-/// Who is told so is not to take part: an entry of ours would make the others begin without us, and wait for us.
+/// A refused participant deletes its znode, which would make the others begin without it, and then wait for it.
 void gathering::refuse(std::int32_t code) {
-  bool entering = phase_ == phase::entering;
-  busy_ = false, phase_ = phase::refused;
+  if (phase_ != phase::entering && phase_ != phase::leaving) return;
+  if (phase_ == phase::entering) phase_ = phase::refused;
   port_.refused(code);
-  if (entering) step();  // otherwise we may not leave, and try again after the next change
+  step();
 }
 
 }  // namespace troupe::recipes

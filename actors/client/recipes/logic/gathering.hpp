@@ -22,6 +22,7 @@
 
 #include "actors/client/recipes/logic/mirror.hpp"
 #include "actors/client/recipes/logic/surroundings.hpp"
+#include "actors/client/recipes/logic/znode_owner.hpp"
 
 namespace troupe::recipes {
 
@@ -57,7 +58,9 @@ class gathering {
   void step_in();
   void step_out();
   void begin_round();
-  void settle(client_request);
+  void create(const client::create&);
+  void remove();
+  void on_written(std::int32_t code);
   void look_again();
   void refuse(std::int32_t code);
   zxid_t last_round() const;
@@ -67,11 +70,13 @@ class gathering {
   port& port_;
   const std::string path_, ready_;
   const std::size_t size_;
+  znode_owner owner_{out_};
   mirror mirror_;
   refusal_pause pause_;
   phase phase_ = phase::out;
-  std::string own_;   ///< our znode's path
-  zxid_t round_ = 0;  ///< that we entered, by the zxid that it has in `ready`
+  std::string own_;         ///< our znode's path
+  zxid_t round_ = 0;        ///< that we entered, by the zxid that it has in `ready`
+  bool may_exist_ = false;  ///< our znode
   bool busy_ = false;
   bool seen_ = false;  ///< there was a view of the group: something may have been done by it
   session_id session_ = 0;

@@ -16,10 +16,15 @@ enum class lock_kind : std::uint8_t {
   read,       ///< shares a path with kazoo's ReadLock and WriteLock, and Curator's InterProcessReadWriteLock
   write,      ///< the exclusive counterpart of `read`
   semaphore,  ///< shares a path with Curator's InterProcessSemaphoreV2
+  candidate,  ///< a mutex with one znode, the default of spawn_candidate; shares a path with kazoo's Election
+  latch,      ///< a mutex with one znode; shares a path with Curator's LeaderLatch
 };
 
-/// The names of an entry and its twin, without their numbers. A lease of a semaphore has no twin.
+/// The names of an entry and its twin, without their numbers. Leases and the entries of elections have no twin.
 std::vector<std::string> entry_prefixes(lock_kind, const std::string& token);
+
+/// Sorts sequential znodes, oldest first. Their counter has 32 bits, turns negative after 2^31 - 1, and then returns to 0.
+void sort_by_sequence(std::vector<std::string>& names);
 
 /// The entries of locks among `names`, oldest first.
 std::vector<std::string> line_of(const std::vector<std::string>& names);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "actors/client/recipes/logic/lock_entries.hpp"
+
 namespace troupe::recipes {
 
 namespace {
@@ -140,9 +142,10 @@ void queueing::list() {
       return;
     }
     auto& c = a.as<client::children>();
-    for (auto& n : c.names)
-      if (n.starts_with(prefix)) seen_.push_back(n);
-    std::sort(seen_.begin(), seen_.end());
+    auto names = c.names;
+    std::erase_if(names, [](const std::string& name) { return !name.starts_with(prefix); });
+    sort_by_sequence(names);
+    seen_.assign(names.begin(), names.end());
     if (!seen_.empty()) return do_take();
     wait_for_items(c.zxid);
   });

@@ -1,5 +1,6 @@
 #include "actors/client/recipes/logic/surroundings.hpp"
 
+#include <memory>
 #include <random>
 #include <stdexcept>
 
@@ -19,6 +20,22 @@ std::string checked_path(std::string path) {
       path.starts_with('/') && (path.size() == 1 || !path.ends_with('/')) && path.find("//") == path.npos;
   if (!whole) throw std::invalid_argument("'" + path + "' is not a znode path such as /app/lock");
   return path;
+}
+
+surroundings::number watch_readable(surroundings& out, const std::string& path, client::scope where,
+                                    const std::function<void(const happening&)>& handler) {
+  // The read goes first, so its answer precedes the first event.
+  const auto starting = std::make_shared<surroundings::number>();
+  out.ask(client::exists{path}, [&out, starting, handler](const answer& reply) {
+    if (reply.ok() || *starting == 0) return;
+    out.end_watch(*starting);
+    handler(reply.code);
+  });
+  *starting = out.watch(path, where, 0, true, [starting, handler](const happening& event) {
+    *starting = 0;
+    handler(event);
+  });
+  return *starting;
 }
 
 }  // namespace troupe::recipes

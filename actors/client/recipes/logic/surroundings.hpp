@@ -49,6 +49,7 @@ inline fate fate_of(std::int32_t code) {
     case 0:
       return fate::done;
     case client::code::connection_loss:
+    case static_cast<std::int32_t>(zk::err::request_timeout):
       return fate::unknown;
     case client::code::deadline_passed:
     case client::code::cancelled:
@@ -76,6 +77,8 @@ class surroundings {
   virtual number after(std::chrono::milliseconds, std::function<void()>) = 0;
   virtual void forget(number timer) = 0;
   virtual std::string token() = 0;  ///< 32 hexadecimal digits that nobody else has
+  /// A request was refused, and is repeated in the background. No call may be open that could report the error.
+  virtual void retrying_after(std::int32_t /*code*/) {}
 
  protected:
   ~surroundings() = default;
@@ -84,15 +87,16 @@ class surroundings {
 /// Before something is asked again that failed for no reason of its own.
 inline constexpr std::chrono::milliseconds retry_pause{50};
 
-/// Before a subscription is asked for again that nodes refuse: each time twice as long, since a node may have gone through
-/// a large subtree to say no.
+/// The pause before a refused request is repeated. It doubles, because a node may have walked a large subtree before it refused.
 class refusal_pause {
  public:
-  std::chrono::milliseconds next() { return std::exchange(next_, std::min(2 * next_, longest)); }
+  refusal_pause() = default;
+  explicit refusal_pause(std::chrono::milliseconds longest) : longest_(longest) {}
+  std::chrono::milliseconds next() { return std::exchange(next_, std::min(2 * next_, longest_)); }
   void over() { next_ = retry_pause; }
 
  private:
-  static constexpr std::chrono::milliseconds longest{30'000};
+  std::chrono::milliseconds longest_{30'000};
   std::chrono::milliseconds next_ = retry_pause;
 };
 
@@ -113,5 +117,9 @@ std::string random_token();
 
 /// Sees to it that `path` and everything above it exist; `then` gets 0 or the error that is in the way.
 void ensure_path(surroundings&, std::string path, std::function<void(std::int32_t)> then);
+
+/// Subscribes to the state and the changes of `path`. A plain subscription shows an unreadable znode as missing; this one fails with NOAUTH.
+surroundings::number watch_readable(surroundings&, const std::string& path, client::scope,
+                                    const std::function<void(const happening&)>&);
 
 }  // namespace troupe::recipes

@@ -218,12 +218,43 @@ TEST_CASE("who may not remove its entry is not told that it has left") {
   last_told port;
   contender line(client, port, {"/locks/a", "me"});
   client.on_session = [&](auto& event) { line.on_session(event); };
-  e.refuses = [](const client_request& r) { return is_multi_of<client::remove>(r) ? no_auth : 0; };
+  e.refuses = [](const client_request& r) {
+    return is_multi_of<client::remove>(r) || std::holds_alternative<client::remove>(r) ? no_auth : 0;
+  };
   line.enter();
   REQUIRE(e.run([&] { return port.told == "held"; }, 100, never, 0, fault::answers_lost));
   line.leave();
   REQUIRE(e.run([&] { return port.told != "held"; }, 100, never, 0, fault::answers_lost));
   CHECK(port.told == "no right");
+}
+
+TEST_CASE("a release succeeds at a node that refuses every multi for lack of space") {
+  fake_ensemble e(1);
+  stage here;
+  worker one(e, here, 1);
+  REQUIRE(e.run([&] { return one.line.holding(); }, 100, never, 0, fault::answers_lost));
+  e.refuses = [](const client_request& r) { return std::holds_alternative<client::multi>(r) ? system_error : 0; };
+  REQUIRE(e.run([&] { return one.done(); }, 100, never, 0, fault::answers_lost));
+  CHECK(e.children_of("/locks/a").empty());
+}
+
+TEST_CASE("entries keep their order wherever the sequence counter changes its sign or its length") {
+  const std::vector<std::vector<std::string>> lines{
+      {"z__lock__0000000000", "d-lock-2147483647", "c__lock__-2147483648", "b-lock--2147483647", "a-latch--2147483646"},
+      {"c-lock--1000000000", "b__lock__-999999999", "a-lock--999999998"},
+      {"d-lock--000000002", "c__lock__-000000001", "b-lock-0000000000", "a__lock__0000000001"}};
+  for (const auto& line : lines) CHECK(line_of({line.rbegin(), line.rend()}) == line);
+}
+
+TEST_CASE("the locks and elections of every release see each other's entries") {
+  for (const auto kind : {lock_kind::mutex, lock_kind::write, lock_kind::candidate, lock_kind::latch}) {
+    const auto ours = entry_prefixes(kind, "new").front() + "0000000009";
+    // Earlier releases count a name with this marker and ten final digits, unless it is a twin.
+    CHECK(ours.find("__lock__") != ours.npos);
+    CHECK(ours.find("-curator-") == ours.npos);
+    for (const std::string theirs : {"old__lock__0000000001", "troupe-old__lock__0000000001"})
+      CHECK(blockers_of(ours, kind, {ours, theirs}) == std::vector{theirs});
+  }
 }
 
 TEST_CASE("who goes wakes only the one behind it") {

@@ -66,7 +66,8 @@ zk::err fake_ensemble::apply(session_id session, const client::multi::operation&
       path += digits;
     }
     if (tree.contains(path)) return zk::err::node_exists;
-    tree[path] = {create->data, 0, mode & 1 ? session : 0, zxid, zxid, 0};
+    tree[path] = {
+        create->data, 0, mode & 1 ? session : 0, zxid, zxid, 0, create->mode == client::create_mode::container};
     result.path = path, result.stat = stat_of(path);
     c.list.push_back({zk::event::node_created, path, create->data, 0, tree[path].owner});
     return zk::err::ok;
@@ -145,6 +146,12 @@ void fake_ensemble::expire(session_id session) {
     if (n.owner == session) c.list.push_back({zk::event::node_deleted, path, {}, 0, 0});
   for (auto& one : c.list) tree.erase(one.path);
   publish(c);
+}
+
+void fake_ensemble::delete_empty_containers() {
+  std::erase_if(tree, [this](const auto& one) {
+    return one.second.container && one.second.next != 0 && children_of(one.first).empty();
+  });
 }
 
 void fake_ensemble::publish(client::changes c) {
@@ -244,6 +251,8 @@ void fake_client::step(bool hear) {
 void fake_client::carry_out(asked a) {
   if (a.subscribes) return begin_watch(a.subscribes);
   auto how = ensemble_.execute(session_, a.what);
+  if (a.what.index() <= 3 && ensemble_.loses_reply && ensemble_.loses_reply())
+    how = {client::code::connection_loss, {}};
   answer(std::move(a), std::move(how));
 }
 
@@ -256,6 +265,7 @@ void fake_client::begin_watch(number n) {
   auto it = watches_.find(n);
   if (it == watches_.end()) return;
   auto& w = it->second;
+  if (const auto code = ensemble_.refuses_watch ? ensemble_.refuses_watch() : 0) return tell(n, code);
   w.begun = true;
   if (w.since == 0) return tell(n, ensemble_.state_of(w.path, w.where));
   for (auto& c : ensemble_.log)
@@ -350,7 +360,8 @@ void fake_client::suffer(fault what) {
     return;
   }
   log_reaches_back_ = what != fault::log_too_short;
-  ensemble_.later_.emplace(ensemble_.now_ms + ensemble_.random_() % 500, [this] { reconnect(false); });
+  const auto outage_ms = what == fault::long_outage ? 2'000 : ensemble_.random_() % 500;
+  ensemble_.later_.emplace(ensemble_.now_ms + outage_ms, [this] { reconnect(false); });
 }
 
 void fake_client::reconnect(bool expired) {

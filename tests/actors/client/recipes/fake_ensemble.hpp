@@ -24,6 +24,7 @@ enum class fault {
   requests_slow,    ///< the connection stays, but what it carries to the ensemble takes longer than all that others do
   log_too_short,    ///< subscriptions go on from a state instead of changes
   session_expired,  ///< the client stays away until its session is over
+  long_outage,      ///< the client stays away for longer than the default `patience`, but its session survives
   subscriptions_ended  ///< the next node goes on with none of them; for recipes that go on all the same
 };
 /// That every recipe lives through.
@@ -50,14 +51,19 @@ class fake_ensemble {
     session_id owner = 0;
     zxid_t czxid = 0, mzxid = 0;
     std::int32_t next = 0;  ///< of sequential names below
+    bool container = false;
   };
   std::map<std::string, node> tree{{"/", {}}};
   zxid_t zxid = 1;
   /// What it says to a request instead of doing it; 0: it does it.
   std::function<std::int32_t(const recipes::client_request&)> refuses;
+  std::function<std::int32_t()> refuses_watch;
+  /// Whether a write that was carried out is answered with connection_loss.
+  std::function<bool()> loses_reply;
 
   recipes::answer execute(session_id, const recipes::client_request&);
   void expire(session_id);
+  void delete_empty_containers();
   std::vector<std::string> children_of(const std::string& path) const;
 
   /// One thing happens. False: nothing can, ever.

@@ -90,5 +90,20 @@ TEST_CASE("a waiter that finds one of its two znodes deleted removes the other, 
   }
 }
 
+TEST_CASE("a try-lock of a semaphore takes a free lease, and does not queue behind a waiter") {
+  for (const int others : {1, 2, 3}) {
+    fake_ensemble ensemble(1);
+    lock_usage usage;
+    std::list<lock_user> users;
+    for (int i = 0; i < others; ++i) users.emplace_back(ensemble, usage, lock_kind::semaphore);
+    fake_client client(ensemble);
+    lock_state lock(client, {.path = "/l", .kind = lock_kind::semaphore, .leases = 2}, [] {});
+    std::optional<std::int32_t> result;
+    client.after(1ms, [&] { lock.try_acquire(1s, [&](std::int32_t code, auto&, auto&) { result = code; }); });
+    REQUIRE(ensemble.run([&] { return result.has_value(); }, 1'000, never, 0, fault::answers_lost));
+    CHECK(*result == (others == 1 ? 0 : lock_busy));
+  }
+}
+
 }  // namespace
 }  // namespace troupe::recipes_test

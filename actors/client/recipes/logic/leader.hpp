@@ -1,0 +1,16 @@
+#pragma once
+/// Reads which candidate leads an election.
+
+#include "actors/client/recipes/logic/surroundings.hpp"
+
+namespace troupe::recipes {
+
+struct leader {
+  std::string data;
+  zxid_t fencing = 0;  ///< 0: there is no candidate
+};
+
+/// The result is as current as the client's node.
+void read_leader(surroundings&, const std::string& path, const std::function<void(std::int32_t code, const leader&)>&);
+
+}  // namespace troupe::recipes
