@@ -25,6 +25,7 @@ class FormerData(harness.EnsembleTest):
         ensemble = self.ensemble
         ensemble.kill(1)
         shutil.rmtree(ensemble.path(1, "data"))
+        shutil.rmtree(ensemble.path(1, "repository"), ignore_errors=True)
         with tarfile.open(os.path.join(HERE, name + ".tar.xz")) as archive:
             archive.extractall(os.path.dirname(ensemble.path(1, "data")))
         ensemble.configure(1, {"ensemble": json.dumps(about["ensemble"])})
@@ -46,6 +47,24 @@ class FormerData(harness.EnsembleTest):
                     del one["/zookeeper/config"]
                 self.assertEqual(tree, expected)
                 self.go_on_with_sessions(client, about)
+                harness.close_client(client)
+                if os.path.exists(self.ensemble.path(1, "repository")):
+                    self.restore(expected)
+
+    def restore(self, expected):
+        ensemble = self.ensemble
+        repository = "--repository=" + ensemble.path(1, "repository")
+        ensemble.kill(1)
+        shutil.rmtree(ensemble.data(1))
+        ensemble.tool("backup", "verify", repository)
+        ensemble.tool("restore", repository, "--into=" + ensemble.data(1))
+        ensemble.up()
+        client = self.client()
+        client.add_auth("digest", USER + ":" + SECRET)
+        restored = found(client)
+        for path, (data, stat, acl) in expected.items():
+            if stat[7] == 0:  # A restore ends the sessions, and with them their ephemerals.
+                self.assertEqual((restored[path][0], restored[path][1][:5], restored[path][2]), (data, stat[:5], acl), path)
 
     def go_on_with_sessions(self, client, about):
         """Their clients come back with the passwords they had; when they end, their ephemerals go."""

@@ -1,12 +1,14 @@
 """Makes a small data directory with an earlier release: make_data.py EXECUTABLE NAME writes NAME.tar.xz and NAME.json here.
 
 The archive holds the data directory of a node that is alone, stopped by kill -9 in the middle of its life: a checkpoint, and
-a log that goes on behind it. The other file says what clients must find in it.
+a log that goes on behind it. It also holds the node's backup repository: a base backup, and the archived log after it.
+The other file says what clients must find in it.
 """
 
 import base64
 import json
 import os
+import pathlib
 import re
 import shutil
 import sys
@@ -56,10 +58,19 @@ def found(client, top="/"):
     return tree
 
 
+def begin_backups(ensemble, repository):
+    ensemble.down()
+    ensemble.configure(1, {"backup": '{to = "%s", log-every = 200ms}' % repository})
+    ensemble.up()
+    harness.wait_until((repository / "proof.json").exists, "a base backup has been tested")
+
+
 def main():
     harness.EXECUTABLE, name = sys.argv[1], sys.argv[2]
     ensemble = harness.Ensemble(1, {"snapshot-distance": 20, "max-session-timeout": "24h", "ballast": "false"})
     try:
+        repository = pathlib.Path(ensemble.path(1, "repository"))
+        repository.mkdir()
         clients = []
         for part in ("checkpoint", "log"):
             client = KazooClient(hosts=ensemble.connect, timeout=20 * 3600)
@@ -67,9 +78,13 @@ def main():
             client.add_auth("digest", USER + ":" + SECRET)
             fill(client, part)
             clients.append(client)
+            if part == "checkpoint":
+                begin_backups(ensemble, repository)
         sessions = [[c.client_id[0], base64.b64encode(c.client_id[1]).decode()] for c in clients]
         ensemble.wait_for_metric(1, "checkpoint_count", above=0)
-        tree = found(clients[0])
+        tree = found(clients[-1])
+        last = clients[-1].exists("/log/multi").czxid
+        harness.wait_until(lambda: any(int(file.stem[17:], 16) >= last for file in repository.glob("*.log")), "the log is archived")
         ensemble.kill(1)
         for client in clients:
             harness.close_client(client)
@@ -80,9 +95,11 @@ def main():
             out.write('{"ensemble": %s, "sessions": %s, "tree": {\n%s\n}}\n' %
                       (json.dumps(name_of_ensemble), json.dumps(sessions), lines))
         data = ensemble.path(1, "data")
-        os.remove(os.path.join(data, "lock"))
+        for local in "lock", "last-start":
+            pathlib.Path(data, local).unlink(missing_ok=True)
         with tarfile.open(os.path.join(HERE, name + ".tar.xz"), "w:xz", preset=9) as archive:
             archive.add(data, "data")
+            archive.add(repository, "repository")
     finally:
         ensemble.close()
         shutil.rmtree(os.path.join(HERE, "__pycache__"), ignore_errors=True)
