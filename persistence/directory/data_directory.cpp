@@ -126,6 +126,26 @@ void write_identity(const std::filesystem::path& directory, const std::string& e
   on.sync_directory(directory);
 }
 
+bool is_of_another_member(const std::filesystem::path& directory, const std::string& ensemble, node_id self) {
+  if (owner_of(directory).empty()) return false;
+  const auto identity = slot_file::peek(directory / "identity").value();
+  return level_of(identity) <= known_level && static_cast<node_id>(identity[1]) != self &&
+         identity.substr(2) == ensemble;
+}
+
+void reassign_directory(const std::filesystem::path& directory, node_id self) {
+  const auto former_owner = owner_of(directory);
+  // The directory's own identity comes last, so that the next start repeats an interrupted run.
+  for (const auto& part : {directory / "log", directory / "state", directory}) {
+    if (owner_of(part) != former_owner) continue;
+    auto identity = slot_file::peek(part / "identity").value();
+    identity[1] = static_cast<char>(self);
+    slot_file both(part / "identity", system_medium());
+    both.write(identity, true);
+    both.write(identity, true);
+  }
+}
+
 std::string foreign_part(const std::filesystem::path& directory) {
   const auto ours = owner_of(directory);
   if (ours.empty()) return {};

@@ -74,4 +74,9 @@ std::string_view network_file_system(std::uint64_t type);
 
 std::uint64_t free_bytes(const std::filesystem::path& directory);
 
+/// The directory has another node id, but the same ensemble name and a level that this release knows.
+bool is_of_another_member(const std::filesystem::path& directory, const std::string& ensemble, node_id self);
+/// Gives such a directory to this node.
+void reassign_directory(const std::filesystem::path& directory, node_id self);
+
 }  // namespace troupe::persistence

@@ -127,11 +127,17 @@ storage open_storage(const storage_settings& s) {
       return false;
     }
   };
+  // ZooKeeper's operators seed a node with a copy of another node's files. As a copy it gets a new instance id, and is not
+  // trusted to have all that this node has acknowledged. An original with another id is a mistake in the configuration.
+  const auto is_seeded = [&] {
+    return !s.decides_alone && is_of_another_member(s.directory, s.ensemble, s.self) &&
+           is_copy(s.directory, system_medium());
+  };
   if (check_directory(s.directory)) {
     refuse_unfinished(s.directory);
     refuse_retired(s.directory);
     try {
-      if (!founded()) check_identity(s.directory, s.ensemble, s.self);
+      if (!founded() && !is_seeded()) check_identity(s.directory, s.ensemble, s.self);
     } catch (const data_damage&) {
       if (!s.heals) throw;
     }
@@ -140,8 +146,13 @@ storage open_storage(const storage_settings& s) {
   storage out;
   out.lock = lock_directory(s.directory);
   if (founded()) write_identity(s.directory, s.ensemble, s.self);
+  const auto seeded_from = is_seeded() ? describe_owner(s.directory, system_medium()) : "";
+  if (!seeded_from.empty()) reassign_directory(s.directory, s.self);
   const bool has_data = identify_or_heal(s, system_medium());
   out.warning = check_free_space(s.directory, free_bytes(s.directory), s.min_free_bytes, has_data);
+  if (!seeded_from.empty())
+    append_item(out.warning, "; ",
+                s.directory.string() + ": was copied from " + seeded_from + ", and now belongs to this node");
   if (!has_data) write_identity(s.directory, s.ensemble, s.self);  // not for one that was refused
   refuse_lone_voter(s.directory, s.decides_alone);
   out.healing = heal_if_swapped(s);
