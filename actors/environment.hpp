@@ -3,6 +3,7 @@
 /// simulator and tests replace it, so that the same actors run on virtual time.
 
 #include <cstdint>
+#include <optional>
 #include <random>
 #include <string>
 #include <vector>
@@ -41,6 +42,9 @@ class environment {
   virtual void note_reached(const std::vector<zab::reach>&) const {}
   /// The memory of the members: for the next start.
   virtual void note_memories(const std::vector<health::member_memory>&) const {}
+  /// By this the next start detects an edit of `members`.
+  virtual void note_listed_fingerprint(const std::string&) const {}
+  virtual std::optional<std::string> listed_fingerprint() const { return std::nullopt; }
   /// The commit point, for the next start. In one node, always the same actor calls this.
   virtual void note_commit_point(zxid_t) const {}
   /// An empty file that is gone when it is closed.

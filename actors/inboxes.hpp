@@ -34,11 +34,12 @@ using broadcast_inbox =
               health::node_health, msg::progress_wanted, mirror::tail_answers, msg::take_over, msg::checkpointer_alive,
               msg::tick>;
 
-using commit_inbox = io::inbox<request_batch, msg::requeued, msg::local, msg::turn, msg::expired, msg::replaced,
-                               msg::peer_release, msg::members, msg::checkpoint_accepted, msg::states_wanted,
-                               msg::read_past_records, msg::past_records, msg::committed_wanted, msg::progress_wanted,
-                               commit::kerberos_step, commit::mirror_order, commit::settings, msg::outcome, msg::report,
-                               msg::tenant_limits, msg::space, msg::free_memory, msg::install, msg::tick>;
+using commit_inbox =
+    io::inbox<request_batch, msg::requeued, msg::local, msg::turn, msg::expired, msg::replaced, msg::peer_release,
+              msg::members, msg::checkpoint_accepted, msg::states_wanted, msg::read_past_records, msg::past_records,
+              msg::committed_wanted, msg::progress_wanted, commit::kerberos_step, commit::mirror_order,
+              commit::settings, msg::outcome, msg::report, msg::tenant_limits, msg::space, msg::free_memory,
+              msg::install, msg::members_files, msg::tick>;
 
 using tracker_inbox = io::inbox<msg::session_changes, msg::touched, msg::report, msg::role, msg::session_grace>;
 
@@ -50,7 +51,8 @@ using resources_inbox = io::inbox<msg::memory_used, msg::disk_space, msg::ensemb
 using log_writer_inbox =
     io::inbox<msg::persist, msg::turn, msg::log_read, msg::find_records, msg::read_past_records, msg::read_over,
               msg::ensemble_level, msg::flush_over, msg::log_scrubbed, msg::reached, msg::member_memories,
-              msg::checkpoint, msg::commit_point, msg::checkpointed, msg::checkpoint_space, msg::backed_up, msg::tick>;
+              msg::listed_fingerprint, msg::checkpoint, msg::commit_point, msg::checkpointed, msg::checkpoint_space,
+              msg::backed_up, msg::tick>;
 using log_reader_inbox = io::inbox<msg::finish_read>;
 using log_flusher_inbox = io::inbox<msg::run_flush>;
 using checkpointer_inbox =

@@ -99,6 +99,16 @@ struct replication_state {
 /// Reloader -> status: `members` as the configuration file has it now.
 struct listed_members {
   zab::membership members;
+  bool is_followed = false;  ///< the key members-from-file
+};
+/// Status -> log writer: for the next start.
+struct listed_fingerprint {
+  std::string text;
+};
+/// Status -> commit, on the leader, for as long as an edit is pending.
+struct members_files {
+  std::int64_t version = 0;  ///< of the membership at that time
+  std::vector<troupe::members::members_file> list;
 };
 
 // ---- limits of tenants

@@ -4,7 +4,7 @@
 #
 # Every node sends a NodeReport to each peer twice a second, and at once when its role or its connections change. It is frame
 # kind 7 of link.capnp, and goes only to peers whose release knows level 5. A report is complete, so a lost one needs no repair.
-# No node decides anything by a report: it is only shown to operators.
+# Reports are shown to operators. The leader also takes from them the membership that the configuration files ask for.
 #
 # `troupe status` fetches an EnsembleStatus, in base64, by the four-letter word `diag` or from /status?encoded.
 #
@@ -127,6 +127,8 @@ struct NodeReport {
   limitingNode @54 :UInt8;
   limitingMemoryBytes @55 :UInt64;
   limitingFreeBytes @56 :UInt64;
+  listedMembers @57 :List(StatusMember);
+  membersEdited @58 :Bool;
 }
 
 struct StatusMember {
@@ -137,6 +139,7 @@ struct StatusMember {
   address @4 :Text;
   clients @5 :Text;
   leaving @6 :Bool;
+  electionPort @7 :UInt16;
 }
 
 struct NodeEntry {

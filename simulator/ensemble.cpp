@@ -228,6 +228,10 @@ class ensemble::virtual_environment final : public environment {
   void note_memories(const std::vector<health::member_memory>& all) const override {
     watch().watching(node_, [&] { directory_.note_memories(all); });
   }
+  void note_listed_fingerprint(const std::string& text) const override {
+    watch().watching(node_, [&] { directory_.note_listed_fingerprint(text); });
+  }
+  std::optional<std::string> listed_fingerprint() const override { return directory_.listed_fingerprint(); }
   void note_commit_point(zxid_t zxid) const override {
     persistence::commit_point_writer writer(small_storage(node_.id).directory, node_.on_disk.medium());
     watch().watching(node_, [&] { writer.write(zxid); });
@@ -355,6 +359,7 @@ node_config ensemble::config_of(node_id id) const {
     if (m.id == id) c.peer_address = m.address;
   }
   c.auto_bootstrap = file.auto_bootstrap;
+  c.members_from_file = file.members_from_file;
   // Only the wait before a bootstrap depends on it here. Without an operator no file is stale, and the seed is short.
   c.link_timeout_ms = o.operate ? o.link_timeout_ms : 0;
   c.tick_ms = o.tick_ms, c.ping_interval_ms = o.ping_interval_ms;
@@ -494,8 +499,8 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   all.gateways.emplace_back(port(&ensemble::from_node));
   all.links = links_inbox(port(&ensemble::to_links));
   all.status = spawn<status_actor>(system, nullptr, config, *n.env, *n.stats, status::deployment{},
-                                   config_of(n.id).membership());
-  status_actor::connect(all.status, {all.supervisor, all.links});
+                                   listed_members_of(config_of(n.id)));
+  status_actor::connect(all.status, {all.supervisor, all.links, all.commit, all.log_writer});
   connect_core(all);
 
   const io::inbox<> of_part[parts] = {all.commit,       all.broadcast,  all.election,   all.tracker,
@@ -618,7 +623,7 @@ void ensemble::resume_checkpoint(node_id id) {
 }
 
 void ensemble::reload(node_id id) {
-  if (at(id).up) at(id).inboxes.status.send(msg::listed_members{config_of(id).membership()});
+  if (at(id).up) at(id).inboxes.status.send(listed_members_of(config_of(id)));
 }
 
 void ensemble::wipe(node_id id) {

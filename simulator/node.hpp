@@ -45,6 +45,7 @@ struct configuration_file {
   std::vector<zab::member> members;  ///< empty: a standalone node without a peer address
   bool auto_bootstrap = true;
   std::size_t memory_bytes = 0;  ///< 0: as the seed says
+  bool members_from_file = false;
 };
 
 struct node {

@@ -104,6 +104,7 @@ struct node_config {
   bool link_tls_required{};
   bool link_verifies_names{};
   bool reconfig{};
+  bool members_from_file{};
 
   // ---- mirror of ZooKeeper
   std::string mirror_servers;  ///< "host:port,host:port"; empty: no mirror

@@ -153,6 +153,8 @@ table<node_config> make_node_keys() {
       {"auto-bootstrap", &c::auto_bootstrap, boolean{}, true,
        "If false, nodes without data [bootstrap](ensembles.md#bootstrap) a new ensemble only if they are started with "
        "`--new`."},
+      {"members-from-file", &c::members_from_file, boolean{}, false,
+       "If true, the ensemble [follows an edit](ensembles.md#by-editing-the-files) of `members` once a quorum has it."},
       {"reconfig", &c::reconfig, boolean{}, true,
        "If false, `reconfig` requests fail with RECONFIGDISABLED, except those of `troupe member` with the `peer-secret`."},
       key<c>{"peer-secret", &c::link_secret, file_path{}, unset{},

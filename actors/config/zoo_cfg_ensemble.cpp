@@ -169,7 +169,9 @@ ensemble_facts translate_ensemble(translation& to) {
   const bool may_be_standalone = to.is_true("standaloneEnabled", true);
   const bool listens_everywhere = to.is_true("quorumListenOnAllIPs");
   const auto* peer_type = to.find("peerType");
-  to.set_flag("reconfig", to.is_true("reconfigEnabled"), "reconfigEnabled");
+  const bool has_reconfig = to.is_true("reconfigEnabled");
+  to.set_flag("reconfig", has_reconfig, "reconfigEnabled");
+  to.set_flag("members-from-file", !has_reconfig, "reconfigEnabled");
   ensemble_facts facts;
   facts.is_standalone = servers.empty() || (servers.size() == 1 && may_be_standalone);
   if (!data.empty()) guard_zookeeper_data(to, data, facts.is_standalone);

@@ -21,7 +21,7 @@ constexpr key_row all_rows[] = {
     {"group.* weight.* dynamicConfigFile peerType", file, honoured, "the groups, weights and roles in `members`"},
     {"standaloneEnabled", file, honoured, "a single server opens a peer port only with `false`"},
     {"quorumListenOnAllIPs", file, honoured, "`peer-address`"},
-    {"reconfigEnabled", file, honoured, "`reconfig`; the default is `false`"},
+    {"reconfigEnabled", file, honoured, "`reconfig`; the default is `false`, which sets [`members-from-file`](ensembles.md#by-editing-the-files)"},
 
     // ---- ports, timeouts and limits
     {"clientPort clientPortAddress", file, honoured, "`client-port`, `client-address`; the default is all addresses"},

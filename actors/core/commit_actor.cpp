@@ -67,6 +67,7 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::replaced>& m) { in_order([this, m] { on_replaced(std::move(m->database)); }); },
       [this](boxed<msg::peer_release>& m) { on_release(*m); },
       [this](boxed<msg::members>& m) { in_order([this, m] { on_members(m->now); }); },
+      [this](boxed<msg::members_files>& m) { in_order([this, m] { follow_files(*m); }); },
       [this](boxed<msg::checkpoint_accepted>&) {
         checkpoints_.written();
         checkpoint_if_due();
@@ -326,6 +327,7 @@ void commit_actor::on_release(const msg::peer_release& m) {
 
 void commit_actor::on_members(const zab::membership& now) {
   processor_.on_members(now);
+  members_version_ = now.version;
   standalone_ = now.members.size() == 1 && now.find(settings_.processor.self) != nullptr;
   // A node without a peer address has no members to write down.
   const bool needs_identity = now.identity.id == 0 && settings_.has_peer_port;
@@ -337,6 +339,14 @@ void commit_actor::on_members(const zab::membership& now) {
   stats_.members.set(members::with_listed_ports(now, settings_.processor.listed_members), settings_.processor.self);
   raise_level();
   dispatch();
+}
+
+void commit_actor::follow_files(const msg::members_files& files) {
+  if (files.version != members_version_) return;
+  auto lines = processor_.follow_files(files.list, env_.wall_ms(), effects_);
+  if (lines.empty()) return;
+  std::ranges::replace(lines, '\n', ' ');
+  spdlog::info("the configuration files of a quorum agree on a membership change; proposing " + lines);
 }
 
 void commit_actor::raise_level() {

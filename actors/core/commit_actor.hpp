@@ -105,6 +105,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void update_stats();
   void on_release(const msg::peer_release&);
   void on_members(const zab::membership&);
+  void follow_files(const msg::members_files&);
   void raise_level();     ///< if we lead, and everybody allows it
   void found_ensemble();  ///< if we lead, and it has no identity
   void announce_level();  ///< if it is another one than was announced last
@@ -128,6 +129,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   commit::role role_ = commit::role::looking;
   bool standalone_ = settings_.processor.alone;
   epoch_t epoch_ = 0;  ///< of our role
+  std::int64_t members_version_ = 0;
   commit::roll_call releases_;
   std::uint64_t proposed_ensemble_id_ = 0;  ///< 0: the ensemble needs none from us
   zab::history_identity inherited_;         ///< the parent of that ensemble

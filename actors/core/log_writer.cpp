@@ -97,6 +97,7 @@ caf::behavior log_writer::make_behavior() {
         release_held();
       },
       [this](boxed<msg::member_memories>& m) { env_.note_memories(m->list); },
+      [this](boxed<msg::listed_fingerprint>& m) { env_.note_listed_fingerprint(m->text); },
       [this](boxed<msg::checkpoint>& m) {
         held_checkpoint_ = std::move(*m);  // one that is still held is of a tree that was replaced
         release_held();

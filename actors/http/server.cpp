@@ -30,6 +30,7 @@
 #include "actors/io/socket.hpp"
 #include "base/printable.hpp"
 #include "cluster/health/request_size_limit.hpp"
+#include "cluster/status/member_rules.hpp"
 
 namespace troupe::http {
 
@@ -221,9 +222,12 @@ struct server::impl {
 
   /// It lists no remedies: they contain paths, and this route answers to anybody.
   response readiness(bool verbose) const {
-    const bool ready = has_leader();
+    const auto now = of_node.stats->status.get();
+    const bool lacks_vote = has_leader() && now && status::awaits_vote(now->view, config.id);
+    const bool ready = has_leader() && !lacks_vote;
     std::string text = ready ? "ok\n" : "this node has no leader, so it does not serve clients\n";
-    if (const auto now = of_node.stats->status.get(); now && (verbose || !ready)) {
+    if (lacks_vote) text = "the configuration file makes this node a voter, but it has no vote yet\n";
+    if (now && (verbose || !ready)) {
       for (const auto& found : now->findings)
         text += fmt::format("{} [{}]: {}\n", status::name_of(found.level), found.id, printable(found.summary));
     }

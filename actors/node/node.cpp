@@ -219,7 +219,7 @@ class node_process {
 
   void spawn_services(node_data& data) {
     all_.status = spawn<status_actor>(system_, host_, config_, env_, stats_, detect_deployment(config_, source_.flags),
-                                      file_.membership());
+                                      listed_members_of(file_));
     if (const auto server = sasl_credentials_of(config_); !server.keytab.empty())
       all_.kerberos = spawn<kerberos_actor, caf::detached>(system_, config_, server);
     if (data.mirror)
@@ -253,7 +253,7 @@ class node_process {
     });
     peer::peer_links::connect(all.links, {all.supervisor, all.election, all.broadcast, all.commit, all.resources,
                                           all.backup, all.mirror, all.status, resolver_});
-    status_actor::connect(all.status, {all.supervisor, all.links});
+    status_actor::connect(all.status, {all.supervisor, all.links, all.commit, all.log_writer});
     kerberos_actor::connect(all.kerberos, {all.supervisor, all.commit});
     mirror_base::connect(all.mirror, {all.supervisor, all.commit, all.broadcast, all.tracker, all.log_writer,
                                       all.checkpointer, all.links, all.role_listeners()});
@@ -286,8 +286,8 @@ class node_process {
     };
     reload.add("the limits on clients", send_limits,
                {"limits", "max-client-connections", "max-outstanding", "slow-request"});
-    reload.add("the list of members",
-               [this](const node_config& fresh) { all_.status.send(msg::listed_members{fresh.membership()}); });
+    reload.add("the list of members", [this](const node_config& fresh) { all_.status.send(listed_members_of(fresh)); },
+               {"members-from-file"});
   }
 
   void start_actors() {

@@ -8,8 +8,10 @@
 #include <fstream>
 #include <utility>
 
+#include "cluster/members/member_lines.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
+#include "cluster/status/member_rules.hpp"
 #include "cluster/status/wording.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
@@ -55,7 +57,15 @@ void update_start_record(status::deployment& deployed, const start_flags& flags,
   spdlog::warn(fmt::format("`troupe status` cannot name the command that restarts this node: {}", e.what()));
 }
 
+zab::membership followed_list(const msg::listed_members& file) {
+  return file.is_followed ? file.members : zab::membership{};
+}
+
 }  // namespace
+
+msg::listed_members listed_members_of(const node_config& file) {
+  return {members::with_listed_ports(file.membership(), file.listed_ports()), file.members_from_file};
+}
 
 status::deployment detect_deployment(const node_config& config, const start_flags& flags) {
   using kind = status::deployment::kind;
@@ -87,14 +97,15 @@ status::deployment detect_deployment(const node_config& config, const start_flag
 
 status_actor::status_actor(caf::actor_config& cfg, caf::execution_unit* host, node_config config,
                            const environment& env, node_stats& stats, status::deployment deployed,
-                           zab::membership listed)
+                           const msg::listed_members& file)
     : isolated_actor(cfg, host, "status"),
       config_(std::move(config)),
       env_(env),
       stats_(stats),
       events_(stats.events),
       deployed_(std::move(deployed)),
-      listed_(std::move(listed)),
+      listed_(file.members),
+      edits_(config_.id, followed_list(file), env.listed_fingerprint()),
       tracker_(config_.ensemble) {}
 
 caf::behavior status_actor::make_behavior() {
@@ -102,16 +113,14 @@ caf::behavior status_actor::make_behavior() {
                         [this](boxed<msg::peer_frames>& frames) {
                           for (const auto& frame : frames->list) on_report(frame);
                         },
-                        [this](boxed<msg::listed_members>& file) { listed_ = std::move(file->members); });
+                        [this](boxed<msg::listed_members>& file) { on_reload(*file); });
 }
 
 void status_actor::on_replication_state(msg::replication_state& now) {
   status::local_state local{std::move(now.report), std::move(now.members), {}};
   add_identity(local.own);
   add_statistics(local.own);
-  const bool is_recorded = local.members.identity.id != 0 || local.members.version != 0;
-  local.own.members_file_differs =
-      is_recorded && local.members.former.empty() && status::differs_from(listed_, local.members);
+  compare_file(local);
   add_links(local, now.connected);
   if (now.connected.any()) {
     msg::peer_send out;
@@ -120,6 +129,30 @@ void status_actor::on_replication_state(msg::replication_state& now) {
   }
   local_ = std::move(local);
   publish();
+}
+
+void status_actor::on_reload(const msg::listed_members& file) {
+  listed_ = file.members;
+  edits_.on_reload(followed_list(file));
+  // An edit that only catches up with the membership must be over before the operator's next `troupe member`.
+  if (local_) compare_file(*local_);
+}
+
+void status_actor::compare_file(status::local_state& local) {
+  const bool is_recorded = local.members.identity.id != 0 || local.members.version != 0;
+  local.own.members_file_differs =
+      is_recorded && local.members.former.empty() && status::differs_from(listed_, local.members);
+  if (local.own.has_leader()) edits_.on_membership(local.members);
+  local.own.listed_members = edits_.file().listed.members;
+  local.own.members_edited = edits_.file().edited;
+  if (auto fingerprint = edits_.take_fingerprint())
+    to_.log_writer.send(msg::listed_fingerprint{std::move(*fingerprint)});
+}
+
+void status_actor::pass_on_files(const status::ensemble_view& view) const {
+  auto files = status::followed_files(view);
+  if (std::ranges::any_of(files, &members::members_file::edited))
+    to_.commit.send(msg::members_files{view.members.version, std::move(files)});
 }
 
 void status_actor::add_links(status::local_state& local, const std::bitset<256>& connected) {
@@ -159,6 +192,7 @@ void status_actor::on_report(const msg::peer_frame& frame) {
   const auto* before = shown ? shown->view.report_of(frame.from) : nullptr;
   constexpr auto connected = &status::link_report::connected;
   const bool is_news = before == nullptr || before->role != report.role ||
+                       before->members_edited != report.members_edited ||
                        !std::ranges::equal(before->links, report.links, {}, connected, connected);
   links_[frame.from].on_report(config_.id, report, env_.monotonic_us());
   tracker_.on_report(frame.from, std::move(report), now_ms);
@@ -223,6 +257,7 @@ void status_actor::publish() {
   const auto wall_ms = env_.wall_ms();
   auto effects = tracker_.update(*local_, env_.monotonic_ms(), wall_ms);
   for (const auto& notice : effects.log) log_notice(notice, wall_ms);
+  if (local_->own.leads()) pass_on_files(effects.status.view);
   stats_.status.set(std::make_shared<const status::ensemble_status>(std::move(effects.status)));
 }
 

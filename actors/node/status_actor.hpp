@@ -3,6 +3,7 @@
 ///
 /// It exits with the node.
 /// It publishes the view and the findings in node_stats::status, and logs the findings that last.
+/// On the leader, it passes edited configuration files on to the commit actor.
 
 #include <filesystem>
 #include <map>
@@ -24,21 +25,27 @@ namespace troupe::actors {
 /// Finds out from the environment and the files how this process was started, and records a start in the foreground.
 status::deployment detect_deployment(const node_config&, const start_flags&);
 
+msg::listed_members listed_members_of(const node_config& file);
+
 struct status_recipients {
   supervisor_inbox supervisor;
   links_inbox links;
+  commit_inbox commit;
+  log_writer_inbox log_writer;
 };
 
 class status_actor : public isolated_actor<status_inbox, status_recipients> {
  public:
-  /// `listed`: the members of the configuration file.
   status_actor(caf::actor_config&, caf::execution_unit* host, node_config, const environment&, node_stats&,
-               status::deployment, zab::membership listed);
+               status::deployment, const msg::listed_members&);
   caf::behavior make_behavior() override;
 
  private:
   void on_replication_state(msg::replication_state&);
   void on_report(const msg::peer_frame&);
+  void on_reload(const msg::listed_members&);
+  void compare_file(status::local_state&);
+  void pass_on_files(const status::ensemble_view&) const;
   void add_identity(status::node_report&) const;
   void add_statistics(status::node_report&);
   void add_links(status::local_state&, const std::bitset<256>& connected);
@@ -51,6 +58,7 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   event_log events_;
   status::deployment deployed_;
   zab::membership listed_;
+  members::edit_detector edits_;
   status::tracker tracker_;
   status::rate_meter rates_;
   status::refusal_meter refusals_;

@@ -10,6 +10,7 @@
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/instance_file.hpp"
 #include "persistence/directory/known_members.hpp"
+#include "persistence/directory/listed_file.hpp"
 #include "persistence/directory/member_memory_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -56,6 +57,12 @@ class system_environment final : public environment {
   }
   void note_memories(const std::vector<health::member_memory>& all) const override {
     persistence::write_member_memories(data_dir_, all, medium_);
+  }
+  void note_listed_fingerprint(const std::string& text) const override {
+    medium_.replace(data_dir_ / persistence::listed_file, text);
+  }
+  std::optional<std::string> listed_fingerprint() const override {
+    return persistence::read_listed_fingerprint(data_dir_, medium_);
   }
   void note_commit_point(zxid_t zxid) const override { commit_point_.write(zxid); }
   zab::history_identity inherited_history() const override {

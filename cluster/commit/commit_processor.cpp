@@ -219,6 +219,12 @@ void commit_processor::bind_instances(std::int64_t now_ms, effects& fx) {
   if (impl_->service.leads()) impl_->preparer.bind_instances(impl_->state.db().level(), now_ms, fx.proposals);
 }
 
+std::string commit_processor::follow_files(const std::vector<members::members_file>& files, std::int64_t now_ms,
+                                           effects& fx) {
+  impl_->clock.set_wall_ms(now_ms);
+  return impl_->service.leads() ? impl_->preparer.follow_files(files, now_ms, fx.proposals) : std::string();
+}
+
 void commit_processor::on_end_of_member_change(const shared_bytes& transaction, effects& fx) {
   if (impl_->service.leads()) impl_->preparer.end_member_change(transaction, fx.proposals);
 }

@@ -26,6 +26,7 @@
 #include "cluster/commit/tenants/tenant_report.hpp"
 #include "cluster/extension/executor.hpp"
 #include "cluster/log_record.hpp"
+#include "cluster/members/members_file.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/tree/database.hpp"
 #include "cluster/tree/digest_md5.hpp"
@@ -148,6 +149,8 @@ class commit_processor {
   void on_in_step(std::vector<node_id>, std::vector<zab::node_instance> synchronized = {});
   /// Leading: binds the node ids of the synchronized members to their data directories, where the membership does not yet.
   void bind_instances(std::int64_t now_ms, effects&);
+  /// Leading: begins the change that the files agree on, and returns its server lines. Empty: none is due.
+  std::string follow_files(const std::vector<members::members_file>&, std::int64_t now_ms, effects&);
   /// Leading: this transaction is to end a change of members.
   void on_end_of_member_change(const shared_bytes&, effects&);
   /// Some ten times a second: what happens by the clock alone.

@@ -21,6 +21,7 @@
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/transaction_builder.hpp"
 #include "cluster/extension/executor.hpp"
+#include "cluster/members/members_file.hpp"
 
 namespace troupe::commit {
 
@@ -126,6 +127,8 @@ class preparation {
   void found_ensemble(const zab::ensemble_identity&, level_t applied_level, std::vector<prepared>& out);
   /// Proposes a binding record if a synchronized member is not the instance that the membership binds.
   void bind_instances(level_t applied_level, std::int64_t now_ms, std::vector<prepared>& out);
+  /// As commit_processor::follow_files.
+  std::string follow_files(const std::vector<members::members_file>&, std::int64_t now_ms, std::vector<prepared>& out);
   /// Why the last change of the ensemble, or the last write for lack of memory, was refused, for the log; empty: none was since the last call.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
@@ -148,6 +151,9 @@ class preparation {
   bool is_in_step(node_id) const;
   void refuse(const request_view&, zk::err, const std::string& why, std::vector<prepared>& out);
   void reconfigure(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
+  /// Returns why the list cannot be written. Empty: the change has begun.
+  std::string begin_member_change(const request_view&, std::vector<zab::member> next, std::int64_t now_ms,
+                                  std::vector<prepared>& out);
   void hand_over(const request_view&, std::vector<prepared>& out);
 
   epoch_id epoch_id_to_write() const {

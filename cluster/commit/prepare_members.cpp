@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "cluster/commit/preparation.hpp"
+#include "cluster/members/file_agreement.hpp"
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/members/members_record.hpp"
@@ -116,17 +117,37 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   for (auto& m : next.members)
     if (auto said = ensemble.clients.find(m.id); m.clients.port == 0 && said != ensemble.clients.end())
       m.clients = said->second;
+  if (const auto why = begin_member_change(request, std::move(next.members), now_ms, out); !why.empty())
+    refuse(request, err::bad_arguments, why, out);
+}
+
+std::string preparation::follow_files(const std::vector<members::members_file>& files, std::int64_t now_ms,
+                                      std::vector<prepared>& out) {
+  // Until the founding record, each node goes by its own file anyway.
+  if (ensemble.members.identity.id == 0 || ensemble.changing) return {};
+  const auto next = members::plan_from_files(ensemble.shown(), files, ensemble.in_step).next;
+  if (next.members.empty()) return {};
+  if (const auto why = begin_member_change({}, next.members, now_ms, out); !why.empty()) {
+    refusal_ = "cannot apply the members of the configuration files: " + why;
+    return {};
+  }
+  return members::to_lines(next.members);
+}
+
+std::string preparation::begin_member_change(const request_view& request, std::vector<zab::member> next,
+                                             std::int64_t now_ms, std::vector<prepared>& out) {
+  const auto& now = ensemble.members;
   // The first change applies before the next one is prepared, so this grows.
   const auto list_version = std::max<std::int64_t>(pending_.applied_zxid(), members::initial_config_version + 1);
-  const zab::membership after{std::move(next.members), {}, list_version};
-  if (const auto why = members::why_unreadable(now) + members::why_unreadable(after); !why.empty())
-    return refuse(request, err::bad_arguments, why, out);
+  const zab::membership after{std::move(next), {}, list_version};
+  if (auto why = members::why_unreadable(now) + members::why_unreadable(after); !why.empty()) return why;
   const auto joint = zab::between(now, after.members);
   const bool binds = now.identity.id != 0 && ensemble.binds_instances && can_bind(ensemble, joint);
   const auto identity = binds ? with_instances(ensemble, joint) : now.identity;
   ensemble.proposed_instances = identity.instances;
   const auto text = members::to_config(after);
   const auto node = pending_.look(config_path);
+  txn_.clear();
   txn_.changes.push_back(
       {change_draft::kind::set_data, zk::op::reconfig, config_path, text, {}, 0, tree::next_version(node.version)});
   txn_.result = members::identity_result(identity);
@@ -137,6 +158,7 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   txn_.result = members::begin_members(now, end);
   propose({}, now_ms, false, out);
   ensemble.changing = true;
+  return {};
 }
 
 void preparation::end_member_change(const shared_bytes& transaction, std::vector<prepared>& out) {

@@ -49,6 +49,29 @@ unsigned size_of(const std::vector<T>& list) {
   return static_cast<unsigned>(list.size());
 }
 
+void write(capnp::List<wire::StatusMember>::Builder to, const std::vector<zab::member>& from) {
+  for (unsigned i = 0; i < to.size(); ++i) {
+    to[i].setId(from[i].id);
+    to[i].setObserver(from[i].observer);
+    to[i].setWeight(from[i].weight);
+    to[i].setVotingGroup(from[i].group);
+    to[i].setAddress(address_text(from[i].address).c_str());
+    to[i].setClients(address_text(from[i].clients).c_str());
+    to[i].setLeaving(from[i].leaving);
+    to[i].setElectionPort(from[i].election_port);
+  }
+}
+
+std::vector<zab::member> read(capnp::List<wire::StatusMember>::Reader from) {
+  std::vector<zab::member> to;
+  to.reserve(limited(from).size());
+  for (const auto one : from) {
+    to.push_back({one.getId(), one.getObserver(), one.getWeight(), one.getVotingGroup(), read_address(one.getAddress()),
+                  read_address(one.getClients()), one.getLeaving(), one.getElectionPort()});
+  }
+  return to;
+}
+
 void write(wire::Deployment::Builder to, const deployment& from) {
   to.setStartedBy(number_of(from.started_by));
   to.setName(from.name.c_str());
@@ -148,6 +171,8 @@ void write_replication(wire::NodeReport::Builder to, const node_report& from) {
   }
   to.setLearnersComparedTo(from.learners_compared_to);
   to.setMembersFileDiffers(from.members_file_differs);
+  write(to.initListedMembers(size_of(from.listed_members)), from.listed_members);
+  to.setMembersEdited(from.members_edited);
 }
 
 void read_replication(wire::NodeReport::Reader from, node_report& to) {
@@ -163,6 +188,8 @@ void read_replication(wire::NodeReport::Reader from, node_report& to) {
     to.learners.push_back({one.getId(), read_enum(one.getSync(), sync_state::lagging), read_amount(one.getLogged())});
   to.learners_compared_to = read_amount(from.getLearnersComparedTo());
   to.members_file_differs = from.getMembersFileDiffers();
+  to.listed_members = read(from.getListedMembers());
+  to.members_edited = from.getMembersEdited();
 }
 
 void write_load(wire::NodeReport::Builder to, const node_report& from) {
@@ -267,28 +294,6 @@ node_report read(wire::NodeReport::Reader from) {
   to.checkpoint_stalled = from.getCheckpointStalled();
   to.certificate_expires_s = std::min(read_amount(from.getCertificateExpiresS()), year_10000_s);
   if (from.hasBackups()) to.backups = read(from.getBackups());
-  return to;
-}
-
-void write(capnp::List<wire::StatusMember>::Builder to, const std::vector<zab::member>& from) {
-  for (unsigned i = 0; i < to.size(); ++i) {
-    to[i].setId(from[i].id);
-    to[i].setObserver(from[i].observer);
-    to[i].setWeight(from[i].weight);
-    to[i].setVotingGroup(from[i].group);
-    to[i].setAddress(address_text(from[i].address).c_str());
-    to[i].setClients(address_text(from[i].clients).c_str());
-    to[i].setLeaving(from[i].leaving);
-  }
-}
-
-std::vector<zab::member> read(capnp::List<wire::StatusMember>::Reader from) {
-  std::vector<zab::member> to;
-  to.reserve(limited(from).size());
-  for (const auto one : from) {
-    to.push_back({one.getId(), one.getObserver(), one.getWeight(), one.getVotingGroup(), read_address(one.getAddress()),
-                  read_address(one.getClients()), one.getLeaving()});
-  }
   return to;
 }
 

@@ -6,57 +6,14 @@
 #include <tuple>
 
 #include "base/text.hpp"
-#include "cluster/members/member_lines.hpp"
 #include "cluster/status/commands.hpp"
+#include "cluster/status/member_rules.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
 
 namespace troupe::status {
 
 namespace {
-
-/// The membership in the syntax of the node's configuration file.
-std::string members_setting(const zab::membership& members, bool is_zoo_cfg) {
-  if (is_zoo_cfg) {
-    auto lines = troupe::members::to_config(members);
-    lines.erase(std::min(lines.rfind("\nversion="), lines.size()));
-    std::ranges::replace(lines, '\n', ' ');
-    return lines;
-  }
-  std::vector<std::string> entries;
-  for (const auto& member : members.members) {
-    if (member.leaving) continue;
-    auto entry = "{id = " + std::to_string(member.id) + ", address = \"" + member.address.text() + "\"";
-    if (member.observer) entry += ", role = \"observer\"";
-    if (member.weight != 1) entry += ", weight = " + std::to_string(member.weight);
-    if (member.group != 0) entry += ", group = " + std::to_string(member.group);
-    entries.push_back(entry + "}");
-  }
-  return "members = [" + joined(entries, ", ") + "]";
-}
-
-finding outdated_members(const ensemble_view& view, node_id id) {
-  const node_commands node(view, id);
-  finding found{"members-differ", severity::warning, id,
-                "`members` in the configuration file of " + node_text(id) +
-                    " differs from the ensemble's membership (nodes " + zab::ids_text(view.members) +
-                    "). The node depends on the file if it loses its data"};
-  found.remedies.push_back({"Write `" + members_setting(view.members, node.deployed().is_zoo_cfg) + "` into " +
-                                node.config_file() + (node.deployed().is_zoo_cfg ? ", one entry on each line" : "") +
-                                ", and reload the node.",
-                            node.reload(),
-                            {action::update_members_file, {id}}});
-  return found;
-}
-
-finding stranger(const ensemble_view& view, node_id id) {
-  finding found{"not-a-member", severity::info, id, node_text(id) + " replicates the data, but is not a member"};
-  found.remedies.push_back({"If " + node_text(id) + " was removed, stop it.", node_commands(view, id).stop()});
-  found.remedies.push_back(
-      {"If it is new, add it with its peer address.",
-       node_commands(view, command_node(view)).for_ensemble("member add " + std::to_string(id) + " HOST:PORT")});
-  return found;
-}
 
 struct release_key {
   level_t level = 0;
@@ -125,6 +82,7 @@ finding held_level(const ensemble_view& view, const node_report& report) {
 }  // namespace
 
 void diagnose_configuration(const ensemble_view& view, std::vector<finding>& out) {
+  const bool is_being_edited = diagnose_edited_files(view, out);
   for (const auto& node : view.nodes) {
     if (view.members.find(node.id) == nullptr) {
       if (node.connected && view.is_serving()) out.push_back(stranger(view, node.id));
@@ -132,7 +90,8 @@ void diagnose_configuration(const ensemble_view& view, std::vector<finding>& out
     }
     if (!node.report) continue;
     const auto& report = *node.report;
-    if (report.members_file_differs) out.push_back(outdated_members(view, node.id));
+    if (report.members_file_differs && !report.members_edited && !is_being_edited)
+      out.push_back(outdated_members(view, node.id));
     if (report.max_level != 0 && report.max_level < report.known_level && report.ensemble_level <= report.max_level)
       out.push_back(held_level(view, report));
   }

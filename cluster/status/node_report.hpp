@@ -138,6 +138,10 @@ struct node_report {
   health::member_memories memories{};
   refusals refused{};
 
+  // ---- members-from-file (cluster/members/members_file.hpp)
+  std::vector<zab::member> listed_members{};  ///< empty: the key is off
+  bool members_edited = false;
+
   bool is_complete() const { return !release.empty(); }
   /// It belongs to a working quorum. Read-only mode and mirroring do not count.
   bool has_leader() const { return role >= node_role::leader && role <= node_role::standalone; }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/members/members_file.hpp"
+
 namespace troupe::status {
 
 namespace {
@@ -33,12 +35,6 @@ sync_state sync_state_of(zab::learner_position::doing what) {
   if (what == doing::in_step) return sync_state::in_sync;
   if (what == doing::lagging) return sync_state::lagging;
   return what == doing::copying ? sync_state::copying : sync_state::catching_up;
-}
-
-/// A node may list itself with the wildcard address.
-bool is_same_peer_address(const endpoint& listed, const endpoint& actual) {
-  const auto is_any = [](const endpoint& one) { return one.host == "0.0.0.0" || one.host == "::"; };
-  return listed.port == actual.port && (listed.host == actual.host || is_any(listed) || is_any(actual));
 }
 
 bool was_reset(const traffic_totals& before, const traffic_totals& now) {
@@ -78,7 +74,7 @@ bool differs_from(const zab::membership& listed, const zab::membership& actual) 
     const auto* found = listed.find(one.id);
     if (found == nullptr) return false;
     // Addresses may differ from node to node, but after a change of members they are the ensemble's.
-    if (actual.version != 0 && !is_same_peer_address(found->address, one.address)) return false;
+    if (actual.version != 0 && !members::could_be_same_address(found->address, one.address)) return false;
     return found->observer == one.observer && found->weight == one.weight && found->group == one.group;
   };
   return listed.members.size() != actual.members.size() || !std::ranges::all_of(actual.members, is_listed);

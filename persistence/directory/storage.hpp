@@ -16,6 +16,7 @@
 ///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)
 ///   DIR/log/identity, DIR/state/identity   whose these are (data_directory.hpp)
 ///   DIR/log/original, DIR/log/reached   what tells an older copy (older_copies.hpp)
+///   DIR/log/listed  what detects an edit of `members` (listed_file.hpp)
 ///   DIR/log/memory  the memory of the members (member_memory_file.hpp)
 ///   DIR/log/instance, DIR/log/retired   the instance id (instance_file.hpp)
 ///   DIR/log/committed   the commit point (commit_point.hpp)

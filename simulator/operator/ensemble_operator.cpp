@@ -154,6 +154,9 @@ void ensemble_operator::finish() {
   running_.clear();
   end_calm();
   finishing_ = true;
+  // An abandoned edit must not take effect after the operator has stopped the nodes that it adds.
+  for (const auto id : installed_)
+    if (std::exchange(nodes_.at(id).file.members_from_file, false)) nodes_.reload(id);
   correct_files_ms_ = world_.now_ms() + step_timeout_ms;
 }
 
@@ -315,6 +318,7 @@ void ensemble_operator::write_file(node_id id, member_list members) {
   });
   auto& n = nodes_.at(id);
   n.file.members = std::move(members);
+  n.file.members_from_file = false;
   installed_.insert(id);
   if (!has_data(id)) nodes_.stop(id);  // `avoid_second_ensemble` judges it by this file
   avoid_second_ensemble();

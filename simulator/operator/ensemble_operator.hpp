@@ -86,6 +86,7 @@ class ensemble_operator {
   steps replace_two_machines();
   steps move_port();
   steps update_files();
+  steps change_by_files();
   steps stop_members();
   steps replace_disk();
   steps replace_disk_in_calm();

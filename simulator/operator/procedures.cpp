@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/members/member_sync.hpp"
+#include "cluster/members/members_file.hpp"
 #include "simulator/operator/ensemble_operator.hpp"
 
 namespace troupe::sim {
@@ -48,6 +49,7 @@ const std::vector<ensemble_operator::kind>& ensemble_operator::kinds() {
       {"replace two machines", &ensemble_operator::replace_two_machines},
       {"move to another port", &ensemble_operator::move_port},
       {"update files", &ensemble_operator::update_files},
+      {"change members by files", &ensemble_operator::change_by_files},
       {"stop members", &ensemble_operator::stop_members},
       {"replace a disk", &ensemble_operator::replace_disk},
       {"replace a disk in calm", &ensemble_operator::replace_disk_in_calm},
@@ -301,6 +303,33 @@ ensemble_operator::steps ensemble_operator::update_files() {
       start(id);
     }));
   }
+  return out;
+}
+
+/// As with ZooKeeper: a node is added, dropped or both in every file, and the nodes are restarted or reloaded one by one.
+ensemble_operator::steps ensemble_operator::change_by_files() {
+  zab::membership wanted{nodes_.membership().members};
+  const auto spares = shuffled_spares();
+  const bool adds = !spares.empty() && !chance_.one_in(3);
+  const bool drops = wanted.voters() >= 3 && (!adds || chance_.one_in(2));
+  if (!is_settled() || (!adds && !drops)) return {};
+  const node_id dropped = drops ? shuffled_members().front() : 0;
+  remove_entry(wanted.members, dropped);
+  if (adds) add_entry(wanted.members, entry_of(spares.front()));
+  auto out = adds ? start_newcomers({spares.front()}, dropped) : steps{};
+  for (const auto& member : wanted.members) {
+    out.emplace_back([this, wanted, id = member.id, restarts = chance_.one_in(2)] {
+      if (!knows_members(id)) return false;
+      if (restarts) stop(id);
+      write_file(id, wanted.members);
+      nodes_.at(id).file.members_from_file = true;
+      nodes_.reload(id);
+      start(id);
+      return true;
+    });
+  }
+  out.emplace_back([=, this] { return is_settled() && members::has_same_voters(nodes_.membership(), wanted); });
+  if (drops) append(out, retire(dropped));
   return out;
 }
 

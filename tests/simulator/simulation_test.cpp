@@ -209,6 +209,7 @@ TEST_CASE("the operator completes every procedure in some seed, and gives up hal
                                 "operator: move to another machine",
                                 "operator: move to another port",
                                 "operator: update files",
+                                "operator: change members by files",
                                 "operator: stop members",
                                 "operator: replace a disk",
                                 "operator: replace a disk in calm",

@@ -1,0 +1,166 @@
+#include "cluster/status/member_rules.hpp"
+
+#include <algorithm>
+
+#include "base/text.hpp"
+#include "cluster/members/file_agreement.hpp"
+#include "cluster/members/member_lines.hpp"
+#include "cluster/status/commands.hpp"
+#include "cluster/status/rules.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::status {
+
+namespace {
+
+using members::members_file;
+
+/// The membership in the syntax of the node's configuration file.
+std::string members_setting(const zab::membership& members, bool is_zoo_cfg) {
+  if (is_zoo_cfg) {
+    auto lines = troupe::members::to_config(members);
+    lines.erase(std::min(lines.rfind("\nversion="), lines.size()));
+    std::ranges::replace(lines, '\n', ' ');
+    return lines;
+  }
+  std::vector<std::string> entries;
+  for (const auto& member : members.members) {
+    if (member.leaving) continue;
+    auto entry = "{id = " + std::to_string(member.id) + ", address = \"" + member.address.text() + "\"";
+    if (member.observer) entry += ", role = \"observer\"";
+    if (member.weight != 1) entry += ", weight = " + std::to_string(member.weight);
+    if (member.group != 0) entry += ", group = " + std::to_string(member.group);
+    entries.push_back(entry + "}");
+  }
+  return "members = [" + joined(entries, ", ") + "]";
+}
+
+remedy write_members(const ensemble_view& view, node_id id, const zab::membership& list) {
+  const node_commands node(view, id);
+  return {"Write `" + members_setting(list, node.deployed().is_zoo_cfg) + "` into " + node.config_file() +
+              (node.deployed().is_zoo_cfg ? ", one entry on each line" : "") + ", and reload the node.",
+          node.reload()};
+}
+
+bool follows_file(const ensemble_view& view, node_id id) {
+  const auto* report = view.report_of(id);
+  return report != nullptr && !report->listed_members.empty();
+}
+
+members::file_plan plan_of(const ensemble_view& view, const std::vector<members_file>& files) {
+  std::vector<node_id> in_sync;
+  for (const auto& node : view.nodes)
+    if (view.sync_of(node.id) == sync_state::in_sync) in_sync.push_back(node.id);
+  return members::plan_from_files(view.members, files, in_sync);
+}
+
+/// A file must list its own node, so a node that leaves agrees to that by listing itself as an observer.
+remedy repeat_edit(const ensemble_view& view, node_id id, zab::membership list) {
+  for (auto& one : list.members)
+    if (const auto* present = view.members.find(one.id); present && !members::names_host(one.address))
+      one.address = present->address;
+  if (list.find(id) == nullptr) {
+    const zab::membership own{view.report_of(id)->listed_members};
+    list.members.emplace_back(own.find(id) ? *own.find(id) : *view.members.find(id)).observer = true;
+  }
+  auto result = write_members(view, id, list);
+  result.text.insert(0, "Continue with " + node_text(id) + ". ");
+  if (!follows_file(view, id)) result.text += " It also needs members-from-file, and a release that has this key.";
+  return result;
+}
+
+void explain_missing_files(const ensemble_view& view, const members_file& edit, finding& found) {
+  std::vector<node_id> different;
+  std::vector<node_id> absent;
+  for (const auto& node : view.nodes) {
+    if (!view.members.votes(node.id) && !edit.listed.votes(node.id)) continue;
+    const auto agrees = edit.listed.find(node.id) ? members::has_same_members : members::has_same_voters;
+    if (!node.report)
+      absent.push_back(node.id);
+    else if (!agrees({node.report->listed_members}, edit.listed))
+      different.push_back(node.id);
+  }
+  found.summary += "; the change waits until a quorum of the present and of the new voters serves with that list";
+  if (!different.empty()) {
+    found.summary += ", which is missing on " + nodes_text(different);
+    const auto stays = [&](node_id id) { return edit.listed.find(id) != nullptr; };
+    found.remedies.push_back(repeat_edit(view, *std::ranges::max_element(different, {}, stays), edit.listed));
+  }
+  add_start_remedies(view, absent, found.remedies);
+}
+
+}  // namespace
+
+std::vector<members_file> followed_files(const ensemble_view& view) {
+  std::vector<members_file> files;
+  for (const auto& node : view.nodes)
+    if (follows_file(view, node.id) && node.report->has_leader())
+      files.push_back({node.id, {node.report->listed_members}, node.report->members_edited});
+  return files;
+}
+
+bool awaits_vote(const ensemble_view& view, node_id id) {
+  if (view.members.votes(id) || !follows_file(view, id)) return false;
+  if (!zab::membership{view.report_of(id)->listed_members}.votes(id)) return false;
+  // An observer whose file is only outdated waits for nothing.
+  const auto promotes = [&](const members_file& file) { return file.edited && file.listed.votes(id); };
+  return view.members.find(id) == nullptr || std::ranges::any_of(followed_files(view), promotes);
+}
+
+bool diagnose_edited_files(const ensemble_view& view, std::vector<finding>& out) {
+  const auto files = followed_files(view);
+  const auto edit =
+      std::ranges::find_if(files, [&](const auto& file) { return file.edited && view.members.find(file.node); });
+  if (edit == files.end()) return false;
+  finding found{"members-pending", severity::warning, 0,
+                "the configuration file of " + node_text(edit->node) + " was edited, and lists the members " +
+                    zab::ids_text(edit->listed)};
+  const auto plan = plan_of(view, files);
+  if (!plan.late.empty()) {
+    found.summary += "; the change waits for " + nodes_text(plan.late) + " to be in sync";
+    auto stopped = plan.late;
+    std::erase_if(stopped, [&](node_id id) { return view.report_of(id) != nullptr; });
+    add_start_remedies(view, stopped, found.remedies);
+  } else if (!plan.refusal.empty()) {
+    found.summary += "; the change is refused: " + plan.refusal;
+    found.remedies.push_back({"Correct the files, and reload the nodes."});
+  } else if (plan.next.members.empty() && view.members.former.empty()) {
+    explain_missing_files(view, *edit, found);
+  }
+  if (found.remedies.empty())
+    found.remedies.push_back({"Stop no node until the leader has made the change.", "", {action::wait}});
+  auto& undo = found.remedies.emplace_back(write_members(view, edit->node, view.members));
+  undo.text.insert(0, "If the edit was a mistake, undo it on " + node_text(edit->node) + ". ");
+  out.push_back(std::move(found));
+  return true;
+}
+
+finding outdated_members(const ensemble_view& view, node_id id) {
+  finding found{"members-differ", severity::warning, id,
+                "`members` in the configuration file of " + node_text(id) +
+                    " differs from the ensemble's membership (nodes " + zab::ids_text(view.members) +
+                    "). The node depends on the file if it loses its data"};
+  found.remedies.push_back(write_members(view, id, view.members));
+  found.remedies.back().step = {action::update_members_file, {id}};
+  auto files = followed_files(view);
+  for (auto& file : files) file.edited = file.node == id;
+  if (plan_of(view, files).next.members.empty()) return found;
+  const node_commands node(view, id);
+  found.remedies.push_back({"If the files are right, mark this one as edited. The ensemble then follows them.",
+                            node.safe_restart(node.on_node("truncate -s 0 " + node.data_dir() + "/log/listed"))});
+  return found;
+}
+
+finding stranger(const ensemble_view& view, node_id id) {
+  finding found{"not-a-member", severity::info, id, node_text(id) + " replicates the data, but is not a member"};
+  found.remedies.push_back({"If " + node_text(id) + " was removed, stop it.", node_commands(view, id).stop()});
+  if (follows_file(view, id))
+    found.remedies.push_back({"If it is new, list it in the files of the other nodes, and restart or reload them."});
+  else
+    found.remedies.push_back(
+        {"If it is new, add it with its peer address.",
+         node_commands(view, command_node(view)).for_ensemble("member add " + std::to_string(id) + " HOST:PORT")});
+  return found;
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,23 @@
+#pragma once
+/// How the configuration files of the nodes relate to the membership.
+
+#include <vector>
+
+#include "cluster/members/members_file.hpp"
+#include "cluster/status/ensemble_status.hpp"
+
+namespace troupe::status {
+
+/// Of the nodes that serve and have members-from-file.
+std::vector<members::members_file> followed_files(const ensemble_view&);
+
+/// The node's file makes it a voter, but it has no vote. A rollout must not count on it and stop another node.
+bool awaits_vote(const ensemble_view&, node_id);
+
+/// Reports what an edit of the files waits for. False: no edit is pending.
+bool diagnose_edited_files(const ensemble_view&, std::vector<finding>&);
+
+finding outdated_members(const ensemble_view&, node_id);
+finding stranger(const ensemble_view&, node_id);
+
+}  // namespace troupe::status
