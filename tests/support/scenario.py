@@ -117,6 +117,61 @@ class Scenario(unittest.TestCase):
             harness.close_client(client)
 
 
+class EditScenario(Scenario):
+    """The server lines change, and the data must stay."""
+
+    def ensemble_with_data(self, lines: str = "", **options: Any) -> ZooServers:
+        ensemble = self.ensemble(lines, **options)
+        self.create(ensemble, "/app/before")
+        self.assert_children(ensemble, "/app", ["before"])
+        return ensemble
+
+    def restart(self, ensemble: ZooServers, *nodes: int) -> None:
+        """One by one. Like an Ansible role it waits only for the client port, because there may be no quorum in between."""
+        for node in nodes:
+            ensemble.stop(node)
+            ensemble.start(node)
+            ensemble.wait_for(lambda: harness.four_letter_word(ensemble.address(node), "ruok"), f"node {node} answers")
+
+    def roll_out(self, ensemble: ZooServers, nodes: list[int]) -> None:
+        """Lists these nodes in their files, starts the new ones, and restarts the others with the leader last."""
+        ensemble.nodes = nodes
+        ensemble.reset_configuration()
+        self.restart(ensemble, *sorted(nodes, key=lambda node: (ensemble.runs(node), ensemble.mode(node) == "leader")))
+        self.wait_for_members(ensemble)
+
+    def restart_all(self, ensemble: ZooServers, nodes: list[int]) -> None:
+        ensemble.stop()
+        ensemble.nodes = nodes
+        ensemble.reset_configuration()
+        ensemble.start()
+        self.wait_for_members(ensemble)
+
+    def wait_for_members(self, ensemble: ZooServers) -> None:
+        """Until every node serves, and `conf` shows the server lines of the files."""
+        wanted = sorted(map(ensemble.server_line, ensemble.nodes))
+
+        def has_them(node: int) -> bool:
+            assert ensemble.runs(node), f"node {node} has exited"
+            if len(wanted) == 1:
+                return ensemble.mode(node) == "standalone"
+            conf = harness.four_letter_word(ensemble.address(node), "conf") or ""
+            return ensemble.mode(node) and sorted(re.findall(r"server\.\d+=\S+", conf.replace(":participant", ""))) == wanted
+        ensemble.wait_for(lambda: all(map(has_them, ensemble.nodes)), f"the members are {wanted}")
+
+    def assert_survives(self, ensemble: ZooServers, *failing: int) -> None:
+        """The other nodes have the data, and accept a write."""
+        self.wait_for_members(ensemble)
+        ensemble.up()
+        self.create(ensemble, "/app/between")
+        for node in failing:
+            ensemble.kill(node)
+            ensemble.nodes.remove(node)
+        ensemble.up()
+        self.create(ensemble, "/app/after")
+        self.assert_children(ensemble, "/app", ["before", "between", "after"])
+
+
 class Link:
     """One queue of the kernel's traffic control, for the packets from ("src") or to ("dst") some listening addresses."""
 

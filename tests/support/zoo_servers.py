@@ -41,6 +41,7 @@ class ZooServers(harness.Servers):
         self.lines, self.flags, self.memory_mib, self.ip = lines, list(flags), memory_mib, ip
         self.nodes = list(range(1, size + 1))
         self.moved: dict[int, str] = {}  # nodes at another IP address than `ip` gives them
+        self.observers: set[int] = set()
         self.base_port = base_port or harness.free_ports(size)
         self.directory = tempfile.mkdtemp(prefix="zoo-")
         self._guard = harness.start_guard(self.directory)
@@ -69,7 +70,8 @@ class ZooServers(harness.Servers):
 
     def server_line(self, node: int) -> str:
         ip, port = self.address(node)
-        return f"server.{node}={ip}:{port + QUORUM}:{port + ELECTION};{ip}:{port}"
+        role = ":observer" if node in self.observers else ""
+        return f"server.{node}={ip}:{port + QUORUM}:{port + ELECTION}{role};{ip}:{port}"
 
     # ---- files
 

@@ -1,0 +1,86 @@
+"""Machines are replaced, and their files and ports are repaired or moved."""
+
+import shutil
+
+import harness
+from scenario import DiskSnapshot, EditScenario
+
+
+class Repairs(EditScenario):
+    def reconfigured_ensemble(self):
+        """After a first change, Troupe's addresses are in the transaction log."""
+        ensemble = self.ensemble_with_data(size=2)
+        self.restart_all(ensemble, [1, 2, 3])
+        return ensemble
+
+    def test_a_dead_machine_is_replaced_by_one_with_a_new_id(self):
+        ensemble = self.ensemble_with_data()
+        ensemble.kill(3)
+        self.roll_out(ensemble, [1, 2, 4])
+        self.assert_survives(ensemble, 1)
+
+    def test_a_dead_machine_is_replaced_by_one_with_its_id_and_a_new_address(self):
+        ensemble = self.reconfigured_ensemble()
+        ensemble.kill(1)
+        shutil.rmtree(ensemble.data(1))
+        ensemble.moved[1] = self.new_network().format(1)
+        self.roll_out(ensemble, [1, 2, 3])
+        self.assert_survives(ensemble, 2)
+
+    def test_a_corrupted_server_is_wiped(self):
+        ensemble = self.ensemble_with_data()
+        node = ensemble.leader()
+        ensemble.kill(node)
+        for folder in ensemble.data(node).iterdir():
+            if folder.is_dir():
+                shutil.rmtree(folder)
+        ensemble.up(node)
+        self.assert_survives(ensemble, node % 3 + 1)
+
+    def test_a_server_is_seeded_from_the_directory_of_another(self):
+        ensemble = self.ensemble_with_data()
+        ensemble.kill(3)
+        DiskSnapshot(ensemble, 1).copy_to(ensemble, 3)
+        ensemble.reset_configuration(3)
+        ensemble.up(3)
+        self.assert_survives(ensemble, 1)
+
+    def test_all_servers_are_restored_from_the_directory_of_one(self):
+        ensemble = self.ensemble_with_data()
+        backup = DiskSnapshot(ensemble, 1)
+        self.create(ensemble, "/app/mistake")
+        ensemble.stop()
+        for node in ensemble.nodes:
+            backup.copy_to(ensemble, node)
+        self.restart_all(ensemble, [1, 2, 3])
+        self.assert_survives(ensemble, 1)
+
+    def test_the_transaction_log_moves_to_a_dataLogDir(self):
+        ensemble = self.ensemble_with_data()
+        for node in ensemble.nodes:
+            ensemble.stop(node)
+            target = ensemble.path(node, "datalog", "version-2")
+            target.mkdir(parents=True)
+            for file in ensemble.data(node).glob("version-2/log.*"):
+                shutil.move(file, target)
+            with open(ensemble.path(node, "zoo.cfg"), "a") as zoo_cfg:
+                zoo_cfg.write(f"dataLogDir={target.parent}\n")
+            ensemble.up(node)
+        self.assert_survives(ensemble, 1)
+
+    def test_all_ports_change_by_a_full_stop(self):
+        ensemble = self.reconfigured_ensemble()
+        ensemble.base_port = harness.free_ports(3)
+        self.restart_all(ensemble, [1, 2, 3])
+        self.assert_survives(ensemble, 1)
+
+    def test_one_server_gets_a_new_address_by_a_rolling_restart(self):
+        ensemble = self.reconfigured_ensemble()
+        ensemble.stop(1)
+        ensemble.moved[1] = self.new_network().format(1)
+        self.roll_out(ensemble, [1, 2, 3])
+        self.assert_survives(ensemble, 2)
+
+
+if __name__ == "__main__":
+    harness.main()
