@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <charconv>
 
 #include "cluster/extension/typed.hpp"
 #include "cluster/extension/types/data.hpp"
@@ -14,32 +15,32 @@ using zk::err;
 constexpr std::size_t digits = 10;
 
 struct contender {
-  std::int64_t sequence = 0;
+  std::uint32_t sequence = 0;
   std::string name;
-  bool operator<(const contender& other) const { return sequence < other.sequence; }
+  bool has_callers_prefix = false;
 };
 
-/// False if the name does not end in the number of a sequential znode.
-bool read_number(const std::string& name, std::int64_t& out) {
-  if (name.size() < digits) return false;
-  out = 0;
-  for (auto c : std::string_view(name).substr(name.size() - digits)) {
-    if (c < '0' || c > '9') return false;
-    out = out * 10 + (c - '0');
-  }
-  return true;
+/// Nothing unless the name ends in a sequence number. After 2^31 the numbers are negative, and the sign is the first of the ten
+/// characters, or precedes them. Other recipes end their prefixes with '-' or '_', which tells a sign from the hyphen of "lock-".
+std::optional<contender> contender_of(const std::string& name, const std::string& callers_prefix) {
+  if (name.size() < digits) return std::nullopt;
+  auto prefix = std::string_view(name).substr(0, name.size() - digits);
+  const bool may_be_signed = prefix.ends_with("--") || prefix.ends_with("_-") || prefix == callers_prefix + '-';
+  if (may_be_signed && prefix != callers_prefix && name[prefix.size()] >= '1') prefix.remove_suffix(1);
+  const auto* end = name.data() + name.size();
+  std::int64_t number = 0;
+  if (std::from_chars(name.data() + prefix.size(), end, number).ptr != end) return std::nullopt;
+  return contender{static_cast<std::uint32_t>(number), name, prefix == callers_prefix};
 }
 
-std::vector<contender> line_at(request_context& tree, const std::string& path) {
+std::vector<contender> line_at(request_context& tree, const std::string& path, const std::string& callers_prefix) {
   std::vector<contender> out;
-  for (auto& name : tree.children(path)) {
-    contender c;
-    if (read_number(name, c.sequence)) {
-      c.name = std::move(name);
-      out.push_back(std::move(c));
-    }
-  }
-  std::sort(out.begin(), out.end());
+  for (const auto& name : tree.children(path))
+    if (auto one = contender_of(name, callers_prefix)) out.push_back(std::move(*one));
+  // Beside numbers from the last quarter of the range, those from the first quarter are the newest.
+  constexpr std::uint32_t quarter = 1U << 30;
+  const bool wraps = std::ranges::any_of(out, [](const contender& one) { return one.sequence >= 3 * quarter; });
+  std::ranges::sort(out, {}, [&](const contender& one) { return wraps ? one.sequence - quarter : one.sequence; });
   return out;
 }
 
@@ -53,9 +54,9 @@ class lock final : public typed_request_type<wire::LockRequest, wire::LockReply>
       throw request_failed(err::bad_arguments, "'" + name + "' is not a valid prefix for an entry's name");
     std::vector<contender> line;
     bool there = tree.exists(path);
-    if (there) line = line_at(tree, path);
+    if (there) line = line_at(tree, path, name);
     auto ours = std::find_if(line.begin(), line.end(), [&](const contender& c) {
-      if (c.name.size() != name.size() + digits || !c.name.starts_with(name)) return false;
+      if (!c.has_callers_prefix) return false;
       auto entry = tree.get(below(path, c.name));
       return entry && entry->ephemeral_owner == tree.session();
     });
@@ -69,10 +70,7 @@ class lock final : public typed_request_type<wire::LockRequest, wire::LockReply>
       }
       if (!there) tree.create(path, "");
       auto made = tree.create(below(path, name), view(request.getData()), create_mode::ephemeral_sequential);
-      contender c;
-      c.name = made.substr(made.rfind('/') + 1);
-      read_number(c.name, c.sequence);
-      ours = line.insert(line.end(), std::move(c));
+      ours = line.insert(line.end(), contender_of(made.substr(made.rfind('/') + 1), name).value());
     }
     auto before = static_cast<std::uint32_t>(ours - line.begin());
     reply.setHeld(before == 0);

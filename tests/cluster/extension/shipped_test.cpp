@@ -112,6 +112,20 @@ TEST_CASE_FIXTURE(fixture, "malformed requests of any kind are the caller's erro
 
 // ---- lock
 
+TEST_CASE_FIXTURE(fixture, "the lock keeps its order when the sequence counter passes 2^31") {
+  const auto* counter = "/l/.troupe-sequence-2147483647";
+  c.call(op::create, create_body("/l"));
+  c.call(op::multi, multi_body({{op::create, create_body(counter)}, {op::del, path_version(counter)}}));
+  for (int round = 0; round < 2; ++round) {
+    for (std::int64_t i = 0; i < 4; ++i) {
+      const auto reply = ask(c, "lock", "{'path':'/l','name':'" + std::to_string(i) + "-lock-'}").text;
+      CAPTURE(reply);
+      CHECK(reply.find("'sequence':'" + std::to_string(INT32_MAX + i)) != std::string::npos);
+      CHECK(reply.ends_with("'waiting':" + std::to_string(i) + "}"));
+    }
+  }
+}
+
 TEST_CASE_FIXTURE(fixture, "the lock is held by the first in line; the next one watches the one before it") {
   client other(e), third(e);
   other.connect(), third.connect();
