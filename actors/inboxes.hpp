@@ -68,12 +68,13 @@ using links_inbox = io::inbox<msg::peer_send, msg::drop_link, msg::ensemble_leve
 using mirror_inbox = io::inbox<msg::forwards, msg::durable, msg::log_read_done, msg::installed, msg::tree_sums,
                                msg::touched, msg::ensemble_exists, msg::peer_frames, commit::mirror_order, msg::tick>;
 
-using supervisor_inbox = io::inbox<msg::fatal, msg::members, msg::shut_down, msg::handed_over, msg::role>;
+using supervisor_inbox =
+    io::inbox<msg::fatal, msg::members, msg::shut_down, msg::actors_stopped, msg::handed_over, msg::role>;
 using status_inbox = io::inbox<msg::replication_state, msg::peer_frames, msg::listed_members>;
 using backup_inbox = io::inbox<msg::progress, msg::peer_frames, msg::tick>;
 using port_mover_inbox = io::inbox<msg::members, msg::role, msg::tick>;
 using kerberos_inbox = io::inbox<commit::kerberos_step>;
 using feed_inbox = io::inbox<msg::committed, msg::past_records>;
-using node_actors_inbox = io::inbox<msg::questions, msg::restart_actor, msg::role>;
+using node_actors_inbox = io::inbox<msg::questions, msg::restart_actor, msg::role, msg::shut_down>;
 
 }  // namespace troupe

@@ -452,7 +452,9 @@ struct fatal {
   std::string corruption{};  ///< with `damage`: `why` without the remedy for a node that cannot repair itself
 };
 
-/// Signals -> supervisor: an orderly end.
+/// Node actors -> supervisor, after `shut_down`: the sessions of the custom actors are closed.
+struct actors_stopped {};
+/// Signals -> supervisor -> node actors: an orderly end.
 struct shut_down {
   std::string why;
 };

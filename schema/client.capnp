@@ -107,8 +107,8 @@ struct Event {               # of a one-shot watch, as on the ZooKeeper port
 # ---- Troupe's own operations
 
 struct Call {                # op 1000: a request type of one's own (cluster/extension). Reply's body: what the type replies
-  type @0 :Text;
-  version @1 :UInt16;        # 0: the newest that the answering node has
+  type @0 :Text;             # NAME, or NAME/CHROOT: the handler then sees /CHROOT as the root
+  version @1 :UInt16;        # 0: the node chooses (cluster/extension/registry.hpp, request_tag.hpp)
   request @2 :Data;
 }
 

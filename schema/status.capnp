@@ -66,6 +66,12 @@ struct ReportedMemory {
   bytes @1 :UInt64;
 }
 
+struct ExtensionReport {
+  kind @0 :UInt8;
+  name @1 :Text;
+  state @2 :UInt8;
+}
+
 struct NodeReport {
   id @0 :UInt8;
   release @1 :Text;
@@ -129,6 +135,7 @@ struct NodeReport {
   limitingFreeBytes @56 :UInt64;
   listedMembers @57 :List(StatusMember);
   membersEdited @58 :Bool;
+  extensions @59 :List(ExtensionReport);  # absent: unknown
 }
 
 struct StatusMember {

@@ -10,6 +10,7 @@
 #include "actors/admin/backup_stats.hpp"
 #include "actors/admin/client_numbers.hpp"
 #include "actors/admin/core_stats.hpp"
+#include "actors/admin/extension_board.hpp"
 #include "actors/admin/latency_summary.hpp"
 #include "actors/admin/mirror_stats.hpp"
 #include "actors/admin/recent_events.hpp"
@@ -65,6 +66,7 @@ struct node_stats : commit_stats,
   recent_events events;
   // ---- request types: the list is filled by the wiring
   std::deque<request_type_stats> request_types;
+  extension_board extensions;
   // ---- wiring: monotonic ms at start, wall clock ms at start
   relaxed<std::int64_t> started_ms, started_wall_ms;
   latency_summary database_loads;

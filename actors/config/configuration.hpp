@@ -56,6 +56,7 @@ struct request_type_config {
   std::uint16_t version = 0;  ///< 0: all
   std::optional<std::size_t> request_bytes, reply_bytes, operations, reads;
   std::optional<std::int64_t> time_ms;
+  bool is_default = false;  ///< This version takes the calls that name none.
 };
 
 /// node_keys.cpp declares the key, default and description of each member. Durations are in milliseconds, sizes are in

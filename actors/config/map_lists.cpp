@@ -81,6 +81,10 @@ problem read_request_type(const caf::config_value& value, std::vector<request_ty
     } else if (key == "version") {
       if (number == nullptr || *number < 1 || *number > 65535) return bad("a number from 1 to 65535");
       limits.version = static_cast<std::uint16_t>(*number);
+    } else if (key == "default") {
+      const auto* flag = caf::get_if<bool>(&entry);
+      if (flag == nullptr) return bad("true or false");
+      limits.is_default = *flag;
     } else if (key == "time") {
       constexpr std::int64_t ms = 1'000'000;
       if (span == nullptr || span->count() % ms != 0 || span->count() < ms || span->count() > max_request_type_ms * ms)
@@ -96,11 +100,13 @@ problem read_request_type(const caf::config_value& value, std::vector<request_ty
         return bad("a whole number, not negative");
       (key == "reads" ? limits.reads : limits.operations) = static_cast<std::size_t>(*number);
     } else {
-      return "a list with the keys name, version, time, request, reply, operations and reads only; '" + key +
+      return "a list with the keys name, version, default, time, request, reply, operations and reads only; '" + key +
              "' is unknown";
     }
   }
   if (limits.name.empty()) return "a list with a name in each entry; this entry has none: " + value_text(value);
+  if (limits.is_default && limits.version == 0)
+    return "a list with a version in each default entry; this entry has none: " + value_text(value);
   to.push_back(std::move(limits));
   return {};
 }
@@ -192,6 +198,7 @@ std::string request_type_list::print(const std::vector<request_type_config>& req
   for (const auto& limits : request_types) {
     result += "\n  {name = " + troupe::quoted(limits.name);
     if (limits.version != 0) result += ", version = " + std::to_string(limits.version);
+    if (limits.is_default) result += ", default = true";
     if (limits.time_ms) result += ", time = " + duration_text(*limits.time_ms * 1'000'000);
     if (limits.request_bytes) result += ", request = " + troupe::quoted(size_text(*limits.request_bytes));
     if (limits.reply_bytes) result += ", reply = " + troupe::quoted(size_text(*limits.reply_bytes));

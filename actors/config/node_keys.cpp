@@ -400,7 +400,7 @@ table<node_config> make_node_keys() {
        "Shared objects with [plug-ins](request-types.md) to load at startup."},
       {"request-types", &c::request_types, request_type_list{}, unset{"[]"},
        "Overrides for the limits of request types, as a list of maps with the keys `name`, `version`, `time`, "
-       "`operations`, `reads`, `request` and `reply`."},
+       "`operations`, `reads`, `request` and `reply`. `default = true` marks the version for calls that name none."},
       {"actors", &c::actors, actor_list{}, unset{"[]"},
        "Custom actors to run in this node, as a list of maps with the keys `name` and `type` and the options of that type "
        "(`actors/extension/README.md`)."},

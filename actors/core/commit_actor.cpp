@@ -277,7 +277,7 @@ bool commit_actor::apply(zab::local_op& op) {
     if (role_ == commit::role::leading && proposed_ensemble_id_ != 0) inherited_ = env_.inherited_history();
     if (role_ == commit::role::leading)
       processor_.set_epoch_id(std::max<epoch_id>(static_cast<epoch_id>(env_.random_number()), 1));
-    processor_.on_role(r->role, effects_, r->epoch, r->mirrors());
+    processor_.on_role(r->role, effects_, r->epoch, r->mirrors(), r->transfers);
     raise_level();
   }
   return true;

@@ -8,6 +8,9 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "actors/admin/extension_board.hpp"
+#include "actors/extension/crash_trap.hpp"
+#include "actors/extension/handler_clock.hpp"
 #include "actors/io/event_based_actor.hpp"
 #include "actors/messages.hpp"
 #include "cluster/extension/forwarding_context.hpp"
@@ -21,26 +24,60 @@ using zk::err;
 
 namespace {
 
+constexpr std::chrono::milliseconds sampling_interval{1};
+/// The node does not wait longer than this, beyond the type's limit, for a handler that gets no CPU or waits for a disk.
+constexpr std::chrono::seconds longest_starvation{1};
+/// A shorter suspension is not a finding.
+constexpr std::chrono::seconds lasting_suspension{2};
+constexpr std::size_t stack_bytes_for_access = 128 << 10;
+
+/// What the caller and the thread of one version of a type share.
+struct type_state {
+  std::string label;  ///< NAME@VERSION
+  extension_board* board = nullptr;
+  std::atomic<bool> running{false};
+  std::atomic<const char*> crash{nullptr};
+
+  void publish(status::extension_state state, std::chrono::seconds delay = {}) const {
+    if (board != nullptr)
+      board->set({status::extension_kind::request_type, label, state}, extension_board::clock::now() + delay);
+  }
+};
+
 /// One request in a handler's hands, shared with the caller that waits for it. `lock` guards what both touch; the handler
 /// holds it during each access to the tree, so that the caller's time goes on only between two of them.
 struct job {
   extension::registered type;
   std::string request;
-  std::shared_ptr<std::atomic<bool>> running;
+  std::shared_ptr<type_state> state;
 
   std::mutex lock;
   std::condition_variable changed;
   request_context* context = nullptr;  ///< null: the gate is closed
+  std::optional<handler_clock> clock;  ///< set once, when the handler begins
   bool done = false;
   outcome result;
 };
 
 struct gate {
   job& j;
+
+  /// A dangling argument must crash the handler before the access, where the node survives that.
+  static void inspect(std::string_view bytes) {
+    constexpr std::size_t page_bytes = 4096;
+    const volatile char* data = bytes.data();
+    [[maybe_unused]] char byte = 0;
+    for (std::size_t i = 0; i < bytes.size(); i += page_bytes) byte = data[i];
+    if (!bytes.empty()) byte = data[bytes.size() - 1];
+  }
+
   template <class F>
   decltype(auto) access(F&& f) {
+    if (crash_trap::free_stack_bytes() < stack_bytes_for_access)
+      throw request_failed(err::system_error, "the handler has nearly used up its stack");
     std::lock_guard hold(j.lock);
     if (j.context == nullptr) throw request_failed(err::request_timeout, "this request has exceeded its time limit");
+    const crash_trap::in_node scope;
     return f();
   }
 };
@@ -51,13 +88,38 @@ void handle(job& j) {
   {
     std::lock_guard hold(j.lock);
     if (j.context != nullptr) context.emplace(*j.context, gate{j});
+    j.clock.emplace();
   }
   outcome result;
-  if (context) result = extension::perform(*j.type.type, j.type.about.bounds, j.request, *context);
+  if (context) {
+    const crash_trap trap(j.state->label, j.state->crash);
+    result = extension::perform(*j.type.type, j.type.about.bounds, j.request, *context);
+  }
   std::lock_guard hold(j.lock);
-  j.result = std::move(result), j.done = true;
-  *j.running = false;  // before the caller may come with the next one
+  j.result = std::move(result);
+  j.done = true;
+  if (j.context == nullptr) j.state->publish(status::extension_state::working);
+  j.state->running = false;  // before the caller may come with the next one
   j.changed.notify_one();
+}
+
+/// Until the handler has returned, crashed or used up its time.
+void wait_for_handler(job& j, std::unique_lock<std::mutex>& hold) {
+  const std::chrono::milliseconds limit(j.type.about.bounds.time_ms);
+  for (std::chrono::milliseconds waited{0}; waited < limit + longest_starvation; waited += sampling_interval) {
+    if (j.changed.wait_for(hold, sampling_interval, [&] { return j.done || j.state->crash != nullptr; })) return;
+    if (!j.clock) continue;
+    hold.unlock();  // Otherwise the handler would be found asleep at the gate.
+    const auto used = j.clock->sample(sampling_interval);
+    hold.lock();
+    if (used >= limit) return;
+  }
+}
+
+outcome crashed(const type_state& state) {
+  state.publish(status::extension_state::crashed);
+  return {err::system_error, "request type " + state.label + " has crashed with " + state.crash.load() +
+                                 ", and is suspended on this node: fix the plug-in, and restart the node"};
 }
 
 class request_type_actor : public io::event_based_actor {
@@ -73,14 +135,18 @@ class request_type_actor : public io::event_based_actor {
 
 struct guarded_executor::worker {
   caf::actor handle;
-  std::shared_ptr<std::atomic<bool>> running = std::make_shared<std::atomic<bool>>(false);
+  std::shared_ptr<type_state> state = std::make_shared<type_state>();
 };
 
-guarded_executor::guarded_executor(caf::actor_system& system, const extension::registry& known) {
+guarded_executor::guarded_executor(caf::actor_system& system, const extension::registry& known,
+                                   extension_board* board) {
   for (auto& type : known.list()) {
     auto& w = workers_.emplace_back();
     if (type.ours) continue;
     w = std::make_shared<worker>();
+    w->state->label = type.about.name + "@" + std::to_string(type.about.version);
+    w->state->board = board;
+    w->state->publish(status::extension_state::working);
     w->handle = system.spawn<request_type_actor, caf::detached>();
   }
 }
@@ -92,23 +158,33 @@ guarded_executor::~guarded_executor() {
 
 std::size_t guarded_executor::stuck() const {
   std::size_t n = 0;
-  for (auto& w : workers_) n += w && *w->running;
+  for (auto& w : workers_) n += w && w->state->running;
   return n;
 }
 
 outcome guarded_executor::run(const extension::registered& type, std::string_view request, request_context& context) {
   auto& w = *workers_.at(type.position);
-  if (*w.running)
+  if (w.state->crash != nullptr) return crashed(*w.state);
+  if (w.state->running)
     return {err::system_error,
             "request type '" + type.about.name + "' is suspended: an earlier request is still running"};
   auto j = std::make_shared<job>();
-  j->type = type, j->request = request, j->running = w.running, j->context = &context;
-  *w.running = true;
-  const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(type.about.bounds.time_ms);
+  j->type = type;
+  j->request = request;
+  j->state = w.state;
+  j->context = &context;
+  w.state->running = true;
   caf::anon_send(w.handle, box(std::shared_ptr<job>(j)));
   std::unique_lock hold(j->lock);
-  if (j->changed.wait_until(hold, end, [&] { return j->done; })) return std::move(j->result);
+  wait_for_handler(*j, hold);
+  if (j->done) return std::move(j->result);
   j->context = nullptr;
+  if (w.state->crash != nullptr) {
+    auto failure = crashed(*w.state);
+    spdlog::error(failure.text);
+    return failure;
+  }
+  w.state->publish(status::extension_state::stuck, lasting_suspension);
   hold.unlock();
   spdlog::warn(fmt::format("request type '{}' did not return within {} ms: suspended until it does", type.about.name,
                            type.about.bounds.time_ms));

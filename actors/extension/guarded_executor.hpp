@@ -6,7 +6,7 @@
 /// on: whatever the handler does from then on, it can touch nothing of the caller's any more, and what it returns is
 /// dropped. Until it has returned, its type answers with an error at once (SYSTEMERROR), and then serves again.
 ///
-/// What this cannot contain: a handler that destroys memory, exhausts it, or ends the process.
+/// A handler that crashes never returns (crash_trap.hpp). A handler that corrupts or exhausts memory cannot be contained.
 
 #include <caf/actor_system.hpp>
 #include <memory>
@@ -14,12 +14,16 @@
 
 #include "cluster/extension/executor.hpp"
 
+namespace troupe {
+class extension_board;
+}
+
 namespace troupe::actors {
 
 class guarded_executor final : public extension::executor {
  public:
   /// For the types of `known` that are not ours; one of its entries at a time is passed to `run`.
-  guarded_executor(caf::actor_system&, const extension::registry& known);
+  guarded_executor(caf::actor_system&, const extension::registry& known, extension_board* = nullptr);
   ~guarded_executor() override;  ///< ends the actors that are not in a handler
   extension::outcome run(const extension::registered&, std::string_view request, extension::request_context&) override;
 

@@ -46,12 +46,14 @@ std::optional<client::options> client_options_of(const node_config& config, cons
 
 }  // namespace
 
+bool is_leader_only(const named_actor_config& actor) { return option_text(actor, "leader-only") == "true"; }
+
 node_actor_options read_node_actor_options(const node_config& config, const named_actor_config& actor) {
   try {
     const auto leader_only = option_text(actor, "leader-only");
     if (!leader_only.empty() && leader_only != "true" && leader_only != "false")
       throw std::runtime_error("leader-only must be true or false, not " + leader_only);
-    return {leader_only == "true", client_options_of(config, actor)};
+    return {is_leader_only(actor), client_options_of(config, actor)};
   } catch (const std::runtime_error& e) {
     throw std::runtime_error("actors: '" + actor.name + "': " + e.what());
   }

@@ -13,6 +13,8 @@ struct node_actor_options {
   std::optional<client::options> client;
 };
 
+bool is_leader_only(const named_actor_config&);
+
 /// Reads the password file. Throws std::runtime_error, which names the actor and the option.
 node_actor_options read_node_actor_options(const node_config&, const named_actor_config&);
 

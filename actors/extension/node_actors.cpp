@@ -10,6 +10,8 @@ namespace troupe::actors {
 
 namespace {
 
+constexpr std::size_t failures_of_a_loop = 3;
+
 std::string not_there(const std::string& name) {
   return "actor '" + name + "' has ended and has not been restarted yet";
 }
@@ -27,6 +29,7 @@ node_actors::node_actors(caf::actor_config& cfg, const node_config& config, cons
     for (auto& [key, value] : c.options) a.setup.options[key] = value.text;
     a.setup.feed = feed.actor();
     a.options = read_node_actor_options(config, c);
+    publish(a);
   }
 }
 
@@ -41,14 +44,14 @@ caf::behavior node_actors::make_behavior() {
       [this](boxed<msg::questions>& m) {
         for (auto& q : m->list) ask(q);
       },
-      [this](boxed<msg::restart_actor>& m) { spawn_one(m->name); },
+      [this](boxed<msg::restart_actor>& m) { spawn_one(m->name); }, [this](boxed<msg::shut_down>&) { on_shut_down(); },
       [this](boxed<msg::role>& m) { on_role(m->what.role == commit::role::leading); });
 }
 
 void node_actors::on_exit() {
   for (auto& [name, a] : actors_) {
     if (a.handle) caf::anon_send_exit(a.handle, caf::exit_reason::user_shutdown);
-    // The node's ports are closing too, so the session is left to its timeout.
+    // After a fatal error the node's ports are closing too, so the session is left to its timeout.
     if (a.client) caf::anon_send_exit(a.client, caf::exit_reason::user_shutdown);
     a.handle = nullptr;
     a.client = nullptr;
@@ -65,11 +68,36 @@ void node_actors::on_role(bool leads) {
       spawn_one(name);
     } else if (a.handle) {
       spdlog::info(fmt::format("stopping actor '{}', because this node is no longer the leader", name));
-      a.stopping = true;
-      caf::anon_send_exit(a.handle, caf::exit_reason::user_shutdown);
-      close_client(a);
+      stop_one(a);
     }
   }
+}
+
+/// An actor without a session runs on until the node ends, so that it misses no transaction.
+void node_actors::on_shut_down() {
+  shuts_down_ = true;
+  for (auto& [name, a] : actors_)
+    if (a.client) stop_one(a);
+  report_if_stopped();
+}
+
+void node_actors::report_if_stopped() {
+  if (shuts_down_ && closing_sessions_ == 0) to_.supervisor.send(msg::actors_stopped{});
+}
+
+void node_actors::stop_one(one& a) {
+  a.stopping = true;
+  caf::anon_send_exit(a.handle, caf::exit_reason::user_shutdown);
+  close_client(a);
+}
+
+/// An actor stops counting as failing when its next life has lasted long enough to be healthy.
+void node_actors::publish(const one& a) const {
+  if (settings_.board == nullptr) return;
+  const auto kind = a.options.leader_only ? status::extension_kind::leader_only_actor : status::extension_kind::actor;
+  const auto state =
+      a.failures >= failures_of_a_loop ? status::extension_state::failing : status::extension_state::working;
+  settings_.board->set({kind, a.setup.name, state}, {}, extension_board::clock::now() + a.pause + settings_.healthy);
 }
 
 void node_actors::on_down(one& a, const caf::error& reason) {
@@ -89,8 +117,14 @@ void node_actors::open_client(one& a) {
 }
 
 void node_actors::close_client(one& a) {
-  if (a.client)
-    caf::anon_send(std::exchange(a.client, nullptr), client::limited<client::close>{{}, std::chrono::seconds(1)});
+  if (!a.client) return;
+  ++closing_sessions_;
+  const auto closed = [this] {
+    --closing_sessions_;
+    report_if_stopped();
+  };
+  request(std::exchange(a.client, nullptr), caf::infinite, client::limited<client::close>{{}, std::chrono::seconds(1)})
+      .then([closed](const client::done&) { closed(); }, [closed](const caf::error&) { closed(); });
 }
 
 void node_actors::spawn_one(const std::string& name) {
@@ -118,6 +152,8 @@ void node_actors::ended(one& a, const std::string& why) {
   auto lived = std::chrono::steady_clock::now() - a.since;
   a.pause = lived >= settings_.healthy || a.pause.count() == 0 ? settings_.first_pause
                                                                : std::min(2 * a.pause, settings_.longest_pause);
+  a.failures = lived >= settings_.healthy ? 1 : a.failures + 1;
+  publish(a);
   spdlog::error(fmt::format("actor '{}' ended: {}; restarting it in {} ms", a.setup.name, why, a.pause.count()));
   delayed_send(this, a.pause, box(msg::restart_actor{a.setup.name}));
 }
@@ -132,8 +168,9 @@ void node_actors::ask(commit::question& q) {
   if (it == actors_.end() || (it->second.handle && !it->second.may_be_asked))
     return settle(q.id, zk::err::no_node, "no actor '" + q.actor + "' of this node accepts requests");
   auto& a = it->second;
+  if (shuts_down_) return;  // The client is about to lose its connection, as with any request to a node that stops.
   if (!may_run(a))
-    return settle(q.id, zk::err::no_node, "actor '" + q.actor + "' runs only on the leader; connect to that node");
+    return settle(q.id, zk::err::no_node, "actor '" + q.actor + "' runs only on the leader; retry after the election");
   if (!a.handle) return settle(q.id, zk::err::system_error, not_there(q.actor));
   if (a.questions >= settings_.max_questions)
     return settle(q.id, zk::err::quota_exceeded, "too many requests to actor '" + q.actor + "' wait for an answer");

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 
+#include "actors/admin/extension_board.hpp"
 #include "actors/client/connections.hpp"
 #include "actors/extension/node_actor_options.hpp"
 #include "actors/extension/node_actor_types.hpp"
@@ -22,6 +23,7 @@ struct node_actors_settings {
   std::chrono::milliseconds healthy{60'000};  ///< who lived so long begins with the first pause again
   std::chrono::milliseconds answer_time{10'000};
   std::size_t max_questions = 256;  ///< that one actor has not answered
+  extension_board* board = nullptr;
 };
 
 struct node_actors_recipients {
@@ -44,15 +46,20 @@ class node_actors : public isolated_actor<node_actors_inbox, node_actors_recipie
     caf::actor handle;  ///< null: has ended, or waits to be spawned again
     node_actor_options options;
     caf::actor client;
-    bool stopping = false;  ///< It was sent an exit message because the node stopped leading.
+    bool stopping = false;  ///< It was sent an exit message because the node stopped leading, or shuts down.
     bool may_be_asked = false;
     std::size_t questions = 0;
+    std::size_t failures = 0;  ///< in a row, without a healthy life between them
     std::chrono::milliseconds pause{0};
     std::chrono::steady_clock::time_point since;
   };
   void spawn_one(const std::string& name);
-  bool may_run(const one& actor) const { return leads_ || !actor.options.leader_only; }
+  bool may_run(const one& actor) const { return !shuts_down_ && (leads_ || !actor.options.leader_only); }
   void on_role(bool leads);
+  void on_shut_down();
+  void report_if_stopped();
+  void stop_one(one&);
+  void publish(const one&) const;
   void on_down(one&, const caf::error& reason);
   void open_client(one&);
   void close_client(one&);
@@ -65,6 +72,8 @@ class node_actors : public isolated_actor<node_actors_inbox, node_actors_recipie
   std::map<std::string, one> actors_;
   std::optional<client::connections> clients_;
   bool leads_ = false;
+  bool shuts_down_ = false;
+  std::size_t closing_sessions_ = 0;
 };
 
 }  // namespace troupe::actors

@@ -30,7 +30,7 @@ request_type_stats& entry_of(node_stats& stats, const std::string& name) {
 }  // namespace
 
 node_executor::node_executor(caf::actor_system& system, const extension::registry& known, node_stats& stats)
-    : in_place_(processor_us), guarded_(system, known) {
+    : in_place_(processor_us), guarded_(system, known, &stats.extensions) {
   for (auto& type : known.list()) stats_.push_back(&entry_of(stats, type.about.name));
   failures_.resize(stats_.size());
 }

@@ -53,6 +53,8 @@ node_types open_node_types(const node_config& config) {
   for (auto& r : config.request_types)
     if (!out.requests->known.adjust(r.name, r.version, [&](extension::limits& l) { apply(r, l); }))
       throw std::runtime_error("request-types: " + out.requests->known.missing(r.name, r.version));
+  for (const auto& r : config.request_types)
+    if (r.is_default) out.requests->known.set_default(r.name, r.version);
   for (auto& a : config.actors)
     if (!out.actors.find(a.type))
       throw std::runtime_error("actors: '" + a.name + "' is of type '" + a.type +

@@ -7,7 +7,7 @@
 ///     }
 ///
 /// It is called once, before the node does anything else, in its only thread. An exception from it ends the node with a
-/// message. A plug-in shares the node's memory and its fate: a crash of the one is a crash of the other. The node loads
+/// message. A plug-in shares the node's memory; docs/request-types.md says which crashes the node survives. The node loads
 /// what was built against the same interface, of whatever version; this header leaves in the plug-in what the node compares
 /// (abi.hpp). Installed, it is <troupe/plugin.hpp>.
 

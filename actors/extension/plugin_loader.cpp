@@ -1,11 +1,14 @@
 #include "actors/extension/plugin_loader.hpp"
 
 #include <dlfcn.h>
+#include <spdlog/spdlog.h>
 
 #include <stdexcept>
 #include <string>
 
 #include "actors/extension/abi.hpp"
+#include "actors/extension/crash_trap.hpp"
+#include "actors/extension/private_image.hpp"
 
 namespace troupe {
 
@@ -25,6 +28,16 @@ std::string last_error() {
   return said != nullptr ? said : "unknown error of the dynamic loader";
 }
 
+void protect_node_from(const std::filesystem::path& file, const void* symbol) try {
+  Dl_info object{};
+  ::dladdr(symbol, &object);
+  actors::watch_for_crashes_of(file.string(), object.dli_fbase);
+  detach_from_file(object.dli_fbase);
+} catch (const std::runtime_error& e) {
+  spdlog::warn(fmt::format("plug-in {}: {}. Overwriting the file would crash the node; replace it with `mv`",
+                           file.string(), e.what()));
+}
+
 }  // namespace
 
 void load_plugin(const std::filesystem::path& file, plugin_registry& registry) {
@@ -41,6 +54,7 @@ void load_plugin(const std::filesystem::path& file, plugin_registry& registry) {
                      "': rebuild it with these flags against the headers of this node's version");
   auto* entry = reinterpret_cast<void (*)(plugin_registry&)>(::dlsym(object, "troupe_plugin"));
   if (entry == nullptr) refuse(file, "lacks the function extern \"C\" void troupe_plugin(troupe::plugin_registry&)");
+  protect_node_from(file, tag);
   try {
     entry(registry);
   } catch (const std::exception& e) {

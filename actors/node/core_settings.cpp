@@ -8,6 +8,7 @@
 
 #include "actors/config/credentials.hpp"
 #include "actors/config/memory_limit.hpp"
+#include "actors/extension/node_actor_options.hpp"
 #include "actors/peer/secret.hpp"
 #include "cluster/extension/types/shipped.hpp"
 
@@ -108,6 +109,8 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   read_accounts(c, s);
   s.nonce_secret = random_bytes();
   if (c.read_only_mode) s.read_only_after_ms = std::max(c.tick_ms, shortest_search_ms);
+  for (const auto& actor : c.actors)
+    if (is_leader_only(actor)) s.leader_only_actors.push_back(actor.name);
   s.linearizable_reads = c.linearizable_reads;
   s.local_sessions = c.local_sessions;
   s.upgrades_local_sessions = c.upgrades_local_sessions;

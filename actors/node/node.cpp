@@ -227,7 +227,8 @@ class node_process {
           spawn_mirror(system_, *mirror_thread_.loops().front(), config_, env_, stats_, std::move(*data.mirror));
     if (!config_.actors.empty()) {
       all_.feed = spawn<feed_actor>(system_, config_.chunk_bytes);
-      all_.node_actors = spawn<node_actors>(system_, config_, all_.feed, types_.actors, stragglers_);
+      all_.node_actors = spawn<node_actors>(system_, config_, all_.feed, types_.actors, stragglers_,
+                                            node_actors_settings{.board = &stats_.extensions});
     }
     if (config_.backup.on()) all_.backup = spawn<backup_actor, caf::detached>(system_, config_, env_, stats_.backups);
     if (config_.peer_address)

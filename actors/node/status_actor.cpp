@@ -244,6 +244,7 @@ void status_actor::add_statistics(status::node_report& report) {
   if (const auto shown = stats.status.get())
     report.refused = refusals_.update(stats.requests_refused(), *shown, env_.monotonic_ms());
   report.certificate_expires_s = stats.certificate_ends_s;
+  report.extensions = stats.extensions.get();
   if (!stats.backups.wanted) return;
   auto backups = stats.backups.get();
   // An earlier release may quote the operator's commands, and the status needs no login.

@@ -13,6 +13,8 @@ namespace {
 
 /// The lead is handed over in some milliseconds, if at all.
 constexpr std::chrono::seconds most_handing_over{2};
+/// The factory of a custom actor may block the actor that would answer.
+constexpr std::chrono::seconds most_stopping_actors{2};
 
 std::string text_of(const zab::role_change& now) {
   if (now.role == commit::role::leading) return fmt::format("leads epoch {}", now.epoch);
@@ -71,11 +73,13 @@ caf::behavior supervisor::make_behavior() {
       [this](boxed<msg::members>& m) { decides_alone_ = m->now.quorum({self_}); },
       [this](boxed<msg::shut_down>& m) {
         spdlog::info(fmt::format("{}: stopping", m->why));
-        if (std::exchange(leaving_, true) || !leads_) return stop(0);  // told twice: somebody is in a hurry
-        to_.broadcast.send(msg::hand_over{});
-        delayed_send(this, most_handing_over, box(msg::handed_over{}));
+        if (std::exchange(was_told_to_stop_, true)) return stop(0);  // told twice: somebody is in a hurry
+        if (!to_.node_actors) return leave();
+        // Custom actors can close their sessions only while the node serves.
+        node_actors_inbox(to_.node_actors).send(msg::shut_down{m->why});
+        delayed_send(this, most_stopping_actors, box(msg::actors_stopped{}));
       },
-      [this](boxed<msg::handed_over>&) { stop(0); },
+      [this](boxed<msg::actors_stopped>&) { leave(); }, [this](boxed<msg::handed_over>&) { stop(0); },
       [this](boxed<msg::role>& m) {
         const auto text = text_of(m->what);
         spdlog::info(fmt::format("node {} {}", self_, text));
@@ -83,6 +87,13 @@ caf::behavior supervisor::make_behavior() {
         leads_ = m->what.role == commit::role::leading;
         if (leaving_ && !leads_) stop(0);
       });
+}
+
+void supervisor::leave() {
+  if (std::exchange(leaving_, true)) return;
+  if (!leads_) return stop(0);
+  to_.broadcast.send(msg::hand_over{});
+  delayed_send(this, most_handing_over, box(msg::handed_over{}));
 }
 
 void supervisor::stop(int code) {

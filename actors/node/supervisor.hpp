@@ -27,6 +27,7 @@ class supervisor : public isolated_actor<supervisor_inbox, supervisor_recipients
   caf::behavior make_behavior() override;
 
  private:
+  void leave();
   void stop(int code);
 
   const node_id self_;
@@ -38,6 +39,7 @@ class supervisor : public isolated_actor<supervisor_inbox, supervisor_recipients
   int code_ = 0;
   bool stopping_ = false;
   bool leads_ = false;
+  bool was_told_to_stop_ = false;
   bool leaving_ = false;  ///< it stops as soon as it does not lead any more
 };
 

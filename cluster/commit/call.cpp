@@ -1,6 +1,7 @@
 #include "cluster/commit/call.hpp"
 
 #include <capnp/serialize.h>
+#include <endian.h>
 #include <kj/exception.h>
 
 #include <charconv>
@@ -8,7 +9,9 @@
 #include "base/base64.hpp"
 #include "cluster/commit/reply.hpp"
 #include "cluster/extension/form.hpp"
+#include "cluster/tree/path.hpp"
 #include "schema/client.capnp.h"
+#include "schema/request_tag.hpp"
 
 namespace troupe::commit {
 
@@ -33,6 +36,12 @@ call_request decode_message(std::string_view body) {
     auto request = call.getRequest();
     call_request out;
     out.name = {name.begin(), name.size()};
+    if (const auto slash = out.name.find('/'); slash != std::string_view::npos) {
+      out.chroot = out.name.substr(slash);
+      out.name = out.name.substr(0, slash);
+      if (out.chroot == "/" || !tree::valid_path(out.chroot))
+        return wrong(err::bad_arguments, "the chroot of the call is not a valid path");
+    }
     out.version = call.getVersion();
     out.request = {reinterpret_cast<const char*>(request.begin()), request.size()};
     out.keep_alive = std::move(kept);
@@ -64,10 +73,38 @@ call_request decode_create(std::string_view body) {
   return out;
 }
 
+/// 0 unless the request begins with the segment table of a Cap'n Proto message.
+std::uint64_t message_bytes(std::string_view request) {
+  const auto entry = [&](std::uint64_t index) -> std::uint64_t {
+    std::uint32_t value = 0;
+    request.copy(reinterpret_cast<char*>(&value), sizeof value, index * sizeof value);
+    return le32toh(value);
+  };
+  const auto segments = entry(0) + 1;
+  auto words = segments / 2 + 1;
+  if (words * sizeof(capnp::word) >= request.size()) return 0;
+  for (std::uint64_t i = 1; i <= segments; ++i) words += entry(i);
+  return words * sizeof(capnp::word);
+}
+
+void take_form(call_request& call) {
+  const auto size = message_bytes(call.request);
+  if (size == 0 || size > call.request.size()) return;
+  jute::reader tag(call.request.substr(size));
+  const auto schema = static_cast<std::uint64_t>(tag.i64());
+  if (tag.ok() && tag.rest() == request_tag_mark) {
+    call.form.schema = schema;
+    call.request = call.request.substr(0, size);
+  }
+  call.form.is_message = size == call.request.size();
+}
+
 }  // namespace
 
 call_request decode_call(zk::op op, std::string_view body) {
-  return op == zk::op::call ? decode_message(body) : decode_create(body);
+  auto call = op == zk::op::call ? decode_message(body) : decode_create(body);
+  take_form(call);
+  return call;
 }
 
 void write_call_reply(jute::writer& w, const call_reply_form& form, std::string_view reply) {

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/extension/registry.hpp"
 #include "schema/bytes.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"
@@ -30,7 +31,9 @@ struct call_request {
   zk::err error = zk::err::ok;
   std::string why;  ///< of an error
   std::string_view name;
-  std::uint16_t version = 0;  ///< 0: the newest
+  std::uint16_t version = 0;  ///< 0: the registry chooses
+  extension::request_form form;
+  std::string_view chroot;  ///< empty: none
   std::string_view request;
   std::string_view path;    ///< of a create: as it was asked for
   shared_bytes keep_alive;  ///< what the views point into, if not into the body

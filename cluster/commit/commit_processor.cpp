@@ -75,8 +75,8 @@ struct commit_processor::impl {
   tenant_meters meters;
   read_service reads{config, types, clock, state, connections, sessions, subscriptions, audit, meters};
   reply_sequencer replies{connections, reads};
-  actor_questions questions{state, connections, pending, replies};
   write_submitter writes{config, service, clock, connections, pending, preparer};
+  actor_questions questions{config, service, state, connections, pending, replies, writes};
   session_opener opener{config, service, state, connections, sessions, writes};
   read_barrier barrier{config, service, connections, writes};
   proposal_wait proposals{connections, preparer.budget};
@@ -182,7 +182,10 @@ void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_re
     // The follower reports this sign of life only with its next pong. A session that has just moved to that follower
     // could expire meanwhile. ZooKeeper also touches a session when the leader is asked for it.
     parts.sessions.touch(request.session);
-    parts.writes.on_forwarded(from, request, fx);
+    if (request.op == zk::op::ask)
+      parts.questions.on_forwarded(from, request, fx);
+    else
+      parts.writes.on_forwarded(from, request, fx);
   }
 }
 
@@ -325,7 +328,7 @@ void commit_processor::replace_accounts(const settings& fresh) {
 
 void commit_processor::set_epoch_id(epoch_id id) { impl_->preparer.drawn_epoch_id = id; }
 
-void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirrors) {
+void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirrors, bool transfers) {
   auto& parts = *impl_;
   // Reads that wait for a proposal are answered now, or they would have to wait for the election too.
   if (parts.proposals.release_up_to(parts.proposals.last_proposed())) {
@@ -334,7 +337,8 @@ void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirro
   }
   parts.barrier.on_role_change();
   if (next != role::looking) parts.state.set_mirroring(mirrors);
-  parts.roles.on_role(next, epoch, mirrors, fx);
+  parts.questions.on_role_change();
+  parts.roles.on_role(next, epoch, mirrors, transfers, fx);
 }
 
 void commit_processor::on_database(std::unique_ptr<tree::database> database, effects& fx) {

@@ -84,6 +84,8 @@ struct settings {
   std::size_t max_queued_write_bytes = std::size_t{1} << 30;
   bool takes_mirror_orders = false;  ///< somebody answers effects.mirror_orders
   bool linearizable_reads = false;   ///< for all connections (pipeline/read_barrier.hpp)
+  /// A learner forwards the questions for these.
+  std::vector<std::string> leader_only_actors{};
 };
 
 /// A tenant's rate has begun or ceased to hold the requests of a connection.
@@ -182,7 +184,8 @@ class commit_processor {
   void replace_accounts(const settings& fresh);
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The
   /// epoch is that in which we serve; 0: one that is new for us. `mirrors`: the leader is ZooKeeper's.
-  void on_role(role, effects&, epoch_t = 0, bool mirrors = false);
+  /// `transfers`: the leader has not failed, but hands over its leadership.
+  void on_role(role, effects&, epoch_t = 0, bool mirrors = false, bool transfers = false);
   /// Before each leadership: a random number other than 0 (schema/epoch_chain.hpp).
   void set_epoch_id(epoch_id);
   /// The ensemble lacks disk space, or not any more: while leading, requests that need space are refused (SYSTEMERROR).

@@ -61,7 +61,7 @@ operation_type about(zk::op op) {
     case zk::op::check:  // alone it is no request (ZOOKEEPER-2623)
       return {by::none, "CHEC", {}, !needs_space, in_multi, {}, decode_path_and_version, prepare_check, write_nothing};
     case zk::op::multi:
-      return {by::multi, "MULT", {"multiOperation"}, needs_space};
+      return {by::multi, "MULT", {"multiOperation"}};  // It needs space if one of its operations does.
     case zk::op::sync:
       return {by::sync, "SYNC"};
 

@@ -285,6 +285,8 @@ void preparation::multi(const request_view& request, std::int64_t now_ms, std::v
     ++memory_refusals_;
     return answer(request, err::system_error, out, "the multi has too many operations for the free memory");
   }
+  if (space_low_ && std::ranges::any_of(operations_, [](const operation& one) { return about(one.op).needs_space; }))
+    return answer(request, err::system_error, out);
   if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
   pending_.begin();
   for (std::size_t i = 0; i < operations_.size(); ++i) {

@@ -80,8 +80,8 @@ class preparation {
   void start(const tree::database&);
   void stop();
 
-  /// The ensemble lacks disk space: create, setData, setACL and multi are refused with SYSTEMERROR (-1) until it
-  /// is not, while reads, deletes, sessions and their ends go on.
+  /// The ensemble lacks disk space: create, setData and setACL, also in a multi or call, get SYSTEMERROR until it
+  /// has space again, while reads, deletes, sessions and their ends go on.
   void space_low(bool low) { space_low_ = low; }
   /// Writes that would make the tree larger than `node` has room for are refused with SYSTEMERROR.
   void limit_tree(std::uint64_t bytes, node_id node) { growth_.set(bytes, node); }

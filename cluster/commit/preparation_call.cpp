@@ -1,6 +1,9 @@
+#include <algorithm>
+
 #include "cluster/commit/call.hpp"
 #include "cluster/commit/call_context.hpp"
 #include "cluster/commit/preparation.hpp"
+#include "cluster/extension/chroot_context.hpp"
 
 namespace troupe::commit {
 
@@ -10,17 +13,19 @@ void preparation::call(const request_view& request, std::int64_t now_ms, std::ve
   auto asked = decode_call(request.op, request.body);
   if (asked.error != err::ok) return answer(request, asked.error, out, std::move(asked.why));
   if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
-  auto* type = types_ ? types_->known.find(asked.name, asked.version) : nullptr;
+  auto* type = types_ ? types_->known.find(asked.name, asked.version, asked.form) : nullptr;
   if (!type) {
-    auto why = types_ ? types_->known.missing(asked.name, asked.version) : "this node has no request types";
+    auto why = types_ ? types_->known.missing(asked.name, asked.version, asked.form) : "this node has no request types";
     return answer(request, err::unimplemented, out, std::move(why));
   }
-  if (space_low_ && !type->about.read_only)
-    return answer(request, err::system_error, out, "the ensemble's disks are nearly full");
   pending_.begin();
   changing_context context({request.session, request.creds}, now_ms, type->about, max_transaction_bytes(), pending_,
                            txn_);
-  auto done = types_->how->run(*type, asked.request, context);
+  extension::chroot_context below_chroot(context, asked.chroot);
+  auto done = types_->how->run(*type, asked.request, below_chroot);
+  const auto is_delete = [](const change_draft& change) { return change.what == change_draft::kind::del; };
+  if (space_low_ && done.error == err::ok && !std::ranges::all_of(txn_.changes, is_delete))
+    done = {err::system_error, "the ensemble's disks are nearly full"};
   if (done.error == err::ok && !txn_.changes.empty()) {
     txn_.result = std::move(done.text);
     return propose(request, now_ms, true, out);

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "base/text.hpp"
+#include "cluster/extension/declares_schema.hpp"
+
 namespace troupe::extension {
 
 namespace {
@@ -19,6 +22,21 @@ bool good_name(std::string_view name) {
          std::all_of(name.begin(), name.end(), fits_name);
 }
 
+const registered* choose_version(const std::map<std::uint16_t, registered*>& versions, request_form form) {
+  const bool is_declared =
+      std::ranges::any_of(versions, [&](const auto& one) { return one.second->schema == form.schema; });
+  const auto wanted = is_declared ? form.schema : 0;
+  const registered* newest = nullptr;
+  std::size_t candidates = 0;
+  for (const auto& [number, type] : versions) {
+    if (form.schema != 0 && type->schema != wanted) continue;
+    if (type->is_default) return type;
+    newest = type;
+    ++candidates;
+  }
+  return form.is_message && candidates > 1 ? nullptr : newest;
+}
+
 }  // namespace
 
 void registry::add(std::shared_ptr<request_type> type, bool ours) {
@@ -33,30 +51,34 @@ void registry::add(std::shared_ptr<request_type> type, bool ours) {
   auto& versions = by_name_[about.name];
   if (versions.contains(about.version))
     throw std::invalid_argument(who + " version " + std::to_string(about.version) + " is registered twice");
-  list_.push_back({std::move(type), about, ours, list_.size()});
+  const auto* declared = dynamic_cast<const declares_schema*>(type.get());
+  list_.push_back({std::move(type), about, ours, list_.size(), declared != nullptr ? declared->request_schema : 0});
   versions[about.version] = &list_.back();
 }
 
-const registered* registry::find(std::string_view name, std::uint16_t version) const {
+const registered* registry::find(std::string_view name, std::uint16_t version, request_form form) const {
   auto it = by_name_.find(name);
   if (it == by_name_.end()) return nullptr;
   auto& versions = it->second;
-  if (version == 0) return versions.rbegin()->second;
+  if (version == 0) return choose_version(versions, form);
   auto at = versions.find(version);
   return at == versions.end() ? nullptr : at->second;
 }
 
-std::string registry::missing(std::string_view name, std::uint16_t version) const {
+std::string registry::missing(std::string_view name, std::uint16_t version, request_form form) const {
   std::string out = "this node has no request type '" + std::string(name) + "'";
   auto it = by_name_.find(name);
   if (it == by_name_.end()) return out;
-  out += " of version " + std::to_string(version) + ", but of version";
-  const char* between = " ";
-  for (auto& [number, entry] : it->second) {
-    out += between + std::to_string(number);
-    between = ", ";
-  }
-  return out;
+  std::string versions;
+  for (const auto& one : it->second) append_item(versions, ", ", std::to_string(one.first));
+  if (version != 0) return out + " of version " + std::to_string(version) + ", but of version " + versions;
+  return "the call of '" + std::string(name) +
+         "' names no version, and its schema does not identify one of this node (" + versions +
+         "): name the version in the call" + (form.schema == 0 ? ", or mark one as `default` in request-types" : "");
+}
+
+void registry::set_default(const std::string& name, std::uint16_t version) {
+  for (auto& [number, type] : by_name_.at(name)) type->is_default = number == version;
 }
 
 bool registry::adjust(std::string_view name, std::uint16_t version, const std::function<void(limits&)>& change) {

@@ -18,6 +18,14 @@ struct registered {
   description about;         ///< what the type says of itself, with the limits that hold in this node
   bool ours = false;         ///< ships with Troupe: it may run where everything else of the node waits for it
   std::size_t position = 0;  ///< in the order of registration, from 0
+  std::uint64_t schema = 0;  ///< the id of the request's struct; 0: unknown
+  bool is_default = false;   ///< by the configuration, it takes the calls that name no version
+};
+
+/// What the bytes of a request show of their schema.
+struct request_form {
+  bool is_message = false;   ///< a binary Cap'n Proto message, which any other schema would read without an error
+  std::uint64_t schema = 0;  ///< 0: unknown
 };
 
 class registry {
@@ -26,10 +34,14 @@ class registry {
   /// name and version.
   void add(std::shared_ptr<request_type>, bool ours = false);
 
-  /// Version 0 stands for the newest. Null: there is none.
-  const registered* find(std::string_view name, std::uint16_t version) const;
+  /// Version 0 stands for the default version, or else the newest. For a binary message it stands for the only version that can have
+  /// its schema, or the default among several. Null: there is none.
+  const registered* find(std::string_view name, std::uint16_t version, request_form = {}) const;
   /// Why `find` found nothing, and what there is in its place.
-  std::string missing(std::string_view name, std::uint16_t version) const;
+  std::string missing(std::string_view name, std::uint16_t version, request_form = {}) const;
+
+  /// The type must exist.
+  void set_default(const std::string& name, std::uint16_t version);
 
   /// Other limits for a version of a type, or for all of them (0). False: there is none.
   bool adjust(std::string_view name, std::uint16_t version, const std::function<void(limits&)>&);

@@ -14,15 +14,17 @@
 
 #include <cstring>
 
+#include "cluster/extension/declares_schema.hpp"
 #include "cluster/extension/form.hpp"
 #include "cluster/extension/request_type.hpp"
 
 namespace troupe::extension {
 
+/// The ABI tag keeps plug-ins of earlier releases, in which this class has another layout, from linking to the node's instances of it.
 template <class Request, class Reply>
-class typed_request_type : public request_type {
+class [[gnu::abi_tag("schema")]] typed_request_type : public request_type, public declares_schema {
  public:
-  explicit typed_request_type(description about) : about_(std::move(about)) {
+  explicit typed_request_type(description about) : declares_schema{capnp::typeId<Request>()}, about_(std::move(about)) {
     json_.handleByAnnotation<Request>();
     json_.handleByAnnotation<Reply>();
     json_.setRejectUnknownFields(true);
@@ -33,7 +35,7 @@ class typed_request_type : public request_type {
 
   virtual void handle(typename Request::Reader, typename Reply::Builder, request_context&) = 0;
 
-  std::string handle(std::string_view request, request_context& context) final {
+  std::string handle(std::string_view request, request_context & context) final {
     try {
       return is_text(request) ? handle_text(request, context) : handle_binary(request, context);
     } catch (const kj::Exception& e) {  // of a malformed request, wherever the handler came upon it
@@ -45,7 +47,7 @@ class typed_request_type : public request_type {
  private:
   static constexpr int max_depth = 32;
 
-  std::string handle_text(std::string_view request, request_context& context) {
+  std::string handle_text(std::string_view request, request_context & context) {
     capnp::MallocMessageBuilder in, out;
     auto body = in.initRoot<Request>();
     if (!request.empty()) json_.decode(kj::arrayPtr(request.data(), request.size()), body);
@@ -55,7 +57,7 @@ class typed_request_type : public request_type {
     return {text.cStr(), text.size()};
   }
 
-  std::string handle_binary(std::string_view request, request_context& context) {
+  std::string handle_binary(std::string_view request, request_context & context) {
     auto words = kj::heapArray<capnp::word>(request.size() / sizeof(capnp::word));  // aligned, as it must be
     std::memcpy(words.begin(), request.data(), words.size() * sizeof(capnp::word));
     capnp::ReaderOptions options;

@@ -15,6 +15,7 @@ constexpr std::size_t max_text_bytes = 4096;
 constexpr unsigned max_list_size = 255;
 constexpr unsigned ethernet_mtu_bytes = 1500;
 constexpr unsigned max_findings = 4096;
+constexpr unsigned max_extensions = 1024;
 
 std::string read_text(capnp::Text::Reader text) { return std::string(wire::view(text).substr(0, max_text_bytes)); }
 
@@ -154,6 +155,25 @@ link_report read(wire::LinkReport::Reader from) {
           read_text(from.getProblem())};
 }
 
+void write_extensions(wire::NodeReport::Builder to, const std::vector<extension_report>& from) {
+  auto list = to.initExtensions(std::min(size_of(from), max_extensions));
+  for (unsigned i = 0; i < list.size(); ++i) {
+    list[i].setKind(number_of(from[i].kind));
+    list[i].setName(from[i].name.c_str());
+    list[i].setState(number_of(from[i].state));
+  }
+}
+
+std::vector<extension_report> read(capnp::List<wire::ExtensionReport>::Reader from) {
+  std::vector<extension_report> to;
+  to.reserve(limited(from, max_extensions).size());
+  for (const auto one : from) {
+    to.push_back({read_enum(one.getKind(), extension_kind::request_type), read_text(one.getName()),
+                  read_enum(one.getState(), extension_state::failing)});
+  }
+  return to;
+}
+
 void write_replication(wire::NodeReport::Builder to, const node_report& from) {
   to.setRole(number_of(from.role));
   to.setLeader(from.leader);
@@ -270,6 +290,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   for (unsigned i = 0; i < links.size(); ++i) write(links[i], from.links[i]);
   to.setCheckpointStalled(from.checkpoint_stalled);
   to.setCertificateExpiresS(from.certificate_expires_s);
+  if (from.extensions) write_extensions(to, *from.extensions);
   if (from.backups) write(to.initBackups(), *from.backups);
 }
 
@@ -293,6 +314,7 @@ node_report read(wire::NodeReport::Reader from) {
   for (const auto one : limited(from.getLinks())) to.links.push_back(read(one));
   to.checkpoint_stalled = from.getCheckpointStalled();
   to.certificate_expires_s = std::min(read_amount(from.getCertificateExpiresS()), year_10000_s);
+  if (from.hasExtensions()) to.extensions = read(from.getExtensions());
   if (from.hasBackups()) to.backups = read(from.getBackups());
   return to;
 }

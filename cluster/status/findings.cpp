@@ -76,6 +76,7 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
   diagnose_resources(view, found);
   diagnose_memory(view, found);
   diagnose_configuration(view, found);
+  diagnose_extensions(view, found);
   diagnose_mirror(view, found);
   diagnose_backups(view, found);
   for (auto& one : found) {

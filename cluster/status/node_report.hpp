@@ -90,6 +90,16 @@ struct refusals {
   std::uint64_t free_bytes = 0;
 };
 
+enum class extension_kind : std::uint8_t { actor, leader_only_actor, request_type };
+enum class extension_state : std::uint8_t { working, stuck, crashed, failing };
+
+/// A configured actor, or one version of a plug-in's request type.
+struct extension_report {
+  extension_kind kind = extension_kind::actor;
+  std::string name{};  ///< of a request type: NAME@VERSION
+  extension_state state = extension_state::working;
+};
+
 struct node_report {
   node_id id = 0;
   std::string
@@ -137,6 +147,7 @@ struct node_report {
   bool checkpoint_stalled = false;
   health::member_memories memories{};
   refusals refused{};
+  std::optional<std::vector<extension_report>> extensions{};  ///< nothing: an earlier release
 
   // ---- members-from-file (cluster/members/members_file.hpp)
   std::vector<zab::member> listed_members{};  ///< empty: the key is off

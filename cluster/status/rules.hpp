@@ -13,6 +13,7 @@ void diagnose_quorum(const ensemble_view&, std::vector<finding>&);
 void diagnose_memory(const ensemble_view&, std::vector<finding>&);
 void diagnose_resources(const ensemble_view&, std::vector<finding>&);
 void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
+void diagnose_extensions(const ensemble_view&, std::vector<finding>&);
 void diagnose_mirror(const ensemble_view&, std::vector<finding>&);
 void diagnose_backups(const ensemble_view&, std::vector<finding>&);
 

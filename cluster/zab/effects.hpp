@@ -78,7 +78,8 @@ struct log_state {
 struct role_change {
   commit::role role = commit::role::looking;
   epoch_t epoch = 0;
-  node_id leader = 0;  ///< 0 while looking, and while the node follows the leader of ZooKeeper
+  node_id leader = 0;      ///< 0 while looking, and while the node follows the leader of ZooKeeper
+  bool transfers = false;  ///< with `looking`: the last leader has named its successor
 
   bool mirrors() const { return role == commit::role::following && leader == 0; }
 };

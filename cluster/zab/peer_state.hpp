@@ -203,7 +203,7 @@ struct peer_state {
     }
     limit_unsynced(max_unsynced_bytes);
     voters_free_memory_bytes = role == commit::role::leading ? health::unlimited : 0;
-    fx.local.push_back(role_change{role, epoch, leader});
+    fx.local.push_back(role_change{role, epoch, leader, heir.has_value()});
   }
 
   void limit_unsynced(std::size_t bytes) {

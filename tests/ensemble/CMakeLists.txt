@@ -3,7 +3,7 @@ if(TARGET troupe)
   add_custom_target(ensemble_tests)  # what they need
   add_dependencies(ensemble_tests troupe bank)
   # Plug-ins for request_types.py, beside examples/request_type.
-  foreach(plugin faulty older wrong_abi no_plugin refused)
+  foreach(plugin crashing faulty older wrong_abi no_plugin refused)
     add_library(plugin_${plugin} MODULE plugins/${plugin}.cpp)
     target_link_libraries(plugin_${plugin} PRIVATE troupe::plugin troupe_warnings)
     set_target_properties(plugin_${plugin} PROPERTIES PREFIX "" OUTPUT_NAME ${plugin})
@@ -11,6 +11,7 @@ if(TARGET troupe)
   endforeach()
   troupe_python_test(ensemble request_types.py ${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_BINARY_DIR}/examples/request_type)
   troupe_test_needs(ensemble/request_types bank plugin_faulty plugin_older plugin_wrong_abi plugin_no_plugin plugin_refused)
+  troupe_python_test(ensemble plugin_faults.py $<TARGET_FILE:plugin_crashing>)
 
   foreach(program operations watches sessions access disclosure fairness tenant_limits bad_input link_secret link_tls four_letter_words http_port prometheus console console_pages zkcli shell curator
           synchronization crashes failover members growing moving_ports stale_files small_disk healing change_feed

@@ -6,6 +6,15 @@ set_tests_properties(library/real_nodes PROPERTIES LABELS library TIMEOUT 300
   ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;REPORTER_PLUGIN=$<TARGET_FILE:plugin_reporter>")
 troupe_test_needs(library/real_nodes troupe plugin_reporter)
 
+troupe_add_plugin(plugin_versions versions.cpp)
+target_link_libraries(plugin_versions PRIVATE troupe_schema)
+target_compile_options(plugin_versions PRIVATE -O0)
+troupe_doctest(library_extensions test_headers SOURCES extensions.cpp LINK troupe_testing)
+add_test(NAME library/extensions COMMAND library_extensions)
+set_tests_properties(library/extensions PROPERTIES LABELS library TIMEOUT 300
+  ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;REPORTER_PLUGIN=$<TARGET_FILE:plugin_reporter>;VERSIONS_PLUGIN=$<TARGET_FILE:plugin_versions>")
+troupe_test_needs(library/extensions troupe plugin_reporter plugin_versions)
+
 add_executable(lock_driver lock_driver.cpp)
 target_link_libraries(lock_driver PRIVATE troupe_async troupe_warnings)
 target_compile_options(lock_driver PRIVATE -O0)

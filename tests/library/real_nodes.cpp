@@ -281,7 +281,7 @@ TEST_CASE("a leader-only actor follows the leadership") {
 
   const int leader = nodes.leader();
   const int follower = 1 + 2 + 3 - killed - leader;
-  CHECK_THROWS_WITH(async::client(nodes.connect_string(follower)).ask("it", "").get(), Contains("only on the leader"));
+  CHECK_NOTHROW(async::client(nodes.connect_string(follower)).ask("it", "pid").get());
   nodes.kill(follower);
   CHECK(eventually([&] { return has_logged(leader, "stopping actor 'it'"); }));
   const auto stopped_at = nodes.server_log(leader).size();

@@ -1,5 +1,7 @@
 /// A custom actor that creates the ephemeral znode /NAME-NODE, which only its own identity may write.
 
+#include <unistd.h>
+
 #include <caf/event_based_actor.hpp>
 #include <troupe/client.hpp>
 #include <troupe/node_actor.hpp>
@@ -14,7 +16,11 @@ extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
                                 {{zk::perm::all, {"auth", ""}}, {zk::perm::read, {"world", "anyone"}}}};
     const auto body = [report, zk = setup.client()](caf::event_based_actor* self) -> caf::behavior {
       client::perform(self, zk, std::chrono::seconds(30), report).then([](const client::created&) {});
-      return {[](const asked&) -> answered { throw std::runtime_error("asked to fail"); }};
+      return {[](const asked& question) -> answered {
+        if (question.bytes == "pid") return {std::to_string(::getpid())};
+        if (question.bytes == "abort") std::abort();
+        throw std::runtime_error("asked to fail");
+      }};
     };
     return node_actor{system.spawn(body), true};
   });

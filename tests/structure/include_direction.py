@@ -77,7 +77,8 @@ ALLOWED = {
     "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration",
     "tools": "tools/commands",
 
-    "include/troupe": "cluster/extension actors/client actors/client/recipes actors/extension actors/client/async actors/client/testing",
+    "include/troupe": "cluster/extension actors/client actors/client/recipes actors/extension actors/client/async actors/client/testing "
+                      "actors/client/core",
 }
 
 # The includes that go against the table, and so close a cycle: the headers that a folder may include nevertheless.

@@ -36,6 +36,9 @@ class chroot {
     request.path = is_sequential && request.path == "/" ? root_ + "/" : to_server(request.path);
   }
 
+  /// Only the handler knows which bytes are paths. A node that cannot apply a chroot finds no type of this name, and changes nothing.
+  void add_to(call& request) const { request.type += root_; }
+
   template <class Reply>
   void remove_from(Reply& value) const {
     if constexpr (requires { value.path; }) value.path = to_client(value.path);

@@ -5,6 +5,7 @@
 ///     vote->setCandidate("ann");
 ///     const auto votes = zk.call(vote)->getVotes();
 
+#include <capnp/generated-header-support.h>
 #include <capnp/message.h>
 #include <capnp/serialize.h>
 
@@ -13,6 +14,7 @@
 #include <string>
 
 #include "actors/client/core/values.hpp"
+#include "schema/request_tag.hpp"
 
 namespace troupe::client {
 
@@ -20,7 +22,7 @@ namespace troupe::client {
 template <class Request, class Reply>
 class typed_call {
  public:
-  /// The arguments are those of client::call.
+  /// The arguments are those of client::call. Without a version, the node chooses the one whose request is a `Request`.
   explicit typed_call(std::string type, std::uint16_t version = 0, bool repeatable = false)
       : call_{std::move(type), {}, version, repeatable} {}
 
@@ -30,6 +32,7 @@ class typed_call {
     const auto words = capnp::messageToFlatArray(*message_);
     auto out = call_;
     out.request.assign(words.asChars().begin(), words.asChars().size());
+    if (out.version == 0) append_request_tag(out.request, capnp::typeId<Request>());
     return out;
   }
 

@@ -229,7 +229,7 @@ using event = std::variant<changes, state, subscription_ended>;
 struct call {
   std::string type{};
   std::string request{};      ///< a flat Cap'n Proto message, or JSON text
-  std::uint16_t version = 0;  ///< 0: the newest
+  std::uint16_t version = 0;  ///< 0: the node chooses (docs/request-types.md)
   /// False: it is a write for which a broken connection leaves the outcome unknown. True: ask again on the next one.
   bool repeatable = false;
 };

@@ -1,5 +1,7 @@
 #include "cluster/commit/pipeline/failover.hpp"
 
+#include "cluster/commit/call.hpp"
+
 namespace troupe::commit {
 
 namespace {
@@ -10,12 +12,13 @@ constexpr std::int32_t actor_wait_divisor = 10;
 
 }  // namespace
 
-void failover::on_role(role next, epoch_t epoch, bool mirrors, effects& fx) {
+void failover::on_role(role next, epoch_t epoch, bool mirrors, bool transfers, effects& fx) {
   const bool serves = next != role::looking;
   const bool begins_to_wait =
       !serves && service_.current_role != role::looking && settings_.patience_without_leader_ms > 0;
   const bool resumes = serves && service_.awaits_leader;
   if (!begins_to_wait && !resumes) disconnect_all(fx);
+  if (begins_to_wait) leader_has_failed_ = !transfers;
   service_.current_role = next;
   service_.awaits_leader = begins_to_wait;
   service_.read_only = false;
@@ -68,7 +71,12 @@ void failover::resend_pending_writes(bool same_leader, effects& fx) {
       return;
     }
     const auto& request = *client->queue.find(entry.number);
-    if (request.op == zk::op::ask) return;  // an actor of this node answers it
+    if (request.op == zk::op::ask && request.request.empty())
+      return;  // not forwarded: an actor of this node answers it
+    if (!may_run_again(request)) {
+      pending_.settle(id);
+      return connections_.close(*client, fx);
+    }
     // A later request of this connection has committed, so the old leader handled this one too. It left no transaction,
     // and its outcome was lost with that leader.
     const bool outcome_lost = entry.number < client->last_committed_request;
@@ -81,6 +89,13 @@ void failover::resend_pending_writes(bool same_leader, effects& fx) {
     const bool was_local = client->has_local_session || entry.number < client->upgrade_request;
     writes_.resend(id, was_local ? session_id{0} : client->session, request, fx);
   });
+}
+
+/// An actor may have acted on a question. A call of a plug-in may be what ended the last leader, and would end the next one too.
+bool failover::may_run_again(const waiting& request) const {
+  if (request.op == zk::op::ask) return false;
+  if (!leader_has_failed_ || (request.op != zk::op::call && !calls(request.op, request.request))) return true;
+  return decode_call(request.op, request.request).name.starts_with("troupe.");
 }
 
 /// A client pings after a third of its timeout, and leaves a node that was silent for two thirds. A node that was paused

@@ -34,7 +34,7 @@ class failover {
         router_(router) {}
 
   /// As commit_processor::on_role.
-  void on_role(role, epoch_t, bool mirrors, effects&);
+  void on_role(role, epoch_t, bool mirrors, bool transfers, effects&);
   /// Ends the wait for a leader at its timeout, and starts read-only mode.
   void on_tick(effects&);
   /// Whether a new connection may stay.
@@ -46,6 +46,7 @@ class failover {
   std::int64_t time_in_role_ms() const { return clock_.uptime_ms() - role_since_ms_; }
   void disconnect_overdue(effects&);
   void resend_pending_writes(bool same_leader, effects&);
+  bool may_run_again(const waiting&) const;
   bool is_certainly_connected(const connection&) const;
   void resume_deferred_frames(effects&);
 
@@ -59,6 +60,7 @@ class failover {
   write_submitter& writes_;
   write_completer& completer_;
   request_router& router_;
+  bool leader_has_failed_ = false;  ///< the last one, as opposed to a transfer of leadership
   epoch_t last_served_epoch_ = 0;
   std::int64_t role_since_ms_ = 0;  ///< uptime
 };

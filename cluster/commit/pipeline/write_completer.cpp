@@ -68,7 +68,9 @@ void write_completer::release_first_outcome(effects& fx) {
   replies_.complete(*client, entry.number, after_reply_to(request.op), fx, [&](jute::writer& out) {
     if (call) return write_call_outcome(out, request.xid, replica_.zxid(), *call, outcome.error, outcome.body);
     write_reply_header(out, request.xid, replica_.zxid(), outcome.error);
-    if (outcome.error == zk::err::ok) out.out() += outcome.body;
+    if (outcome.error == zk::err::ok || request.op == zk::op::ask) out.out() += outcome.body;
+    if (request.op == zk::op::ask && outcome.error == zk::err::unimplemented && outcome.body.empty())
+      out.out() += "the actor runs only on the leader, which has an earlier release; connect to that node";
   });
 }
 

@@ -8,6 +8,7 @@
 #include "cluster/commit/call_context.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/reads/reads.hpp"
+#include "cluster/extension/chroot_context.hpp"
 #include "cluster/extension/form.hpp"
 #include "cluster/memory_shares.hpp"
 
@@ -21,7 +22,7 @@ void read_service::fit_to_free_memory(std::size_t free_bytes) {
 }
 
 bool read_service::is_read_only(const call_request& call) const {
-  const auto* type = types_ ? types_->known.find(call.name, call.version) : nullptr;
+  const auto* type = types_ ? types_->known.find(call.name, call.version, call.form) : nullptr;
   return type && type->about.read_only;
 }
 
@@ -119,10 +120,11 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
 void read_service::answer_call(const connection& client, const tree::credentials& creds, std::int32_t xid, zk::op op,
                                std::string_view body, stream_batch& stream) {
   const auto call = decode_call(op, body);
-  const auto* type = types_->known.find(call.name, call.version);
+  const auto* type = types_->known.find(call.name, call.version, call.form);
   reading_context context({client.session, creds}, clock_.wall_ms(), type->about, replica_.db(),
                           replica_.child_names());
-  const auto result = types_->how->run(*type, call.request, context);
+  extension::chroot_context below_chroot(context, call.chroot);
+  const auto result = types_->how->run(*type, call.request, below_chroot);
   const call_reply_form form{op, std::string(call.path), extension::is_text(call.request)};
   append_reply(stream, client.id, false, [&](jute::writer& out) {
     write_call_outcome(out, xid, replica_.zxid(), form, result.error, result.text);

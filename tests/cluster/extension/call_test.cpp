@@ -231,7 +231,7 @@ TEST_CASE("a call of a session that has ended is the end of its connection's hop
   CHECK(ran == 0);
 }
 
-TEST_CASE("while the leader's disk is nearly full, types that may change something are refused") {
+TEST_CASE("while the leader's disk is nearly full, calls that create something are refused") {
   auto types = types_with(
       {type_of(named("t"), make_node), type_of(named("r", 1, true), [](auto, auto&) { return std::string("ok"); })});
   ensemble e(2, {}, [&](node_id n) { return n == ensemble::leader ? types : nullptr; });
@@ -242,6 +242,42 @@ TEST_CASE("while the leader's disk is nearly full, types that may change somethi
   CHECK(call(c, "r").code == err::ok);
   e.at(1).on_space(false);
   CHECK(call(c, "t").code == err::ok);
+}
+
+TEST_CASE("while the disks are nearly full, multis and calls that only delete go on") {
+  ensemble e(1, {}, everywhere(types_with()));
+  actor_client c(e);
+  for (const auto* path : {"/lock", "/old", "/old/a"}) c.call(op::create, create_body(path));
+  e.at(1).on_space(true);
+  const std::pair remove{op::del, path_version("/lock")};
+  CHECK(c.call(op::multi, multi_body({remove, {op::set_data, set_body("/old", "x")}})).error() == err::system_error);
+  CHECK(e.db(1).find("/lock") != nullptr);
+  CHECK(c.call(op::multi, multi_body({{op::check, path_version("/old")}, remove})).error() == err::ok);
+  CHECK(e.db(1).find("/lock") == nullptr);
+  CHECK(call(c, "troupe.delete-recursive", R"({"path":"/old"})").code == err::ok);
+  CHECK(e.db(1).find("/old") == nullptr);
+}
+
+TEST_CASE(
+    "a call of a plug-in is resent after a transfer of leadership, but not after a failure; a question never is") {
+  const auto is_resent = [](op what, const char* name, bool transfers) {
+    commit::settings config;
+    config.patience_without_leader_ms = 1000;
+    config.leader_only_actors = {"it"};
+    ensemble e(2, config);
+    e.tick(100);
+    actor_client c(e, 2);
+    c.send(what, call_body(name, "{}"));  // An Ask has the same pointers as a Call.
+    commit::effects fx;
+    e.at(2).on_role(commit::role::looking, fx, 0, false, transfers);
+    e.at(2).on_role(commit::role::following, fx, 7);
+    CHECK(e.at(2).outstanding() == fx.forward.size());
+    return !fx.forward.empty();
+  };
+  CHECK(is_resent(op::call, "troupe.counter", false));
+  CHECK(is_resent(op::call, "t", true));
+  CHECK_FALSE(is_resent(op::call, "t", false));
+  CHECK_FALSE(is_resent(op::ask, "it", true));
 }
 
 }  // namespace

@@ -1,0 +1,161 @@
+#include "actors/extension/crash_trap.hpp"
+
+#include <dlfcn.h>
+#include <execinfo.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <ucontext.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <span>
+#include <string_view>
+#include <vector>
+
+namespace troupe::actors {
+
+namespace {
+
+struct fatal_signal {
+  int number;
+  const char* text;
+  struct sigaction previous {};
+};
+
+std::array<fatal_signal, 6> fatal_signals{{{SIGSEGV, "SIGSEGV (an invalid memory access)"},
+                                           {SIGBUS, "SIGBUS (an invalid memory access)"},
+                                           {SIGFPE, "SIGFPE (an invalid division)"},
+                                           {SIGILL, "SIGILL (an illegal instruction)"},
+                                           {SIGTRAP, "SIGTRAP (a trap instruction)"},
+                                           {SIGABRT, "SIGABRT (an abort or a failed assertion)"}}};
+
+/// Never freed, because a signal may arrive while the process exits.
+std::map<const void*, std::string>* plugins_by_base = nullptr;
+
+/// It needs no constructor, so a signal handler may read it in any thread.
+struct trap_state {
+  std::atomic<std::atomic<const char*>*> cause{nullptr};  ///< null: no handler runs
+  std::atomic<bool> is_in_node{false};
+  const std::string* request_type = nullptr;
+  std::uintptr_t stack_bottom = 0;
+};
+constinit thread_local trap_state this_trap;
+
+[[noreturn]] void stop_this_thread(const char* cause) {
+  *this_trap.cause = cause;
+  for (;;) ::pause();
+}
+
+/// Gives the thread a stack on which the signal of a stack overflow can be handled.
+class trapped_thread {
+ public:
+  trapped_thread() {
+    const stack_t own{signal_stack_.data(), 0, signal_stack_.size()};
+    ::sigaltstack(&own, &previous_);
+    pthread_attr_t attributes;
+    if (::pthread_getattr_np(::pthread_self(), &attributes) != 0) return;
+    void* bottom = nullptr;
+    std::size_t size = 0;
+    ::pthread_attr_getstack(&attributes, &bottom, &size);
+    ::pthread_attr_destroy(&attributes);
+    this_trap.stack_bottom = reinterpret_cast<std::uintptr_t>(bottom);
+  }
+  /// exit() destroys the objects of the calling thread before anything else.
+  ~trapped_thread() {
+    if (this_trap.cause != nullptr) stop_this_thread("a call of exit()");
+    ::sigaltstack(&previous_, nullptr);
+  }
+
+ private:
+  std::vector<char> signal_stack_ = std::vector<char>(128 << 10);
+  stack_t previous_{};
+};
+
+/// A write that faults just past mapped memory has probably overwritten that memory on its way.
+bool is_overrun(const siginfo_t& info, [[maybe_unused]] const ucontext_t& context) {
+  if (info.si_signo != SIGSEGV || info.si_code <= 0) return false;
+#ifdef __x86_64__
+  constexpr int write_access = 2;
+  if ((context.uc_mcontext.gregs[REG_ERR] & write_access) == 0) return false;
+#endif
+  constexpr std::uintptr_t widest_stride_bytes = 256;
+  const auto page_bytes = static_cast<std::uintptr_t>(::getpagesize());
+  const auto address = reinterpret_cast<std::uintptr_t>(info.si_addr);
+  const auto page = address - address % page_bytes;
+  const bool is_stack_guard = page + page_bytes == this_trap.stack_bottom;
+  if (is_stack_guard || page == 0 || address - page >= widest_stride_bytes) return false;
+  return ::msync(reinterpret_cast<void*>(page - page_bytes), page_bytes, MS_ASYNC) == 0;
+}
+
+const std::string* plugin_on_stack() {
+  std::array<void*, 64> frames{};
+  const auto count = static_cast<std::size_t>(::backtrace(frames.data(), frames.size()));
+  for (const void* frame : std::span(frames).first(count)) {
+    Dl_info object{};
+    if (::dladdr(frame, &object) == 0) continue;
+    if (const auto found = plugins_by_base->find(object.dli_fbase); found != plugins_by_base->end())
+      return &found->second;
+  }
+  return nullptr;
+}
+
+/// A reader of stderr that hangs must not keep the node alive.
+void report_crash(const char* cause, const char* kind, const std::string& name) {
+  for (const std::string_view piece : {"troupe: ", cause, ": the node has crashed in the ", kind, name.c_str(),
+                                       ". Fix the plug-in, or remove it from `plugins`\n"}) {
+    pollfd output{STDERR_FILENO, POLLOUT, 0};
+    if (::poll(&output, 1, 1000) != 1 || ::write(STDERR_FILENO, piece.data(), piece.size()) < 0) return;
+  }
+}
+
+void on_fatal_signal(int number, siginfo_t* info, void* context) {
+  const auto& fatal = *std::ranges::find(fatal_signals, number, &fatal_signal::number);
+  const bool is_of_this_thread = info->si_code > 0 || (info->si_code == SI_TKILL && info->si_pid == ::getpid());
+  if (is_of_this_thread && this_trap.cause != nullptr) {
+    if (!this_trap.is_in_node && !is_overrun(*info, *static_cast<ucontext_t*>(context))) stop_this_thread(fatal.text);
+    report_crash(fatal.text, "request type ", *this_trap.request_type);
+    ::signal(number, SIG_DFL);
+  } else if (const auto* plugin = is_of_this_thread ? plugin_on_stack() : nullptr) {
+    report_crash(fatal.text, "plug-in ", *plugin);
+    ::signal(number, SIG_DFL);
+  } else {
+    ::sigaction(number, &fatal.previous, nullptr);
+  }
+  ::raise(number);  // It is delivered when this function returns.
+}
+
+}  // namespace
+
+void watch_for_crashes_of(const std::string& plugin, const void* base) {
+  if (plugins_by_base == nullptr) {
+    plugins_by_base = new std::map<const void*, std::string>;
+    plugin_on_stack();  // The first backtrace loads a library, which a signal handler must not do.
+    struct sigaction action {};
+    action.sa_sigaction = on_fatal_signal;
+    action.sa_flags = SA_SIGINFO | SA_ONSTACK;
+    for (auto& fatal : fatal_signals) ::sigaction(fatal.number, &action, &fatal.previous);
+  }
+  plugins_by_base->emplace(base, plugin);
+}
+
+crash_trap::crash_trap(const std::string& request_type, std::atomic<const char*>& cause) {
+  thread_local const trapped_thread prepared;
+  this_trap.request_type = &request_type;
+  this_trap.cause = &cause;
+}
+
+crash_trap::~crash_trap() { this_trap.cause = nullptr; }
+
+crash_trap::in_node::in_node() { this_trap.is_in_node = true; }
+
+crash_trap::in_node::~in_node() { this_trap.is_in_node = false; }
+
+std::size_t crash_trap::free_stack_bytes() {
+  return reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0)) - this_trap.stack_bottom;
+}
+
+}  // namespace troupe::actors

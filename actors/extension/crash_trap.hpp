@@ -1,0 +1,37 @@
+#pragma once
+/// Fatal signals in the code of plug-ins.
+///
+/// A handler that crashes does so on every node that runs the call, so ending the process would let one client take the quorum.
+/// Instead, the handler's thread stops for good where it is. Nothing is unwound, and the type's object is never used again.
+/// The process still ends if the node's memory is evidently corrupt, or if another thread crashes. It then names the plug-in's part.
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace troupe::actors {
+
+/// Installs the signal handlers at its first call. `base` is the address at which the plug-in is loaded.
+void watch_for_crashes_of(const std::string& plugin, const void* base);
+
+/// While it exists, a crash of the constructing thread stops only that thread. So does a call of exit().
+class crash_trap {
+ public:
+  /// `cause` receives a description of the crash. Both arguments outlive the trap.
+  crash_trap(const std::string& request_type, std::atomic<const char*>& cause);
+  ~crash_trap();
+  crash_trap(const crash_trap&) = delete;
+  crash_trap& operator=(const crash_trap&) = delete;
+
+  /// While it exists, the thread changes the node's own state, which a crash would leave half changed.
+  struct in_node {
+    in_node();
+    ~in_node();
+  };
+
+  /// Of the constructing thread.
+  static std::size_t free_stack_bytes();
+};
+
+}  // namespace troupe::actors

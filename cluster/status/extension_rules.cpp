@@ -1,0 +1,66 @@
+/// Findings about custom request types and actors.
+
+#include <set>
+
+#include "base/text.hpp"
+#include "cluster/status/commands.hpp"
+#include "cluster/status/rules.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::status {
+
+namespace {
+
+std::string extension_text(const extension_report& one) {
+  return (one.kind == extension_kind::request_type ? "request type " : "actor ") + one.name;
+}
+
+/// What each voter needs, because it may become the leader. Other actors may be meant for one node.
+std::set<std::string> extensions_of_voters(const ensemble_view& view) {
+  std::set<std::string> needed;
+  for (const auto& node : view.nodes) {
+    if (!node.report || !node.report->extensions || !view.members.votes(node.id)) continue;
+    for (const auto& one : *node.report->extensions)
+      if (one.kind != extension_kind::actor) needed.insert(extension_text(one));
+  }
+  return needed;
+}
+
+void diagnose_extensions_of(const ensemble_view& view, const node_entry& node, std::set<std::string> needed,
+                            std::vector<finding>& out) {
+  std::string suspended;
+  std::string failing;
+  for (const auto& one : *node.report->extensions) {
+    const auto name = extension_text(one);
+    needed.erase(name);
+    if (one.state == extension_state::stuck) append_item(suspended, ", ", name + " (its handler does not return)");
+    if (one.state == extension_state::crashed) append_item(suspended, ", ", name + " (its handler has crashed)");
+    if (one.state == extension_state::failing) append_item(failing, ", ", name);
+  }
+  std::string missing;
+  for (const auto& name : needed) append_item(missing, ", ", name);
+
+  const auto add = [&](const char* id, const std::string& summary, const std::string& advice) {
+    finding found{id, severity::warning, node.id, node_text(node.id) + summary};
+    found.remedies.push_back(
+        {advice + ", and restart " + node_text(node.id) + ".", node_commands(view, node.id).safe_restart()});
+    out.push_back(std::move(found));
+  };
+  if (!suspended.empty()) add("request-type-suspended", " refuses calls of " + suspended, "Fix the plug-in");
+  if (!failing.empty())
+    add("actor-failing", " keeps restarting " + failing, "Fix the error that the server log reports for the actor");
+  if (!missing.empty() && view.members.votes(node.id)) {
+    add("plugin-missing", " lacks what other voters have, and what clients would miss while it leads: " + missing,
+        "Give all voters the same `plugins` and leader-only `actors`");
+  }
+}
+
+}  // namespace
+
+void diagnose_extensions(const ensemble_view& view, std::vector<finding>& out) {
+  const auto needed = extensions_of_voters(view);
+  for (const auto& node : view.nodes)
+    if (node.report && node.report->extensions) diagnose_extensions_of(view, node, needed, out);
+}
+
+}  // namespace troupe::status

@@ -1,0 +1,75 @@
+/// A plug-in whose handlers crash, each in another way, and one that only computes.
+
+#include <sys/mman.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <cstdlib>
+
+#include "actors/extension/plugin.hpp"
+
+namespace {
+
+using namespace troupe::extension;
+
+volatile int zero = 0;
+char* volatile nowhere = reinterpret_cast<char*>(16);
+
+std::size_t recurse(request_context* tree) {
+  if (tree != nullptr) tree->exists("/");
+  volatile std::size_t result = zero == 0 ? recurse(tree) : 0;
+  return result + 1;
+}
+
+void overrun() {
+  const auto page = static_cast<std::size_t>(::getpagesize());
+  auto* buffer = static_cast<char*>(::mmap(nullptr, 2 * page, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+  ::mprotect(buffer + page, page, PROT_NONE);
+  for (volatile char* at = buffer;; ++at) *at = 1;
+}
+
+void compute() {
+  const auto cpu_us = [] {
+    timespec now{};
+    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    return now.tv_sec * 1'000'000 + now.tv_nsec / 1000;
+  };
+  const auto end_us = cpu_us() + 5000;
+  while (cpu_us() < end_us) continue;
+}
+
+class crashing final : public request_type {
+ public:
+  crashing(const std::string& name, std::int64_t time_ms) : about_{name, 1, name == "reads", {.time_ms = time_ms}} {}
+  const description& about() const override { return about_; }
+
+  __attribute__((no_sanitize("undefined"))) std::string handle(std::string_view, request_context& tree) override {
+    const auto& how = about_.name;
+    if (how == "computes") {
+      compute();
+      return "{}";
+    }
+    if (how == "reads") return {*nowhere};
+    tree.create("/half-done", "");
+    if (how == "divides") zero = 100 / zero;
+    if (how == "writes") *nowhere = 1;
+    if (how == "dangles") tree.set_data("/half-done", {nowhere, 5});
+    if (how == "recurses") recurse(nullptr);
+    if (how == "walks") recurse(&tree);
+    if (how == "exits") std::exit(1);
+    if (how == "overruns") overrun();
+    if (how == "hangs") ::pause();
+    std::abort();
+  }
+
+ private:
+  description about_;
+};
+
+}  // namespace
+
+extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
+  for (const auto* name : {"divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "aborts", "overruns"})
+    registry.add(std::make_shared<crashing>(name, 1000));
+  for (const auto* name : {"computes", "hangs"}) registry.add(std::make_shared<crashing>(name, 50));
+}
