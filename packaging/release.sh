@@ -14,7 +14,7 @@ read_release_arguments() {
   for word in "$@"; do
     case "$command $word" in
       *" --plain") preset=release executable=build/troupe ;;
-      *" deb" | *" archive" | *" rpm" | *" image" | *" chart" | *" arm64" | "release embedded") parts+=("$word") ;;
+      *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart" | *" arm64" | "release embedded") parts+=("$word") ;;
       "package "*[!0-9]*) refuse_argument "$word" ;;
       "package "[1-9]*) package_release=$word ;;
       *) refuse_argument "$word" ;;
@@ -73,6 +73,10 @@ pack_parts() {
         build "$preset" installed
         (cd build/"$preset" && cpack -D CPACK_DEBIAN_PACKAGE_RELEASE="$package_release" -B "$artifacts")
         ;;
+      client)
+        build "$preset" troupe_testing troupe_package_headers
+        packaging/bundle/pack-client --build=build/"$preset" --to="$artifacts"
+        ;;
       chart) build/helm/bin/helm package packaging/helm --destination "$artifacts" ;;
       arm64) pack_arm64 ;;
       *) packaging/bundle/pack "$part" --build=build/"$preset" --executable="$executable" --to="$artifacts" --release="$package_release" ;;
@@ -96,7 +100,7 @@ release() {
     echo "./dev release must run as root, because its tests make namespaces and scratch roots. ./dev package only packs." >&2
     exit 2
   fi
-  [ ${#parts[@]} != 0 ] || parts=(archive deb rpm image chart embedded)
+  [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image chart embedded)
   local tests skipped=() needed=(python3-kazoo python3-pure-sasl python3-yaml openssl iproute2 debootstrap busybox-static git)
   tests="^release/($(IFS='|' && echo "${parts[*]}"))\$"
   ! has_part deb || tests+='|^package/debian$'
@@ -104,10 +108,12 @@ release() {
   has_part deb || skipped=(-E '^package/debian$')
   ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
   ! has_part chart || needed+=(zookeeper default-jre-headless)
+  ! has_part client || needed+=(clang libgtest-dev)
   ! has_part arm64 || needed+=(qemu-user)
   step "install"
   install_for_parts "${needed[@]}"
   ! has_part chart || require_from_conda kubernetes kube-apiserver kubernetes-server etcd
+  ! has_part client || require_from_conda gxx14 g++ gxx=14 sysroot_linux-64=2.34 openssl=3
   ! has_part archive || install_rclone
   pack_parts
   step "tests"

@@ -1,0 +1,6 @@
+cmake_minimum_required(VERSION 3.16)
+project(app LANGUAGES CXX)
+find_package(troupe 0.4 REQUIRED)
+add_executable(app app.cpp)
+target_compile_options(app PRIVATE -Wall -Wextra -Werror)
+target_link_libraries(app PRIVATE troupe::testing)
