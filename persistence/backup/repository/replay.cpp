@@ -1,5 +1,7 @@
 #include "persistence/backup/repository/replay.hpp"
 
+#include <kj/exception.h>
+
 #include <stdexcept>
 
 #include "persistence/backup/repository/node_log.hpp"
@@ -31,6 +33,10 @@ void replay::apply(const log_record& r) {
     persistence::apply_record(*tree_, r, changes_);
   } catch (const std::logic_error& e) {
     throw std::runtime_error("transaction " + persistence::zxid_text(r.zxid) + " does not fit the tree: " + e.what());
+  } catch (const kj::Exception& e) {
+    // Readers take only a std::runtime_error for a corrupted file.
+    throw std::runtime_error("transaction " + persistence::zxid_text(r.zxid) +
+                             " is malformed: " + e.getDescription().cStr());
   }
   last_ = r;
 }
