@@ -32,6 +32,7 @@ Property = enum.IntFlag("Property", constants("Properties"))
 Replacement = enum.IntFlag("Replacement", constants("Faults", INSTANCE_MODEL))
 InstanceAssumption = enum.IntFlag("InstanceAssumption", constants("Assumptions", INSTANCE_MODEL))
 InstanceSafeguard = enum.IntFlag("InstanceSafeguard", constants("Safeguards", INSTANCE_MODEL))
+InstanceProperty = enum.IntFlag("InstanceProperty", constants("Properties", INSTANCE_MODEL))
 EarlySafeguard = enum.IntFlag("EarlySafeguard", constants("Safeguards", EARLY_MODEL))
 
 SAFETY = Property.NO_LOST_WRITE | Property.ONE_HISTORY | Property.NO_DELETION
@@ -118,6 +119,7 @@ ROW_3 = Search(files=Files.STALE_FILES, faults=2, elections=1, writes=2, introdu
 FIRST_START = Search(nodes=5, founded=False, faults=1)
 WIPES = Search(founded=False, faults=2, elections=3)
 REPLACE = Search(nodes=4, changes=1, faults=1, writes=0)
+SNAPSHOTS = Search(faults=3, fault_kinds=Fault.SNAPSHOT, elections=1, writes=2)
 
 EMPTY_OR_COPY = Replacement.EMPTY | Replacement.COPY
 TWO_VOTERS = InstanceSearch(nodes=2, founders=2)
@@ -125,6 +127,7 @@ THREE_VOTERS = InstanceSearch()
 FOUR_VOTERS = InstanceSearch(nodes=4, founders=4, faults=3, max_records=2)
 FIVE_VOTERS = InstanceSearch(nodes=5, founders=5, faults=3, max_records=2)
 COPIES = InstanceSearch(fault_kinds=Replacement.COPY)
+EARLIER = InstanceSearch(fault_kinds=Replacement.EMPTY | Replacement.EARLIER, max_records=4)
 MACHINES_RETURN = InstanceSearch(late_return=True, writes=2, max_records=4)
 
 EARLY_FIVE = EarlySearch(nodes=5)
@@ -148,6 +151,9 @@ SAFE = {
     "shrink-from-five": Search(nodes=5, founders=5, changes=1, faults=1, elections=1, writes=0),
     "no-auto-bootstrap": Search(founders=1, changes=1, faults=2, writes=0, auto_bootstrap=False,
                                 not_assumed=Assumption.MEMBER_CALLS),
+    "snapshots": SNAPSHOTS,
+    "earlier-directory": EARLIER.but(writes=1),
+    "earlier-of-two": EARLIER.but(nodes=2, founders=2, faults=3, elections=2),
     "machines-return": MACHINES_RETURN,
     "instances-two": TWO_VOTERS.but(machines=3, elections=2, fault_kinds=EMPTY_OR_COPY),
     "instances-three": THREE_VOTERS.but(faults=3),
@@ -176,6 +182,7 @@ SAFE_LONG = {
     "long-instances-write": THREE_VOTERS.but(writes=1, fault_kinds=EMPTY_OR_COPY),
     "long-instances-copies": THREE_VOTERS.but(faults=3, fault_kinds=EMPTY_OR_COPY, max_records=3),
     "long-instances-four": FOUR_VOTERS.but(faults=2, fault_kinds=EMPTY_OR_COPY, max_records=8),
+    "long-earlier-directories": EARLIER.but(faults=4),
     "long-instances-five": FIVE_VOTERS,
     "long-instances-shrink": THREE_VOTERS.but(changes=1),
     "long-instances-grow": InstanceSearch(nodes=4, changes=1, faults=1),
@@ -186,6 +193,8 @@ SAFE_LONG = {
 }
 
 FAILING = {
+    "snapshots-serve": Counterexample(SNAPSHOTS.but(properties=Property.SNAPSHOTS_WAIT), "snapshots serve"),
+    "earlier-directory-rejoins": Counterexample(EARLIER.but(properties=InstanceProperty.NEVER_REJOINS), "has rejoined"),
     "old-early-newcomers": Counterexample(ROW_1.but(old_rule=True, properties=Property.ONE_HISTORY),
                                           r"node [45] enters epoch \d as leader of \{1 2 3 4 5\}.*two histories serve"),
     "old-stale-file": Counterexample(ROW_2.but(old_rule=True, properties=Property.NO_DELETION),
@@ -199,7 +208,7 @@ FAILING = {
     "limit-new-newcomers": Counterexample(FIRST_START.but(not_assumed=Assumption.NEW_ONLY_AT_FIRST_START)),
     "limit-founding-window": Counterexample(FIRST_START.but(not_assumed=Assumption.FOUNDING_RECORD_ARRIVES)),
     "limit-old-copies": Counterexample(Search(faults=2, fault_kinds=Fault.OLD_COPY, elections=1,
-                                              not_assumed=Assumption.OLD_COPIES_ARE_NO_QUORUM)),
+                                              not_assumed=Assumption.SOME_COPY_IS_CURRENT)),
     "limit-snapshot": Counterexample(Search(faults=1, fault_kinds=Fault.SNAPSHOT, elections=1,
                                             not_assumed=Assumption.SNAPSHOT_IS_NOTICED)),
     "without-voter-witnesses": Counterexample(WIPES.but(left_out=Safeguard.VOTER_WITNESSES)),
@@ -216,8 +225,8 @@ FAILING = {
     "without-bound-commit": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.BOUND_COMMIT)),
     "without-committed-table": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.COMMITTED_TABLE)),
     "without-later-tables": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.LATER_TABLES |
-                                                            InstanceSafeguard.RETIRED_NEVER_COUNT)),
-    "without-retirement": Counterexample(TWO_VOTERS.but(left_out=InstanceSafeguard.RETIRED_NEVER_COUNT)),
+                                                            InstanceSafeguard.ONLY_AT_ITS_ADDRESS)),
+    "without-address": Counterexample(TWO_VOTERS.but(left_out=InstanceSafeguard.ONLY_AT_ITS_ADDRESS)),
     "without-only-copies": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.ONLY_COPIES_MOVE)),
     "without-every-voter": Counterexample(FOUR_VOTERS.but(left_out=InstanceSafeguard.HALF_NEEDS_EVERY_VOTER)),
     "without-leader-syncs": Counterexample(EarlySearch(reads=0, left_out=EarlySafeguard.LEADER_SYNCS), "is lost"),

@@ -20,6 +20,7 @@ byte elections, writes, changes, faults;
 /* Faults: what a new machine starts with. */
 #define EMPTY 1
 #define COPY 2
+#define EARLIER 4  /* not a new machine: a retired directory is back at its member's address */
 
 /* Assumptions: the limits of the rule, which README.md spells out. */
 #define MOVED_QUORUM_STAYS_DOWN 1
@@ -32,13 +33,14 @@ byte elections, writes, changes, faults;
 #define BOUND_COMMIT 4
 #define COMMITTED_TABLE 8
 #define LATER_TABLES 16
-#define RETIRED_NEVER_COUNT 32
+#define ONLY_AT_ITS_ADDRESS 32
 #define ONLY_COPIES_MOVE 64
 #define HALF_NEEDS_EVERY_VOTER 128
 
 /* Properties */
 #define NO_LOST_WRITE 1
 #define ONE_HISTORY 2
+#define NEVER_REJOINS 16  /* must be violated: a retired directory is bound again, and commits */
 #define NO_PROGRESS 8  /* must be violated: some run uses up the bounds and still commits */
 
 #define ASSUMED(which) (!(not_assumed & (which)))
@@ -61,6 +63,7 @@ typedef Machine {
   bit serves;
   bit copied;       /* until it enters an epoch */
   bit began_as_copy;
+  bit is_back;      /* at its member's address, after it was retired */
   /* Only the assumptions read these. */
   bit started;
   bit replaced;     /* a step without a bound quorum has counted another machine in its place */
@@ -173,16 +176,18 @@ inline connect() {
   skip
 }
 
+#define IS_RETIRED(n) ((PEER(n).retired_in & LEADER.log) && !(PEER(n).bound_in & last))
+
 inline classify(n) {
   /* member_history::is_bound */
   tables = LEADER.log & members_records & ~(LEADER.known - 1);
   tables = (APPLIES(COMMITTED_TABLE) -> tables : last);
   tables = (APPLIES(LATER_TABLES) -> tables : LEADER.known);
   ADD_IF(old_rule || !(tables & (node[n].listed | node[n].former) & ~PEER(n).bound_in), bound, n);
-  ADD_IF(PEER(n).retired_in & LEADER.log, retired, n);
+  ADD_IF(IS_RETIRED(n) && !PEER(n).is_back, retired, n);
   ADD_IF(!PEER(n).current, blank, n);
   ADD_IF(PEER(n).copied, copied, n);
-  ADD_IF(PEER(n).began_as_copy, began_as_copy, n);
+  ADD_IF(PEER(n).began_as_copy || IS_RETIRED(n), began_as_copy, n);
   ADD_IF(PEER(n).replaced || PEER(n).retired_in, replaced, n);
   ADD_IF(!PEER(n).exists, unused, n)
 }
@@ -226,16 +231,16 @@ inline apply_rule() {
                (!QUORUM_OF_EITHER(~bound) && (ALL_PRESENT || !APPLIES(HALF_NEEDS_EVERY_VOTER))) ||
                (ALL_PRESENT && UNBOUND_MAY_DECIDE)))
   fi;
-  WHEN(APPLIES(RETIRED_NEVER_COUNT) && retired, passes = false);
+  WHEN(APPLIES(ONLY_AT_ITS_ADDRESS) && retired, passes = false);
   WHEN(size[unused] > faults, passes = false)
 }
 
 #define IS_OLD_HALF(of) (2 * size[bound & (of)] == size[of] && !(bound & (of) & ~replaced))
 #define IS_MOVED_QUORUM (ALL_PRESENT && QUORUM_OF_EITHER(UNBOUND) && !(UNBOUND & ~began_as_copy))
 #define SIBLING_IS_AHEAD(n) (HISTORY(SIBLING(n)) > HISTORY(PEER(n)) || SIBLING(n).accepted > PEER(n).accepted)
-#define SIBLING_IS_ORIGINAL(n) (SIBLING(n).started && !(SIBLING(n).retired_in & committed))
+#define SIBLING_IS_ORIGINAL(n) (SIBLING(n).started && (SIBLING(n).is_back || !(SIBLING(n).retired_in & committed)))
 
-/* No assumption excludes a step with an instance that the leader's log retires: the rule has to cope with it. */
+/* No assumption excludes a step with a retired instance at another address: the rule has to cope with it. */
 inline apply_assumptions() {
   WHEN(ASSUMED(OLD_HALF_MEETS_NO_REPLACEMENTS) && ALL_PRESENT && !retired && (IS_OLD_HALF(list) || IS_OLD_HALF(former)),
        passes = false);
@@ -303,6 +308,9 @@ inline commit() {
     assert(false)
   :: CHECKED(NO_LOST_WRITE) && (committed & ~LEADER.log) ->
     printf("VIOLATION: an acknowledged write is lost\n");
+    assert(false)
+  :: CHECKED(NEVER_REJOINS) && LEADER.is_back && (LEADER.retired_in & LEADER.log) && HAS(bound, self) ->
+    printf("VIOLATION: an earlier directory has rejoined\n");
     assert(false)
   :: CHECKED(NO_PROGRESS) && !elections && !writes && !changes && !faults && LEADER.known > 1 && !UNBOUND ->
     printf("VIOLATION: a leader commits after the bounds are used up\n");
@@ -444,7 +452,7 @@ inline check_decided() {
   threats = 0;
   EACH(i, EVERYONE, EACH(k, BIT(MACHINES) - 1,
        WHEN(SIBLING(i).leads, threats = threats + (committed & ~SIBLING(i).log -> 2 : 1))));
-  decided = !elections && !CHECKED(NO_PROGRESS) && threats <= 1
+  decided = !elections && !CHECKED(NO_PROGRESS | NEVER_REJOINS) && threats <= 1
 }
 
 active proctype ensemble() {
@@ -497,6 +505,13 @@ end:
           printf("%d%c proposes a write\n", NAME(self));
           writes--;
           append()
+        };
+        goto done
+      :: faults && (fault_kinds & EARLIER) && LEADER.retired_in && !LEADER.is_back ->
+        d_step {
+          printf("%d%c is back at the member's address\n", NAME(self));
+          faults--;
+          LEADER.is_back = 1
         };
         goto done
       :: faults && (fault_kinds & COPY) && !node[self].machine[machines - 1].exists ->

@@ -35,7 +35,7 @@ byte elections, writes, changes, faults;
 #define FIRST_FILES_OVERLAP 2
 #define NEW_ONLY_AT_FIRST_START 4
 #define FOUNDING_RECORD_ARRIVES 8
-#define OLD_COPIES_ARE_NO_QUORUM 16
+#define SOME_COPY_IS_CURRENT 16
 #define SNAPSHOT_IS_NOTICED 32
 
 /* Safeguards: parts of the present rule that a search can leave out, to show that each is needed. */
@@ -48,6 +48,7 @@ byte elections, writes, changes, faults;
 #define NO_LOST_WRITE 1
 #define ONE_HISTORY 2
 #define NO_DELETION 4
+#define SNAPSHOTS_WAIT 16  /* must be violated: a quorum of snapshots enters an epoch */
 #define NO_PROGRESS 8  /* must be violated: some run uses up the bounds and still commits */
 
 #define ASSUMED(which) (!(not_assumed & (which)))
@@ -91,7 +92,7 @@ byte committed_in[8];  /* by which epoch */
 byte self, other, list, former, chosen, candidates;
 
 /* Scratch values, never kept across a choice. */
-hidden byte i, r, last, epoch, present, callers, copies, forgetful, passes, dropped, allowed;
+hidden byte i, r, last, epoch, newest_epoch, present, callers, copies, forgetful, passes, dropped, allowed;
 hidden byte size[32], highest[256], name[5];
 
 c_decl {
@@ -288,18 +289,25 @@ inline check_candidacy() {
     :: else
     fi
   :: else
-  fi;
-  /* Whoever notices a snapshot has the newer history, and wins the election. */
-  allowed = allowed && !OUTDATED(self)
+  fi
 }
 
 #define NO_VOTER_HAS_COMMITTED (committed && EMPTY(self) && !(VOTERS & THOSE(HAS_COMMITTED)))
-#define SOLE_VOTER_ON_COPY (COPIED(self) && VOTERS == BIT(self))
+#define SOLE_VOTER_ON_COPY ((COPIED(self) || OUTDATED(self)) && VOTERS == BIT(self))
 #define OLD_COPIES_DECIDE (ALL_PRESENT && forgetful == copies && QUORUM_OF_EITHER(copies & THOSE(ROLLED_BACK)))
+
+#define IS_CURRENT(n) (!(committed & ~node[n].log) && node[n].current >= newest_epoch)
+#define NO_VOTER_IS_CURRENT (!(VOTERS & THOSE(IS_CURRENT)))
 
 inline judge_answers() {
   forgetful = present & THOSE(FORGETFUL);
-  copies = present & THOSE(COPIED);
+  copies = forgetful & ~THOSE(BLANK);
+  newest_epoch = 0;
+  r = 0;
+  do
+  :: r < records -> newest_epoch = (committed_in[r] > newest_epoch -> committed_in[r] : newest_epoch); r++
+  :: else -> break
+  od;
   callers = (ASSUMED(MEMBER_CALLS) && (NO_VOTER_HAS_COMMITTED || SOLE_VOTER_ON_COPY) -> THOSE(ANNOUNCES_NEWS) : 0);
   if
   :: old_rule -> apply_old_rule()
@@ -308,7 +316,7 @@ inline judge_answers() {
   /* With a caller, the rule has to cope. Without one, the assumptions exclude the run, under both rules alike. */
   if
   :: !callers && ASSUMED(MEMBER_CALLS) && NO_VOTER_HAS_COMMITTED -> passes = false
-  :: !callers && ASSUMED(OLD_COPIES_ARE_NO_QUORUM) && OLD_COPIES_DECIDE -> passes = false
+  :: !callers && ASSUMED(SOME_COPY_IS_CURRENT) && OLD_COPIES_DECIDE && NO_VOTER_IS_CURRENT -> passes = false
   :: else
   fi
 }
@@ -324,6 +332,10 @@ inline lead_new_epoch() {
   printf(" with ");
   print_set(present);
   printf("\n");
+  if
+  :: CHECKED(SNAPSHOTS_WAIT) && QUORUM(THOSE(OUTDATED)) -> printf("VIOLATION: snapshots serve\n"); assert(false)
+  :: else
+  fi;
   if
   :: ALL_PRESENT -> candidates = THOSE(FORGETFUL)
   :: else -> candidates = (NEW(self) && QUORUM(present & THOSE(NEW)) -> (present | ~VOTERS) & THOSE(NEW) : 0)
