@@ -36,8 +36,6 @@ class environment {
   virtual void note_members(const zab::membership&) const {}
   /// This node has entered its first epoch since its start: it is not new any more, nor are its files an older copy.
   virtual void note_epoch(zab::instance_id) const {}
-  /// The ensemble has replaced this node's data directory: for the next start.
-  virtual void note_retired(const std::string& /*reason*/) const {}
   /// How far the voters have come: for the next start.
   virtual void note_reached(const std::vector<zab::reach>&) const {}
   /// The memory of the members: for the next start.

@@ -29,7 +29,7 @@ using election_inbox =
 
 using broadcast_inbox =
     io::inbox<msg::proposals, msg::forwards, msg::peer_frames, msg::durable, msg::decided, msg::link_state,
-              msg::send_queue, msg::retired, msg::joined_history, msg::receiving, msg::log_read_done, msg::records_read,
+              msg::send_queue, msg::joined_history, msg::receiving, msg::log_read_done, msg::records_read,
               msg::snapshot_chunk, msg::installed, msg::tree_sums, msg::touched, msg::hand_over, msg::ensemble_level,
               health::node_health, msg::progress_wanted, mirror::tail_answers, msg::take_over, msg::checkpointer_alive,
               msg::tick>;

@@ -149,8 +149,6 @@ struct link_state {
   node_id peer;
   bool up;
 };
-/// Links -> broadcast: a peer has refused this node, because the ensemble has replaced its data directory.
-struct retired {};
 /// Links -> broadcast: this node has no data, and has left its earlier peers for a restored ensemble.
 struct joined_history {};
 /// Commit -> links: the tree is no longer empty, so this node must not join a restored ensemble.

@@ -86,6 +86,7 @@ inline constexpr level_row level_table[] = {
     {"Zab.introduction", 5},
     {"Introduction.members", 5},
     {"Introduction.serving", 5},
+    {"Introduction.epochs", 5},
     {"Change.op: ClickHouse", 5},
     {"StateMeta.nextSerial: local", 5},  // cluster/tree/tree_sum.hpp
     {"EnsembleIdentity.ancestors", 5},
@@ -100,6 +101,8 @@ inline constexpr level_row level_table[] = {
     {"Hello.retired", 1},
     {"Hello.history", 1},
     {"Hello.moreProofs", 1},
+    {"Hello.membersVersion", 1},
+    {"Hello.expectedAt", 1},
     {"Notification.sender", 1},
     {"ElectionSender.epoch", 1},
     {"ElectionSender.zxid", 1},

@@ -37,9 +37,11 @@ struct Hello {
   clients @9 :Text;        # where the speaker serves clients, "host:port"; empty: it does not say
   ensembleId @10 :UInt64;  # records.capnp EnsembleIdentity: two nodes with different ids do not link; 0: the speaker is not bound to one
   instance @11 :UInt64;    # of the speaker's data directory (cluster/members/instances.hpp); 0: it does not say
-  retired @12 :UInt64;     # of the acceptor: the dialer's instance, if the ensemble has retired it
+  retired @12 :UInt64;     # only release 0.4 sends and reads it
   history @13 :Text;       # id and ancestors of the speaker's data (cluster/members/history_identity.hpp)
   moreProofs @14 :List(Data);  # like `proof`, by the acceptor's other secrets. The dialer answers with a secret that both have
+  membersVersion @15 :Int64;  # of the speaker's membership
+  expectedAt @16 :Text;    # of an acceptor that refuses a new data directory: the member's address, which it dials instead
 }
 
 struct Proof {

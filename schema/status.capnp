@@ -95,6 +95,9 @@ struct NodeReport {
   learners @18 :List(LearnerReport);
   learnersComparedTo @19 :Int64;
   membersFileDiffers @20 :Bool;
+  forks @62 :List(UInt8);
+  expectedAt @60 :Text;
+  listedAt @61 :Text;
 
   connections @21 :UInt64;
   sessions @22 :UInt64;

@@ -51,7 +51,7 @@ struct Zab {
     # From level 3 on:
     successor @21 :Successor;         # leader: it ends its leadership, and all shall vote for this one
     # From level 5 on, between any two nodes, in epoch 0:
-    introduction @24 :Introduction;   # the first message on a link, and whenever another members record commits
+    introduction @24 :Introduction;   # the first message on a link, and again when a members record commits or a role ends
     # From level 6 on (cluster/zab/early_commit.cpp):
     progress @25 :Progress;           # the leader or a voter, to a learner that counts a quorum by itself
     confirmed @26 :UInt64;            # leader: a quorum has confirmed its leadership for this round of pings
@@ -73,6 +73,7 @@ struct Progress {
 struct Introduction {
   members @0 :Record;          # the speaker's last committed members record, which has the ensemble's identity
   serving @1 :Bool;            # the speaker follows an established leader, or is one
+  epochs @2 :Text;             # of its committed history (cluster/members/history_relation.hpp); empty below level 7
 }
 
 struct Reach {

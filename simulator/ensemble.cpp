@@ -190,8 +190,11 @@ watch::subscription_limits subscription_limits_of(const options& o) {
 
 class ensemble::virtual_environment final : public environment {
  public:
-  virtual_environment(world& w, ensemble& e, node& n)
-      : world_(w), ensemble_(e), node_(n), directory_(small_storage(n.id).directory, n.on_disk.medium()) {}
+  virtual_environment(world& w, ensemble& e, node& n, zab::membership listed)
+      : world_(w),
+        ensemble_(e),
+        node_(n),
+        directory_(small_storage(n.id).directory, std::move(listed), n.on_disk.medium()) {}
   std::int64_t monotonic_us() const override { return clock_us(world_, node_); }
   std::int64_t wall_ms() const override { return wall_start_ms + node_.wall_offset_ms + world_.now_ms(); }
   std::uint64_t free_bytes() const override {
@@ -214,9 +217,6 @@ class ensemble::virtual_environment final : public environment {
     watch().watching(node_, [&] { directory_.note_members(now); });
   }
   zab::history_identity inherited_history() const override { return directory_.inherited_history(); }
-  void note_retired(const std::string& reason) const override {
-    watch().watching(node_, [&] { directory_.note_retired(reason); });
-  }
   void note_epoch(zab::instance_id instance) const override {
     const bool copied = persistence::is_copy(small_storage(node_.id).directory, node_.on_disk.medium());
     watch().watching(node_, [&] { directory_.note_epoch(instance); });
@@ -410,7 +410,7 @@ void ensemble::choose_release(node& n) {
 
 void ensemble::start(node_id id) {
   auto& n = at(id);
-  if (n.up || n.refused || n.forsaken || !n.in_service || refuses_retired_data(n)) return;
+  if (n.up || n.refused || n.forsaken || !n.in_service) return;
   choose_release(n);
   const auto file = config_of(id);
   const auto config = with_known_members(file, n.on_disk.medium());
@@ -482,7 +482,7 @@ bool ensemble::fails_to_start(node& n, std::uint64_t errors_before, const std::s
 
 void ensemble::make_actors(node& n, const node_config& config, persistence::storage storage) {
   auto& system = stage_.actors();
-  n.env = std::make_unique<virtual_environment>(world_, *this, n);
+  n.env = std::make_unique<virtual_environment>(world_, *this, n, addresses_in_file(config_of(n.id), config));
   n.stats = std::make_unique<node_stats>();
   n.stats->certificate_ends_s = n.certificate_expires_s;
   n.instance = storage.instance;
@@ -664,6 +664,7 @@ void ensemble::put_copy_back(node_id id) {
 // ---- what leaves a node
 
 bool ensemble::shake_hands(node& a, node& b) {
+  if (isolated_.contains(a.id) != isolated_.contains(b.id)) return false;
   bool linked = false;
   try {
     linked = peer_port::connect(*a.port, *b.port, world_.now_ms());
@@ -679,7 +680,6 @@ bool ensemble::shake_hands(node& a, node& b) {
 
 void ensemble::pass_on_news(node& n) {
   const auto news = n.port->take_news();
-  if (news.retired) n.inboxes.broadcast.send(msg::retired{});
   if (!news.joined_history) return;
   for (const auto other : ids_) {
     if (other == n.id) continue;
@@ -692,7 +692,7 @@ void ensemble::pass_on_news(node& n) {
 void ensemble::to_links(node& n, const envelope& m) {
   if (!n.up) return;
   if (auto* members = m.get_if<msg::members>()) {
-    n.port->on_members(members->now, world_.now_ms());
+    for (const auto replaced : n.port->on_members(members->now, world_.now_ms())) network_->break_link(n.id, replaced);
     note_retired_instances(members->now);
     n.members_logged = n.zab->last_logged();
   }
@@ -855,8 +855,6 @@ void ensemble::on_fatal(node& n, const std::string& why, persistence::damage dam
   world_.count("node stopped itself");
   if (is_stray(n.id) && damage == persistence::damage::beyond_mending)
     world_.count("stray gave way");
-  else if (is_retired(n.instance) && why.find("is retired") != std::string::npos)
-    world_.count("retired machine stopped");
   else if (world_.times("remedy: raise memory") != 0 && why.find("raise `memory`") != std::string::npos)
     abandon_outgrown(n);
   else

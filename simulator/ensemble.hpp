@@ -71,7 +71,22 @@ class ensemble {
   machine machine_of(node_id);  ///< of a stopped node
   /// Stops the node, whose next start is on that machine. Returns the machine that it had.
   machine switch_to(const machine&);
-  bool is_retired(zab::instance_id instance) const { return retired_.contains(instance); }  ///< by a committed record
+  /// By a committed record, and the operator has not taken it back.
+  bool is_retired(zab::instance_id instance) const {
+    return retired_.contains(instance) && !taken_back_.contains(instance);
+  }
+  void take_back(zab::instance_id instance) { taken_back_.insert(instance); }
+  /// These nodes connect only to each other, whatever becomes of the network's faults.
+  void isolate(std::set<node_id> ids) { isolated_ = std::move(ids); }
+
+  /// What is known of the ensemble at one moment, from which clones and snapshots go their own way.
+  struct branch {
+    std::size_t lineage;
+    zab::membership members;
+  };
+  branch branch_off();
+  /// Stops these nodes. Their next start is on these machines, as the ensemble that counts.
+  void continue_on(const branch&, const std::vector<machine>&);
 
   /// One turn of an actor or one event of the world.
   void step();
@@ -113,7 +128,6 @@ class ensemble {
   observer& observer_of(const node& n) { return observers_[n.lineage]; }
   void on_emptied(node&);
   void note_retired_instances(const zab::membership&);
-  bool refuses_retired_data(node&);
   void pass_on_news(node&);
   void check_apart(const node& from, const node& to, const zab::message&);
   bool shake_hands(node&, node&);
@@ -147,6 +161,8 @@ class ensemble {
   std::unique_ptr<network> network_;
   std::unique_ptr<ports> ports_;
   std::set<zab::instance_id> retired_;
+  std::set<zab::instance_id> taken_back_;
+  std::set<node_id> isolated_;
   bool upgraded_ = true;  ///< every node has had this release at the same time: none goes back
   std::vector<seat*> ready_, fresh_;
   std::uint64_t turns_ = 0;  ///< since time passed

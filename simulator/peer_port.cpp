@@ -26,10 +26,15 @@ peer_port::peer_port(peer::options own, node_config file, const std::string& hos
       file_(std::move(file)),
       listening_{host, file_.peer_address.value_or(endpoint{}).port} {}
 
-void peer_port::on_members(const zab::membership& now, std::int64_t now_ms) {
-  if (const auto wanted = wanted_peer_address(file_, now); wanted && wanted->host == listening_.host)
-    listening_ = *wanted;
+std::vector<node_id> peer_port::on_members(const zab::membership& now, std::int64_t now_ms) {
+  const auto wanted = wanted_peer_address(file_, now);
+  if (wanted) used_hosts_.insert(wanted->host);
+  if (wanted && wanted->host == listening_.host) listening_ = *wanted;
   rules_.on_members(now, now_ms);
+  std::vector<node_id> replaced;
+  for (const auto& [id, state] : accepted_)
+    if (rules_.is_replaced(state)) replaced.push_back(id);
+  return replaced;
 }
 
 bool peer_port::connect(peer_port& a, peer_port& b, std::int64_t now_ms) {
@@ -38,24 +43,25 @@ bool peer_port::connect(peer_port& a, peer_port& b, std::int64_t now_ms) {
 
 bool peer_port::dials(const peer_port& other, std::int64_t now_ms) {
   if (!rules_.dials().should_dial(other.file_.id, now_ms)) return false;
-  const auto address = rules_.dials().next_address(other.file_.id, now_ms);
-  return endpoint{address.host, address.port} == other.listening_;
+  dialed_at_ = rules_.dials().next_address(other.file_.id, now_ms);
+  used_hosts_.insert(dialed_at_.host);
+  return endpoint{dialed_at_.host, dialed_at_.port} == other.listening_;
 }
 
 bool peer_port::greet(peer_port& acceptor, std::int64_t now_ms) {
-  peer::handshake ours{acceptor.file_.id};
+  peer::handshake ours{.dialed = acceptor.file_.id, .dialed_at = dialed_at_};
   peer::handshake theirs;
   const auto heard = acceptor.rules_.on_hello(theirs, rules_.first_hello(ours), now_ms);
   if (!refuses(heard, theirs)) acceptor.join(theirs);
   if (!heard.reply) return !refuses(heard, theirs);
   const auto answered = rules_.on_hello(ours, heard.reply->body, now_ms);
-  news_.retired = news_.retired || answered.we_are_retired;
   if (refuses(answered, ours)) return false;
   join(ours);
   return !refuses(heard, theirs);
 }
 
 void peer_port::join(const peer::handshake& accepted) {
+  accepted_[accepted.said.from] = accepted;
   joining_ = true;
   if (rules_.joins(accepted)) news_.joined_history = true;
   joining_ = false;

@@ -2,6 +2,8 @@
 /// Runs the real rules of actors/peer without sockets. The delays of the simulated network take the place of their back-off.
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -17,7 +19,8 @@ class peer_port {
   /// `file`: the configuration as it was read. `host`: the machine, whose other addresses the node cannot open.
   peer_port(peer::options, node_config file, const std::string& host, std::int64_t now_ms);
 
-  void on_members(const zab::membership&, std::int64_t now_ms);
+  /// Returns the peers whose connections are to be closed.
+  std::vector<node_id> on_members(const zab::membership&, std::int64_t now_ms);
   peer::peer_rules& rules() { return rules_; }
 
   /// One attempt by each of the two. Throws what the disk throws when a node stores the mark of a recovered ensemble.
@@ -25,10 +28,11 @@ class peer_port {
   bool failed() const { return joining_; }  ///< it is the one whose disk threw
   /// What the real peer connections send to the broadcast actor.
   struct news {
-    bool retired = false;
     bool joined_history = false;
   };
   news take_news() { return std::exchange(news_, {}); }
+  /// Every host that the node has dialed or tried to listen at.
+  const std::set<std::string>& used_hosts() const { return used_hosts_; }
 
  private:
   bool dials(const peer_port&, std::int64_t now_ms);
@@ -40,6 +44,9 @@ class peer_port {
   endpoint listening_;
   bool joining_ = false;
   news news_;
+  peer::member dialed_at_;
+  std::map<node_id, peer::handshake> accepted_;
+  std::set<std::string> used_hosts_;
 };
 
 }  // namespace troupe::sim

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "persistence/directory/instance_file.hpp"
 #include "simulator/ensemble.hpp"
 
 namespace troupe::sim {
@@ -34,14 +33,19 @@ void ensemble::note_retired_instances(const zab::membership& now) {
   retired_.insert(retired.begin(), retired.end());
 }
 
-bool ensemble::refuses_retired_data(node& n) {
-  try {
-    persistence::refuse_retired(small_storage(n.id).directory, n.on_disk.medium());
-    return false;
-  } catch (const persistence::storage_error&) {
-    world_.count("retired machine refused to start");
-    return true;
+ensemble::branch ensemble::branch_off() {
+  observers_.push_back(watch());
+  return {observers_.size() - 1, membership_};
+}
+
+void ensemble::continue_on(const branch& next, const std::vector<machine>& machines) {
+  for (auto one : machines) {
+    one.lineage = next.lineage;
+    take_back(one.instance);
+    switch_to(one);
   }
+  current_ = next.lineage;
+  membership_ = next.members;
 }
 
 }  // namespace troupe::sim

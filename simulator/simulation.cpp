@@ -10,6 +10,7 @@
 
 #include "simulator/backups.hpp"
 #include "simulator/checks/bad_disk_check.hpp"
+#include "simulator/checks/clone_check.hpp"
 #include "simulator/checks/gray_failure_check.hpp"
 #include "simulator/checks/remedy_check.hpp"
 #include "simulator/checks/status_check.hpp"
@@ -167,6 +168,11 @@ class run_of_one_seed {
     const auto take_step = [this] { step(); };
     const bool has_faults = !fault_kinds(world_.set).empty();
     bad_disk_check bad_disk(world_, nodes_, take_step);
+    clone_check clones(world_, nodes_, take_step);
+    if (has_faults && bad_disk.suits_seed() && clones.suits_seed() && world_.chance_of("clone check").one_in(4)) {
+      if (backups_) backups_->stop();
+      return clones.run();
+    }
     const bool has_bad_disk = bad_disk.suits_seed() && world_.chance_of("bad disk check").one_in(2);
     if (has_faults && !has_bad_disk && world_.chance_of("remedy check").one_in(2))
       return remedy_check(world_, nodes_, take_step, backups_.get()).run();

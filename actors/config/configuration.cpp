@@ -12,6 +12,7 @@
 #include "actors/config/key.hpp"
 #include "base/nesting.hpp"
 #include "base/plain_text.hpp"
+#include "cluster/members/addresses.hpp"
 #include "cluster/members/member_lines.hpp"
 
 namespace troupe {
@@ -77,21 +78,19 @@ bool node_config::observer() const {
 endpoint node_config::clients() const { return {client_address, client_port}; }
 
 void node_config::take_members(const zab::membership& now) {
-  const auto listed = membership();
+  moved = now.moved;
   const auto shown = troupe::members::with_listed_ports(now, listed_ports());
   members.clear();
-  for (auto m : shown.members) {
+  for (const auto& m : shown.members) {
     if (m.leaving) continue;
-    // Until the first change of members, each node's own file gives the addresses (cluster/zab/member_history.cpp).
-    const auto* in_file = now.version == 0 ? listed.find(m.id) : nullptr;
-    if (in_file && in_file->address.port != 0) m.address = in_file->address;
     members.push_back({m.id, m.address, m.observer, m.weight, m.group, m.election_port, m.clients});
-    if (m.id == id && !peer_address) peer_address = m.address;
+    if (m.id == id && !peer_address && !zab::is_unlisted(m)) peer_address = m.address;
   }
 }
 
 zab::membership node_config::membership() const {
   zab::membership result;
+  result.moved = moved;
   for (const auto& m : members) {
     zab::member one{m.id, m.observer, m.weight, m.group};
     one.address = m.address;

@@ -96,6 +96,7 @@ struct node_config {
   // ---- peers
   std::optional<endpoint> peer_address;
   std::vector<member_config> members;  ///< sorted by id; empty for a standalone node
+  bool moved = false;                  ///< not a key: zab::membership::moved, after take_members
   bool auto_bootstrap{};
   std::filesystem::path link_secret;
   std::filesystem::path second_link_secret;
@@ -225,7 +226,7 @@ struct node_config {
   zab::membership membership() const;
   /// Only the ids, election ports and client addresses, for members::with_listed_ports.
   std::vector<zab::member> listed_ports() const;
-  /// The ensemble has changed since the file was written.
+  /// The ensemble has changed since the file was written. The list has the addresses that this node uses.
   void take_members(const zab::membership&);
 };
 

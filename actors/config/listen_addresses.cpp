@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "actors/io/socket.hpp"
+#include "cluster/members/addresses.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "persistence/store/log_store.hpp"
 
@@ -27,7 +28,7 @@ struct stored_addresses {
 stored_addresses read_stored_addresses(const node_config& file) {
   stored_addresses result{file.peer_address, at_start(std::nullopt, file.clients())};
   try {
-    if (const auto known = persistence::read_known_members(file.data_dir))
+    if (const auto known = persistence::read_usable_members(file.data_dir, file.membership()))
       if (const auto wanted = wanted_peer_address(file, *known)) result.peers = wanted;
     result.clients = at_start(persistence::read_client_address(file.data_dir), file.clients());
   } catch (const persistence::storage_error&) {
@@ -64,7 +65,7 @@ node_config with_addresses(node_config config, const std::optional<endpoint>& pe
 
 std::optional<endpoint> wanted_peer_address(const node_config& file, const zab::membership& now) {
   const auto* listed = now.find(file.id);
-  if (listed == nullptr || listed->address.port == 0) return std::nullopt;
+  if (listed == nullptr || listed->address.port == 0 || zab::is_unlisted(*listed)) return std::nullopt;
   const auto own = std::find_if(file.members.begin(), file.members.end(), [&](auto& m) { return m.id == file.id; });
   if (own == file.members.end() || !file.peer_address) return listed->address;
   const auto& configured = *file.peer_address;

@@ -110,10 +110,6 @@ caf::behavior broadcast_actor::begin_zab() {
         dispatch();
       },
       [this](boxed<msg::send_queue>& m) { on_send_queue(*m); },
-      [this](boxed<msg::retired>&) {
-        peer_.on_retired(env_.monotonic_ms(), effects_);
-        dispatch();
-      },
       [this](boxed<msg::joined_history>&) {
         peer_.on_joined_history(effects_);
         dispatch();
@@ -138,8 +134,9 @@ caf::behavior broadcast_actor::begin_zab() {
         if (!m->last) {
           peer_.on_chunk_installed(m->index, env_.monotonic_ms(), effects_);
         } else {
+          auto epochs = m->database->epochs();
           to_.commit.send(msg::replaced{m->zxid, std::move(m->database)});
-          peer_.on_installed(m->zxid, env_.monotonic_ms(), effects_);
+          peer_.on_installed(m->zxid, env_.monotonic_ms(), effects_, std::move(epochs));
         }
         dispatch();
       },
@@ -255,7 +252,6 @@ void broadcast_actor::dispatch() {
   stats_.tree_differences += e.alarms.size();
   stats_.accusations += e.accused.size();
   if (e.fatal) {
-    if (e.retired) env_.note_retired(*e.fatal);
     if (e.set_aside && e.members) {  // The next start must know that there are others to fetch the data from.
       env_.note_members(*e.members);
       to_.supervisor.send(msg::members{*e.members});
@@ -287,8 +283,10 @@ void broadcast_actor::dispatch() {
   if (!e.local.empty() || !e.proposed.empty()) {
     if (settings_.read_only_mode) record_commit_point();
     if (!tail_answers_.empty()) tail_answers_.insert_into(e.local);
-    for (auto& op : e.local)
+    for (auto& op : e.local) {
       if (auto* r = std::get_if<zab::role_change>(&op)) announce(*r);
+      if (const auto* delivered = std::get_if<zab::deliver>(&op)) peer_.on_delivered(delivered->committed);
+    }
     to_.commit.send(msg::local{std::move(e.local), std::move(e.proposed)});
   }
   for (auto& r : e.log_reads) to_.log_writer.send(msg::log_read{r});

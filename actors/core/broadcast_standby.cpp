@@ -38,8 +38,7 @@ caf::behavior broadcast_actor::stand_by() {
       // Restored data has no members record until a quorum has formed. This zxid convinces only a mirror without a copy.
       [this](boxed<msg::joined_history>&) { to_.mirror.send(msg::ensemble_exists{make_zxid(1, 0)}); },
       // The next connection after the cut-over repeats these.
-      io::ignore<msg::receiving>{}, io::ignore<msg::retired>{},
-      io::ignore<msg::send_queue>{},  // Only a leader limits its send queues.
+      io::ignore<msg::receiving>{}, io::ignore<msg::send_queue>{},  // Only a leader limits its send queues.
       // ZAB watches the checkpointer from the cut-over on.
       io::ignore<msg::checkpointer_alive>{},
       // Only ZAB causes these.

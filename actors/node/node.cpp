@@ -123,7 +123,7 @@ class node_process {
         config_(config),
         types_(types),
         source_(source),
-        env_(config.data_dir),
+        env_(config.data_dir, addresses_in_file(file, config)),
         system_(caf_config),
         more_threads_(system_, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once),
         mirror_thread_(system_, has_mirror ? 1 : 0, end_at_once),

@@ -19,6 +19,10 @@ node_data open_node_data(const node_config& file, const node_config& config) {
   if (const auto remark = persistence::warn_of_network(config.data_dir); !remark.empty()) spdlog::warn(remark);
   if (!storage.healing.empty()) spdlog::warn(storage.healing);
   if (storage.copied && !storage_of(config).decides_alone) spdlog::warn(persistence::advice_on_copy(config.data_dir));
+  if (config.moved)
+    spdlog::warn(
+        "`members` names only other addresses than the transaction log, so this data belongs to a clone or to an "
+        "ensemble that has moved. The node uses only the addresses in its configuration file");
   auto log_state = persistence::state_of(storage);
   auto applied = storage.database->zxid();
   data.mirror = mirror_start_of(config, storage);

@@ -12,8 +12,15 @@
 namespace troupe::actors {
 
 node_config with_known_members(node_config config, persistence::medium& on) {
-  if (const auto known = persistence::read_known_members(config.data_dir, on)) config.take_members(*known);
+  if (const auto known = persistence::read_usable_members(config.data_dir, config.membership(), on))
+    config.take_members(*known);
   return config;
+}
+
+zab::membership addresses_in_file(const node_config& file, const node_config& config) {
+  auto listed = file.membership();
+  listed.moved = config.moved;
+  return listed;
 }
 
 void accept_data_shared_with_observers(const node_config& config, persistence::medium& on) {
@@ -27,7 +34,7 @@ persistence::storage_settings storage_of(const node_config& c) {
   s.ensemble = c.ensemble;
   s.self = c.id;
   s.decides_alone = c.membership().quorum({c.id});
-  s.standalone = !c.peer_address;
+  s.standalone = !c.peer_address && !c.moved;
   s.heals = !s.decides_alone;
   s.map_size_bytes = c.map_size_bytes;
   s.min_free_bytes = c.min_free_bytes;

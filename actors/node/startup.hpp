@@ -11,6 +11,9 @@ namespace troupe::actors {
 /// The members that the data directory remembers replace those of the configuration file.
 node_config with_known_members(node_config, persistence::medium& = persistence::system_medium());
 
+/// The members in `file`, marked as moved if `with_known_members` has found that for `config`.
+zab::membership addresses_in_file(const node_config& file, const node_config& config);
+
 persistence::storage_settings storage_of(const node_config&);
 
 /// Everything but the boot number, the secret and the certificates.

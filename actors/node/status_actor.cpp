@@ -174,6 +174,7 @@ void status_actor::add_links(status::local_state& local, const std::bitset<256>&
       links_[member.id].on_report(config_.id, {}, local.own.sent_us);
     auto link = links_[member.id].measure(member.id, connected.test(member.id), contact.segments, local.own.sent_us);
     if (!link.connected) link.problem = contact.problem;
+    if (contact.expects_us_at.port != 0 && !local.own.has_leader()) local.own.expected_at = contact.expects_us_at;
     local.own.links.push_back(std::move(link));
   }
 }
@@ -209,6 +210,7 @@ void status_actor::add_identity(status::node_report& report) const {
   report.deployed = deployed_;
   report.client_address = stats.members.own_addresses().clients;
   report.http_address = {config.http_address, config.http_port};
+  if (const auto* own = listed_.find(config.id)) report.listed_at = own->address;
   report.http_tls = config.http_tls;
   report.uptime_ms = env_.monotonic_ms() - stats.started_ms;
   if (!report.has_leader() && stats.read_only) report.role = status::node_role::read_only;

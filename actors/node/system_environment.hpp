@@ -21,8 +21,10 @@ namespace troupe::actors {
 
 class system_environment final : public environment {
  public:
-  explicit system_environment(std::filesystem::path data_dir, persistence::medium& on = persistence::system_medium())
-      : data_dir_(std::move(data_dir)), medium_(on), commit_point_(data_dir_, on) {}
+  /// `listed`: the members in the configuration file, with `moved` set as at the start.
+  system_environment(std::filesystem::path data_dir, zab::membership listed,
+                     persistence::medium& on = persistence::system_medium())
+      : data_dir_(std::move(data_dir)), listed_(std::move(listed)), medium_(on), commit_point_(data_dir_, on) {}
   std::int64_t monotonic_us() const override {
     using namespace std::chrono;
     return duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count();
@@ -43,7 +45,7 @@ class system_environment final : public environment {
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }
   void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what, medium_); }
   void note_members(const zab::membership& now) const override {
-    persistence::write_known_members(data_dir_, now, medium_);
+    persistence::write_known_members(data_dir_, now, listed_, medium_);
   }
   void note_epoch(zab::instance_id instance) const override {
     persistence::forget_new(data_dir_, medium_);
@@ -51,7 +53,6 @@ class system_environment final : public environment {
     persistence::write_instance(data_dir_, instance, medium_);
     persistence::mark_original(data_dir_, medium_);
   }
-  void note_retired(const std::string& reason) const override { persistence::mark_retired(data_dir_, reason, medium_); }
   void note_reached(const std::vector<zab::reach>& all) const override {
     persistence::write_reached(data_dir_, all, medium_);
   }
@@ -71,6 +72,7 @@ class system_environment final : public environment {
 
  private:
   std::filesystem::path data_dir_;
+  zab::membership listed_;
   persistence::medium& medium_;
   mutable persistence::commit_point_writer commit_point_;
 };

@@ -1,5 +1,7 @@
 #include "actors/peer/admission.hpp"
 
+#include <algorithm>
+
 namespace troupe::peer {
 
 void take_membership(options& own, const zab::membership& now) {
@@ -8,8 +10,14 @@ void take_membership(options& own, const zab::membership& now) {
   own.instances = now.committed_instances;
   if (now.binding_id != 0) own.fresh = false;
   if (now.binding_id != 0 && now.binding_id == now.identity.id) own.history = now.identity.history();
+  own.logged_instances = now.identity.instances;
+  own.members_version = now.version;
   own.members.clear();
-  for (const auto& one : now.members) own.members.push_back({one.id, one.address.host, one.address.port});
+  own.observers.clear();
+  for (const auto& one : now.members) {
+    own.members.push_back({one.id, one.address.host, one.address.port});
+    if (!now.votes(one.id)) own.observers.push_back(one.id);
+  }
 }
 
 bool would_join(const options& own, const hello_result& peer) {
@@ -33,21 +41,13 @@ bool replaces_connection(const options& own, const hello_result& peer, zab::inst
   return !peer_dialled || peer.from > own.self;
 }
 
-void duplicate_guard::on_refused(const options& own, const hello_result& peer, std::int64_t now_ms) {
-  if (moved_) return;
-  if (boot_ != peer.boot) since_ms_ = now_ms;
-  boot_ = peer.boot;
-  is_duplicate_ = now_ms - since_ms_ > own.timeout_ms + own.heartbeat_ms;
-}
-
-void duplicate_guard::on_moved() {
-  boot_.reset();
-  moved_ = true;
-}
-
-bool duplicate_guard::bars(const options& own, const hello_result& peer) const {
+bool must_prove_address(const options& own, const hello_result& peer) {
   const auto bound = own.instances.of(peer.from);
-  return is_duplicate_ && boot_ == peer.boot && bound != 0 && bound != peer.instance;
+  if (bound == 0 || find_member(own.members, peer.from) == nullptr || would_join(own, peer)) return false;
+  if (peer.instance == own.logged_instances.of(peer.from) || peer.instance == bound) return false;
+  if (own.instances.is_retired(peer.instance)) return true;
+  // An observer may be behind a firewall that lets it only dial out. A node that lags may not know the present address.
+  return std::ranges::count(own.observers, peer.from) == 0 && peer.members_version <= own.members_version;
 }
 
 }  // namespace troupe::peer

@@ -1,9 +1,6 @@
 #pragma once
 /// What a node learns about its ensemble that decides whom it admits. The peer connections and the simulator share these rules.
 
-#include <cstdint>
-#include <optional>
-
 #include "actors/peer/hello.hpp"
 #include "cluster/members/membership.hpp"
 
@@ -19,22 +16,7 @@ bool join_history(options&, const hello_result& peer);
 /// Whether a new connection may take the place of the one that the same node id already has, with the instance `connected`.
 bool replaces_connection(const options&, const hello_result& peer, zab::instance_id connected, bool peer_dialled);
 
-/// Tells a replacement from a second node that was given a member's id by mistake, and would retire the member at its next restart.
-/// A replacement is refused only until the connection of the dead machine times out.
-class duplicate_guard {
- public:
-  /// The peer was refused because another instance of its node is connected.
-  void on_refused(const options&, const hello_result& peer, std::int64_t now_ms);
-  /// The operator has changed the member's address, so another machine is expected until the next connection.
-  void on_moved();
-  void on_connected() { moved_ = false; }
-  bool bars(const options&, const hello_result& peer) const;
-
- private:
-  std::optional<std::uint64_t> boot_;  ///< of the process that was refused last
-  std::int64_t since_ms_ = 0;
-  bool is_duplicate_ = false;
-  bool moved_ = false;
-};
+/// Whether the peer has a member's id but another data directory, so that it is accepted only at that member's address.
+bool must_prove_address(const options&, const hello_result& peer);
 
 }  // namespace troupe::peer

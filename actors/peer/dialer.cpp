@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/members/addresses.hpp"
+
 namespace troupe::peer {
 
 dialer::dialer(const options& own, std::int64_t now_ms)
@@ -14,18 +16,16 @@ dialer::dialer(const options& own, std::int64_t now_ms)
       if (one.id != own.self) peers_.try_emplace(one.id, peer_state{one, now_ms});
 }
 
-std::vector<node_id> dialer::on_members(std::int64_t now_ms) {
+void dialer::on_members(std::int64_t now_ms) {
   is_member_ = find_member(options_.members, options_.self) != nullptr;
-  std::vector<node_id> moved;
   for (const auto& one : options_.members) {
     if (one.id == options_.self) continue;
     auto& known = peers_.try_emplace(one.id, peer_state{one, now_ms}).first->second;
-    if (std::exchange(known.address, one) != one) moved.push_back(one.id);
+    known.address = one;
   }
   std::erase_if(peers_, [&](const auto& peer) {
     return !find_member(options_.members, peer.first) && !find_member(options_.configured, peer.first);
   });
-  return moved;
 }
 
 void dialer::on_role(bool has_leader, std::int64_t now_ms) {
@@ -50,6 +50,12 @@ void dialer::on_connection_lost(node_id id, std::int64_t lasted_ms, std::int64_t
   back_off(peer, peer.link_backoff_ms, now_ms);
 }
 
+void dialer::call_back(node_id id, std::int64_t now_ms) {
+  auto& peer = peers_.at(id);
+  peer.unconnected_since_ms = now_ms - options_.call_all_after_ms - 1;
+  peer.dial_at_ms = now_ms;
+}
+
 void dialer::on_resolving(node_id id, std::int64_t now_ms) {
   peers_.at(id).dial_at_ms = now_ms + options_.max_backoff_ms;
 }
@@ -63,7 +69,8 @@ void dialer::back_off(peer_state& peer, std::int64_t& backoff_ms, std::int64_t n
 /// The larger id dials the smaller one. A member that fails to do so may not know this node, or its present address.
 bool dialer::should_dial(node_id id, std::int64_t now_ms) const {
   if (!peers_.contains(id)) return false;
-  if (!find_member(options_.members, id)) return fallback_address(id, now_ms) != nullptr;
+  if (!find_member(options_.members, id) || peers_.at(id).address.host == zab::unlisted_host)
+    return fallback_address(id, now_ms) != nullptr;
   return id < options_.self || !is_member_ || now_ms - peers_.at(id).unconnected_since_ms > options_.call_all_after_ms;
 }
 
@@ -77,7 +84,7 @@ std::vector<node_id> dialer::due(std::int64_t now_ms) const {
 member dialer::next_address(node_id id, std::int64_t now_ms) {
   auto& peer = peers_.at(id);
   const auto* fallback = fallback_address(id, now_ms);
-  peer.dialed_fallback = fallback != nullptr && !peer.dialed_fallback;
+  peer.dialed_fallback = fallback != nullptr && (!peer.dialed_fallback || peer.address.host == zab::unlisted_host);
   return peer.dialed_fallback ? *fallback : peer.address;
 }
 

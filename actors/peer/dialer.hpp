@@ -15,12 +15,14 @@ class dialer {
   /// The options outlive the dialer.
   dialer(const options&, std::int64_t now_ms);
 
-  /// Call it after options::members has changed. Returns the members whose address has changed.
-  std::vector<node_id> on_members(std::int64_t now_ms);
+  /// Call it after options::members has changed.
+  void on_members(std::int64_t now_ms);
   void on_role(bool has_leader, std::int64_t now_ms);
   void on_connected(node_id);
   void on_dial_failed(node_id, std::int64_t now_ms);
   void on_connection_lost(node_id, std::int64_t lasted_ms, std::int64_t now_ms);
+  /// The peer has called, and must answer at its address before it is accepted.
+  void call_back(node_id, std::int64_t now_ms);
   /// Its name is being resolved, which may never end.
   void on_resolving(node_id, std::int64_t now_ms);
 

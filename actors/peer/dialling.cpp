@@ -99,6 +99,7 @@ void peer_links::connect_to(peer_state& peer, const io::resolved& found) {
   if (!fd || (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&where), size) != 0 && errno != EINPROGRESS))
     return on_failed(peer.target.id, address, std::strerror(errno));
   peer.dialling = &adopt(std::move(fd), peer.target.id, address);
+  peer.dialling->greeting.dialed_at = peer.target;
   peer.dialling->without_tls = without_tls;
   watch(*peer.dialling, EPOLLOUT);
 }

@@ -79,6 +79,7 @@ wire::Hello::Builder fill_hello(capnp::MallocMessageBuilder& message, const opti
   h.setEnsembleId(o.ensemble_id);
   h.setHistory(o.history.text().c_str());
   h.setInstance(o.instance);
+  h.setMembersVersion(o.members_version);
   h.setFrom(o.self);
   h.setTo(to);
   h.setBoot(o.boot);
@@ -116,11 +117,6 @@ void check_ensemble(const options& o, wire::Hello::Reader h, hello_result& out) 
   } else if (o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
     out.another_ensemble = true;
     out.error = zab::another_ensemble(h.getFrom(), h.getEnsembleId(), o.ensemble_id);
-  } else if (o.instances.is_retired(out.instance) && !out.we_are_retired) {
-    out.peer_is_retired = true;
-    out.error = fmt::format(
-        "node {} runs on a retired data directory (instance {}), which was replaced: keep that machine stopped",
-        h.getFrom(), zab::instance_text(out.instance));
   }
 }
 
@@ -135,7 +131,7 @@ shared_bytes make_hello(const options& o, node_id to, level_t level, const secre
 shared_bytes answer_hello(const options& o, const hello_result& dialer, level_t level, const secret_words& secret) {
   capnp::MallocMessageBuilder message;
   auto h = fill_hello(message, o, dialer.error.empty() ? dialer.mark : o.mark, dialer.from, level, secret);
-  if (dialer.peer_is_retired) h.setRetired(dialer.instance);
+  if (dialer.expected_at.port != 0) h.setExpectedAt(dialer.expected_at.text().c_str());
   return flat(message);
 }
 
@@ -160,7 +156,8 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     out.history = zab::parse_history_identity(h.getHistory().cStr()).value_or(zab::history_identity{});
     out.boot = h.getBoot();
     out.instance = h.getInstance();
-    out.we_are_retired = o.instance != 0 && h.getRetired() == o.instance;
+    out.members_version = h.getMembersVersion();
+    out.expects_us_at = parse_endpoint(harmless(h.getExpectedAt())).value_or(endpoint{});
     if (h.getVersion() < first_level)
       out.error = "reports no feature level";
     else

@@ -36,12 +36,13 @@ struct hello_result {
   zab::history_identity history{};
   zab::instance_id instance = 0;
   std::uint64_t boot = 0;
-  bool peer_is_retired = false;  ///< `error` says it
-  bool we_are_retired = false;   ///< to be believed only once the peer is authenticated
+  std::int64_t members_version = 0;
+  endpoint expects_us_at{};  ///< the peer refuses this node unless it answers there; port 0: it does not
+  endpoint expected_at{};    ///< likewise, this node refuses the peer
 
   /// A dialer that is refused for one of these reasons gets our Hello all the same, so that it can log the reason, too.
   bool refusal_is_answered() const {
-    return peer_too_old || another_mark || another_ensemble || wrong_id || peer_is_retired;
+    return peer_too_old || another_mark || another_ensemble || wrong_id || expected_at.port != 0;
   }
 };
 hello_result check_hello(const options&, const shared_bytes& body, level_t level = first_level);

@@ -43,12 +43,15 @@ struct options {
   bool fresh = false;  ///< we have no data, and may join a restored ensemble (admission.hpp)
   /// Called when we join one: its mark and its identity are to be stored.
   std::function<void(const std::string& mark, const zab::history_identity&)> joined = [](auto&, auto&) {};
-  zab::history_identity history{};  ///< of our data, or of the ensemble that we have joined
-  zab::instance_id instance = 0;    ///< of our data directory
-  zab::instance_table instances{};  ///< zab::membership::committed_instances
-  bool provisional = false;         ///< zab::membership::is_provisional
-  std::uint64_t ensemble_id = 0;    ///< zab::membership::binding_id
-  std::uint64_t boot = 0;           ///< drawn anew at each start
+  zab::history_identity history{};         ///< of our data, or of the ensemble that we have joined
+  zab::instance_id instance = 0;           ///< of our data directory
+  zab::instance_table instances{};         ///< zab::membership::committed_instances
+  zab::instance_table logged_instances{};  ///< of the last members record, committed or not
+  std::int64_t members_version = 0;
+  std::vector<node_id> observers{};
+  bool provisional = false;       ///< zab::membership::is_provisional
+  std::uint64_t ensemble_id = 0;  ///< zab::membership::binding_id
+  std::uint64_t boot = 0;         ///< drawn anew at each start
   commit::release_level release{known_level};
   level_t ensemble_level = first_level;
   std::vector<member> members;     ///< we ourselves may be among them

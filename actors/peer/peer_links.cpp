@@ -40,7 +40,7 @@ caf::behavior peer_links::make_behavior() {
         if (peer.up) drop(*peer.up, {});
       },
       [this](boxed<msg::ensemble_level>& m) { on_level(m->level); },
-      [this](boxed<msg::members>& m) { rules_.on_members(m->now, loop_.now_ms()); },
+      [this](boxed<msg::members>& m) { on_members(m->now); },
       [this](boxed<msg::role>& m) { rules_.dials().on_role(m->what.role != commit::role::looking, loop_.now_ms()); },
       [this](boxed<msg::has_data>&) { rules_.on_data(); },
       [this](boxed<io::resolved>& r) {
@@ -148,6 +148,13 @@ void peer_links::on_tick(std::int64_t now_ms) {
   output_memory_.on_tick(to_.resources, longest_queue_bytes);
   if (std::exchange(accept_later_, false)) loop_.modify(listener_.fd.get(), EPOLLIN);
   for (const auto id : rules_.dials().due(now_ms)) dial(id, now_ms);
+}
+
+void peer_links::on_members(const zab::membership& now) {
+  rules_.on_members(now, loop_.now_ms());
+  for (auto& [id, peer] : peers_)
+    if (peer.up && rules_.is_replaced(peer.up->greeting))
+      drop(*peer.up, "the ensemble has replaced its data directory");
 }
 
 void peer_links::on_level(level_t level) {

@@ -67,6 +67,7 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   void send_frames(const msg::peer_send&);
   void send_frame(peer_state&, msg::channel, const shared_bytes& body);
   void on_tick(std::int64_t now_ms);
+  void on_members(const zab::membership&);
   void on_level(level_t);
   void before_wait() override;
   void flush(link&);

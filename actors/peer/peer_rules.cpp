@@ -44,8 +44,12 @@ const std::string* secret_of_acceptor(const options& own, const handshake& state
 }  // namespace
 
 void peer_rules::on_members(const zab::membership& now, std::int64_t now_ms) {
+  // The same name may now stand for the machine of a replacement.
+  std::erase_if(answers_, [&](const auto& one) {
+    return options_.instances.of(one.first) != now.committed_instances.of(one.first);
+  });
   take_membership(options_, now);
-  for (const auto moved : dialer_.on_members(now_ms)) duplicates_[moved].on_moved();
+  dialer_.on_members(now_ms);
 }
 
 shared_bytes peer_rules::first_hello(handshake& state) const {
@@ -60,8 +64,6 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
   const bool has_secret = !options_.secret.empty() && !said.secret.challenge.empty();
   if (state.dialed != 0) {
     if (!step.error.empty()) return step;
-    if (said.we_are_retired)
-      return {.error = "the ensemble has retired the data directory of this node", .we_are_retired = true};
     step.result = outcome::accepted;
     if (!has_secret) return step;
     const auto proof = prove(*secret_of_acceptor(options_, state),
@@ -83,7 +85,7 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
   return step;
 }
 
-handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& body, std::int64_t now_ms) {
+handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& body) const {
   const auto& said = state.said;
   const proving how{true, said.from, options_.self, state.challenge, said.secret.challenge};
   if (proven_secret(options_, how, {read_proof(options_, body)}) == nullptr)
@@ -91,13 +93,12 @@ handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& 
   // Another instance may have connected since the Hello.
   const auto present = connected_.find(said.from);
   const bool is_contested = present != connected_.end() && present->second.instance != said.instance;
-  const auto error = is_contested ? instance_objection(state, now_ms) : "";
+  const auto error = is_contested ? instance_objection(state) : "";
   return {error.empty() ? outcome::accepted : outcome::refused, error};
 }
 
 void peer_rules::on_connected(const handshake& done) {
   connected_[done.said.from] = {done.said.instance, done.peer_address};
-  duplicates_[done.said.from].on_connected();
   dialer_.on_connected(done.said.from);
 }
 
@@ -106,31 +107,56 @@ void peer_rules::on_connection_lost(node_id peer, std::int64_t lasted_ms, std::i
   dialer_.on_connection_lost(peer, lasted_ms, now_ms);
 }
 
-std::string peer_rules::objection(const handshake& state, std::int64_t now_ms) {
+std::string peer_rules::objection(handshake& state, std::int64_t now_ms) {
   const auto& said = state.said;
   if (said.wrong_id && said.from == options_.self)
     return claimed_twice(said.from, state.peer_address, state.own_address);
   if (!said.error.empty()) return said.error;
-  if (auto error = instance_objection(state, now_ms); !error.empty()) return error;
   if (state.dialed != 0 && said.from != state.dialed)
     return fmt::format("expected node {}, but node {} answered: correct `members` on this node or `id` on that node",
                        state.dialed, said.from);
   if (auto error = certificate_objection(state, now_ms); !error.empty()) return error;
-  return secret_objection(state);
+  if (auto error = secret_objection(state); !error.empty()) return error;
+  const auto of_address = address_objection(state, now_ms);
+  const auto of_instance = instance_objection(state);
+  return of_instance.empty() ? of_address : of_instance;
 }
 
-std::string peer_rules::instance_objection(const handshake& state, std::int64_t now_ms) {
+bool peer_rules::is_replaced(const handshake& open) const {
+  return options_.instances.is_retired(open.said.instance) && is_misplaced(open.said);
+}
+
+bool peer_rules::is_misplaced(const hello_result& peer) const {
+  if (!must_prove_address(options_, peer)) return false;
+  const auto found = answers_.find(peer.from);
+  if (found == answers_.end() || found->second.instance != peer.instance) return true;
+  const auto& address = found->second.address;
+  if (std::ranges::count(options_.members, address) != 0) return false;
+  // The file may be ahead of the log. But a stale file has the very address at which a replaced machine boots.
+  return options_.instances.is_retired(peer.instance) || std::ranges::count(options_.configured, address) == 0;
+}
+
+/// Only a dial proves where a peer is, because names, NAT and wildcard addresses make any claim ambiguous. A refusal counts as an
+/// answer too, so that two nodes can each prove their address to the other.
+std::string peer_rules::address_objection(handshake& state, std::int64_t now_ms) {
+  auto& said = state.said;
+  if (state.dialed != 0) answers_[said.from] = {said.instance, state.dialed_at};
+  if (said.expects_us_at.port != 0)
+    return fmt::format("node {} accepts the data directory of this node only if it answers at {}", said.from,
+                       said.expects_us_at.text());
+  if (!is_misplaced(said)) return {};
+  const auto* member = find_member(options_.members, said.from);
+  said.expected_at = {member->host, member->port};
+  if (state.dialed == 0) dialer_.call_back(said.from, now_ms);
+  return fmt::format("node {} has another data directory than the member, so it is accepted only if it answers at {}",
+                     said.from, said.expected_at.text());
+}
+
+std::string peer_rules::instance_objection(const handshake& state) const {
   const auto& said = state.said;
-  auto& duplicates = duplicates_[said.from];
-  if (duplicates.bars(options_, said))
-    return fmt::format(
-        "a second node with the id {} has run beside the member: give it its own `id`. If it is meant to replace the "
-        "member, stop the member and restart that node",
-        said.from);
   if (!connected_.contains(said.from)) return {};
   const auto& present = connected_.at(said.from);
   if (replaces_connection(options_, said, present.instance, state.dialed == 0)) return {};
-  if (said.instance != present.instance) duplicates.on_refused(options_, said, now_ms);
   return fmt::format("node {} is already connected; if this recurs, {}", said.from,
                      claimed_twice(said.from, present.address, state.peer_address));
 }

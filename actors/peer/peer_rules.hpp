@@ -22,6 +22,7 @@ struct handshake {
   std::string certificate_names{};
   std::string challenge{};  ///< ours
   hello_result said{};      ///< by the peer
+  member dialed_at{};       ///< where this node has dialed the peer
 };
 
 struct handshake_step {
@@ -33,7 +34,6 @@ struct handshake_step {
   outcome result = outcome::refused;
   std::string error{};
   std::optional<frame> reply{};  ///< A refused peer may get one too, so that it can log the reason.
-  bool we_are_retired = false;
 };
 
 class peer_rules {
@@ -52,11 +52,13 @@ class peer_rules {
   /// The first frame of a connection that this node has dialed.
   shared_bytes first_hello(handshake&) const;
   handshake_step on_hello(handshake&, const shared_bytes& body, std::int64_t now_ms);
-  handshake_step on_proof(const handshake&, const shared_bytes& body, std::int64_t now_ms);
+  handshake_step on_proof(const handshake&, const shared_bytes& body) const;
   /// Call it for each accepted peer. True: this node has joined the peer's restored ensemble, and must close all other connections.
   bool joins(const handshake& accepted) { return join_history(options_, accepted.said); }
   void on_connected(const handshake&);
   void on_connection_lost(node_id, std::int64_t lasted_ms, std::int64_t now_ms);
+  /// For an open connection, after on_members: the ensemble has replaced that peer by a node at another address.
+  bool is_replaced(const handshake&) const;
 
  private:
   struct connection {
@@ -64,16 +66,23 @@ class peer_rules {
     std::string address;
   };
 
+  struct answer {
+    zab::instance_id instance;
+    member address;
+  };
+
+  bool is_misplaced(const hello_result&) const;
   // These return an empty text if they have no objection.
-  std::string objection(const handshake&, std::int64_t now_ms);
-  std::string instance_objection(const handshake&, std::int64_t now_ms);
+  std::string objection(handshake&, std::int64_t now_ms);
+  std::string instance_objection(const handshake&) const;
+  std::string address_objection(handshake&, std::int64_t now_ms);
   std::string certificate_objection(const handshake&, std::int64_t now_ms) const;
   std::string secret_objection(const handshake&) const;
 
   options options_;
   dialer dialer_;
   std::map<node_id, connection> connected_;
-  std::map<node_id, duplicate_guard> duplicates_;
+  std::map<node_id, answer> answers_;  ///< to the last dial of each peer that got one
 };
 
 }  // namespace troupe::peer

@@ -87,15 +87,15 @@ void peer_links::receive_some(link& l) {
 }
 
 bool peer_links::continue_handshake(link& l, kind what, const shared_bytes& body) {
-  const auto step = what == kind::hello ? rules_.on_hello(l.greeting, body, loop_.now_ms())
-                                        : rules_.on_proof(l.greeting, body, loop_.now_ms());
+  const auto step =
+      what == kind::hello ? rules_.on_hello(l.greeting, body, loop_.now_ms()) : rules_.on_proof(l.greeting, body);
   const auto& said = l.greeting.said;
-  if (step.we_are_retired) to_.broadcast.send(msg::retired{});
   if (said.we_too_old) to_.commit.send(msg::peer_release{said.from, false, said.says, said.ensemble, said.clients});
   if (step.reply) l.out.push(step.reply->what, step.reply->body);
   if (step.result == handshake_step::outcome::refused) {
     if (step.reply) l.flush();
     drop(l, step.error);
+    if (l.greeting.dialed != 0) stats_.contacts.set_problem(l.greeting.dialed, step.error, said.expects_us_at);
     return false;
   }
   touch(l);

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "cluster/commit/preparation.hpp"
+#include "cluster/members/addresses.hpp"
 #include "cluster/members/file_agreement.hpp"
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
@@ -20,9 +21,7 @@ using zk::err;
 namespace {
 
 bool lacks_binding(const ensemble_view& ensemble, const zab::membership& list, const zab::node_instance& one) {
-  const auto& table = ensemble.instances();
-  return table.of(one.node) != one.instance && one.instance != 0 && list.find(one.node) &&
-         !table.is_retired(one.instance);
+  return ensemble.instances().of(one.node) != one.instance && one.instance != 0 && list.find(one.node);
 }
 
 /// A voter that is not bound makes up no quorum, so the first table waits until it can name every voter.
@@ -41,6 +40,23 @@ zab::ensemble_identity with_instances(const ensemble_view& ensemble, const zab::
   for (const auto& one : ensemble.synchronized)
     if (one.node != except && lacks_binding(ensemble, list, one)) identity.instances.bind(one);
   return identity;
+}
+
+/// The members with the addresses to which the ensemble has moved, or none if there is nothing to record. Until the first change of
+/// members, /zookeeper/config shows the configuration file anyway.
+std::vector<zab::member> moved_members(const ensemble_view& ensemble) {
+  const auto& now = ensemble.members;
+  if (!now.moved || now.version == 0 || ensemble.changing || !now.former.empty() || ensemble.synchronized.empty())
+    return {};
+  // The leader's file is incomplete, and its list would cut off a member that runs.
+  const auto is_left_out = [&](const zab::node_instance& one) {
+    return now.find(one.node) && zab::is_unlisted(*now.find(one.node));
+  };
+  if (std::ranges::any_of(ensemble.synchronized, is_left_out) || !zab::names_machine(now)) return {};
+  auto next = ensemble.shown().members;
+  for (auto& one : next)
+    if (one.clients.port == 0 && ensemble.clients.contains(one.id)) one.clients = ensemble.clients.at(one.id);
+  return next;
 }
 
 /// Whether a server line is valid in ZooKeeper, whose ids have 64 bits, and has an id that no node can have.
@@ -185,6 +201,8 @@ void preparation::found_ensemble(const zab::ensemble_identity& identity, level_t
 
 void preparation::bind_instances(level_t applied_level, std::int64_t now_ms, std::vector<prepared>& out) {
   ensemble.binds_instances = applied_level >= level_since("EnsembleIdentity.bound");
+  if (auto moved = moved_members(ensemble); !moved.empty())
+    refusal_ = begin_member_change({}, std::move(moved), now_ms, out);
   const auto& now = ensemble.members;
   if (!ensemble.binds_instances || now.identity.id == 0 || ensemble.changing || !now.former.empty()) return;
   const auto is_unbound = [&](const auto& one) { return lacks_binding(ensemble, now, one); };

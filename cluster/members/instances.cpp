@@ -17,7 +17,8 @@ bool instance_table::is_retired(instance_id instance) const {
 }
 
 void instance_table::bind(const node_instance& next) {
-  if (next.instance == 0 || next.instance == of(next.node) || is_retired(next.instance)) return;
+  if (next.instance == 0 || next.instance == of(next.node)) return;
+  std::erase(retired, next.instance);
   const auto entry = std::ranges::find(bound, next.node, &node_instance::node);
   if (entry == bound.end()) return bound.push_back(next);
   if (retired.size() >= max_retired_instances) retired.erase(retired.begin());

@@ -36,13 +36,13 @@ inline constexpr std::size_t max_retired_instances = 256;
 struct instance_table {
   /// Empty until the first binding. The entry of a removed member stays, so that a later node with its id retires it.
   std::vector<node_instance> bound{};
-  std::vector<instance_id> retired{};  ///< The oldest first.
+  std::vector<instance_id> retired{};  ///< The earlier directories of members, the oldest first.
 
   bool operator==(const instance_table&) const = default;
 
   instance_id of(node_id) const;  ///< 0: none is bound.
   bool is_retired(instance_id) const;
-  /// Retires the instance that the node had before. Does nothing for an unknown or retired instance.
+  /// Retires the instance that the node had before. Does nothing for an unknown instance.
   void bind(const node_instance&);
 };
 

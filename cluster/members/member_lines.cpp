@@ -176,7 +176,7 @@ std::string to_config(const zab::membership& all) {
 }
 
 zab::membership with_listed_ports(zab::membership all, const std::vector<member>& listed) {
-  if (all.version != 0) return all;
+  if (all.version != 0 && !all.moved) return all;
   for (auto& one : all.members) {
     const auto entry = std::find_if(listed.begin(), listed.end(), [&](const member& m) { return m.id == one.id; });
     if (entry == listed.end()) continue;

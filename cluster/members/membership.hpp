@@ -56,6 +56,8 @@ struct membership {
   std::uint64_t binding_id = 0;
   /// Those of the last members record that is known to be committed. Peer connections are checked against them.
   instance_table committed_instances{};
+  /// The addresses are those of a configuration file that names other machines than the log (addresses.hpp).
+  bool moved = false;
 
   /// A single node that bootstrapped itself may be a wiped member of an older ensemble, which must be able to reach it.
   bool is_provisional() const { return identity.automatic && version == 0 && members.size() == 1; }

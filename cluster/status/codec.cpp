@@ -280,6 +280,9 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   write(to.initDeployed(), from.deployed);
   to.setClientAddress(address_text(from.client_address).c_str());
   to.setHttpAddress(address_text(from.http_address).c_str());
+  to.setForks(kj::arrayPtr(from.forks.data(), from.forks.size()));
+  to.setExpectedAt(address_text(from.expected_at).c_str());
+  to.setListedAt(address_text(from.listed_at).c_str());
   to.setHttpTls(from.http_tls);
   to.setUptimeMs(from.uptime_ms);
   to.setMirrorProblem(static_cast<std::uint8_t>(from.mirror));
@@ -305,6 +308,9 @@ node_report read(wire::NodeReport::Reader from) {
   to.deployed = read(from.getDeployed());
   to.client_address = read_address(from.getClientAddress());
   to.http_address = read_address(from.getHttpAddress());
+  for (const auto id : limited(from.getForks())) to.forks.push_back(id);
+  to.expected_at = read_address(from.getExpectedAt());
+  to.listed_at = read_address(from.getListedAt());
   to.http_tls = from.getHttpTls();
   to.uptime_ms = read_amount(from.getUptimeMs());
   to.mirror = read_enum(from.getMirrorProblem(), mirror_problem::zookeeper_is_back);

@@ -120,6 +120,12 @@ std::string node_commands::restart() const {
   return check + "kill " + pid() + " && tail --pid=" + pid() + " -f /dev/null && " + start();
 }
 
+std::string node_commands::while_stopped(const std::string& command) const {
+  if (deployed_.started_by == started_by::kubernetes) return command;
+  const auto wait = deployed_.started_by == started_by::foreground ? " && tail --pid=" + pid() + " -f /dev/null" : "";
+  return stop() + wait + " && " + command + " && " + start();
+}
+
 std::string node_commands::forced_restart() const {
   if (deployed_.started_by == started_by::kubernetes) return restart() + " --grace-period=10";
   // systemd and `troupe down` send SIGKILL by themselves.

@@ -22,6 +22,8 @@ class node_commands {
   /// Empty for a pod, which Kubernetes would start again.
   std::string stop() const;
   std::string restart() const;
+  /// Stops the node, runs the command and starts the node. For a pod it is only the command.
+  std::string while_stopped(const std::string& command) const;
   /// For a process that does not react to SIGTERM.
   std::string forced_restart() const;
   /// For a node that serves: the command does nothing while the quorum needs the node. `preparation` runs before the restart.

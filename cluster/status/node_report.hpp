@@ -126,6 +126,9 @@ struct node_report {
   zxid_t learners_compared_to = 0;         ///< the end of the leader's log when `learners` was taken
   bool members_file_differs = false;       ///< `members` in its configuration file is not the ensemble's membership
   mirror_problem mirror = mirror_problem::none;
+  std::vector<node_id> forks{};  ///< the peers that it refuses because their history has forked from its own
+  endpoint expected_at{};        ///< its peers refuse its data directory unless it answers there; port 0: they do not
+  endpoint listed_at{};          ///< its own entry in its configuration file
 
   // ---- load and resources
   std::uint64_t connections = 0;

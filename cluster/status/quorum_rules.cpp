@@ -399,7 +399,9 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
   std::map<std::string, std::vector<node_id>> by_command;
   std::vector<node_id> running;
   for (const auto id : ids) {
-    if (is_outgrown(view, id) && view.is_down(id))
+    if (const auto excluded = exclusion_of(view, id))
+      to.push_back(excluded->remedies.front());
+    else if (is_outgrown(view, id) && view.is_down(id))
       to.push_back(raise_memory(view, id));
     else if (hangs(view, id))
       to.push_back(restart_hanging_node(view, id));
@@ -424,6 +426,9 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
 void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {
   const electorate voters(view);
   if (!view.is_serving() && !view.is_mirroring()) {
+    for (const auto& member : view.members.members)
+      if (auto excluded = exclusion_of(view, member.id))
+        out.emplace_back(std::move(*excluded)).level = severity::critical;
     auto found = reason_for_no_leader(view, voters);
     found.id = "no-quorum";
     found.level = severity::critical;
@@ -432,7 +437,9 @@ void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {
     return diagnose_waiting_voters(view, voters, out);
   }
   for (const auto& member : view.members.members) {
-    if (view.is_down(member.id)) {
+    if (auto excluded = exclusion_of(view, member.id)) {
+      out.insert(out.begin(), std::move(*excluded));
+    } else if (view.is_down(member.id)) {
       out.push_back(node_down(view, member.id));
     } else if (view.is_serving() && awaited_by(member.id, view, voters).empty()) {
       if (auto found = node_behind(view, member.id)) out.push_back(std::move(*found));

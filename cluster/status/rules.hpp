@@ -17,6 +17,9 @@ void diagnose_extensions(const ensemble_view&, std::vector<finding>&);
 void diagnose_mirror(const ensemble_view&, std::vector<finding>&);
 void diagnose_backups(const ensemble_view&, std::vector<finding>&);
 
+/// Why a member that may well run is kept out: it is a fork, it is at another address, or a move has left it behind.
+std::optional<finding> exclusion_of(const ensemble_view&, node_id);
+
 severity severity_of(health::state);
 
 /// Nodes that one command starts share a remedy.

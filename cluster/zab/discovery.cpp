@@ -100,8 +100,6 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
 
 void leader::on_follower_info(node_id from, const follower_info& info, std::int64_t now_ms, effects& fx) {
   if (info.accepted_epoch > max_epoch) return accuse(from, "its accepted epoch is out of range", fx);
-  if (self_.ensemble().identity.instances.is_retired(info.instance))
-    return drop(from, "its data directory was replaced; start the replacement, or empty the directory", fx);
   learner_progress learner;
   learner.id = from;
   learner.instance = info.instance;
@@ -198,6 +196,9 @@ discovery_quorum leader::discovery_facts(std::int64_t now_ms) const {
   facts.log_is_empty = self_.log.last() == 0;
   facts.callers_awaited = now_ms >= self_.settings.callers_expected_until_ms;
   facts.auto_bootstrap = self_.settings.auto_bootstrap;
+  // A single voter has nobody to wait for, and the original of a clone still has its writes.
+  const bool could_wait = !facts.members.moved && !facts.members.quorum({self_.id()});
+  facts.lacks_known_write = could_wait && self_.reached.furthest() > self_.log.last();
   return facts;
 }
 
@@ -224,6 +225,10 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
   for (auto& [id, learner] : learners_) learner.witnessed = facts.spares_witnesses(learner.answer);
 
   if (self_.lacks_what_is_committed(fx)) return;
+  if (!facts.at_origin && facts.spares_witnesses(facts.leader))
+    fx.warnings.push_back("a majority of the voters runs on copies or snapshots (" + forgetful_voters_text(facts) +
+                          "). The ensemble continues from the newest data, that of node " + std::to_string(self_.id()) +
+                          " at zxid " + to_hex(self_.log.last()) + ". It lacks any write after that");
 
   // Our history is the initial history of this epoch from now on. The disk takes the epoch after it, in the log's order.
   initial_history_last_ = self_.log.last();

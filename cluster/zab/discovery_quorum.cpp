@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/members/addresses.hpp"
+
 namespace troupe::zab {
 
 namespace {
@@ -22,17 +24,23 @@ bool has_history(const discovery_answer& answer) {
   return answer.data != voter_data::blank && answer.data != voter_data::lost;
 }
 
+/// Intact data, a copy, a snapshot or an earlier directory: all that the voter had at some moment.
+bool has_own_data(const discovery_answer& answer) { return has_history(answer) && !answer.began_empty; }
+
 bool every_voter_is_in(const membership& members, const answers& present) {
+  // A clone does not wait for the voters that were not cloned.
+  const bool may_be_clone = std::ranges::all_of(present, has_own_data);
   return std::ranges::all_of(members.members, [&](const member& one) {
-    return !members.votes(one.id) || std::ranges::find(present, one.id, &discovery_answer::id) != present.end();
+    return !members.votes(one.id) || (may_be_clone && is_unlisted(one)) ||
+           std::ranges::find(present, one.id, &discovery_answer::id) != present.end();
   });
 }
 
-/// With every voter present, a committed write survives unless a whole quorum has forgotten it.
-bool somebody_remembers_every_write(const membership& members, const answers& present) {
-  // A moved ensemble consists of copies. Nothing tells them from older copies, and nothing suggests that they are older.
-  const auto intact_or_copied = [](const auto& answer) { return answer.data <= voter_data::copied; };
-  if (std::ranges::all_of(present, intact_or_copied)) return true;
+/// With every voter present, a committed write survives unless a whole quorum has forgotten it. If the operator has put every
+/// voter on data of its own, the newest of it is all that there is to wait for.
+bool somebody_remembers_every_write(const discovery_quorum& facts, const answers& present) {
+  const auto& members = facts.members;
+  if (std::ranges::all_of(present, has_own_data) && !facts.lacks_known_write) return true;
   const auto forgetful = ids_of(present, [](const auto& answer) { return !is_intact(answer); });
   return !could_have_committed_alone(members, forgetful);
 }
@@ -71,7 +79,7 @@ discovery_verdict verdict_of(const discovery_quorum& facts, const answers& prese
   const bool complete = every_voter_is_in(members, present);
   // The leader's own acknowledgements will count, so it must remember its own promises.
   if (is_intact(facts.leader) && members.quorum(ids_of(present, is_intact))) return complete ? every_voter : quorum;
-  if (complete && has_history(facts.leader) && somebody_remembers_every_write(members, present)) {
+  if (complete && has_history(facts.leader) && somebody_remembers_every_write(facts, present)) {
     // An older copy of a single voter may date from before the ensemble grew.
     const bool unopposed = members.quorum({facts.leader.id});
     return unopposed && !facts.callers_awaited ? waits_for_callers : every_voter;

@@ -32,6 +32,8 @@ struct discovery_answer {
   bool lacks_announced_members = false;
   /// The node goes by other voters than the leader. Before a bootstrap that means that their configuration files differ.
   bool lists_other_voters = false;
+  /// The node was wiped, and has copied data since, but the ensemble has not bound its new directory yet.
+  bool began_empty = false;
 };
 
 enum class discovery_verdict : std::uint8_t {
@@ -67,6 +69,8 @@ struct discovery_quorum {
   /// The leader has listened for long enough that running members of an existing ensemble would have called.
   bool callers_awaited = true;
   bool auto_bootstrap = true;
+  /// The leader has heard of a committed transaction after the end of its log.
+  bool lacks_known_write = false;
 
   discovery_verdict verdict() const;
   /// For a verdict that enters the epoch: whether this voter may count without a round of witnesses (synchronization.cpp). Answers

@@ -25,7 +25,6 @@ void effects::clear() {
   accused.clear();
   fatal.reset();
   set_aside = false;
-  retired = false;
   positions.reset();
   reached.reset();
   memories.reset();

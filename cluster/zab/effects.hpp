@@ -73,6 +73,7 @@ struct log_state {
   zxid_t origin =
       0;  ///< where the log ended when the node first started among others (persistence/directory/origin.hpp)
   zxid_t committed = 0;  ///< the log is committed at least up to this record (persistence/log/commit_point.hpp)
+  epoch_chain epochs{};  ///< up to `committed`, as far as the log can be read
 };
 
 struct role_change {
@@ -170,7 +171,6 @@ struct effects {
   std::vector<std::string> accused;   ///< who sent what no honest peer sends, and what: also in `log`
   std::optional<std::string> fatal;   ///< the node must stop, and why
   bool set_aside = false;             ///< with `fatal`: our data are of no use, the others can give us theirs
-  bool retired = false;               ///< with `fatal`: no node may start on our data again
   /// Leader, with each round of pings: all learners that are connected.
   std::optional<std::vector<learner_position>> positions;
   /// All that we know of how far voters have come: to be kept for the next start, behind `persist`. It need not be durable.

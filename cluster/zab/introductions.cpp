@@ -3,12 +3,16 @@
 #include <string>
 #include <utility>
 
+#include "cluster/members/history_relation.hpp"
+
 namespace troupe::zab {
 
 namespace {
 
 /// A node of another ensemble calls again about once a second.
 constexpr std::int64_t foreign_warning_interval_ms = 30'000;
+/// A fork that has not called for so long has been stopped.
+constexpr std::int64_t fork_memory_ms = 5'000;
 
 zxid_t last_committed_zxid(const member_history& history) {
   const auto* record = history.last_committed();
@@ -27,7 +31,8 @@ introductions::introductions(peer_state& self) : self_(self), announced_(last_co
 
 void introductions::on_link_up(node_id peer, effects& fx) const {
   if (self_.members.committed_identity().id != 0)
-    self_.send(peer, 0, introduction{*self_.members.last_committed(), self_.role != commit::role::looking}, fx);
+    self_.send(peer, 0,
+               introduction{*self_.members.last_committed(), self_.role != commit::role::looking, self_.epochs}, fx);
   else if (self_.log.last() != 0)
     self_.send(peer, 0, pong{.touched = {}, .digest_zxid = self_.log.last()}, fx);
 }
@@ -45,6 +50,29 @@ void introductions::announce_commit(std::int64_t now_ms, effects& fx) {
   const auto committed = last_committed_zxid(self_.members);
   if (std::exchange(announced_, committed) == committed || self_.members.committed_identity().id == 0) return;
   self_.keep_members_of_log(now_ms, fx);
+  introduce_to_all(fx);
+}
+
+void introductions::on_role_ended(effects& fx) {
+  std::erase_if(refused_, [](const auto& one) { return !one.second.is_fork; });
+  if (!self_.epochs.empty()) introduce_to_all(fx);
+}
+
+std::vector<node_id> introductions::forks(std::int64_t now_ms) const {
+  std::vector<node_id> ids;
+  for (const auto& [id, one] : refused_)
+    if (one.is_fork && now_ms - one.last_ms <= fork_memory_ms) ids.push_back(id);
+  return ids;
+}
+
+void introductions::note_refusal(node_id peer, outcome why, std::int64_t now_ms) {
+  auto& one = refused_.try_emplace(peer, refusal{now_ms}).first->second;
+  one.last_ms = now_ms;
+  // A deposed leader does not last that long.
+  one.is_fork = why == outcome::forked || now_ms - one.first_ms > self_.settings.sync_timeout_ms;
+}
+
+void introductions::introduce_to_all(effects& fx) const {
   for (std::size_t peer = 1; peer < self_.links.size(); ++peer)
     if (self_.links.test(peer)) on_link_up(static_cast<node_id>(peer), fx);
 }
@@ -52,7 +80,8 @@ void introductions::announce_commit(std::int64_t now_ms, effects& fx) {
 introductions::outcome introductions::on_introduction(node_id from, const introduction& said, std::int64_t now_ms,
                                                       effects& fx) {
   const auto theirs = members::read_members(said.members).value().members;  // decode_message has checked the record
-  const auto result = judge(said.members.zxid, theirs, said.serving);
+  const auto result = judge(said, theirs);
+  if (!is_refusal(result)) on_accepted(from);
   switch (result) {
     case outcome::nothing_new:
       if (theirs.identity.id == self_.members.committed_identity().id) self_.members.peer_committed(said.members.zxid);
@@ -68,6 +97,10 @@ introductions::outcome introductions::on_introduction(node_id from, const introd
     case outcome::foreign:
       warn_of_foreign(from, theirs.identity, now_ms, fx);
       break;
+    case outcome::forked:
+    case outcome::ahead_of_leader:
+      note_refusal(from, result, now_ms);
+      break;
     case outcome::data_is_obsolete:
       give_up_data(from, theirs, fx);
       break;
@@ -75,7 +108,9 @@ introductions::outcome introductions::on_introduction(node_id from, const introd
   return result;
 }
 
-introductions::outcome introductions::judge(zxid_t zxid, const membership& theirs, bool serving) const {
+introductions::outcome introductions::judge(const introduction& said, const membership& theirs) const {
+  const auto zxid = said.members.zxid;
+  const bool serving = said.serving;
   const auto& history = self_.members;
   const auto& ours = history.logged();
   const bool same_ensemble = ours.identity.id == theirs.identity.id;
@@ -83,7 +118,10 @@ introductions::outcome introductions::judge(zxid_t zxid, const membership& their
     return serving && is_stray_of(ours, theirs) ? outcome::data_is_obsolete : outcome::foreign;
   if (history.lacks_announced() && is_stray_of(theirs, history.now())) return outcome::foreign;
   if (!same_ensemble && cannot_join(theirs.identity)) return outcome::foreign;
+  if (const auto conflict = same_ensemble ? find_conflict(said, theirs) : std::nullopt) return *conflict;
   if (zxid <= history.logged_zxid()) return outcome::nothing_new;
+  // A follower hears of the members from its leader, and not from a node that has no quorum behind it.
+  if (self_.role == commit::role::following && !serving) return outcome::nothing_new;
 
   if (history.lacks_announced()) {
     const bool same_as_announced = history.now().identity.id == theirs.identity.id;
@@ -91,9 +129,24 @@ introductions::outcome introductions::judge(zxid_t zxid, const membership& their
         same_as_announced ? zxid > history.announced_zxid() : serving || is_stray_of(history.now(), theirs);
     return supersedes ? outcome::members_announced : outcome::nothing_new;
   }
-  // Nothing is committed without a node that decides alone, and nothing is missing below a node's own commit point.
-  if (same_ensemble && (decides_alone() || self_.committed_here() >= zxid)) return outcome::data_is_obsolete;
   return outcome::members_announced;
+}
+
+/// For a peer with the id of our own ensemble.
+std::optional<introductions::outcome> introductions::find_conflict(const introduction& said,
+                                                                   const membership& theirs) const {
+  const bool leads = self_.role == commit::role::leading;
+  const bool lacks_record = said.members.zxid > self_.members.logged_zxid();
+  // Nothing is committed without a node that decides alone, so its data is from before the ensemble grew.
+  if (lacks_record && decides_alone() && (said.serving || !leads)) return outcome::data_is_obsolete;
+  const auto identity = theirs.identity.history();
+  if (conflicts(relate({identity, self_.epochs}, {identity, said.epochs}))) return outcome::forked;
+  // This also holds below feature level 7, where no epoch has an id.
+  if (lacks_record && self_.committed_here() >= said.members.zxid) return outcome::forked;
+  if (!leads) return std::nullopt;
+  const auto their_last = said.epochs.last();
+  if (lacks_record || their_last > self_.log.last()) return outcome::ahead_of_leader;
+  return std::nullopt;
 }
 
 /// For a node without a committed identity: it is empty, it lags behind the founding record, or its data is from elsewhere.

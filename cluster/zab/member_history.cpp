@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assertion.hpp"
+#include "cluster/members/addresses.hpp"
 
 namespace troupe::zab {
 
@@ -27,11 +28,14 @@ void member_history::decide() {
       if (!founds && before.votes(m.id) && !logged_.votes(m.id)) logged_.may_still_lead.push_back(m.id);
   }
   now_ = lacks_announced() ? announced_ : logged_;
-  use_configured_addresses(now_);
+  now_ = with_usable_addresses(std::move(now_), configured_);
   publish_committed();
 }
 
 void member_history::publish_committed() {
+  // The move is complete, so the ensemble may change all addresses again.
+  if (configured_.moved && last_committed() && shares_address(configured_, entries_.front().says.members))
+    configured_.moved = false;
   const auto committed = committed_identity();
   now_.binding_id = logged_.is_provisional() ? 0 : committed.id;
   now_.committed_instances = lacks_announced() ? announced_.identity.instances : committed.instances;
@@ -45,20 +49,16 @@ bool member_history::is_bound(const node_instance& who) const {
   });
 }
 
+bool member_history::is_like_copy(instance_id instance) const {
+  const auto retires = [&](const entry& one) { return one.says.members.identity.instances.is_retired(instance); };
+  return began_with_data(instance) || std::ranges::any_of(entries_, retires);
+}
+
 void member_history::peer_committed(zxid_t zxid) {
   const auto binds_others = [&](const entry& one) {
     return one.kept.record.zxid == zxid && one.says.members.identity.instances != committed_identity().instances;
   };
   if (std::ranges::any_of(entries_, binds_others)) committed(zxid);
-}
-
-/// The founding record has the addresses as the first leader saw them. Other nodes may reach the same members differently: a
-/// container lists itself as 0.0.0.0, and a node behind NAT or a proxy has addresses of its own.
-void member_history::use_configured_addresses(membership& list) const {
-  if (list.version != 0 || !list.former.empty()) return;
-  for (auto& one : list.members)
-    if (const auto* listed = configured_.find(one.id); listed && listed->address.port != 0)
-      one.address = listed->address;
 }
 
 ensemble_identity member_history::committed_identity() const {

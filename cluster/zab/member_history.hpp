@@ -34,6 +34,8 @@ class member_history {
   ensemble_identity committed_identity() const;
   /// Whether this instance is the member, whichever of the uncommitted records survive. True where no record binds instances.
   bool is_bound(const node_instance&) const;
+  /// For an instance that is not bound: whether it is a copy or an earlier directory, and so has once had all data of its node.
+  bool is_like_copy(instance_id) const;
 
   /// A peer has committed this membership, and our log lacks it. It holds until the log has caught up, and is not stored.
   void announced(zxid_t, membership);
@@ -68,7 +70,6 @@ class member_history {
   void decide();
   void publish_committed();
   void drop_superseded_announcement();
-  void use_configured_addresses(membership&) const;
 
   membership configured_;
   std::vector<entry> entries_;  ///< the last committed one, and those behind it

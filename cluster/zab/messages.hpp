@@ -10,6 +10,7 @@
 #include "cluster/health/node_health.hpp"
 #include "cluster/log_record.hpp"
 #include "cluster/members/instances.hpp"
+#include "schema/epoch_chain.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::zab {
@@ -147,6 +148,7 @@ struct successor {
 struct introduction {
   log_record members;    ///< the last committed members record, which has an identity
   bool serving = false;  ///< the sender follows an established leader, or is one
+  epoch_chain epochs{};  ///< of the sender's committed history
 };
 
 struct message {

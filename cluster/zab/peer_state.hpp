@@ -50,6 +50,7 @@ struct peer_state {
         copied(found.copied),
         reached(found.reached),
         members(settings.ensemble, found.members),
+        epochs(found.epochs),
         memories{found.memories} {
     members.committed(log.committed());
     reset_patience();
@@ -77,6 +78,7 @@ struct peer_state {
 
   voters_reach reached;
   member_history members;
+  epoch_chain epochs;  ///< of the committed history
   health::member_memories memories;
   own_sums sums;  ///< of what the commit processor has applied
   std::bitset<256> links;

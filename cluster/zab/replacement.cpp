@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "cluster/members/addresses.hpp"
 #include "cluster/zab/leader.hpp"
 
 namespace troupe::zab {
@@ -22,25 +23,27 @@ bool leader::has_bound_quorum(const std::vector<node_id>& present) const {
   if (std::ranges::all_of(present, [this](node_id id) { return is_bound(id); })) return true;
   std::vector<node_id> bound;
   std::vector<node_id> unbound;
-  bool complete = true;
+  std::vector<member> absent;
   for (const auto& one : members.members) {
     if (!members.votes(one.id)) continue;
-    if (std::ranges::find(present, one.id) == present.end() ||
-        members.identity.instances.is_retired(instance_of(one.id)))
-      complete = false;
+    if (std::ranges::find(present, one.id) == present.end())
+      absent.push_back(one);
     else
       (is_bound(one.id) ? bound : unbound).push_back(one.id);
   }
   if (members.quorum(bound)) return true;
   // One of two voters must be replaceable, and so must all voters of an ensemble that was moved as a whole.
-  const bool moved = std::ranges::all_of(unbound, [this](node_id id) { return began_with_data(instance_of(id)); });
+  const bool moved =
+      std::ranges::all_of(unbound, [this](node_id id) { return self_.members.is_like_copy(instance_of(id)); });
+  const bool complete = absent.empty() || (bound.empty() && std::ranges::all_of(absent, is_unlisted));
   return complete && (moved || !could_have_committed_alone(members, unbound));
 }
 
 /// The bound instance may have acknowledged and promised what an unbound one has never seen.
 discovery_answer leader::with_binding(discovery_answer answer) const {
-  if (answer.data == voter_data::intact && !is_bound(answer.id))
-    answer.data = began_with_data(instance_of(answer.id)) ? voter_data::copied : voter_data::outdated;
+  if (is_bound(answer.id)) return answer;
+  answer.began_empty = !self_.members.is_like_copy(instance_of(answer.id));
+  if (answer.data == voter_data::intact) answer.data = answer.began_empty ? voter_data::outdated : voter_data::copied;
   return answer;
 }
 

@@ -15,6 +15,7 @@
 
 #include "base/assertion.hpp"
 #include "base/hex.hpp"
+#include "cluster/members/addresses.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
 
@@ -221,6 +222,7 @@ bool leader::has_witnesses(const learner_progress& learner) const {
   for (const auto& member : self_.ensemble().members) {
     if (!self_.ensemble().votes(member.id) || member.id == self_.id() || member.id == learner.id) continue;
     const auto* witness = find(member.id);
+    if (!witness && is_unlisted(member) && learner.answer.data < voter_data::blank) continue;
     if (!witness || !has_answered(*witness)) return false;
     if (needs_witnesses(*witness) || !is_bound(member.id)) forgetful.push_back(member.id);
   }

@@ -31,6 +31,8 @@ class voters_reach {
     return found == list_.end() ? 0 : found->zxid;
   }
 
+  zxid_t furthest() const { return list_.empty() ? 0 : std::ranges::max(list_, {}, &reach::zxid).zxid; }
+
  private:
   std::vector<reach> list_;
 };

@@ -8,6 +8,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "cluster/members/history_relation.hpp"
 #include "cluster/members/members_record.hpp"
 #include "cluster/zab/messages.hpp"
 #include "schema/election.capnp.h"
@@ -73,8 +74,8 @@ std::size_t body_words(const message& what) {
                    words(body.members.payload.size());
           },
           [](const introduction& body) {
-            return struct_words<wire::Introduction>() + struct_words<wire::Record>() +
-                   words(body.members.payload.size());
+            return struct_words<wire::Introduction>() + words(epochs_text(body.epochs).size() + 1) +
+                   struct_words<wire::Record>() + words(body.members.payload.size());
           },
           [](const successor&) { return struct_words<wire::Successor>(); },
           [](const progress&) { return struct_words<wire::Progress>(); },
@@ -248,6 +249,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.initMembers().setZxid(body.members.zxid);
                    to.getMembers().setPayload(raw(body.members.payload));
                    to.setServing(body.serving);
+                   to.setEpochs(epochs_text(body.epochs).c_str());
                  },
                  [&](const progress& body) {
                    auto to = out.initProgress();
@@ -402,6 +404,9 @@ introduction read_introduction(wire::Introduction::Reader in) {
   const auto said = members::read_members(out.members);
   if (out.members.zxid == 0 || !said || said->members.identity.id == 0)
     throw std::runtime_error("an introduction does not name an ensemble");
+  auto epochs = parse_epochs(in.getEpochs().cStr());
+  if (!epochs) throw std::runtime_error("the epochs of an introduction are malformed");
+  out.epochs = std::move(*epochs);
   return out;
 }
 

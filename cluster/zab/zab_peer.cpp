@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assertion.hpp"
+#include "cluster/members/history_relation.hpp"
 #include "cluster/memory_shares.hpp"
 #include "cluster/zab/introductions.hpp"
 #include "cluster/zab/invariants.hpp"
@@ -60,22 +61,8 @@ struct zab_peer::impl {
     }
     self.commit_wait.observe(self.log.durable(), self.log.committed(), now_ms);
     introducing.announce_commit(now_ms, fx);
-    if (fx.members && fx.members->identity.instances.is_retired(self.settings.instance)) retire(fx);
     if (self.ended) end_conversation(now_ms, fx);
     facts.check(self, leading.get(), learning.get());
-  }
-
-  void retire(effects& fx) {
-    fx.fatal =
-        "this data directory (instance " + instance_text(self.settings.instance) +
-        ") is retired: the ensemble has replaced node " + std::to_string(self.id()) +
-        " by a node with another data directory. Nothing was deleted; keep this node stopped. To use this machine "
-        "again, stop the replacement and move this directory away. If the ensemble was started on older copies by "
-        "mistake, compare the data with `troupe diff`, and use `troupe recover`";
-    fx.retired = true;
-    fx.set_aside = false;
-    stopped = true;
-    self.end("this node is retired");
   }
 
   void on_link_down(node_id peer, effects& fx) {
@@ -91,7 +78,7 @@ struct zab_peer::impl {
       self.drop_link(stray, fx);
       on_link_down(stray, fx);
     }
-    if (outcome == introductions::outcome::foreign) {
+    if (introductions::is_refusal(outcome)) {
       self.drop_link(from, fx);
       on_link_down(from, fx);
     } else if (outcome != introductions::outcome::nothing_new && leading) {
@@ -111,6 +98,7 @@ struct zab_peer::impl {
     learning.reset();
     if (self.role != commit::role::looking) self.set_role(commit::role::looking, 0, 0, fx);
     self.leader = 0;
+    introducing.on_role_ended(fx);
     // Our vote may be the best one, and would bring leadership back to the same disk. The others are a quorum without us.
     // With a stalled checkpoint the rest covers a whole election, because this node would otherwise win the second attempt.
     const auto rest_ms =
@@ -179,6 +167,7 @@ void zab_peer::on_message(node_id from, message said, std::int64_t now_ms, effec
     impl_->on_introduction(from, *introduced, now_ms, fx);
     return impl_->settle(now_ms, fx);
   }
+  impl_->introducing.on_accepted(from);
   if (auto* wanted = std::get_if<records_wanted>(&said.body)) {
     if (wanted->zxids.size() <= most_records_wanted) fx.finds.push_back({from, std::move(wanted->zxids)});
     return;
@@ -215,11 +204,6 @@ void zab_peer::on_receiving(node_id from, std::int64_t now_ms, effects& fx) {
   if (!impl_->self.links.test(from)) return;
   if (impl_->leading) impl_->leading->on_receiving(from, now_ms);
   if (impl_->learning && impl_->learning->leader_id() == from) impl_->learning->on_receiving(now_ms, fx);
-}
-
-void zab_peer::on_retired(std::int64_t now_ms, effects& fx) {
-  impl_->retire(fx);
-  impl_->settle(now_ms, fx);
 }
 
 void zab_peer::on_joined_history(effects& fx) {
@@ -280,7 +264,18 @@ void zab_peer::on_chunk_installed(std::uint32_t index, std::int64_t now_ms, effe
   impl_->settle(now_ms, fx);
 }
 
-void zab_peer::on_installed(zxid_t zxid, std::int64_t now_ms, effects& fx) {
+void zab_peer::on_delivered(const log_records& records) {
+  auto& epochs = impl_->self.epochs;
+  for (const auto& record : records) {
+    if (record.zxid <= epochs.last()) continue;
+    const bool is_known = epochs.last_id() != 0 && epoch_of(epochs.last()) == epoch_of(record.zxid);
+    const auto id = is_known ? epochs.last_id() : epoch_id_of(record);
+    if (id != 0 || !epochs.empty()) epochs.append(record.zxid, id);
+  }
+}
+
+void zab_peer::on_installed(zxid_t zxid, std::int64_t now_ms, effects& fx, epoch_chain epochs) {
+  impl_->self.epochs = std::move(epochs);
   auto& install = impl_->self.install;
   assert_that(install.in_flight && install.last && zxid == install.zxid,
               "a checkpoint is put in place only when all of it was handed over",
@@ -356,6 +351,7 @@ voter_data zab_peer::data() const { return impl_->self.data(); }
 std::optional<discovery_quorum> zab_peer::pending_discovery(std::int64_t now_ms) const {
   return impl_->leading ? impl_->leading->pending_discovery(now_ms) : std::nullopt;
 }
+std::vector<node_id> zab_peer::forks(std::int64_t now_ms) const { return impl_->introducing.forks(now_ms); }
 zxid_t zab_peer::last_logged() const { return impl_->self.log.last(); }
 zxid_t zab_peer::committed() const { return impl_->self.log.committed(); }
 zxid_t zab_peer::delivered() const { return impl_->self.log.delivered(); }

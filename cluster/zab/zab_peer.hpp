@@ -66,8 +66,6 @@ class zab_peer {
   void on_link(node_id peer, bool up, std::int64_t now_ms, effects&);
   /// A message that takes long is arriving: behind a slow link, that alone may last longer than sync_timeout_ms.
   void on_receiving(node_id from, std::int64_t now_ms, effects&);
-  /// A peer has refused our connection, because the ensemble has replaced our instance.
-  void on_retired(std::int64_t now_ms, effects&);
   /// This node has no data, and has joined a restored ensemble. What its earlier peers announced is void.
   void on_joined_history(effects&);
 
@@ -90,7 +88,9 @@ class zab_peer {
   void on_state_store_alive();
   void on_chunk_installed(std::uint32_t index, std::int64_t now_ms, effects&);
   /// The checkpoint is our state now (the commit processor has it).
-  void on_installed(zxid_t, std::int64_t now_ms, effects&);
+  void on_installed(zxid_t, std::int64_t now_ms, effects&, epoch_chain = {});
+  /// For the records of each `deliver`, if they are transactions: their epoch ids tell this history from its forks.
+  void on_delivered(const log_records&);
 
   // ---- from the commit processor
   void submit(std::vector<commit::prepared>, std::int64_t now_ms, effects&);            ///< leading
@@ -116,6 +116,8 @@ class zab_peer {
   voter_data data() const;
   /// Elected, but still in discovery: the answers so far, whose verdict says what is missing.
   std::optional<discovery_quorum> pending_discovery(std::int64_t now_ms) const;
+  /// The peers that this node refuses because their history has forked from its own.
+  std::vector<node_id> forks(std::int64_t now_ms) const;
   zxid_t last_logged() const;
   zxid_t committed() const;
   zxid_t delivered() const;

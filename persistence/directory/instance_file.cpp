@@ -2,7 +2,6 @@
 
 #include "base/crc32c.hpp"
 #include "base/hex.hpp"
-#include "persistence/store/log_store.hpp"
 
 namespace troupe::persistence {
 
@@ -11,7 +10,6 @@ namespace {
 constexpr std::size_t longest_instance_line = 1024;
 
 std::filesystem::path instance_path(const std::filesystem::path& directory) { return directory / "log" / "instance"; }
-std::filesystem::path retired_path(const std::filesystem::path& directory) { return directory / "log" / "retired"; }
 
 std::string first_line_of(const file& from) {
   const auto text = from.read_at(longest_instance_line, 0);
@@ -50,15 +48,6 @@ established_instance establish_instance(const std::filesystem::path& directory, 
 
 void write_instance(const std::filesystem::path& directory, zab::instance_id instance, medium& on) {
   on.replace(instance_path(directory), instance_line(instance) + "\n");
-}
-
-void mark_retired(const std::filesystem::path& directory, const std::string& reason, medium& on) {
-  on.replace(retired_path(directory), reason + "\n");
-}
-
-void refuse_retired(const std::filesystem::path& directory, medium& on) {
-  if (const auto reason = on.open(retired_path(directory), medium::mode::read))
-    throw storage_error(directory.string() + ": " + first_line_of(*reason));
 }
 
 }  // namespace troupe::persistence

@@ -2,9 +2,8 @@
 /// The instance id of a data directory (cluster/members/instances.hpp).
 ///
 ///   DIR/log/instance   the id and its CRC32C, in hexadecimal. It lies beside the transaction log, so that data which is set aside takes it along.
-///   DIR/log/retired    the ensemble has replaced this instance. The file holds the reason, and no node starts while it exists.
 ///
-/// Both are renamed into place, so a crash leaves them complete or missing. A directory whose id is missing or corrupt gets a new one,
+/// It is renamed into place, so a crash leaves it complete or missing. A directory whose id is missing or corrupt gets a new one,
 /// and joins its ensemble as a replacement.
 
 #include <filesystem>
@@ -27,9 +26,5 @@ zab::instance_id read_instance(const std::filesystem::path& directory, medium&);
 established_instance establish_instance(const std::filesystem::path& directory, bool copied, bool has_data,
                                         medium& = system_medium());
 void write_instance(const std::filesystem::path& directory, zab::instance_id, medium& = system_medium());
-
-void mark_retired(const std::filesystem::path& directory, const std::string& reason, medium& = system_medium());
-/// Throws storage_error with the reason if the directory is retired.
-void refuse_retired(const std::filesystem::path& directory, medium& = system_medium());
 
 }  // namespace troupe::persistence

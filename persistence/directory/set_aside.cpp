@@ -84,6 +84,8 @@ fs::path replace_data(const fs::path& directory, const std::function<void()>& fi
     sync_directory(directory);
     throw;
   }
+  // The record of the start is not data, and the command that starts the node again needs it.
+  if (fs::exists(aside / "last-start")) move_entry(aside, directory, "last-start");
   return aside;
 }
 

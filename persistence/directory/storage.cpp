@@ -1,9 +1,12 @@
 #include "persistence/directory/storage.hpp"
 
+#include <kj/exception.h>
+
 #include <algorithm>
 #include <array>
 
 #include "base/text.hpp"
+#include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
@@ -57,6 +60,36 @@ std::size_t staggered_flush_bytes(const storage_settings& settings) {
   return settings.flush_bytes * percent_by_node[settings.self % percent_by_node.size()] / 100;
 }
 
+/// Peers must recognize a fork before the log is replayed. Only the two ends of each epoch are read.
+void add_logged_epochs(storage& out) {
+  for (auto after = out.state->zxid(); after < out.committed;) {
+    const auto first = out.log->read(after, 1).records;
+    if (first.empty()) return;
+    const auto next_epoch = make_zxid(epoch_of(first.front().zxid) + 1, 0);
+    after = next_epoch > out.committed ? out.committed : out.log->read(next_epoch, 1).position;
+    const auto last = out.log->find(std::array{after}, 1).records;
+    if (last.empty()) return;
+    const auto id = zab::epoch_id_of(last.front());
+    // The ids differ in the epoch in which the feature level was raised.
+    if (id != zab::epoch_id_of(first.front())) {
+      out.epochs = {};
+      out.epochs.append(after, id);
+    } else if (id != 0 || !out.epochs.empty()) {
+      out.epochs.append({id, first.front().zxid, after});
+    }
+  }
+}
+
+void load_epochs(storage& out) {
+  try {
+    add_logged_epochs(out);
+  } catch (const data_damage&) {
+    return;  // The replay repairs or reports that record, and completes the chain.
+  } catch (const kj::Exception&) {
+    return;
+  }
+}
+
 }  // namespace
 
 void open_stores(const storage_settings& s, medium& on, storage& out) {
@@ -90,6 +123,7 @@ void look_for_copy(const storage_settings& s, medium& on, storage& out) {
 
 void load_commit_point(const storage_settings& s, medium& on, storage& out) {
   out.committed = out.state->zxid();
+  if (out.database) out.epochs = out.database->epochs();
   const auto point = read_commit_point(s.directory, on);
   if (point <= out.committed) return;
   // Only the record itself proves that the log before it is the committed history. A log that has lost its last write
@@ -97,6 +131,7 @@ void load_commit_point(const storage_settings& s, medium& on, storage& out) {
   const bool awaits_repair = std::find(out.damaged.begin(), out.damaged.end(), point) != out.damaged.end();
   if (awaits_repair || out.log->find(std::array{point}, 1).missing.empty()) {
     out.committed = point;
+    if (out.damaged.empty()) load_epochs(out);
     return;
   }
   if (!out.warning.empty()) out.warning += "; ";
@@ -115,6 +150,7 @@ zab::log_state state_of(const storage& s) {
   out.memories = s.memories;
   out.origin = s.origin;
   out.committed = s.committed;
+  out.epochs = s.epochs;
   return out;
 }
 
@@ -135,7 +171,6 @@ storage open_storage(const storage_settings& s) {
   };
   if (check_directory(s.directory)) {
     refuse_unfinished(s.directory);
-    refuse_retired(s.directory);
     try {
       if (!founded() && !is_seeded()) check_identity(s.directory, s.ensemble, s.self);
     } catch (const data_damage&) {

@@ -18,7 +18,7 @@
 ///   DIR/log/original, DIR/log/reached   what tells an older copy (older_copies.hpp)
 ///   DIR/log/listed  what detects an edit of `members` (listed_file.hpp)
 ///   DIR/log/memory  the memory of the members (member_memory_file.hpp)
-///   DIR/log/instance, DIR/log/retired   the instance id (instance_file.hpp)
+///   DIR/log/instance   the instance id (instance_file.hpp)
 ///   DIR/log/committed   the commit point (commit_point.hpp)
 ///   DIR/damaged/, DIR/recovering, DIR/suspect   after damage (healing.hpp)
 ///   DIR/ballast     64 MiB that are freed when the disk is full, so that a node can still be repaired
@@ -64,6 +64,7 @@ struct storage {
   std::vector<health::member_memory> memories;  ///< zab::log_state
   std::vector<zxid_t> damaged;                  ///< records that it has to get from others: zab::log_state
   zxid_t committed = 0;                         ///< the commit point: zab::log_state
+  epoch_chain epochs;                           ///< zab::log_state
   std::shared_ptr<void> lock;                   ///< released last
 };
 
@@ -78,7 +79,7 @@ void open_stores(const storage_settings&, medium&, storage&);
 /// The part behind that: fills in `copied`, `instance`, `reached`, `memories`, `origin` and `is_new`. A copy stays one until its node has entered an epoch.
 void look_for_copy(const storage_settings&, medium&, storage&);
 
-/// Fills in `committed`, once the stores are open and `damaged` is known. It is never below the checkpoint.
+/// Fills in `committed` and `epochs`, once the stores are open and `damaged` is known. Neither ends before the checkpoint.
 void load_commit_point(const storage_settings&, medium&, storage&);
 
 /// The log's state with what the machines have to know of damage.

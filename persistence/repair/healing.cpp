@@ -147,7 +147,10 @@ void open_stores_or_heal(const storage_settings& s, medium& on, storage& out) {
     out.healing = words_for(s, why);
   };
   const auto suspicion = peek(suspicion_of(s.directory), static_cast<char>(damage::suspected), on);
-  if (suspicion == static_cast<char>(damage::beyond_mending)) {
+  if (const auto request = s.directory / "resync"; on.exists(request)) {
+    begin_anew(request.string() + ": the operator has asked for the data of the other nodes");
+    on.move(request, {});
+  } else if (suspicion == static_cast<char>(damage::beyond_mending)) {
     begin_anew(s.directory.string() + ": corruption was detected before the restart");
   } else {
     try {

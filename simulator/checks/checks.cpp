@@ -14,7 +14,10 @@ constexpr std::array list{
                "Until members change, only a voter of the bootstrap leads, whatever the configuration files list."},
     check_info{"ensembles_apart",
                "No node synchronises a node of another ensemble, and what is left of an ensemble that was recovered "
-               "never serves again."},
+               "serves again only at its member's address."},
+    check_info{"copies_serve", "Clones and snapshots of all nodes serve, and an earlier directory rejoins."},
+    check_info{"clones_stay_apart",
+               "A clone uses only the addresses in its files. A fork is reported, and disturbs no quorum."},
     check_info{"retired_stays_out", "A machine whose replacement is committed never serves again."},
     check_info{"one_content_per_zxid",
                "A zxid never stands for two contents, on whatever disk: nothing is delivered that "

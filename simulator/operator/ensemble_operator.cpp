@@ -114,27 +114,46 @@ bool ensemble_operator::may_boot(const ensemble::machine& old) {
                               [&](node_id id) { return id != old.id && members.votes(id) && !has_data(id); });
 }
 
-/// Whatever else is in progress. They may be cut off from the nodes that know of their retirement.
+/// Or it is not a member, and may follow from anywhere.
+bool ensemble_operator::is_at_member_address(const ensemble::machine& old) {
+  const auto* member = nodes_.membership().find(old.id);
+  return !is_settled() || member == nullptr || member->address.host == old.host || nodes_.at(old.id).host == old.host;
+}
+
+/// Whatever else is in progress. They may be cut off from the nodes that know of their retirement. A directory at its member's
+/// address rejoins, and with all voters present several of them are a rollback, which is left to `clone_check`.
 void ensemble_operator::boot_retired_machines() {
   chance_.shuffle(old_machines_);
   std::set<node_id> booted;
-  for (auto old = old_machines_.begin(); old != old_machines_.end();) {
-    if (!may_boot(*old) || chance_.one_in(4)) {
-      ++old;
-      continue;
+  std::vector<ensemble::machine> chosen;
+  const auto finds_all_voters = [&](const ensemble::machine& one) {
+    const auto& list = observer::members_in(one.view);
+    return std::ranges::all_of(list.members, [&](const auto& m) { return !list.votes(m.id) || booted.contains(m.id); });
+  };
+  for (const auto& old : std::exchange(old_machines_, {})) {
+    if (may_boot(old) && !chance_.one_in(4) && booted.insert(old.id).second) {
+      chosen.push_back(old);
+      if (std::ranges::none_of(chosen, finds_all_voters)) continue;
+      chosen.pop_back();
+      booted.erase(old.id);
     }
-    world_.trace([&] { return "a retired machine of node " + std::to_string(old->id) + " boots"; });
+    old_machines_.push_back(old);
+  }
+  const bool could_rejoin = std::ranges::any_of(chosen, [&](const auto& old) { return is_at_member_address(old); });
+  if (could_rejoin && chosen.size() == 1 && all_members_serve() && nodes_.membership().voters() >= 3 &&
+      chance_.one_in(2)) {
+    nodes_.take_back(chosen.front().instance);
+    nodes_.take_back(nodes_.at(chosen.front().id).instance);
+    world_.count("earlier directory put back");
+  } else if (could_rejoin || chance_.one_in(2)) {
+    nodes_.isolate(booted);
+  }
+  for (const auto& old : chosen) {
+    world_.trace([&] { return "a retired machine of node " + std::to_string(old.id) + " boots"; });
     world_.count("retired machine booted");
-    replacements_.push_back({nodes_.switch_to(*old), nodes_.at(old->id).in_service});
-    booted.insert(old->id);
-    old = old_machines_.erase(old);
+    replacements_.push_back({nodes_.switch_to(old), nodes_.at(old.id).in_service});
   }
-  const bool isolated = !chance_.one_in(3);
-  for (const auto id : booted) {
-    for (const auto other : nodes_.ids())
-      if (isolated && !booted.contains(other)) nodes_.links().cut(id, other);
-    start(id);
-  }
+  for (const auto id : booted) start(id);
   old_machines_run_until_ms_ = world_.now_ms() + chance_.between(100, 600);
 }
 
@@ -146,7 +165,7 @@ void ensemble_operator::stop_retired_machines() {
     nodes_.at(machine.id).in_service = in_service;
     nodes_.start(machine.id);
   }
-  nodes_.links().heal();
+  nodes_.isolate({});
 }
 
 void ensemble_operator::finish() {

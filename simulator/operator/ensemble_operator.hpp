@@ -48,6 +48,7 @@ class ensemble_operator {
   void tidy_up();
   void keep_old_machine(node_id);
   bool may_boot(const ensemble::machine&);
+  bool is_at_member_address(const ensemble::machine&);
   void boot_retired_machines();
   void stop_retired_machines();
   bool place(const zab::member&, const zab::membership&);

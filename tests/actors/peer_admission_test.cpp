@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "actors/peer/admission.hpp"
+#include "actors/peer/peer_rules.hpp"
 
 using namespace troupe;
 
@@ -12,7 +12,7 @@ peer::options admitting_node(node_id self, zab::instance_id instance) {
   peer::options result;
   result.self = self;
   result.ensemble = "e";
-  result.members = {{1, "", 0}, {2, "", 0}};
+  result.members = {{1, "", 1}, {2, "", 1}};
   result.instance = instance;
   return result;
 }
@@ -21,16 +21,29 @@ peer::hello_result hello_from(const peer::options& dialer, const peer::options& 
   return peer::check_hello(acceptor, peer::make_hello(dialer, acceptor.self));
 }
 
+bool dial_succeeds(peer::peer_rules& dialer, peer::peer_rules& acceptor, const std::string& host = "") {
+  const auto id = acceptor.settings().self;
+  peer::handshake ours{.dialed = id, .dialed_at = {id, host, 1}};
+  peer::handshake theirs;
+  const auto heard = acceptor.on_hello(theirs, dialer.first_hello(ours), 0);
+  return heard.reply && dialer.on_hello(ours, heard.reply->body, 0).error.empty() && heard.error.empty();
+}
+
 }  // namespace
 
-TEST_CASE("a retired instance is refused, and reads the reason in the answer") {
-  auto member = admitting_node(1, 10);
-  member.instances = {{{2, 21}}, {20}};
+TEST_CASE("another directory of a member is accepted once it has answered at the member's address") {
+  auto own = admitting_node(1, 10);
+  own.instances = {{{2, 21}}, {20}};
+  own.members.back().host = "present";
+  own.configured = {{2, "in-file", 1}};
   for (const zab::instance_id instance : {20, 21, 22}) {
-    const auto dialer = admitting_node(2, instance);
-    const auto heard = hello_from(dialer, member);
-    CHECK(heard.error.empty() == (instance != 20));
-    CHECK(peer::check_hello(dialer, peer::answer_hello(member, heard, first_level)).we_are_retired == (instance == 20));
+    peer::peer_rules member(own, 0);
+    peer::peer_rules other(admitting_node(2, instance), 0);
+    CHECK(dial_succeeds(other, member) == (instance == 21));
+    CHECK(member.dials().should_dial(2, 0) == (instance != 21));
+    CHECK(dial_succeeds(member, other, "in-file") == (instance != 20));
+    CHECK(dial_succeeds(member, other, "present"));
+    CHECK(dial_succeeds(other, member));
   }
 }
 
@@ -44,21 +57,6 @@ TEST_CASE("only the bound instance takes the connection from another instance of
   CHECK(replaces(21, 22));
   CHECK_FALSE(replaces(22, 21));
   CHECK_FALSE(replaces(22, 23));
-}
-
-TEST_CASE("a node that has run beside the member stays refused until it restarts, or the member moves") {
-  auto member = admitting_node(1, 10);
-  member.instances.bind({2, 21});
-  auto second = hello_from(admitting_node(2, 22), member);
-  peer::duplicate_guard guard;
-  guard.on_refused(member, second, 0);
-  guard.on_refused(member, second, member.timeout_ms);
-  CHECK_FALSE(guard.bars(member, second));
-  guard.on_refused(member, second, 2 * member.timeout_ms);
-  CHECK(guard.bars(member, second));
-  SUBCASE("restart") { ++second.boot; }
-  SUBCASE("move") { guard.on_moved(); }
-  CHECK_FALSE(guard.bars(member, second));
 }
 
 TEST_CASE("a node without data ends up with the later of two recovered ensembles, whichever it meets first") {

@@ -43,7 +43,7 @@ TEST_CASE_FIXTURE(dialer_fixture, "the addresses of the file count only after so
 
 TEST_CASE_FIXTURE(dialer_fixture, "a removed node dials all members, and a removed peer is forgotten") {
   own.members = {{1, "elsewhere", 1}, {5, "five", 5}};
-  CHECK(dials.on_members(0) == node_ids{1});
+  dials.on_members(0);
   CHECK(dials.due(0) == node_ids{1, 5});
   CHECK_FALSE(dials.should_dial(3, late_ms));
 }

@@ -5,9 +5,10 @@ import shutil
 
 import harness
 from changing import ChangingTest
+from status_reads import wait_for_finding
 
 NEW_MACHINE = {2: 4, 3: 5}
-RETIRED = "is retired: the ensemble has replaced node %d"
+REFUSED = "accepts the data directory of this node only if it answers at"
 
 
 class RetiredMachines(ChangingTest):
@@ -38,10 +39,8 @@ class RetiredMachines(ChangingTest):
         e.start(machine)
         e.wait_for_service(machine)
 
-    def wait_for_retirement(self, node, times=1):
-        e = self.ensemble
-        e.server_log(node).wait_for(RETIRED % node, times)
-        harness.wait_until(lambda: not e.runs(node), "node %d exits" % node)
+    def wait_for_refusal(self, node):
+        return wait_for_finding("--server=" + self.ensemble.host(node), "node-misplaced", node=node)
 
     def check_two_old_machines(self, copied):
         e = self.ensemble
@@ -51,10 +50,10 @@ class RetiredMachines(ChangingTest):
         e.stop(1, 4, 5)  # Nobody is left to warn the old machines.
         log = e.server_log(2).from_now()
         e.start(2)
-        e.restart(3)
-        self.wait_for_retirement(3)
+        e.start(3)
+        self.wait_for_refusal(3)
         e.start(1, 4, 5)
-        self.wait_for_retirement(2)
+        log.wait_for(REFUSED)
         log.assert_lacks("leads epoch")
         log.assert_lacks("follows node")
         self.check_one_tree([1, 4, 5], "/first", "/second")
@@ -65,20 +64,21 @@ class RetiredMachines(ChangingTest):
     def test_nor_are_they_when_their_data_was_copied_to_the_new_machines(self):
         self.check_two_old_machines(copied=True)
 
-    def test_an_old_machine_does_not_oust_its_replacement_and_never_starts_again(self):
+    def test_an_old_machine_does_not_oust_its_replacement_and_rejoins_only_at_the_members_address(self):
         e = self.ensemble
         self.replace(3)
         e.server_log(5).flushed()
         log = e.server_log(5).from_now()
-        e.restart(3)
-        self.wait_for_retirement(3)
+        old_log = e.server_log(3).from_now()
+        e.start(3)
+        old_log.wait_for(REFUSED)
         log.assert_lacks("is looking")
-        e.stop(1, 2, 5)
-        e.restart(3)
-        self.wait_for_retirement(3, times=2)
-        code, _, err = harness.run("check", "--data=" + e.data(3))
-        self.assertEqual(code, 1)
-        self.assertIn(RETIRED % 3, err)
+        e.stop(5)
+        e.wait_for_all([1, 2])
+        self.create(1, "/second")
+        self.assertIn("member address 3 " + e.peer_address(3), self.wait_for_refusal(3)["remedies"][0]["command"])
+        e.member("address", "3", e.peer_address(3))
+        self.check_one_tree([1, 2, 3], "/first", "/second")
 
     def test_a_corrupt_instance_id_is_reported_and_replaced(self):
         e = self.ensemble
@@ -95,7 +95,7 @@ class RetiredMachines(ChangingTest):
         log = e.server_log(3).from_now()
         e.start(self.install(3))
         for node in (1, 2):
-            e.server_log(node).wait_for("a second node with the id 3")
+            e.server_log(node).wait_for("both claim to be node 3")
         log.assert_lacks("is looking")
         e.stop(3)
         e.wait_for_all([1, 2])
@@ -114,8 +114,6 @@ class RetiredMachines(ChangingTest):
         e = self.ensemble
         self.check_one_tree([1, 2, 3], "/first")
         self.replace(3)
-        e.restart(3)
-        self.wait_for_retirement(3)
         e.stop(1, 2, 5)
         survivor = shutil.move(e.data(3), e.path(3, "survivor"))
         epochs = []

@@ -187,7 +187,7 @@ inline classify(n) {
   ADD_IF(IS_RETIRED(n) && !PEER(n).is_back, retired, n);
   ADD_IF(!PEER(n).current, blank, n);
   ADD_IF(PEER(n).copied, copied, n);
-  ADD_IF(PEER(n).began_as_copy || IS_RETIRED(n), began_as_copy, n);
+  ADD_IF(PEER(n).began_as_copy || (PEER(n).retired_in & LEADER.log), began_as_copy, n);
   ADD_IF(PEER(n).replaced || PEER(n).retired_in, replaced, n);
   ADD_IF(!PEER(n).exists, unused, n)
 }

@@ -217,8 +217,8 @@ TEST_CASE("the operator completes every procedure in some seed, and gives up hal
                                 "operator: auto-bootstrap = false",
                                 "operator: stop halfway",
                                 "operator: replace two machines",
-                                "retired machine stopped",
-                                "retired machine refused to start",
+                                "retired machine booted",
+                                "earlier directory put back",
                                 "stray followed",
                                 "stray gave way",
                                 "recovered with a loss"};

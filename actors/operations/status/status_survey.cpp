@@ -6,6 +6,7 @@
 #include "actors/operations/status/node_words.hpp"
 #include "base/base64.hpp"
 #include "base/text.hpp"
+#include "cluster/members/addresses.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/fresh_reports.hpp"
 #include "cluster/status/wording.hpp"
@@ -232,7 +233,7 @@ void look_beyond_partition(optional_status& best, endpoint& answered_at, node_ac
   std::vector<status::node_report> reports{*first.report_of(first.self)};
   for (const auto& member : first.members.members) {
     const auto* entry = best->view.find(member.id);
-    if (member.id == first.self || entry == nullptr) continue;
+    if (member.id == first.self || entry == nullptr || zab::is_unlisted(member)) continue;
     if (entry->connected && entry->report_age_ms <= late_report_ms) continue;
     // A machine that is off would cost a timeout, and its answer would not change the verdict.
     if (best->view.is_serving() && best->view.is_down(member.id)) continue;

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/members/addresses.hpp"
+
 using namespace troupe;
 using namespace troupe::zab;
 
@@ -60,7 +62,9 @@ TEST_CASE("a leader with a history enters its epoch only if some voter present m
       {"INN", writes_may_be_lost},
       {"IBL", writes_may_be_lost},
       {"IBC", writes_may_be_lost},
-      {"IOO", writes_may_be_lost},
+      {"IOO", every_voter},
+      {"COO", every_voter},
+      {"IOB", writes_may_be_lost},
       {"ICC", every_voter},
       {"CCC", every_voter},
       {"CII", every_voter},
@@ -121,6 +125,22 @@ TEST_CASE("a leader at its origin bootstraps only with voters that show no trace
     facts.callers_awaited = true;
     facts.auto_bootstrap = false;
     CHECK(facts.verdict() == row.without_auto_bootstrap);
+  }
+}
+
+TEST_CASE(
+    "snapshots do not serve if a known write is missing, or if one of them is a wiped node that was never bound") {
+  auto facts = voters_like("IOO");
+  SUBCASE("known write") { facts.lacks_known_write = true; }
+  SUBCASE("wiped") { facts.voters.back().began_empty = true; }
+  CHECK(facts.verdict() == writes_may_be_lost);
+}
+
+TEST_CASE("copies do not wait for a voter that was not cloned, but a wiped node does") {
+  for (const std::string_view voters : {"CC-", "CB-"}) {
+    auto facts = voters_like(voters);
+    facts.members.members.back().address.host = unlisted_host;
+    CHECK(facts.verdict() == (voters == "CC-" ? every_voter : needs_every_voter));
   }
 }
 

@@ -103,20 +103,30 @@ TEST_CASE("a replacement neither commits nor serves until the others have commit
   leader.hear(2, 2, ack{binding});
   CHECK(leader.peer.committed() == write);
   CHECK(leader.sent<up_to_date>() == 1);
-
-  leader.unlink(3);
-  leader.link(3);
-  leader.hear(3, 0, follower_info{1, bound_at, false, original(3)});
-  CHECK(leader.dropped(3));
 }
 
-TEST_CASE("a node stops for good when a peer announces its replacement") {
-  for (const node_id replaced : {1, 3}) {
-    elected_node old(3);
-    old.link(2);
-    old.hear(2, 0, introduction{{make_zxid(2, 1), binding_record(3, {{replaced, wiped(replaced)}})}});
-    CHECK(old.fx.retired == (replaced == 1));
-    CHECK(old.fx.fatal.has_value() == (replaced == 1));
+TEST_CASE("a serving leader refuses a node that announces its replacement, and goes on") {
+  elected_node leader(3);
+  leader.meet({{2, original(2)}});
+  leader.link(3);
+  leader.hear(3, 0, introduction{{make_zxid(2, 1), binding_record(3, {{1, copy_of(1)}, {2, copy_of(2)}})}});
+  CHECK(leader.dropped(3));
+  CHECK(leader.leads());
+  CHECK_FALSE(leader.fx.fatal);
+}
+
+TEST_CASE("a peer with other committed transactions at the same zxids is refused as a fork, and one that lags is not") {
+  for (const epoch_id theirs : {7U, 8U}) {
+    log_state log{1, 1, bound_at, bound_at, {{{bound_at, binding_record(3)}, true}}};
+    log.epochs.append({7, make_zxid(1, 1), bound_at});
+    node ours(1, 3);
+    ours.peer = zab_peer(node::settings(1, 3), log, bound_at);
+    introduction said{log.members.front().record};
+    said.epochs.append(bound_at - 1, theirs);
+    ours.link(2);
+    ours.hear(2, 0, said);
+    CHECK(ours.dropped(2) == (theirs == 8));
+    CHECK(ours.peer.forks(0).empty() == (theirs == 7));
   }
 }
 
@@ -140,14 +150,15 @@ TEST_CASE("a checkpoint discards an uncommitted members record, also if it bring
   CHECK(ids_text(history.now()) == "1");
 }
 
-TEST_CASE("the list of retired instances is limited, and a retired instance is never bound again") {
+TEST_CASE("the list of retired instances is limited, and a retired instance can be bound again") {
   instance_table table;
   for (instance_id instance = 1; instance <= max_retired_instances + 1; ++instance) table.bind({1, instance});
   table.bind({1, 1});
-  CHECK(table.of(1) == max_retired_instances + 1);
+  CHECK(table.of(1) == 1);
+  CHECK_FALSE(table.is_retired(1));
   table.bind({1, 1000});
   CHECK(table.retired.size() == max_retired_instances);
-  CHECK_FALSE(table.is_retired(1));
+  CHECK_FALSE(table.is_retired(2));
 }
 
 TEST_CASE("a leader accepts writes again as soon as a follower with disk space serves, without a tick") {

@@ -81,7 +81,7 @@ operations::surveyed_ensemble survey_configured_node(const ensemble_options& opt
   const auto config = with_known_addresses(config_of(options.node));
   auto members = config.membership();
   try {
-    members = persistence::read_known_members(config.data_dir).value_or(members);
+    members = persistence::read_usable_members(config.data_dir, members).value_or(members);
   } catch (const std::exception&) {
     // The data directory belongs to the service's user; the configuration file will do.
   }

@@ -5,7 +5,6 @@
 #include <memory>
 
 #include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/instance_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/directory/storage.hpp"
@@ -74,7 +73,6 @@ int check_command(const std::filesystem::path& data) {
              counted(tree.sessions, "session") + "; the data of " + persistence::describe_owner(data);
     });
   check.check_other_files();
-  if (whole) persistence::refuse_retired(data);
   if (whole && persistence::is_copy(data))
     std::cout << "These files are a copy: their node serves once every other voter of its ensemble is present.\n";
   std::cout << (whole ? "A node can start on this data." : what_is_done) << std::endl;

@@ -173,7 +173,8 @@ ensemble read_ensemble(const fs::path& directory) {
   }
   // Since then members may have come and gone.
   for (auto& n : result)
-    if (const auto changed = persistence::read_known_members(n.config.data_dir)) n.config.take_members(*changed);
+    if (const auto changed = persistence::read_usable_members(n.config.data_dir, n.config.membership()))
+      n.config.take_members(*changed);
   return result;
 }
 

@@ -1,0 +1,89 @@
+/// Findings about clones, snapshots and replaced machines, which no repair of the network would help.
+
+#include <algorithm>
+
+#include "cluster/members/addresses.hpp"
+#include "cluster/status/commands.hpp"
+#include "cluster/status/rules.hpp"
+#include "cluster/status/wording.hpp"
+
+namespace troupe::status {
+
+namespace {
+
+std::optional<finding> forked_history(const ensemble_view& view, node_id id) {
+  const auto refuses = [&](node_id one, node_id other) {
+    const auto* report = view.report_of(one);
+    return report != nullptr && std::ranges::count(report->forks, other) != 0;
+  };
+  std::vector<node_id> others;
+  for (const auto& node : view.nodes)
+    if (refuses(id, node.id) || refuses(node.id, id)) others.push_back(node.id);
+  const bool is_outvoted = view.is_serving() || view.members.quorum(others);
+  if (others.empty() || (!is_outvoted && view.report_of(id) == nullptr)) return std::nullopt;
+  const node_commands node(view, id);
+  finding found{"history-forked", severity::warning, id,
+                "the history of " + node_text(id) + " has forked from that of " + nodes_text(others) +
+                    ", so they refuse each other. One side runs on an abandoned copy, or was rolled back"};
+  if (!is_outvoted)
+    found.remedies.push_back({"Start all other voters. If no side then has a quorum, choose one with `troupe diff`."});
+  found.remedies.push_back(
+      {"Let " + node_text(id) + " copy the data of the others. It keeps its own in the folder `damaged`.",
+       node.on_node("touch " + node.data_dir() + "/resync") + " && " + node.restart()});
+  return found;
+}
+
+finding misplaced_node(const ensemble_view& view, const node_report& report) {
+  const auto name = node_text(report.id);
+  const auto expected = report.expected_at.text();
+  finding found{
+      "node-misplaced", severity::warning, report.id,
+      name + " runs on another data directory than the member last had, and does not answer at the member's address, " +
+          expected};
+  const bool is_wildcard_host = report.listed_at.host == "0.0.0.0" || report.listed_at.host == "::";
+  const bool is_elsewhere = report.listed_at.port != 0 && !is_wildcard_host && report.listed_at != report.expected_at;
+  if (!is_elsewhere)
+    found.remedies.push_back(
+        {"If this machine has that address, let the other nodes connect to it: check DNS and the firewall."});
+  const auto address = is_elsewhere ? shell_word(report.listed_at.text()) : "HOST:PORT";
+  const node_commands serving(view, view.is_serving() ? view.leader() : command_node(view));
+  found.remedies.push_back({"If this machine is to be " + name + ", stop any node at " + expected +
+                                ", and run this on " +
+                                (view.is_serving() ? node_text(view.leader()) : "a node that serves") + ".",
+                            serving.for_ensemble("member address " + std::to_string(report.id) + " " + address)});
+  found.remedies.push_back(
+      {"If this machine was replaced, or is a clone, stop it.", node_commands(view, report.id).stop()});
+  return found;
+}
+
+finding unlisted_member(const ensemble_view& view, node_id id) {
+  const node_commands node(view, command_node(view));
+  finding found{"node-unlisted", severity::warning, id,
+                "this data was cloned or moved, and the configuration file has no address for " + node_text(id) +
+                    ", which is a member"};
+  if (view.is_serving()) {
+    found.remedies.push_back(
+        {"If it was left behind on purpose, remove it.", node.for_ensemble("member remove " + std::to_string(id))});
+  } else if (std::ranges::count(view.members.members, false, zab::is_unlisted) <= 1) {
+    found.remedies.push_back(
+        {"If this is a copy for tests, make it an ensemble of its own. The original is not affected.",
+         node.while_stopped("troupe recover --data=" + node.data_dir() + " --in-place")});
+  }
+  found.remedies.push_back(
+      {"If it still belongs, list it in " + node.config_file() + ", and restart this node.", node.safe_restart()});
+  return found;
+}
+
+}  // namespace
+
+std::optional<finding> exclusion_of(const ensemble_view& view, node_id id) {
+  const auto* report = view.report_of(id);
+  if (report != nullptr && report->has_leader()) return std::nullopt;
+  if (auto found = forked_history(view, id)) return found;
+  if (report != nullptr && report->expected_at.port != 0) return misplaced_node(view, *report);
+  const auto* member = view.members.find(id);
+  if (member != nullptr && zab::is_unlisted(*member) && view.is_down(id)) return unlisted_member(view, id);
+  return std::nullopt;
+}
+
+}  // namespace troupe::status

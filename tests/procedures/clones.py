@@ -1,0 +1,84 @@
+"""An ensemble that has changed its members is cloned, or gets new addresses."""
+
+import socket
+
+import harness
+import zoo_servers
+from remedies import IS_TROUPE, follow_first_remedy, wait_until_healthy
+from scenario import DiskSnapshot, Scenario
+
+DYNAMIC = "reconfigEnabled=true\n"
+
+
+class Clones(Scenario):
+    def changed_ensemble(self):
+        """From the first change on, the data has the addresses of the members."""
+        ensemble = self.ensemble(DYNAMIC)
+        client = self.client(ensemble, auth_data=[("digest", zoo_servers.SUPERUSER)])
+        client.reconfig(joining=ensemble.server_line(ensemble.followers()[0]), leaving=None, new_members=None)
+        harness.close_client(client)
+        self.create(ensemble, "/app/shared")
+        self.assert_children(ensemble, "/app", ["shared"])
+        return ensemble
+
+    def clone(self, production, size):
+        staging = self.machines(DYNAMIC, size=size)
+        for node in staging.nodes:
+            DiskSnapshot(production, node).copy_to(staging, node)
+        return staging
+
+    def assert_apart(self, production, staging):
+        self.create(production, "/app/real")
+        self.create(staging, "/app/test")
+        self.assert_children(production, "/app", ["shared", "real"])
+        self.assert_children(staging, "/app", ["shared", "test"])
+
+    def test_clones_restart_one_by_one_beside_production(self):
+        production = self.changed_ensemble()
+        staging = self.clone(production, 3)
+        staging.up()
+        staging.rolling_restart()
+        self.assert_apart(production, staging)
+        if IS_TROUPE:
+            # Curator moves to the servers that this znode lists.
+            self.assertNotIn(production.ip.format(""), self.client(staging).get("/zookeeper/config")[0].decode())
+            wait_until_healthy(staging)
+
+    def test_a_cloned_quorum_serves_and_never_calls_the_node_that_was_not_cloned(self):
+        production = self.changed_ensemble()
+        production.stop()
+        staging = self.clone(production, 2)
+        with socket.create_server(production.address(3, zoo_servers.QUORUM)) as listener:
+            staging.up()
+            staging.rolling_restart()
+            self.assert_children(staging, "/app", ["shared"])
+            if IS_TROUPE:
+                follow_first_remedy(self, staging, 1, "node-unlisted")
+                wait_until_healthy(staging)
+            listener.setblocking(False)
+            self.assertRaises(BlockingIOError, listener.accept)
+
+    def test_one_directory_is_copied_to_a_test_machine(self):
+        production = self.changed_ensemble()
+        test = self.clone(production, 1)
+        test.start()
+        production.rolling_restart()
+        if IS_TROUPE:  # ZooKeeper serves at once, and would do the same for a production file that was cut short.
+            follow_first_remedy(self, test, 1, "node-unlisted")
+        self.assert_apart(production, test)
+
+    def test_all_machines_get_new_addresses(self):
+        ensemble = self.changed_ensemble()
+        ensemble.stop()
+        ensemble.ip = self.new_network()
+        ensemble.reset_configuration()
+        ensemble.up()
+        if IS_TROUPE:
+            wait_until_healthy(ensemble)
+        ensemble.rolling_restart()
+        self.create(ensemble, "/app/after")
+        self.assert_children(ensemble, "/app", ["shared", "after"])
+
+
+if __name__ == "__main__":
+    harness.main()
