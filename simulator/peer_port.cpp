@@ -55,6 +55,9 @@ bool peer_port::greet(peer_port& acceptor, std::int64_t now_ms) {
   if (!refuses(heard, theirs)) acceptor.join(theirs);
   if (!heard.reply) return !refuses(heard, theirs);
   const auto answered = rules_.on_hello(ours, heard.reply->body, now_ms);
+  // As port_mover::take_expected_address.
+  if (file_.peer_address && file_.peer_address->port == ours.said.expects_us_at.port)
+    listening_.port = ours.said.expects_us_at.port;
   if (refuses(answered, ours)) return false;
   join(ours);
   return !refuses(heard, theirs);

@@ -233,7 +233,7 @@ class node_process {
     if (config_.backup.on()) all_.backup = spawn<backup_actor, caf::detached>(system_, config_, env_, stats_.backups);
     if (config_.peer_address)
       all_.port_mover = spawn<port_mover, caf::detached>(system_, file_, config_, data.client_address, env_,
-                                                         stats_.members, stats_.events);
+                                                         stats_.members, stats_.contacts, stats_.events);
     const auto ended = [this](int code) {
       code_ = code;
       loop_.stop();

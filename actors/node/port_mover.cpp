@@ -27,10 +27,11 @@ bool is_same_socket(const endpoint& one, const endpoint& other) {
 
 port_mover::port_mover(caf::actor_config& cfg, node_config file, node_config present,
                        std::optional<client_address_state> stored, const environment& env, current_members& shown,
-                       event_log events)
+                       const peer_contacts& contacts, event_log events)
     : isolated_actor(cfg, nullptr, "port mover"),
       env_(env),
       shown_(shown),
+      contacts_(contacts),
       events_(events),
       file_(std::move(file)),
       present_(std::move(present)),
@@ -63,7 +64,17 @@ void port_mover::follow_membership() {
   if (serves_) warn_of_listed_client_port();
 }
 
+/// The member's address may have changed since this data was copied, and the peers tell no more until the node answers there.
+void port_mover::take_expected_address() {
+  const auto listed = std::ranges::find(file_.members, file_.id, &member_config::id);
+  const auto own = std::ranges::find(members_.members, file_.id, &zab::member::id);
+  if (serves_ || listed == file_.members.end() || own == members_.members.end()) return;
+  for (const auto& [id, contact] : contacts_.get())
+    if (contact.expects_us_at.port == listed->address.port) own->address = listed->address;
+}
+
 void port_mover::move_peer_port() {
+  take_expected_address();
   const auto wanted = wanted_peer_address(file_, members_);
   if (!wanted || wanted == present_.peer_address) return;
   auto next = present_;

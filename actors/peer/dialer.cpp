@@ -54,6 +54,9 @@ void dialer::call_back(node_id id, std::int64_t now_ms) {
   auto& peer = peers_.at(id);
   peer.unconnected_since_ms = now_ms - options_.call_all_after_ms - 1;
   peer.dial_at_ms = now_ms;
+  // A wiped node has forgotten that its port was moved, so some of the calls go to the port in the file.
+  const auto* listed = find_member(options_.configured, id);
+  if (listed != nullptr && listed->host == peer.address.host && random_() % 2 == 0) peer.address = *listed;
 }
 
 void dialer::on_resolving(node_id id, std::int64_t now_ms) {
@@ -85,7 +88,9 @@ member dialer::next_address(node_id id, std::int64_t now_ms) {
   auto& peer = peers_.at(id);
   const auto* fallback = fallback_address(id, now_ms);
   peer.dialed_fallback = fallback != nullptr && (!peer.dialed_fallback || peer.address.host == zab::unlisted_host);
-  return peer.dialed_fallback ? *fallback : peer.address;
+  auto chosen = peer.dialed_fallback ? *fallback : peer.address;
+  if (const auto* present = find_member(options_.members, id)) peer.address = *present;
+  return chosen;
 }
 
 /// If a node has no leader for longer than an election takes, its membership may be older than its file, or the peer may have

@@ -147,7 +147,8 @@ std::string peer_rules::address_objection(handshake& state, std::int64_t now_ms)
   if (!is_misplaced(said)) return {};
   const auto* member = find_member(options_.members, said.from);
   said.expected_at = {member->host, member->port};
-  if (state.dialed == 0) dialer_.call_back(said.from, now_ms);
+  // A replaced machine may call for ever. If it is back at the address, the next regular dial finds it.
+  if (state.dialed == 0 && !options_.instances.is_retired(said.instance)) dialer_.call_back(said.from, now_ms);
   return fmt::format("node {} has another data directory than the member, so it is accepted only if it answers at {}",
                      said.from, said.expected_at.text());
 }

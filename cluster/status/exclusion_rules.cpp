@@ -51,6 +51,10 @@ finding misplaced_node(const ensemble_view& view, const node_report& report) {
                                 ", and run this on " +
                                 (view.is_serving() ? node_text(view.leader()) : "a node that serves") + ".",
                             serving.for_ensemble("member address " + std::to_string(report.id) + " " + address)});
+  if (is_elsewhere)
+    found.remedies.push_back(
+        {"If only its configuration file is out of date, write " + expected + " into it, and restart the node.",
+         node_commands(view, report.id).restart()});
   found.remedies.push_back(
       {"If this machine was replaced, or is a clone, stop it.", node_commands(view, report.id).stop()});
   return found;

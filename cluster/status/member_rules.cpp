@@ -140,6 +140,16 @@ finding outdated_members(const ensemble_view& view, node_id id) {
                 "`members` in the configuration file of " + node_text(id) +
                     " differs from the ensemble's membership (nodes " + zab::ids_text(view.members) +
                     "). The node depends on the file if it loses its data"};
+  // A node that was moved only by its file could not start with the address of the membership.
+  for (const auto& one : view.members.members) {
+    const auto* report = view.report_of(one.id);
+    if (report == nullptr || !report->has_leader() || report->listed_at.port == 0) continue;
+    if (!members::names_host(report->listed_at) || report->listed_at.host == one.address.host) continue;
+    found.remedies.push_back(
+        {"If " + node_text(one.id) + " has moved to the address in its file, record that.",
+         node_commands(view, command_node(view))
+             .for_ensemble("member address " + std::to_string(one.id) + " " + shell_word(report->listed_at.text()))});
+  }
   found.remedies.push_back(write_members(view, id, view.members));
   found.remedies.back().step = {action::update_members_file, {id}};
   auto files = followed_files(view);

@@ -40,7 +40,7 @@ TEST_CASE("another directory of a member is accepted once it has answered at the
     peer::peer_rules member(own, 0);
     peer::peer_rules other(admitting_node(2, instance), 0);
     CHECK(dial_succeeds(other, member) == (instance == 21));
-    CHECK(member.dials().should_dial(2, 0) == (instance != 21));
+    CHECK(member.dials().should_dial(2, 0) == (instance == 22));
     CHECK(dial_succeeds(member, other, "in-file") == (instance != 20));
     CHECK(dial_succeeds(member, other, "present"));
     CHECK(dial_succeeds(other, member));

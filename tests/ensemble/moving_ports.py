@@ -113,6 +113,15 @@ class MovingPorts(ChangingTest):
         self.check_one_tree((1, 2, 3), "/before")
         self.wait_for_move(e.peer_port(3), self.new_peer_port[3])
 
+    def test_a_wiped_node_finds_its_moved_port(self):
+        e = self.ensemble
+        self.move_peer_port(3)
+        e.stop(3)
+        e.wipe(3)
+        e.start(3)
+        self.check_one_tree((1, 2, 3), "/before")
+        self.wait_for_move(e.peer_port(3), self.new_peer_port[3])
+
     def test_ports_that_are_taken_are_reported_and_the_old_ones_kept_until_they_are_free(self):
         e = self.ensemble
         peers, clients = self.new_peer_port[1], self.new_client_port[1]
