@@ -38,6 +38,10 @@ class BackupsAcrossReleases(harness.EnsembleTest):
     def manifests(self):
         return [json.loads(file.read_text()) for file in sorted(self.repository.glob("0*.json"))]
 
+    def began_with_id(self):
+        """From release 0.4 on."""
+        return "history" in self.manifests()[0]
+
     def keep_writing(self):
         """Returns a function that stops the writes."""
         client, done = self.client(), threading.Event()
@@ -66,7 +70,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         os.remove(foreign.path(1, "data", "restored"))
         foreign.configure(1, {**self.settings, "ensemble": '"%s"' % self.manifests()[0]["ensemble"]})
         foreign.up()
-        foreign.server_log().wait_for("nothing links the backup")
+        foreign.server_log().wait_for("is of another ensemble" if self.began_with_id() else "nothing links the backup")
         return foreign
 
     def replace(self, node, executable):
@@ -125,7 +129,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         for node in self.ensemble.nodes:
             self.ensemble.wait_for_metric(node, "backup_healthy", equal=1)
         self.assertIn(self.manifests()[-1]["history"].split()[0], pathlib.Path(self.ensemble.data(1), "members").read_text())
-        self.assertEqual(len(self.manifests()), 2)
+        self.assertEqual(len(self.manifests()), 1 if self.began_with_id() else 2)
         place = ("--repository=%s" % self.repository, self.key)
         self.assertNotIn("gap", self.ensemble.tool("backup", "list", *place))
         self.ensemble.tool("backup", "verify", *place, first)
