@@ -328,7 +328,8 @@ void broadcast_actor::announce_members(const zab::membership& now) {
   if (const bool belongs = now.find(settings_.zab.self); std::exchange(belongs_, belongs) && !belongs)
     spdlog::warn(
         "this node is not a member of the ensemble: it replicates the data and serves clients, but has no vote. "
-        "Add it with `troupe member add`, or stop it if it was removed");
+        "Add it with `troupe member add` or in the files of the other nodes (members-from-file), or stop it if it was "
+        "removed");
 }
 
 void broadcast_actor::announce(const zab::role_change& r) {

@@ -135,6 +135,26 @@ bool diagnose_edited_files(const ensemble_view& view, std::vector<finding>& out)
   return true;
 }
 
+void add_shrink_remedy(const ensemble_view& view, const std::vector<node_id>& missing, std::vector<remedy>& to) {
+  const auto* report = view.report_of(command_node(view));
+  if (report == nullptr || !report->members_edited) return;
+  const zab::membership listed{report->listed_members};
+  std::vector<node_id> staying;
+  std::vector<node_id> dropped;
+  for (const auto& one : view.members.members)
+    if (view.members.votes(one.id)) (listed.votes(one.id) ? staying : dropped).push_back(one.id);
+  const auto stopped = std::ranges::find_first_of(dropped, missing);
+  if (stopped == dropped.end() || view.members.quorum(staying)) return;
+  const node_commands node(view, *stopped);
+  to.push_back({"The edited file drops voters that may be the only ones with the latest writes. Mark " +
+                    nodes_text(dropped) +
+                    (node.deployed().is_zoo_cfg ? " with `:observer`" : " with `role = \"observer\"`") +
+                    " in the file of each dropped node, and start those nodes once more. Stop them when they have lost "
+                    "their votes.",
+                node.start(),
+                {action::start_nodes, missing}});
+}
+
 finding outdated_members(const ensemble_view& view, node_id id) {
   finding found{"members-differ", severity::warning, id,
                 "`members` in the configuration file of " + node_text(id) +

@@ -17,6 +17,9 @@ bool awaits_vote(const ensemble_view&, node_id);
 /// Reports what an edit of the files waits for. False: no edit is pending.
 bool diagnose_edited_files(const ensemble_view&, std::vector<finding>&);
 
+/// For an ensemble without a quorum, if an edited file drops some of the missing voters.
+void add_shrink_remedy(const ensemble_view&, const std::vector<node_id>& missing, std::vector<remedy>& to);
+
 finding outdated_members(const ensemble_view&, node_id);
 finding stranger(const ensemble_view&, node_id);
 

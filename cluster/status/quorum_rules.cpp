@@ -7,6 +7,7 @@
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/links.hpp"
+#include "cluster/status/member_rules.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
 
@@ -152,6 +153,7 @@ finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
   std::erase_if(unknown, [&](node_id id) { return view.report_of(id) != nullptr; });
   if (view.self != 0 && view.members.quorum(unknown) && !node_commands(view, view.self).shares_machine_with_all())
     found.summary += ". If only the network has failed, they may be serving: run `troupe status` on their machines";
+  add_shrink_remedy(view, voters.missing, found.remedies);
   add_start_remedies(view, voters.missing, found.remedies);
   add_recovery(view, voters, found.remedies);
   return found;

@@ -1,7 +1,9 @@
 """Servers are added and dropped by editing zoo.cfg, with reconfig off. Each scenario ends with failures that only the new voters survive."""
 
 import harness
-from scenario import EditScenario
+import zoo_servers
+from scenario import SERVER, EditScenario
+from status_reads import wait_for_finding
 
 
 class Resizing(EditScenario):
@@ -48,6 +50,23 @@ class Resizing(EditScenario):
         self.restart(ensemble, 1, 2, 3)
         ensemble.up()
         self.assert_survives(ensemble, 1)
+
+    def test_three_become_one_by_a_full_stop(self):
+        ensemble = self.ensemble_with_data()
+        ensemble.stop()
+        ensemble.nodes = [1]
+        ensemble.reset_configuration()
+        ensemble.start()
+        if SERVER is zoo_servers.Troupe:  # ZooKeeper serves at once, even if the server lacks acknowledged writes.
+            finding = wait_for_finding("--server=" + ensemble.connect, "no-quorum")
+            self.assertIn("Mark nodes 2 and 3 with `:observer`", finding["remedies"][0]["text"])
+            ensemble.nodes, ensemble.observers = [1, 2, 3], {2, 3}
+            ensemble.reset_configuration(2, 3)
+            ensemble.start(2, 3)
+            ensemble.nodes = [1]
+            self.wait_for_members(ensemble)
+            ensemble.stop(2, 3)
+        self.assert_survives(ensemble)
 
     def test_three_become_one_by_way_of_observers(self):
         ensemble = self.ensemble_with_data("standaloneEnabled=false\n")
